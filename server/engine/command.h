@@ -63,6 +63,7 @@ inline constexpr uint32_t kWaitsForFollowers = 1u << 27;  // only a leader can a
 inline constexpr uint32_t kOfMembers = 1u << 28;          // lists or changes the cluster's members
 inline constexpr uint32_t kRaisesVersion = 1u << 29;      // raises the cluster's version
 inline constexpr uint32_t kFromPeers = 1u << 30;          // what nodes tell each other
+inline constexpr uint32_t kNeedsVersion5 = 1u << 31;      // streams, hash fields that expire
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

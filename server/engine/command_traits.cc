@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -25,6 +26,12 @@ bool runs_inside_multi(const Command& command) { return (command.flags & kRunsIn
 bool any_queued_has(const Session& session, uint32_t flag) {
   return std::any_of(session.queued.begin(), session.queued.end(),
                      [&](const QueuedCommand& each) { return each.command->flags & flag; });
+}
+
+uint32_t needed_version(const Session& session, const Command& command) {
+  if (has_flag(session, command, kNeedsVersion5)) return storage::kStreamsVersion;
+  if (has_flag(session, command, kCollections)) return storage::kCollectionsVersion;
+  return storage::kOldestVersion;
 }
 
 bool changes_membership(const Command& command) {

@@ -24,6 +24,8 @@ inline bool has_flag(const Session& session, const Command& command, uint32_t fl
 inline bool writes(const Session& session, const Command& command) {
   return has_flag(session, command, command_flag::kWrite);
 }
+// The oldest version of the cluster in which the command can run.
+uint32_t needed_version(const Session& session, const Command& command);
 // MEMBER ADD, PROMOTE, REMOVE: they change no keys, and their replies wait for a majority.
 bool changes_membership(const Command& command);
 // Reads or changes keys, or waits for what was written.

@@ -290,11 +290,12 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
     error = kNoMember;
   } else if (session.in_transaction && (command.flags & kNoMulti)) {
     error = "ERR Command not allowed inside a transaction";
-  } else if (leads && cluster.version < storage::kCollectionsVersion &&
-             has_flag(session, command, kCollections)) {
-    error = base::concat("ERR '", command.name, "' needs version ", storage::kCollectionsVersion,
-                         " of the cluster, which has ", cluster.version,
-                         ": upgrade all nodes, then say MEMBER UPGRADE (INFO quorum tells more)");
+  } else if (leads && cluster.version < storage::kStreamsVersion &&
+             cluster.version < needed_version(session, command)) {
+    error =
+        base::concat("ERR '", command.name, "' needs version ", needed_version(session, command),
+                     " of the cluster, which has ", cluster.version,
+                     ": upgrade all nodes, then say MEMBER UPGRADE (INFO quorum tells more)");
   } else if (leads && writing && !changes_membership(command) && lacks_voters(session)) {
     error = "NOREPLICAS Not enough good replicas to write.";
   }

@@ -11,6 +11,7 @@
 // | 2 | the version in the membership; the birthmark in the identity file |
 // | 3 | the time of day in records and answers to candidates |
 // | 4 | hashes, lists, sets and sorted sets |
+// | 5 | streams; hash fields that expire; records that name their forwarded command |
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,9 @@ namespace kvorum::storage {
 
 // Since when a cluster can hold collections.
 inline constexpr uint32_t kCollectionsVersion = 4;
+// Since when it can hold streams, and hash fields that expire.
+inline constexpr uint32_t kStreamsVersion = 5;
+inline constexpr uint32_t kFieldExpiryVersion = 5;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.
