@@ -23,6 +23,8 @@ std::string_view encoding_name(const storage::Entry& entry) {
       return "quicklist";
     case storage::ValueType::kSortedSet:
       return entry.raw() ? "skiplist" : "listpack";
+    case storage::ValueType::kStream:
+      return "stream";
   }
   const std::string_view text = entry.string();
   int64_t value = 0;

@@ -19,6 +19,8 @@ inline std::string_view type_name(storage::ValueType type) {
       return "list";
     case storage::ValueType::kSortedSet:
       return "zset";
+    case storage::ValueType::kStream:
+      return "stream";
   }
   return "unknown";
 }

@@ -65,6 +65,8 @@ char event_class(storage::ValueType type) {
       return 'l';
     case storage::ValueType::kSortedSet:
       return 'z';
+    case storage::ValueType::kStream:
+      return 't';
   }
   return 'g';
 }

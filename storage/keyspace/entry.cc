@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "storage/keyspace/entry_access.h"
+#include "storage/values/stream.h"
 
 namespace kvorum::storage {
 
@@ -14,6 +15,8 @@ void EntryDeleter::operator()(Entry* entry) const {
   if (entry->is_large()) EntryAccess::drop_large(*entry);
   ::operator delete(entry, size);
 }
+
+const Stream& Entry::stream() const { return *static_cast<const Stream*>(large()); }
 
 EntryPtr EntryAccess::allocate(const Fields& fields, bool large, size_t inline_bytes) {
   const size_t key_size = fields.key.size();
@@ -59,6 +62,9 @@ EntryPtr EntryAccess::make(const Fields& fields, std::string_view value) {
 EntryPtr EntryAccess::make_of_type(const Fields& fields, std::string_view encoded,
                                    uint64_t hash_seed, Collection::Dropped dropped) {
   if (fields.type == ValueType::kString) return make(fields, encoded);
+  if (fields.type == ValueType::kStream) {
+    return make_large(fields, Stream::create(hash_seed, encoded, std::move(dropped)));
+  }
   return make_collection(
       fields, Collection::create_checked(fields.type, hash_seed, encoded, std::move(dropped)));
 }

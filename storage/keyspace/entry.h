@@ -20,6 +20,7 @@ namespace kvorum::storage {
 inline constexpr size_t kMaxInlineValueBytes = 4095;
 inline constexpr uint32_t kIdleClockPeriodSeconds = uint32_t{1} << 20;
 
+class Stream;
 class Entry;
 struct EntryDeleter {
   void operator()(Entry* entry) const;
@@ -45,6 +46,8 @@ class Entry {
     if (is_large()) return static_cast<const Collection*>(large())->elements();
     return inline_elements(type(), hash_seed, inline_value());
   }
+  // REQUIRES: type() == ValueType::kStream. Valid until the entry changes.
+  const Stream& stream() const;
   // Of the value, as snapshots have it.
   uint64_t value_bytes() const {
     return is_large() ? large()->encoded_bytes() : inline_value().size();

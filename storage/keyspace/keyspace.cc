@@ -9,6 +9,7 @@
 #include "storage/keyspace/table.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/values/digest.h"
+#include "storage/values/stream.h"
 
 namespace kvorum::storage {
 
@@ -139,6 +140,10 @@ bool Keyspace::apply(const Effect& effect, Stamp stamp, Inverse& inverse) {
       apply_splice(effect, stamp, inverse);
       return false;
     case EffectKind::kChange:
+      if (effect.type == ValueType::kStream) {
+        apply_stream_change(effect, stamp, inverse);
+        return false;
+      }
       if (!apply_change(effect, stamp, inverse)) return false;
       if (tombstones_ != nullptr) inverse.marks_ += tombstones_->note_removal(effect, stamp);
       return true;
@@ -272,6 +277,29 @@ void Keyspace::apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inve
   put(effect.database, prefix, std::move(changed), true, inverse);
 }
 
+void Keyspace::apply_stream_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
+  const HashPrefix prefix = hash_prefix(effect.key);
+  Table& table = database_table(effect.database);
+  Entry* entry = table.find(prefix, effect.key);
+  if (entry == nullptr || entry->type() != ValueType::kStream) {
+    EntryPtr made = EntryAccess::make_of_type({effect.key, effect.type, effect.raw, 0, stamp}, {},
+                                              hash_seed_, dropped_);
+    static_cast<Stream*>(EntryAccess::large(*made))->change(effect.value, nullptr);
+    put(effect.database, prefix, std::move(made), false, inverse);
+    return;
+  }
+  if (observer_ != nullptr) observer_->entry_changes(table, prefix, *entry);
+  auto aside = std::make_unique<Inverse::Aside>();
+  aside->stamp = entry->stamp();
+  aside->raw = entry->raw();
+  table.begin_change(prefix, *entry);
+  static_cast<Stream&>(EntryAccess::writable_large(*entry)).change(effect.value, &aside->change);
+  EntryAccess::restamp(*entry, stamp, entry->raw() || effect.raw);
+  entry->touch(now_seconds_);
+  table.end_change(prefix, *entry);
+  inverse.add_change(effect.database, prefix, entry, std::move(aside));
+}
+
 // Puts the new key in before taking the old one out. Undo goes in reverse order: the old entry gets
 // its large value back before the new entry, which has it, is destroyed.
 void Keyspace::apply_rename(const Effect& effect, int to_database, std::string_view to_key,
@@ -349,7 +377,11 @@ void Keyspace::undo_step(Inverse::Step& step) {
     }
     case Inverse::StepKind::kChange:
       table.begin_change(step.prefix, *step.entry);
-      static_cast<Collection&>(EntryAccess::writable_large(*step.entry)).undo(step.aside->change);
+      if (step.entry->type() == ValueType::kStream) {
+        static_cast<Stream&>(EntryAccess::writable_large(*step.entry)).undo(step.aside->change);
+      } else {
+        static_cast<Collection&>(EntryAccess::writable_large(*step.entry)).undo(step.aside->change);
+      }
       EntryAccess::restamp(*step.entry, step.aside->stamp, step.aside->raw);
       table.end_change(step.prefix, *step.entry);
       return;

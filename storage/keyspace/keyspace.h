@@ -125,6 +125,7 @@ class Keyspace {
   void apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inverse);
   void apply_rename(const Effect& effect, int to_database, std::string_view to_key, Stamp stamp,
                     Inverse& inverse);
+  void apply_stream_change(const Effect& effect, Stamp stamp, Inverse& inverse);
   void apply_copy(const Effect& effect, Stamp stamp, Inverse& inverse);
   void apply_flush(int database, Inverse& inverse);
   void splice_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,

@@ -250,6 +250,8 @@ RdbType plain_type(ValueType type) {
       return RdbType::kList;
     case ValueType::kSortedSet:
       return RdbType::kSortedSet;
+    case ValueType::kStream:
+      break;
   }
   CHECK(false) << "type " << static_cast<int>(type);
   return RdbType::kString;

@@ -9,6 +9,7 @@
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
 #include "storage/values/list_hash.h"
+#include "storage/values/stream_change.h"
 
 namespace kvorum::storage {
 
@@ -83,11 +84,12 @@ bool is_collection(ValueType type) {
 }
 
 RowTail row_tail(ValueType type) {
-  if (type == ValueType::kHash) return RowTail::kValue;
+  if (type == ValueType::kHash || type == ValueType::kStream) return RowTail::kValue;
   return type == ValueType::kSortedSet ? RowTail::kScore : RowTail::kNothing;
 }
 
 bool is_change(ValueType type, std::string_view change) {
+  if (type == ValueType::kStream) return is_stream_change(change);
   if (!is_collection(type) || change.empty()) return false;
   const auto kind = static_cast<CollectionChange>(change.front());
   change.remove_prefix(1);
@@ -109,6 +111,7 @@ bool is_change(ValueType type, std::string_view change) {
 }
 
 bool are_rows(ValueType type, std::string_view rows) {
+  if (type == ValueType::kStream) return are_stream_rows(rows);
   if (!is_collection(type) || rows.empty()) return false;
   Row row;
   for (base::LongLoop loop; !rows.empty(); loop.step()) {

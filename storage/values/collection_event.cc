@@ -5,7 +5,7 @@
 namespace kvorum::storage {
 
 std::string_view event_name(CollectionEvent event) {
-  static constexpr std::array<std::string_view, 34> kNames = {
+  static constexpr std::array<std::string_view, 49> kNames = {
       "",
       "hset",
       "hincrby",
@@ -40,6 +40,21 @@ std::string_view event_name(CollectionEvent event) {
       "sortstore",
       "geosearchstore",
       "restore",
+      "",  // 34
+      "",  // 35
+      "",  // 36
+      "",  // 37
+      "",  // 38
+      "",  // 39
+      "xadd",
+      "xtrim",
+      "xdel",
+      "xsetid",
+      "xgroup-create",
+      "xgroup-setid",
+      "xgroup-destroy",
+      "xgroup-createconsumer",
+      "xgroup-delconsumer",
   };
   const auto index = static_cast<size_t>(event);
   return index < kNames.size() ? kNames[index] : std::string_view();

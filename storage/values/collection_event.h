@@ -43,6 +43,15 @@ enum class CollectionEvent : uint8_t {
   kSortStore = 31,
   kGeoSearchStore = 32,
   kRestore = 33,
+  kStreamAdd = 40,
+  kStreamTrim = 41,
+  kStreamDelete = 42,
+  kStreamSetId = 43,
+  kStreamCreateGroup = 44,
+  kStreamSetGroupId = 45,
+  kStreamDestroyGroup = 46,
+  kStreamCreateConsumer = 47,
+  kStreamDeleteConsumer = 48,
 };
 
 // As subscribers see it; empty for kNone and numbers that this build does not know.

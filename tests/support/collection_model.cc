@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "storage/disk/byte_order.h"
+#include "storage/values/stream_change.h"
 
 namespace kvorum::storage {
 
@@ -18,6 +19,55 @@ ModelCollection parse(RowTail tail, std::string_view rows) {
     model.push_back({std::string(row.name), std::string(row.value), row.score, row.expiry_ms});
   }
   return model;
+}
+
+std::string change_stream_rows(std::string rows, std::string_view change) {
+  if (rows.empty()) append_stream_row(StreamHead(), rows);
+  ModelCollection model = parse(RowTail::kValue, rows);
+  for (StreamStep step; !change.empty();) {
+    CHECK(take_stream_step(change, step));
+    const bool put = step.kind == StreamStep::Kind::kPut;
+    std::erase_if(model, [&](const ModelElement& each) {
+      return each.name >= step.row.name && each.name <= (put ? step.row.name : step.last_name);
+    });
+    if (put) model.push_back({std::string(step.row.name), std::string(step.row.value), 0, 0});
+  }
+  return print_rows(ValueType::kStream, std::move(model));
+}
+
+// The rows need not agree with each other.
+void append_random_stream_step(const std::function<uint64_t(uint64_t)>& below,
+                               std::string& change) {
+  const StreamId id{below(40) << (below(4) == 0 ? 58 : 4), below(3) * 200};
+  const StreamId later{id.ms + below(100), id.sequence};
+  const std::string group(below(3), '\xff');
+  const std::string consumer(below(4), 'c');
+  const std::string value(below(20) == 0 ? below(2000) : below(40), 'v');
+  const std::string_view words[] = {"field", value};
+  switch (const uint64_t dice = below(32)) {
+    case 0:
+      return append_put_step(StreamHead{id, later, below(1000)}, change);
+    case 1:
+      return append_put_step(StreamNode{id, later, below(100)}, change);
+    case 2:
+      return append_put_step(StreamGroup{group, id, below(3) - 1}, change);
+    case 3:
+      return append_put_step(StreamConsumer{group, consumer, below(1000)}, change);
+    case 4:
+      return append_take_step(stream_name::entry(id), change);
+    case 5:
+      return append_take_step(stream_name::pending(group, id), change);
+    case 6:
+      return append_take_step(stream_name::consumer(group, consumer), change);
+    case 7:
+      return append_take_range_step(stream_name::entry(id), stream_name::entry(later), change);
+    case 8:
+      return append_take_range_step(stream_name::pending(group, id),
+                                    stream_name::pending(group, later), change);
+    default:
+      if (dice % 2 == 0) return append_put_step(NewStreamEntry{id, words}, change);
+      return append_put_step(StreamPending{group, id, consumer, below(1000), below(5)}, change);
+  }
 }
 
 }  // namespace
@@ -46,6 +96,7 @@ std::string model_rows(ValueType type, const Elements& elements) {
 }
 
 std::string change_rows(ValueType type, std::string_view rows, std::string_view change) {
+  if (type == ValueType::kStream) return change_stream_rows(std::string(rows), change);
   ModelCollection model = parse_rows(type, rows);
   const auto kind = static_cast<CollectionChange>(change.front());
   change.remove_prefix(1);
@@ -72,6 +123,10 @@ std::string change_rows(ValueType type, std::string_view rows, std::string_view 
 std::string random_change(ValueType type, uint64_t size,
                           const std::function<uint64_t(uint64_t)>& below) {
   std::string change;
+  if (type == ValueType::kStream) {
+    for (uint64_t i = 1 + below(12); i > 0; --i) append_random_stream_step(below, change);
+    return change;
+  }
   const auto text = [&] {
     return std::string(below(20) == 0 ? below(2000) : below(12), 'x') + std::to_string(below(99));
   };

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/values/stream.h"
 #include "tests/support/collection_model.h"
 
 namespace kvorum::storage {
@@ -25,6 +26,15 @@ void apply_change(const Effect& effect, Stamp stamp, ModelDatabase& database) {
   entry.type = effect.type;
   entry.raw |= effect.raw;
   entry.stamp = stamp;
+}
+
+std::string model_value(const Entry& entry, uint64_t hash_seed) {
+  if (entry.type() == ValueType::kString) return std::string(entry.string());
+  if (entry.type() != ValueType::kStream)
+    return model_rows(entry.type(), entry.elements(hash_seed));
+  std::string rows;
+  entry.stream().visit_encoded([&rows](std::string_view piece) { rows += piece; });
+  return rows;
 }
 
 }  // namespace
@@ -97,9 +107,7 @@ ModelContents contents_of(const Keyspace& keyspace) {
   ModelContents contents;
   for (int database = 0; database < kDatabaseCount; ++database) {
     keyspace.for_each(database, [&](const Entry& entry) {
-      std::string value = entry.type() == ValueType::kString
-                              ? std::string(entry.string())
-                              : model_rows(entry.type(), entry.elements(keyspace.hash_seed()));
+      std::string value = model_value(entry, keyspace.hash_seed());
       const ModelEntry model{std::move(value), entry.type(), entry.raw(), entry.expiry_ms(),
                              entry.stamp()};
       const bool added =

@@ -140,6 +140,8 @@ void dump_command(CommandContext& context) {
     context.reply.null();
   } else if (entry->type() == ValueType::kString) {
     context.reply.bulk(storage::dump_string(entry->string()));
+  } else if (entry->type() == ValueType::kStream) {
+    context.reply.error("ERR not supported: DUMP of a stream");
   } else {
     const ValueType type = entry->type();
     context.reply.bulk(storage::dump_collection(type, elements_of(context, entry, type)));

@@ -209,7 +209,8 @@ void sort_elements(CommandContext& context, bool may_store) {
   if (!read_sort_options(context, may_store, options)) return;
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
   if (entry != nullptr &&
-      (entry->type() == ValueType::kString || entry->type() == ValueType::kHash)) {
+      (entry->type() == ValueType::kString || entry->type() == ValueType::kHash ||
+       entry->type() == ValueType::kStream)) {
     return context.reply.error(kWrongType);
   }
   std::vector<Sorted> selected;

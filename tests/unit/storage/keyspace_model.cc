@@ -106,7 +106,7 @@ OwnedEffect RandomEffects::next(const ModelContents& contents) {
   const uint64_t dice = below(100);
   if (below(3) == 0) {
     effect.fields.kind = EffectKind::kChange;
-    effect.fields.type = static_cast<ValueType>(1 + below(4));
+    effect.fields.type = static_cast<ValueType>(1 + below(5));
     effect.fields.raw = below(50) == 0;
     effect.value = random_change(effect.fields.type, below(100),
                                  [this](uint64_t limit) { return below(limit); });

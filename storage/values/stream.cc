@@ -1,0 +1,258 @@
+#include "storage/values/stream.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "storage/disk/byte_order.h"
+#include "storage/values/allocation_size.h"
+#include "storage/values/digest.h"
+#include "storage/values/stream_change.h"
+
+namespace kvorum::storage {
+
+namespace {
+
+Tree tree_by_name() { return {Elements::Order::kName, RowTail::kValue, 0}; }
+
+// Steps that undo are played backwards, so each has its length behind it.
+void end_stream_undo_step(size_t begin, std::string& undo) {
+  char length[sizeof(uint32_t)];
+  store_little_endian(length, static_cast<uint32_t>(undo.size() - begin));
+  undo.append(length, sizeof(length));
+}
+
+// The least name above all that begin with `prefix`. REQUIRES: there is one.
+std::string name_after_prefix(std::string prefix) {
+  while (prefix.back() == '\xff') prefix.pop_back();
+  prefix.back() = static_cast<char>(static_cast<uint8_t>(prefix.back()) + 1);
+  return prefix;
+}
+
+}  // namespace
+
+Stream::Stream(uint64_t seed, std::shared_ptr<DroppedTrees> dropped)
+    : seed_(seed), dropped_(std::move(dropped)), trees_{tree_by_name(), tree_by_name(),
+                                                        tree_by_name(), tree_by_name(),
+                                                        tree_by_name(), tree_by_name()} {
+  append_stream_row(head_, head_row_);
+  Row row;
+  load_row(head_row_.data(), RowTail::kValue, row);
+  row_added(row, head_row_);
+}
+
+Stream::Stream(const Stream& other)
+    : seed_(other.seed_),
+      dropped_(other.dropped_),
+      head_(other.head_),
+      head_row_(other.head_row_),
+      trees_(other.trees_),
+      highest_entry_(other.highest_entry_),
+      hash_(other.hash_),
+      rows_(other.rows_),
+      row_bytes_(other.row_bytes_) {}
+
+Stream::~Stream() {
+  if (dropped_ == nullptr) return;
+  for (Tree& each : trees_) dropped_->add(std::move(each));
+}
+
+Stream::Reference Stream::create(uint64_t seed, std::string_view rows,
+                                 std::shared_ptr<DroppedTrees> dropped) {
+  Reference stream(new Stream(seed, std::move(dropped)));
+  Row row;
+  for (base::LongLoop loop; !rows.empty(); loop.step()) {
+    const auto size =
+        static_cast<size_t>(load_row(rows.data(), RowTail::kValue, row) - rows.data());
+    stream->put(row, rows.substr(0, size), nullptr);
+    rows.remove_prefix(size);
+  }
+  return stream;
+}
+
+LargeValue::Reference Stream::clone() const { return LargeValue::Reference(new Stream(*this)); }
+
+size_t Stream::memory_bytes() const {
+  size_t bytes = allocation_bytes(sizeof(Stream)) + allocation_bytes(head_row_.size());
+  for (const Tree& each : trees_) bytes += each.memory_bytes();
+  return bytes;
+}
+
+void Stream::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const {
+  visit(head_row_);
+  for (const Tree& each : trees_) {
+    if (&each != &tree(StreamPart::kOwned)) each.visit_leaves(visit);
+  }
+}
+
+// --- Reading.
+
+template <typename Part>
+std::optional<Part> Stream::find(std::string_view name) const {
+  const Elements::Place place = tree(part_of(name)).lower_bound(name);
+  if (place.at_end() || place.row().name != name) return std::nullopt;
+  Part part;
+  parse_stream_row(place.row(), part);
+  return part;
+}
+
+template <typename Part>
+StreamRange<Part> Stream::between(std::string_view first, std::string last) const {
+  const Tree& rows = tree(part_of(first));
+  last += '\0';  // the next possible name
+  return {rows, rows.lower_bound(first), rows.rank_of(rows.lower_bound(last))};
+}
+
+StreamRange<StreamEntry> Stream::entries(StreamId first, StreamId last) const {
+  const std::string name = stream_name::entry(first);
+  if (last != kMaxStreamId) return between<StreamEntry>(name, stream_name::entry(last));
+  const Tree& rows = tree(StreamPart::kEntry);
+  return {rows, rows.lower_bound(name), rows.size()};
+}
+
+StreamRange<StreamNode> Stream::nodes(StreamId first, StreamId last) const {
+  if (first == StreamId() && last == kMaxStreamId) {
+    return StreamRange<StreamNode>(tree(StreamPart::kNode));
+  }
+  return between<StreamNode>(stream_name::node(first), stream_name::node(last));
+}
+
+StreamRange<StreamGroup> Stream::groups() const {
+  return StreamRange<StreamGroup>(tree(StreamPart::kGroup));
+}
+
+StreamRange<StreamConsumer> Stream::consumers(std::string_view group) const {
+  const Tree& rows = tree(StreamPart::kConsumer);
+  const std::string prefix = stream_name::consumer(group, "");
+  return {rows, rows.lower_bound(prefix),
+          rows.rank_of(rows.lower_bound(name_after_prefix(prefix)))};
+}
+
+StreamRange<StreamPending> Stream::pending(std::string_view group, StreamId first,
+                                           StreamId last) const {
+  return between<StreamPending>(stream_name::pending(group, first),
+                                stream_name::pending(group, last));
+}
+
+StreamRange<StreamPending> Stream::pending_of(std::string_view group, std::string_view consumer,
+                                              StreamId first, StreamId last) const {
+  return between<StreamPending>(stream_name::owned(group, consumer, first),
+                                stream_name::owned(group, consumer, last));
+}
+
+std::optional<StreamEntry> Stream::find_entry(StreamId id) const {
+  return find<StreamEntry>(stream_name::entry(id));
+}
+
+std::optional<StreamGroup> Stream::find_group(std::string_view name) const {
+  return find<StreamGroup>(stream_name::group(name));
+}
+
+std::optional<StreamConsumer> Stream::find_consumer(std::string_view group,
+                                                    std::string_view name) const {
+  return find<StreamConsumer>(stream_name::consumer(group, name));
+}
+
+std::optional<StreamPending> Stream::find_pending(std::string_view group, StreamId id) const {
+  return find<StreamPending>(stream_name::pending(group, id));
+}
+
+// --- Changing.
+
+void Stream::change(std::string_view change, std::string* undo) {
+  CHECK(!shared());
+  constexpr size_t kUsualUndoBytes = 95;  // enough for XADD
+  if (undo != nullptr && undo->empty()) undo->reserve(kUsualUndoBytes);
+  StreamStep step;
+  for (base::LongLoop loop; !change.empty(); loop.step()) {
+    CHECK(take_stream_step(change, step));
+    if (step.kind == StreamStep::Kind::kPut) {
+      put(step.row, step.bytes, undo);
+    } else {
+      take(step.row.name, step.last_name, undo);
+    }
+  }
+}
+
+void Stream::undo(std::string_view steps) {
+  for (base::LongLoop loop; !steps.empty(); loop.step()) {
+    steps.remove_suffix(sizeof(uint32_t));
+    const auto length = load_little_endian<uint32_t>(steps.data() + steps.size());
+    change(steps.substr(steps.size() - length), nullptr);
+    steps.remove_suffix(length);
+  }
+}
+
+void Stream::put(const Row& row, std::string_view bytes, std::string* undo) {
+  const StreamPart part = part_of(row.name);
+  if (part == StreamPart::kHead) {
+    row_removed(head_row_, undo);
+    head_row_ = bytes;
+    parse_stream_row(row, head_);
+    return row_added(row, bytes);
+  }
+  Tree& rows = tree(part);
+  const bool appended = part == StreamPart::kEntry && row.name > highest_entry_;
+  if (appended) highest_entry_ = row.name;
+  const Elements::Place place = appended ? rows.at_rank(rows.size()) : rows.lower_bound(row.name);
+  if (!place.at_end() && place.row().name == row.name) {
+    row_removed(place.bytes(), undo);
+    rows.replace(place, bytes);
+    return row_added(row, bytes);
+  }
+  if (appended) {
+    rows.insert(place, bytes);
+  } else {
+    rows.insert(bytes);
+  }
+  row_added(row, bytes);
+  if (undo == nullptr) return;
+  const size_t step = undo->size();
+  append_take_step(row.name, *undo);
+  end_stream_undo_step(step, *undo);
+}
+
+void Stream::take(std::string_view first, std::string_view last, std::string* undo) {
+  Tree& rows = tree(part_of(first));
+  bool more = true;
+  for (base::LongLoop loop; more; loop.step()) {
+    const Elements::Place place = rows.lower_bound(first);
+    if (place.at_end() || place.row().name > last) return;
+    more = place.row().name != last;
+    row_removed(place.bytes(), undo);
+    rows.erase(place);
+  }
+}
+
+void Stream::row_added(const Row& row, std::string_view bytes) {
+  hash_ += hash_key(bytes, seed_);
+  row_bytes_ += bytes.size();
+  ++rows_;
+  if (part_of(row.name) != StreamPart::kPending) return;
+  StreamPending pending;
+  parse_stream_row(row, pending);
+  std::string owned;
+  append_owned_row(pending, owned);
+  tree(StreamPart::kOwned).insert(owned);
+}
+
+void Stream::row_removed(std::string_view bytes, std::string* undo) {
+  hash_ -= hash_key(bytes, seed_);
+  row_bytes_ -= bytes.size();
+  --rows_;
+  if (undo != nullptr) {
+    const size_t step = undo->size();
+    *undo += static_cast<char>(StreamStep::Kind::kPut);
+    base::append_long(*undo, bytes);
+    end_stream_undo_step(step, *undo);
+  }
+  Row row;
+  load_row(bytes.data(), RowTail::kValue, row);
+  if (part_of(row.name) != StreamPart::kPending) return;
+  StreamPending pending;
+  parse_stream_row(row, pending);
+  Tree& owned = tree(StreamPart::kOwned);
+  owned.erase(owned.lower_bound(stream_name::owned(pending.group, pending.consumer, pending.id)));
+}
+
+}  // namespace kvorum::storage

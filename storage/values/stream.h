@@ -1,0 +1,103 @@
+// The value of a stream: its head, and one tree of rows (stream_rows.h) for each other kind of
+// part. A clone shares the trees. It never lies in its entry, and stays when its last entry goes.
+//
+// Every row is well-formed. That rows agree with each other (a pending entry's consumer exists, no
+// entry is above the last ID) is up to who writes them; readers must not crash if they do not.
+//
+// Thread: as LargeValue.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/values/dropped_trees.h"
+#include "storage/values/large_value.h"
+#include "storage/values/stream_range.h"
+#include "storage/values/stream_rows.h"
+#include "storage/values/tree.h"
+
+namespace kvorum::storage {
+
+class Stream final : public LargeValue {
+ public:
+  using Reference = std::unique_ptr<Stream, Release>;
+
+  // REQUIRES: are_stream_rows(), or none. Of rows with one name the last counts.
+  // `dropped`: where its trees go at the end; null: they are destroyed at once.
+  static Reference create(uint64_t seed, std::string_view rows,
+                          std::shared_ptr<DroppedTrees> dropped = nullptr);
+
+  [[nodiscard]] LargeValue::Reference clone() const override;
+  [[nodiscard]] uint64_t hash() const override { return hash_; }
+  [[nodiscard]] uint64_t size() const override { return rows_; }  // of all parts: see length()
+  [[nodiscard]] size_t memory_bytes() const override;
+  [[nodiscard]] uint64_t encoded_bytes() const override { return row_bytes_; }
+  // In the order of the rows' names.
+  void visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const override;
+
+  // --- Reading. What is returned is valid until the stream changes. Ranges include both ends, and
+  // are ordered by ID or by name.
+  [[nodiscard]] const StreamHead& head() const { return head_; }
+  [[nodiscard]] uint64_t length() const { return tree(StreamPart::kEntry).size(); }
+  [[nodiscard]] StreamRange<StreamEntry> entries(StreamId first = {},
+                                                 StreamId last = kMaxStreamId) const;
+  // By their first IDs; without the head's open node.
+  [[nodiscard]] StreamRange<StreamNode> nodes(StreamId first = {},
+                                              StreamId last = kMaxStreamId) const;
+  [[nodiscard]] StreamRange<StreamGroup> groups() const;
+  [[nodiscard]] StreamRange<StreamConsumer> consumers(std::string_view group) const;
+  [[nodiscard]] StreamRange<StreamPending> pending(std::string_view group, StreamId first = {},
+                                                   StreamId last = kMaxStreamId) const;
+  [[nodiscard]] StreamRange<StreamPending> pending_of(std::string_view group,
+                                                      std::string_view consumer,
+                                                      StreamId first = {},
+                                                      StreamId last = kMaxStreamId) const;
+  [[nodiscard]] std::optional<StreamEntry> find_entry(StreamId id) const;
+  [[nodiscard]] std::optional<StreamGroup> find_group(std::string_view name) const;
+  [[nodiscard]] std::optional<StreamConsumer> find_consumer(std::string_view group,
+                                                            std::string_view name) const;
+  [[nodiscard]] std::optional<StreamPending> find_pending(std::string_view group,
+                                                          StreamId id) const;
+
+  // Appends to `undo`, unless null, what takes the change back.
+  // REQUIRES: !shared(), is_stream_change().
+  void change(std::string_view change, std::string* undo);
+  // REQUIRES: `steps` are what change() appended, and nothing has changed since.
+  void undo(std::string_view steps);
+
+ private:
+  Stream(uint64_t seed, std::shared_ptr<DroppedTrees> dropped);
+  Stream(const Stream& other);
+  ~Stream() override;
+
+  Tree& tree(StreamPart part) { return trees_[static_cast<size_t>(part) - 1]; }
+  [[nodiscard]] const Tree& tree(StreamPart part) const {
+    return trees_[static_cast<size_t>(part) - 1];
+  }
+  template <typename Part>
+  [[nodiscard]] std::optional<Part> find(std::string_view name) const;
+  template <typename Part>
+  [[nodiscard]] StreamRange<Part> between(std::string_view first, std::string last) const;
+
+  void put(const Row& row, std::string_view bytes, std::string* undo);
+  void take(std::string_view first, std::string_view last, std::string* undo);
+  // These keep the hash, the sizes and the rows of kOwned up to date.
+  void row_added(const Row& row, std::string_view bytes);
+  void row_removed(std::string_view bytes, std::string* undo);
+
+  const uint64_t seed_;
+  const std::shared_ptr<DroppedTrees> dropped_;
+  StreamHead head_;
+  std::string head_row_;
+  std::array<Tree, static_cast<size_t>(StreamPart::kOwned)> trees_;
+  std::string highest_entry_;  // no entry's name is higher: a new one is appended without a search
+  uint64_t hash_ = 0;
+  uint64_t rows_ = 0;
+  uint64_t row_bytes_ = 0;
+};
+
+}  // namespace kvorum::storage

@@ -1,0 +1,81 @@
+// Consecutive parts of one kind in a stream, to count and to read. A view: valid until the stream
+// changes. Any thread.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+
+#include "base/long_work.h"
+#include "storage/values/elements.h"
+#include "storage/values/stream_rows.h"
+
+namespace kvorum::storage {
+
+template <typename Part>
+class StreamRange {
+ public:
+  explicit StreamRange(const Elements& rows) : StreamRange(rows, rows.begin(), rows.size()) {}
+  // From `first` up to the row before the one with rank `end`.
+  StreamRange(const Elements& rows, const Elements::Place& first, uint64_t end)
+      : rows_(&rows),
+        first_(first),
+        rank_(rows.rank_of(first)),
+        size_(end - std::min(end, rank_)) {}
+
+  [[nodiscard]] uint64_t size() const { return size_; }
+  [[nodiscard]] bool empty() const { return size_ == 0; }
+  // No more than the first `count`.
+  [[nodiscard]] StreamRange first(uint64_t count) const {
+    StreamRange range = *this;
+    range.size_ = std::min(size_, count);
+    return range;
+  }
+  // REQUIRES: there is such a part.
+  [[nodiscard]] Part front() const { return parse(first_.row()); }
+  [[nodiscard]] Part at(uint64_t index) const { return parse(rows_->at_rank(rank_ + index).row()); }
+  [[nodiscard]] Part back() const { return at(size_ - 1); }
+
+  // A loop over the range calls the keep-alive.
+  class Iterator {
+   public:
+    Iterator(const Elements::Place& place, uint64_t left) : place_(place), left_(left) {}
+    Part operator*() const { return parse(place_.row()); }
+    void operator++() {
+      if (--left_ != 0) place_.next();
+      loop_.step();
+    }
+    bool operator==(std::default_sentinel_t) const { return left_ == 0; }
+
+   private:
+    Elements::Place place_;
+    uint64_t left_;
+    base::LongLoop loop_;
+  };
+  [[nodiscard]] Iterator begin() const { return {first_, size_}; }
+  [[nodiscard]] std::default_sentinel_t end() const { return {}; }
+
+  // Calls visit(const Part&) for the last `count`, the last one first. REQUIRES: count <= size().
+  template <typename Visit>
+  void visit_backwards(uint64_t count, Visit visit) const {
+    base::LongLoop loop;
+    rows_->visit_backwards(rank_ + size_, count, [&](const Row& row) {
+      visit(parse(row));
+      loop.step();
+    });
+  }
+
+ private:
+  static Part parse(const Row& row) {
+    Part part;
+    parse_stream_row(row, part);
+    return part;
+  }
+
+  const Elements* rows_;
+  Elements::Place first_;
+  uint64_t rank_;
+  uint64_t size_;
+};
+
+}  // namespace kvorum::storage
