@@ -1,12 +1,19 @@
 // The wall clock of one node, which the nemesis steps. The node runs with shifted_clock.cc.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
 #include "tests/integration/process.h"
 
 namespace kvorum::chaos {
+
+// The machine's own wall clock, in Unix milliseconds.
+inline int64_t true_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
 
 // Any thread.
 class WallClock {

@@ -29,11 +29,6 @@ void sleep_ms(int64_t ms) { std::this_thread::sleep_for(std::chrono::millisecond
 
 int64_t number(const std::string& text) { return base::parse_integer<int64_t>(text).value_or(-9); }
 
-int64_t true_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
 class WrongClockTest : public testing::Test {
  protected:
   void start(int nodes) {
