@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "storage/keyspace/entry_access.h"
+#include "storage/values/inline_rows.h"
 #include "storage/values/stream.h"
 
 namespace kvorum::storage {
@@ -75,6 +76,17 @@ EntryPtr EntryAccess::make_collection(const Fields& fields, Collection::Referenc
   EntryPtr entry = allocate(fields, false, run.size());
   std::memcpy(value_bytes(*entry), run.data(), run.size());
   return entry;
+}
+
+EntryPtr EntryAccess::make_changed(const Fields& fields, std::string_view rows,
+                                   std::string_view change, uint64_t hash_seed,
+                                   const Collection::Dropped& dropped) {
+  if (InlineRows few(fields.type, rows); few.change(change)) {
+    return few.rows().empty() ? nullptr : make(fields, few.rows());
+  }
+  auto collection = Collection::create(fields.type, hash_seed, rows, dropped);
+  collection->change(change, nullptr);
+  return collection->size() == 0 ? nullptr : make_collection(fields, std::move(collection));
 }
 
 EntryPtr EntryAccess::make_large(const Fields& fields, LargeValue::Reference value) {

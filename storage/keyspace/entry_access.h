@@ -28,6 +28,9 @@ class EntryAccess {
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
                                Collection::Dropped dropped = nullptr);
   static EntryPtr make_collection(const Fields& fields, Collection::Reference collection);
+  // What a change makes of the rows of an inline collection, or of none. Null: no row is left.
+  static EntryPtr make_changed(const Fields& fields, std::string_view rows, std::string_view change,
+                               uint64_t hash_seed, const Collection::Dropped& dropped);
 
   // `bytes` put into `old` at `offset`, `length` bytes in all, a gap filled with zeros.
   // REQUIRES: offset + bytes.size() <= length.

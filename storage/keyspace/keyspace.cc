@@ -224,20 +224,17 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   if (known && EntryAccess::is_large(*entry)) {
     return change_in_place(effect, prefix, *entry, stamp, inverse);
   }
-  auto collection =
-      Collection::create(effect.type, hash_seed_,
-                         known ? EntryAccess::inline_value(*entry) : std::string_view(), dropped_);
-  collection->change(effect.value, nullptr);
-  if (collection->size() == 0) {
+  const bool raw = effect.raw || (known && entry->raw());
+  const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
+  EntryPtr changed =
+      EntryAccess::make_changed({effect.key, effect.type, raw, expiry_ms, stamp},
+                                known ? EntryAccess::inline_value(*entry) : std::string_view(),
+                                effect.value, hash_seed_, dropped_);
+  if (changed == nullptr) {
     if (known) take(effect.database, prefix, effect.key, nullptr, inverse);
     return known;
   }
-  const bool raw = effect.raw || (known && entry->raw());
-  const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
-  put(effect.database, prefix,
-      EntryAccess::make_collection({effect.key, effect.type, raw, expiry_ms, stamp},
-                                   std::move(collection)),
-      false, inverse);
+  put(effect.database, prefix, std::move(changed), false, inverse);
   return false;
 }
 

@@ -79,6 +79,14 @@ void begin_exchange(uint64_t rank, uint64_t removed, std::string& change) {
   change.append(head, static_cast<size_t>(end - head));
 }
 
+ExchangedRange take_exchanged_range(std::string_view& change, uint64_t size) {
+  ExchangedRange range;
+  CHECK(take_varint(change, range.rank) && take_varint(change, range.removed));
+  range.rank = std::min(range.rank, size);
+  range.removed = std::min(range.removed, size - range.rank);
+  return range;
+}
+
 bool is_collection(ValueType type) {
   return type >= ValueType::kHash && type <= ValueType::kSortedSet;
 }
@@ -304,54 +312,55 @@ RowsHash Collection::sum_from(uint64_t rank, uint64_t rows) const {
   return result;
 }
 
-// The hash is P + shift(M, rank) + shift(S, rank + M's rows): what is before, in and behind the
-// rows that go. M and what takes its place are known; of P and S the shorter is counted, and only
-// where the number of rows between them changes.
-uint64_t Collection::exchanged_hash(uint64_t rank, const RowsHash& gone,
-                                    const RowsHash& added) const {
+// Counts the rows between `rank` and the nearest place where the answer is known: either end, or
+// where the last change was. So changes that go along the list, as those of LREM do, read it once.
+uint64_t Collection::hash_before(uint64_t rank) const {
+  const auto distance = [rank](const RowsHash& front) {
+    return std::max(rank, front.rows) - std::min(rank, front.rows);
+  };
+  RowsHash known;
+  for (const RowsHash& other : {known_front_, RowsHash{hash_, rows_.size()}}) {
+    if (distance(other) < distance(known)) known = other;
+  }
+  if (known.rows == rank) return known.hash;
+  const uint64_t first = std::min(rank, known.rows);
+  const uint64_t between =
+      list_hash::shift(sum_from(first, distance(known)).hash, static_cast<int64_t>(first));
+  return rank > known.rows ? list_hash::add(known.hash, between)
+                           : list_hash::subtract(known.hash, between);
+}
+
+// The hash has three parts: the rows before `rank`, those that are exchanged, and those behind. The
+// first and the last only have to be told apart if those behind move.
+void Collection::exchange(std::string_view change, std::string* undo) {
   using list_hash::add;
   using list_hash::shift;
   using list_hash::subtract;
-  const uint64_t behind = rows_.size() - rank - gone.rows;
-  const uint64_t others = subtract(hash_, shift(gone.hash, static_cast<int64_t>(rank)));
-  uint64_t before = others;
-  if (behind != 0 && gone.rows != added.rows) {
-    const uint64_t end = rank + gone.rows;
-    before = rank <= behind
-                 ? sum_from(0, rank).hash
-                 : subtract(others, shift(sum_from(end, behind).hash, static_cast<int64_t>(end)));
-  }
-  const int64_t moved = static_cast<int64_t>(added.rows) - static_cast<int64_t>(gone.rows);
-  return add(add(before, shift(added.hash, static_cast<int64_t>(rank))),
-             shift(subtract(others, before), moved));
-}
-
-void Collection::exchange(std::string_view change, std::string* undo) {
-  uint64_t rank = 0;
-  uint64_t removed = 0;
-  CHECK(take_varint(change, rank) && take_varint(change, removed));
-  rank = std::min(rank, rows_.size());
-  removed = std::min(removed, rows_.size() - rank);
+  const auto [rank, removed] = take_exchanged_range(change, rows_.size());
   const RowsHash added = sum_of_run(change, seed_);
+  const int64_t moved = static_cast<int64_t>(added.rows) - static_cast<int64_t>(removed);
+  const bool rest_moves = moved != 0 && rank + removed < rows_.size();
+  if (rest_moves) known_front_ = {hash_before(rank), rank};
+  if (known_front_.rows > rank) known_front_ = {};
+
   const size_t step = undo == nullptr ? 0 : undo->size();
   if (undo != nullptr) begin_exchange(rank, added.rows, *undo);
-  RowsHash gone;
-  uint64_t factor = 1;
-  base::LongLoop loop;
-  Place place = rows_.at_rank(rank);
-  for (; gone.rows < removed; place.next(), loop.step()) {
-    const std::string_view row = place.bytes();
-    add_to_sum(hash_row(row, seed_), factor, gone);
-    row_bytes_ -= row.size();
-    if (undo != nullptr) base::append_long(*undo, row);
-  }
+  auto next = static_cast<int64_t>(rank);
+  rows_.erase(rank, removed, [&](std::string_view run) {
+    const RowsHash gone = sum_of_run(run, seed_);
+    hash_ = subtract(hash_, shift(gone.hash, next));
+    next += static_cast<int64_t>(gone.rows);
+    row_bytes_ -= run.size();
+    if (undo != nullptr) base::append_long(*undo, run);
+  });
   if (undo != nullptr) end_step(step, *undo);
-  hash_ = exchanged_hash(rank, gone, added);
+  if (rest_moves) hash_ = add(known_front_.hash, shift(subtract(hash_, known_front_.hash), moved));
+
+  hash_ = add(hash_, shift(added.hash, static_cast<int64_t>(rank)));
   row_bytes_ += change.size();
-  for (uint64_t i = 0; i < removed; ++i, loop.step()) rows_.erase(rows_.at_rank(rank));
-  uint64_t next = rank;
+  uint64_t at = rank;
   for_each_row(change, RowTail::kNothing,
-               [&](std::string_view row) { rows_.insert(rows_.at_rank(next++), row); });
+               [&](std::string_view row) { rows_.insert(rows_.at_rank(at++), row); });
 }
 
 }  // namespace kvorum::storage

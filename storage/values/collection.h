@@ -34,6 +34,13 @@ void begin_put(std::string& change);
 void begin_take(std::string& change);
 void begin_exchange(uint64_t rank, uint64_t removed, std::string& change);
 
+// Reads what begin_exchange() has written behind the kind, for a list of `size` rows.
+struct ExchangedRange {
+  uint64_t rank = 0;
+  uint64_t removed = 0;
+};
+[[nodiscard]] ExchangedRange take_exchanged_range(std::string_view& change, uint64_t size);
+
 [[nodiscard]] bool is_collection(ValueType type);
 // What is behind the names of the type's rows.
 [[nodiscard]] RowTail row_tail(ValueType type);
@@ -95,8 +102,8 @@ class Collection final : public LargeValue {
   void insert(std::string_view row);
   void erase(const Elements::Place& place);
   [[nodiscard]] RowsHash sum_from(uint64_t rank, uint64_t rows) const;
-  [[nodiscard]] uint64_t exchanged_hash(uint64_t rank, const RowsHash& gone,
-                                        const RowsHash& added) const;
+  // The hash of a list that ends before this rank.
+  [[nodiscard]] uint64_t hash_before(uint64_t rank) const;
   // A sorted set gets its second tree when it outgrows one leaf.
   void index_names();
 
@@ -107,6 +114,7 @@ class Collection final : public LargeValue {
   Tree names_;  // of a sorted set with more than one leaf
   uint64_t hash_ = 0;
   uint64_t row_bytes_ = 0;
+  RowsHash known_front_;  // of a list: the rows before the last change
 };
 
 }  // namespace kvorum::storage

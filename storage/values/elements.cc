@@ -20,8 +20,83 @@ uint64_t ordered_bits(double score) {
 // The first bytes of a name, in the order of names.
 uint64_t prefix_bits(std::string_view name) {
   uint64_t bits = 0;
-  if (!name.empty()) std::memcpy(&bits, name.data(), std::min(name.size(), sizeof(bits)));
+  if (name.size() >= sizeof(bits)) {
+    std::memcpy(&bits, name.data(), sizeof(bits));
+  } else if (!name.empty()) {
+    std::memcpy(&bits, name.data(), name.size());
+  }
   return __builtin_bswap64(bits);
+}
+
+// A node is read from front to back, or searched by halves: either way each cache line would be
+// asked for only when the one before it has come. This asks for all of them at once.
+void prefetch_node(const TreeNode* node) {
+  constexpr size_t kLineBytes = 64;
+  constexpr size_t kUsualNodeBytes = 768;
+  for (size_t at = 0; at < kUsualNodeBytes; at += kLineBytes) {
+    __builtin_prefetch(reinterpret_cast<const char*>(node) + at);
+  }
+}
+
+// Goes past `rows` rows, or up to `end`. Returns how many it has passed.
+uint64_t skip_rows(const char*& from, const char* end, RowTail tail, uint64_t rows) {
+  const char* at = from;
+  uint64_t left = rows;
+  // Names often have one length, such as that of an id. As long as they do, the processor need not
+  // wait for each length to know where the next row is.
+  if (at < end && tail != RowTail::kValue && static_cast<uint8_t>(*at) < row_format::kLong) {
+    const char length = *at;
+    Row row;
+    const ptrdiff_t stride = load_row(at, tail, row) - at;
+    for (; left > 0 && at < end && *at == length; --left) at += stride;
+  }
+  for (Row row; left > 0 && at < end; --left) at = load_row(at, tail, row);
+  from = at;
+  return rows - left;
+}
+
+uint64_t count_rows(const char* begin, const char* end, RowTail tail) {
+  return skip_rows(begin, end, tail, UINT64_MAX);
+}
+
+// `end` if there is none.
+template <typename Property>
+const char* first_row_with(const char* at, const char* end, RowTail tail, Property has) {
+  for (Row row; at < end;) {
+    const char* next = load_row(at, tail, row);
+    if (has(row)) break;
+    at = next;
+  }
+  return at;
+}
+
+// Compares both ends first: that tells nearly all names apart, without a call.
+bool same_name(std::string_view a, std::string_view b) {
+  if (a.size() != b.size()) return false;
+  if (a.size() >= sizeof(uint32_t)) {
+    const auto same_word = [&](size_t at) {
+      return load_little_endian<uint32_t>(&a[at]) == load_little_endian<uint32_t>(&b[at]);
+    };
+    if (!same_word(a.size() - sizeof(uint32_t)) || !same_word(0)) return false;
+  }
+  return a == b;
+}
+
+// The child that has the row with this rank; the last one if there is no such row. `rank` becomes
+// the rank within that child. `rows`: below the node.
+uint32_t child_at_rank(TreeNode& node, uint64_t rows, uint64_t& rank) {
+  const TreeNode::Child* children = node.children();
+  uint32_t at = 0;
+  if (rank < rows / 2) {
+    while (rank >= children[at].rows) rank -= children[at++].rows;
+    return at;
+  }
+  at = node.count;
+  do {
+    rows -= children[--at].rows;
+  } while (rows > rank);
+  rank -= rows;
+  return at;
 }
 
 }  // namespace
@@ -75,22 +150,20 @@ Elements::Place Elements::start() const {
 
 uint64_t Elements::size() const {
   if (root_ != nullptr) return rows_;
-  uint64_t rows = 0;
-  const char* at = flat_.data();
-  for (Row row; at < flat_.data() + flat_.size(); ++rows) at = load_row(at, tail_, row);
-  return rows;
+  return count_rows(flat_.data(), flat_.data() + flat_.size(), tail_);
 }
 
 Elements::Place Elements::at_rank(uint64_t rank) const {
   Place place = start();
   if (root_ != nullptr) {
-    while (place.leaf()->level > 0) {
-      Place::Step& step = place.way_[place.levels_ - 1];
-      const TreeNode::Child* children = step.node->children();
-      while (step.at + 1 < step.node->count && rank >= children[step.at].rows) {
-        rank -= children[step.at++].rows;
-      }
-      place.way_[place.levels_++] = {children[step.at].node, 0};
+    uint64_t rows = rows_;
+    for (TreeNode* node = root_; node->level > 0;) {
+      const uint32_t at = child_at_rank(*node, rows, rank);
+      rows = node->children()[at].rows;
+      node = node->children()[at].node;
+      prefetch_node(node);
+      place.way_[place.levels_ - 1].at = at;
+      place.way_[place.levels_++] = {node, 0};
     }
     place.descend();
     if (rank >= place.leaf()->count) {
@@ -98,7 +171,7 @@ Elements::Place Elements::at_rank(uint64_t rank) const {
       return place;
     }
   }
-  for (; rank > 0 && !place.at_end(); --rank) place.at_ += place.bytes().size();
+  skip_rows(place.at_, place.end_, tail_, rank);
   return place;
 }
 
@@ -108,9 +181,7 @@ uint64_t Elements::rank_of(const Place& place) const {
     const Place::Step& step = place.way_[level];
     for (uint32_t i = 0; i < step.at; ++i) rank += step.node->children()[i].rows;
   }
-  const char* at = place.begin_;
-  for (Row row; at < place.at_; ++rank) at = load_row(at, tail_, row);
-  return rank;
+  return rank + count_rows(place.begin_, place.at_, tail_);
 }
 
 uint64_t Elements::key_of(const Row& row) const {
@@ -127,8 +198,8 @@ uint64_t Elements::key_of(const Row& row) const {
   return 0;
 }
 
-bool Elements::is_before(const Row& row, uint64_t key, std::string_view name) const {
-  const uint64_t own = key_of(row);
+inline bool Elements::is_before(const Row& row, uint64_t key, std::string_view name) const {
+  const uint64_t own = order_ == Order::kScore ? ordered_bits(row.score) : prefix_bits(row.name);
   return own < key || (own == key && row.name < name);
 }
 
@@ -136,10 +207,10 @@ bool Elements::is_before(const Row& row, uint64_t key, std::string_view name) co
 uint32_t Elements::child_for(TreeNode& node, uint64_t key, std::string_view name) const {
   const TreeNode::Child* children = node.children();
   uint32_t first = 0;
-  for (uint32_t end = node.count; end - first > 1;) {
-    const uint32_t middle = first + (end - first) / 2;
+  for (uint32_t left = node.count; left > 1; left -= left / 2) {
+    const uint32_t middle = first + left / 2;
     bool right = children[middle].least < key;
-    if (children[middle].least == key) {
+    if (children[middle].least == key) [[unlikely]] {
       right = order_ == Order::kHash;
       if (!right) {
         Place begin;
@@ -149,7 +220,7 @@ uint32_t Elements::child_for(TreeNode& node, uint64_t key, std::string_view name
         right = is_before(begin.row(), key, name);
       }
     }
-    (right ? first : end) = middle;
+    first += (left / 2) & -uint32_t{right};  // no branch: half of them would be mispredicted
   }
   return first;
 }
@@ -161,6 +232,7 @@ Elements::Place Elements::leaf_for(uint64_t key, std::string_view name) const {
     Place::Step& step = place.way_[place.levels_ - 1];
     step.at = child_for(*step.node, key, name);
     place.way_[place.levels_++] = {step.node->children()[step.at].node, 0};
+    prefetch_node(place.leaf());
   }
   place.descend();
   return place;
@@ -168,18 +240,15 @@ Elements::Place Elements::leaf_for(uint64_t key, std::string_view name) const {
 
 Elements::Place Elements::find(std::string_view name) const {
   Place place = root_ == nullptr ? start() : leaf_for(hash_key(name, seed_), name);
-  Row row;
-  while (!place.at_end()) {
-    const char* next = load_row(place.at_, tail_, row);
-    if (row.name == name) break;
-    place.at_ = next;
-  }
+  place.at_ = first_row_with(place.at_, place.end_, tail_,
+                             [name](const Row& row) { return same_name(row.name, name); });
   return place;
 }
 
 Elements::Place Elements::sorted_place(uint64_t key, std::string_view name) const {
   Place place = leaf_for(key, name);
-  while (!place.at_end() && is_before(place.row(), key, name)) place.at_ += place.bytes().size();
+  place.at_ = first_row_with(place.at_, place.end_, tail_,
+                             [&](const Row& row) { return !is_before(row, key, name); });
   return place;
 }
 
@@ -192,6 +261,7 @@ Elements::Place Elements::lower_bound(double score, std::string_view name) const
 
 std::vector<Elements::Hashed> Elements::by_hash(const Place& place) const {
   std::vector<Hashed> rows;
+  rows.reserve(count_rows(place.begin_, place.end_, tail_));
   for (const char* at = place.begin_; at < place.end_;) {
     Hashed& each = rows.emplace_back();
     const char* next = load_row(at, tail_, each.row);

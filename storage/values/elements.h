@@ -33,7 +33,22 @@ class Elements {
   // A row, or the end.
   class Place {
    public:
+    // Only the steps in use are initialised and copied: every command makes several places.
+    Place() {}
+    Place(const Place& other) { *this = other; }
+    Place& operator=(const Place& other) {
+      levels_ = other.levels_;
+      for (size_t level = 0; level < levels_; ++level) way_[level] = other.way_[level];
+      begin_ = other.begin_;
+      at_ = other.at_;
+      end_ = other.end_;
+      tail_ = other.tail_;
+      return *this;
+    }
+
     [[nodiscard]] bool at_end() const { return at_ == end_; }
+    // Bytes before the place in its run or leaf.
+    [[nodiscard]] size_t offset() const { return static_cast<size_t>(at_ - begin_); }
     // REQUIRES: !at_end(), as for all below.
     [[nodiscard]] Row row() const {
       Row row;
@@ -54,8 +69,8 @@ class Elements {
     friend class Tree;
     static constexpr size_t kMaxLevels = 12;
     struct Step {
-      TreeNode* node = nullptr;
-      uint32_t at = 0;  // the child's index
+      TreeNode* node;
+      uint32_t at;  // the child's index
     };
 
     // Goes down to the leaf on the left of what the last step names.
@@ -65,7 +80,6 @@ class Elements {
     // To the beginning of the leaf before this one. REQUIRES: there is one.
     void previous_leaf();
     [[nodiscard]] TreeNode* leaf() const { return way_[levels_ - 1].node; }
-    [[nodiscard]] size_t offset() const { return static_cast<size_t>(at_ - begin_); }
 
     std::array<Step, kMaxLevels> way_;  // from the root to the leaf
     size_t levels_ = 0;                 // 0: there is no tree
@@ -129,6 +143,7 @@ class Elements {
  private:
   static constexpr int kHashBitsUnused = 12;
 
+  // REQUIRES: order kScore or kName.
   [[nodiscard]] bool is_before(const Row& row, uint64_t key, std::string_view name) const;
   [[nodiscard]] uint32_t child_for(TreeNode& node, uint64_t key, std::string_view name) const;
 };
@@ -137,8 +152,12 @@ class Elements {
 template <typename Visit>
 void Elements::visit_backwards(uint64_t end, uint64_t count, Visit visit) const {
   if (count == 0) return;
-  std::vector<Row> rows;
   Place leaf = at_rank(end - 1);
+  if (count == 1) {
+    visit(static_cast<const Row&>(leaf.row()));
+    return;
+  }
+  std::vector<Row> rows;
   const char* stop = leaf.at_ + leaf.bytes().size();
   for (;; leaf.previous_leaf(), stop = leaf.end_) {
     for (const char* at = leaf.begin_; at < stop;) at = load_row(at, tail_, rows.emplace_back());

@@ -3,7 +3,10 @@
 // list is. Pure functions, any thread.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <utility>
 
 namespace kvorum::storage::list_hash {
 
@@ -31,11 +34,27 @@ inline constexpr uint64_t kBase = 0x16a09e667f3bcc90;  // B: any number below th
 inline constexpr uint64_t kInverse = power(kBase, kPrime - 2);
 static_assert(multiply(kBase, kInverse) == 1);
 
+// kPowers[i][digit] is B to the power of digit · 256^i.
+inline constexpr auto kPowers = [] {
+  std::array<std::array<uint64_t, 256>, sizeof(uint64_t)> powers{};
+  uint64_t unit = kBase;
+  for (auto& digits : powers) {
+    uint64_t next = 1;
+    for (uint64_t& each : digits) each = std::exchange(next, multiply(next, unit));
+    unit = next;
+  }
+  return powers;
+}();
+
 // `sum` with all its elements `places` further back; to the front if that is negative.
 [[nodiscard]] constexpr uint64_t shift(uint64_t sum, int64_t places) {
-  if (places == 0 || sum == 0) return sum;
-  return multiply(sum, places > 0 ? power(kBase, static_cast<uint64_t>(places))
-                                  : power(kInverse, static_cast<uint64_t>(-places)));
+  if (sum == 0) return 0;
+  if (places < 0) return multiply(sum, power(kInverse, static_cast<uint64_t>(-places)));
+  for (size_t i = 0; places != 0; ++i, places >>= 8) {
+    sum = multiply(sum, kPowers[i][static_cast<uint8_t>(places)]);
+  }
+  return sum;
 }
+static_assert(shift(1, 0x123456789a) == power(kBase, 0x123456789a));
 
 }  // namespace kvorum::storage::list_hash

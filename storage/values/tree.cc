@@ -119,6 +119,19 @@ void Tree::erase(const Place& place) {
   splice(at, place.bytes().size(), {}, -1);
 }
 
+void Tree::erase(uint64_t rank, uint64_t rows, absl::FunctionRef<void(std::string_view)> visit) {
+  for (base::LongLoop loop; rows > 0;) {
+    Place place = at_rank(rank);
+    const char* end = place.at_;
+    int taken = 0;
+    for (Row row; rows > 0 && end < place.end_; --rows, ++taken) end = load_row(end, tail_, row);
+    const auto bytes = static_cast<size_t>(end - place.at_);
+    visit({place.at_, bytes});
+    splice(place, bytes, {}, -taken);
+    loop.step(static_cast<size_t>(taken));
+  }
+}
+
 // A row that fills a leaf alone is not copied to make room beside it.
 bool Tree::put_beside(Place& place, std::string_view bytes) {
   Node* large = place.leaf();
@@ -178,12 +191,12 @@ Tree::Side Tree::side_of(const Place& place) {
 }
 
 void Tree::splice(Place& place, size_t removed, std::string_view row, int change) {
-  const Side side = side_of(place);
   make_writable(place);
   const size_t level = place.levels_ - 1;
   const size_t before = place.leaf()->bytes;
   const size_t offset = place.offset();
   const size_t after = before - removed + row.size();
+  const Side side = after > kLeafBytes ? side_of(place) : Side::kInside;
   reserve(place, level, std::max(before, after));
   {
     Node& leaf = *place.leaf();

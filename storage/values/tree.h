@@ -43,6 +43,9 @@ class Tree : public Elements {
   // Puts the row in the place of another. REQUIRES: the name stays, and in order kScore the score.
   void replace(const Place& place, std::string_view row);
   void erase(const Place& place);
+  // So many rows from this rank on, a leaf at a time. `visit` sees each run of rows before it goes.
+  // REQUIRES: they are there.
+  void erase(uint64_t rank, uint64_t rows, absl::FunctionRef<void(std::string_view)> visit);
 
   // Frees up to `max` nodes, for trees that are too large to be destroyed at once. True: more are
   // left. Nothing else may be done with the tree afterwards.

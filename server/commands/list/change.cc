@@ -18,8 +18,9 @@ using storage::ValueType;
 
 namespace {
 
-// A command makes no more changes than this.
-constexpr size_t kMaxRemovals = 64;
+// The changes of one command repeat its key for about so many bytes at most.
+constexpr size_t kMaxRepeatedBytes = size_t{1} << 20;
+constexpr size_t kChangeOverheadBytes = 128;
 
 // What LREM takes away: neighbours make one range, and the ranges are in the order of the list.
 // `count`: at most so many, from the end of the list if it is negative; 0: all.
@@ -45,16 +46,17 @@ std::vector<ListRange> find_equal(const Elements& elements, int64_t count,
 }
 
 // Ranges with no more elements between them than this are taken away by one change, which puts
-// back what was between them. It logs more than a change for each range. But a change in the
-// middle of a long list also takes its time, so there must not be too many.
-uint64_t joined_distance(const std::vector<ListRange>& ranges) {
-  if (ranges.size() <= kMaxRemovals) return 0;
+// back what was between them. It logs more than a change for each range. But every change repeats
+// the key and has an inverse of its own, so there must not be too many.
+uint64_t joined_distance(const std::vector<ListRange>& ranges, std::string_view key) {
+  const size_t most = 2 + kMaxRepeatedBytes / (key.size() + kChangeOverheadBytes);
+  if (ranges.size() <= most) return 0;
   std::vector<uint64_t> distances;
   distances.reserve(ranges.size() - 1);
   for (size_t i = 1; i < ranges.size(); ++i) {
     distances.push_back(ranges[i].first - ranges[i - 1].end());
   }
-  const auto widest = distances.begin() + (kMaxRemovals - 1);
+  const auto widest = distances.begin() + static_cast<ptrdiff_t>(most - 1);
   std::nth_element(distances.begin(), widest, distances.end(), std::greater<>());
   return *widest;
 }
@@ -63,7 +65,7 @@ uint64_t joined_distance(const std::vector<ListRange>& ranges) {
 void remove_ranges(CommandContext& context, const Entry* entry, std::vector<ListRange> ranges,
                    CollectionEvent event) {
   const std::string_view key = context.arguments[1];
-  const uint64_t distance = joined_distance(ranges);
+  const uint64_t distance = joined_distance(ranges, key);
   while (!ranges.empty()) {
     size_t first = ranges.size() - 1;
     while (first > 0 && ranges[first].first - ranges[first - 1].end() <= distance) --first;

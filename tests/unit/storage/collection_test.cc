@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/values/inline_rows.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/random.h"
 
@@ -72,6 +73,50 @@ TEST_P(CollectionTest, WhatIsTakenBackIsAsBefore) {
     }
     EXPECT_EQ(collection->size(), 0u);
     EXPECT_EQ(collection->memory_bytes(), Collection::create(type, kHashSeed, {})->memory_bytes());
+  }
+}
+
+TEST_P(CollectionTest, InlineRowsChangeAsATreeDoes) {
+  for (const ValueType type :
+       {ValueType::kHash, ValueType::kSet, ValueType::kList, ValueType::kSortedSet}) {
+    std::string rows;
+    int compared = 0;
+    for (int i = 0; i < 500; ++i) {
+      const auto tree = Collection::create(type, kHashSeed, rows);
+      const std::string change =
+          random_change(type, tree->size(), [this](uint64_t n) { return random_.below(n); });
+      InlineRows few(type, rows);
+      if (!few.change(change)) continue;
+      tree->change(change, nullptr);
+      rows = few.rows();
+      ASSERT_EQ(rows, contents_of(*tree));
+      ++compared;
+    }
+    EXPECT_GT(compared, 50);
+  }
+}
+
+TEST_P(CollectionTest, AListKeepsItsHashThroughExchangesOfLongRanges) {
+  const auto list = Collection::create(ValueType::kList, kHashSeed, {});
+  std::vector<std::string> model;
+  for (int i = 0; i < 100; ++i) {
+    const uint64_t rank = random_.below(model.size() + 1);
+    const uint64_t removed = random_.below(model.size() - rank + 1) >> random_.below(12);
+    std::vector<std::string> added(i % 3 == 0 ? removed : random_.below(300));
+    std::string change;
+    begin_exchange(rank, removed, change);
+    for (std::string& row : added) {
+      append_row({.name = std::string(random_.below(60), 'e')}, RowTail::kNothing, row);
+      change += row;
+    }
+    list->change(change, nullptr);
+    const auto first = model.begin() + static_cast<ptrdiff_t>(rank);
+    model.insert(model.erase(first, first + static_cast<ptrdiff_t>(removed)), added.begin(),
+                 added.end());
+    std::string rows;
+    for (const std::string& row : model) rows += row;
+    ASSERT_EQ(contents_of(*list), rows);
+    ASSERT_EQ(list->hash(), hash_rows(ValueType::kList, kHashSeed, rows).hash);
   }
 }
 

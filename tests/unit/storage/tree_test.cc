@@ -189,18 +189,64 @@ TEST_P(TreeTest, AScanSeesWhatStaysOnce) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, TreeTest, testing::Range<uint64_t>(0, 24));
 
+// A tree that tells which of its nodes no other tree holds.
+class InspectedTree : public Tree {
+ public:
+  explicit InspectedTree(const Tree& other) : Tree(other) {}
+
+  // How many on each level, the leaves first.
+  std::vector<int> own_nodes() const {
+    std::vector<int> counts(root_->level + 1u);
+    count_own(*root_, counts);
+    return counts;
+  }
+
+ private:
+  static void count_own(TreeNode& node, std::vector<int>& counts) {
+    if (node.shared()) return;
+    ++counts[node.level];
+    for (int i = 0; node.level > 0 && i < node.count; ++i) {
+      count_own(*node.children()[i].node, counts);
+    }
+  }
+};
+
 TEST(TreeMemoryTest, AChangeOfASharedTreeClonesOnePath) {
+  using testing::AnyOf;
+  using testing::Each;
+  constexpr uint64_t kRows = 100'000;
+  const auto member = [](uint64_t i) {
+    return row(RowTail::kScore,
+               {.name = "member" + std::to_string(i), .score = static_cast<double>(i % 1000)});
+  };
+  using enum Elements::Order;
+  for (const Elements::Order order : {kHash, kScore, kName, kPlace}) {
+    Random random(kSeed);
+    const auto add = [&](Tree& to, uint64_t i) {
+      if (order != kPlace) return to.insert(member(i));
+      to.insert(to.at_rank(random.below(to.size() + 1)), member(i));
+    };
+    Tree tree(order, RowTail::kScore, kSeed);
+    for (uint64_t i = 0; i < kRows; ++i) add(tree, i);
+    for (uint64_t i = 0; i < 1000; ++i) {
+      InspectedTree shorter(tree);
+      InspectedTree longer(tree);
+      ASSERT_THAT(shorter.own_nodes(), testing::AllOf(Each(0), testing::SizeIs(testing::Ge(3))));
+      shorter.erase(shorter.at_rank(random.below(kRows)));
+      add(longer, kRows + i);
+      ASSERT_THAT(shorter.own_nodes(), Each(AnyOf(0, 1)));
+      ASSERT_THAT(longer.own_nodes(), Each(AnyOf(1, 2)));  // a full node is cut in two
+    }
+    EXPECT_EQ(tree.size(), kRows);
+  }
+}
+
+TEST(TreeMemoryTest, AShortMemberTakesLessThanTwentyBytes) {
   Tree tree(Elements::Order::kHash, RowTail::kNothing, kSeed);
-  for (int i = 0; i < 100'000; ++i)
+  for (int i = 0; i < 100'000; ++i) {
     tree.insert(row(RowTail::kNothing, {.name = "member" + std::to_string(i)}));
-  const size_t alone = tree.memory_bytes();
-  EXPECT_LT(alone, 100'000u * 20);
-  const Tree copy(tree);
-  tree.insert(row(RowTail::kNothing, {.name = "another"}));
-  EXPECT_LT(tree.memory_bytes(), alone + 2048);
-  EXPECT_EQ(copy.size(), 100'000u);
-  EXPECT_TRUE(copy.find("another").at_end());
-  EXPECT_FALSE(tree.find("another").at_end());
+  }
+  EXPECT_LT(tree.memory_bytes(), 100'000u * 20);
 }
 
 TEST(TreeMemoryTest, ALargeTreeIsReleasedInSlices) {

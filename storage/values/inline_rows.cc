@@ -1,0 +1,64 @@
+#include "storage/values/inline_rows.h"
+
+#include <cstring>
+
+#include "base/check.h"
+
+namespace kvorum::storage {
+
+InlineRows::InlineRows(ValueType type, std::string_view rows) : type_(type) {
+  CHECK(splice(0, 0, rows));
+}
+
+bool InlineRows::change(std::string_view change) {
+  if (change.size() > kMaxInlineRows) return false;
+  const auto kind = static_cast<CollectionChange>(change.front());
+  change.remove_prefix(1);
+  if (kind == CollectionChange::kExchange) return exchange(change);
+  const bool puts = kind == CollectionChange::kPut;
+  if (!puts && kind != CollectionChange::kTake) return false;
+  const RowTail tail = puts ? row_tail(type_) : RowTail::kNothing;
+  for (Row row; !change.empty();) {
+    const auto bytes = static_cast<size_t>(load_row(change.data(), tail, row) - change.data());
+    if (!puts) {
+      take(row.name);
+    } else if (!put(row, change.substr(0, bytes))) {
+      return false;
+    }
+    change.remove_prefix(bytes);
+  }
+  return true;
+}
+
+bool InlineRows::put(const Row& row, std::string_view bytes) {
+  if (type_ == ValueType::kSortedSet) {
+    take(row.name);
+    return splice(elements().lower_bound(row.score, row.name).offset(), 0, bytes);
+  }
+  const Elements::Place old = elements().find(row.name);
+  return splice(old.offset(), old.at_end() ? 0 : old.bytes().size(), bytes);
+}
+
+void InlineRows::take(std::string_view name) {
+  const Elements::Place old = elements().find(name);
+  if (!old.at_end()) splice(old.offset(), old.bytes().size(), {});
+}
+
+bool InlineRows::exchange(std::string_view change) {
+  // There are no more rows than bytes, and at_rank() stops at the end: no need to count them.
+  const auto [rank, removed] = take_exchanged_range(change, size_);
+  const size_t begin = elements().at_rank(rank).offset();
+  const Elements behind = inline_elements(type_, 0, rows().substr(begin));
+  return splice(begin, behind.at_rank(removed).offset(), change);
+}
+
+bool InlineRows::splice(size_t offset, size_t removed, std::string_view added) {
+  if (size_ - removed + added.size() > bytes_.size()) return false;
+  char* const at = bytes_.data() + offset;
+  std::memmove(at + added.size(), at + removed, size_ - offset - removed);
+  added.copy(at, added.size());
+  size_ += added.size() - removed;
+  return true;
+}
+
+}  // namespace kvorum::storage
