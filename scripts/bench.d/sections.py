@@ -20,6 +20,7 @@ class Scale:
     """How much is measured; the goals are about the whole, `--quick` shows that it runs."""
     slices: int = 40
     slice_ms: int = 450
+    type_slices: int = 12  # of each of some ninety rows
     keys: int = 1_000_000
     dataset_keys: int = 5_000_000
     growth_keys: int = 10_000_000
@@ -37,7 +38,7 @@ class Scale:
         return Scale(slices=8, slice_ms=250, keys=100_000, dataset_keys=500_000,
                      growth_keys=1_000_000, repeats=2, snapshot_pairs=2, baseline_ms=2_000,
                      counted_requests=50_000, failovers=5, missed_records=100_000,
-                     election_minutes=0.25)
+                     election_minutes=0.25, type_slices=4)
 
 
 @dataclass

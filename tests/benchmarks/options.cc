@@ -15,6 +15,9 @@ constexpr std::string_view kUsage =
     "                   [--target ...]\n"
     "                   [--option value ...]\n"
     "  --workload get|set|mset|incr   --order random|sequential   --seed N\n"
+    "  --command 'WORD ...' instead of a workload. Each request draws a number below --keys; {N} "
+    "in a\n"
+    "      word stands for that number plus N, with eight digits unless the word begins with it\n"
     "  --keys N  --key-prefix TEXT  --key-size BYTES  --value-size BYTES  --mset-keys N\n"
     "  --connections N  --pipeline N  --rate REQUESTS_PER_SECOND (0: closed loop)\n"
     "  --slices N  --slice-ms N  --warmup-slices N  --requests N_PER_SLICE  --window-ms N\n"
@@ -107,6 +110,10 @@ Options parse_options(int argc, char** argv) {
     } else if (flag == "--workload") {
       options.workload = parse_workload(value);
       options.workload_name = value;
+    } else if (flag == "--command") {
+      options.workload = Workload::kCommand;
+      options.workload_name = "command";
+      options.command = value;
     } else if (flag == "--key-prefix") {
       options.key_prefix = value;
     } else if (flag == "--order") {

@@ -6,7 +6,7 @@
 
 namespace kvorum::load {
 
-enum class Workload { kGet, kSet, kMset, kIncr };
+enum class Workload { kGet, kSet, kMset, kIncr, kCommand };
 
 struct Endpoint {
   std::string name;  // what the result calls it
@@ -22,6 +22,7 @@ struct Options {
   std::vector<Endpoint> targets;
   Workload workload = Workload::kGet;
   std::string workload_name = "get";
+  std::string command;  // of Workload::kCommand
   uint64_t connections = 50;
   uint64_t pipeline = 1;
   uint64_t rate = 0;  // requests per second on one schedule; 0: closed loop

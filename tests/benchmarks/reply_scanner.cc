@@ -11,9 +11,11 @@ ReplyCounts ReplyScanner::feed(std::string_view bytes) {
     size_t used = 0;
     switch (state_) {
       case State::kType:
+        used = skip_short_strings(bytes, counts);
+        if (used != 0) break;
         type_ = bytes.front();
-        state_ = std::string_view("+-:$").find(type_) == std::string_view::npos ? State::kMalformed
-                                                                                : State::kLine;
+        state_ = std::string_view("+-:$*").find(type_) == std::string_view::npos ? State::kMalformed
+                                                                                 : State::kLine;
         used = 1;
         break;
       case State::kLine:
@@ -23,7 +25,7 @@ ReplyCounts ReplyScanner::feed(std::string_view bytes) {
         used = std::min(bytes.size(), body_bytes_left_);
         body_bytes_left_ -= used;
         if (body_bytes_left_ == 0) {
-          ++counts.replies;
+          finish_value(counts);
           state_ = State::kType;
         }
         break;
@@ -54,24 +56,50 @@ void ReplyScanner::finish_line(ReplyCounts& counts) {
   }
   line_.pop_back();
   state_ = State::kType;
-  if (type_ == '$') {
+  if (type_ == '$' || type_ == '*') {
     int64_t length = 0;
     const auto [end, error] = std::from_chars(line_.data(), line_.data() + line_.size(), length);
     if (error != std::errc() || end != line_.data() + line_.size() || length < -1) {
       state_ = State::kMalformed;
       return;
     }
-    if (length >= 0) {
+    if (type_ == '$' && length >= 0) {
       body_bytes_left_ = static_cast<size_t>(length) + 2;
       state_ = State::kBulkBody;
       return;
     }
-    ++counts.nils;
+    if (length > 0) {
+      values_left_ += static_cast<uint64_t>(length);
+    } else {
+      ++counts.nils;
+    }
   } else if (type_ == '-') {
     ++counts.errors;
     if (first_error_.empty()) first_error_ = line_;
   }
+  finish_value(counts);
+}
+
+void ReplyScanner::finish_value(ReplyCounts& counts) {
+  if (--values_left_ != 0) return;
   ++counts.replies;
+  values_left_ = 1;
+}
+
+size_t ReplyScanner::skip_short_strings(std::string_view bytes, ReplyCounts& counts) {
+  constexpr size_t kShortest = std::string_view("$0\r\n\r\n").size();
+  const auto digit = [bytes](size_t at) { return static_cast<size_t>(bytes[at] - '0'); };
+  size_t used = 0;
+  while (used + kShortest <= bytes.size() && bytes[used] == '$' && digit(used + 1) < 10) {
+    size_t length = digit(used + 1);
+    size_t at = used + 2;
+    if (digit(at) < 10) length = 10 * length + digit(at++);
+    const size_t end = at + 2 + length + 2;
+    if (bytes[at] != '\r' || bytes[at + 1] != '\n' || end > bytes.size()) break;
+    used = end;
+    finish_value(counts);
+  }
+  return used;
 }
 
 }  // namespace kvorum::load

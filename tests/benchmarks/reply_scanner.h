@@ -9,11 +9,12 @@ namespace kvorum::load {
 struct ReplyCounts {
   uint64_t replies = 0;  // all of them, errors and nils included
   uint64_t errors = 0;
-  uint64_t nils = 0;
+  uint64_t nils = 0;  // inside arrays too; empty arrays count
 };
 
 // Counts RESP2 replies in a byte stream cut anywhere. Knows the replies the workloads can get:
-// simple strings, errors, integers, bulk strings; anything else makes it malformed for good.
+// simple strings, errors, integers, bulk strings, arrays; anything else makes it malformed for
+// good.
 class ReplyScanner {
  public:
   ReplyCounts feed(std::string_view bytes);
@@ -27,11 +28,16 @@ class ReplyScanner {
   // Returns the bytes used; counts the reply when its line ends it.
   size_t feed_line(std::string_view bytes, ReplyCounts& counts);
   void finish_line(ReplyCounts& counts);
+  void finish_value(ReplyCounts& counts);
+  // Passes the short bulk strings that `bytes` begin with, as far as they are whole. Returns the
+  // bytes used. Long arrays consist of them, and must not take longer to count than to write.
+  size_t skip_short_strings(std::string_view bytes, ReplyCounts& counts);
 
   State state_ = State::kType;
   char type_ = 0;
   std::string line_;            // after the type byte, up to CR LF
   size_t body_bytes_left_ = 0;  // CR LF included
+  uint64_t values_left_ = 1;    // of the current reply
   std::string first_error_;
 };
 

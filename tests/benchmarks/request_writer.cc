@@ -1,11 +1,16 @@
 #include "tests/benchmarks/request_writer.h"
 
+#include <cstdlib>
 #include <cstring>
+#include <iterator>
+#include <sstream>
+#include <utility>
 
 namespace kvorum::load {
 namespace {
 
 constexpr size_t kValueOffsets = 65536;
+constexpr size_t kPaddedDigits = 8;
 
 std::string bulk(const std::string& text) {
   return "$" + std::to_string(text.size()) + "\r\n" + text + "\r\n";
@@ -44,6 +49,37 @@ RequestWriter::RequestWriter(const Options& options)
         append_value_argument();
       }
       break;
+    case Workload::kCommand:
+      parse_command(options.command);
+      break;
+  }
+}
+
+void RequestWriter::parse_command(const std::string& command) {
+  std::istringstream text(command);
+  const std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
+  shape_ = "*" + std::to_string(words.size()) + "\r\n";
+  for (const std::string& word : words) {
+    const size_t open = word.find('{');
+    const size_t close = word.find('}', open);
+    if (close == std::string::npos) {
+      shape_ += bulk(word);
+    } else {
+      numbered_.push_back({std::exchange(shape_, {}), word.substr(0, open),
+                           std::strtoull(&word[open + 1], nullptr, 10), word.substr(close + 1)});
+    }
+  }
+}
+
+void RequestWriter::append_numbered_words(std::string& out) {
+  const uint64_t number = next_key();
+  for (const NumberedWord& word : numbered_) {
+    const std::string digits = std::to_string(number + word.offset);
+    const bool padded = !word.prefix.empty() && digits.size() < kPaddedDigits;
+    const size_t zeros = padded ? kPaddedDigits - digits.size() : 0;
+    const size_t size = word.prefix.size() + zeros + digits.size() + word.suffix.size();
+    out.append(word.before).append("$").append(std::to_string(size)).append("\r\n");
+    out.append(word.prefix).append(zeros, '0').append(digits).append(word.suffix).append("\r\n");
   }
 }
 
@@ -72,6 +108,7 @@ uint64_t RequestWriter::next_key() {
 }
 
 void RequestWriter::append_request(std::string& out) {
+  if (!numbered_.empty()) append_numbered_words(out);
   const size_t begin = out.size();
   out.append(shape_);
   char* request = out.data() + begin;

@@ -17,6 +17,16 @@ class RequestWriter {
   void append_request(std::string& out);
 
  private:
+  // A word of Options::command that has a number in it.
+  struct NumberedWord {
+    std::string before;  // what is sent between the numbered word before and this one
+    std::string prefix;
+    uint64_t offset = 0;
+    std::string suffix;
+  };
+
+  void parse_command(const std::string& command);
+  void append_numbered_words(std::string& out);
   uint64_t next_random();
   uint64_t next_key();
   void append_key_argument();
@@ -27,8 +37,9 @@ class RequestWriter {
   const uint64_t value_size_;
   const std::string key_prefix_;
   const bool sequential_;
-  std::string shape_;             // a whole request with every key digit '0'
-  std::vector<size_t> key_ends_;  // offsets in shape_ just past each key
+  std::vector<NumberedWord> numbered_;  // shape_ is what comes behind them
+  std::string shape_;                   // a whole request with every key digit '0'
+  std::vector<size_t> key_ends_;        // offsets in shape_ just past each key
   std::vector<size_t> value_begins_;
   std::string value_pool_;  // values are cut from here: cheap, yet hard to compress
   uint64_t random_state_;

@@ -9,7 +9,8 @@ namespace kvorum::load {
 namespace {
 
 constexpr std::string_view kReplies =
-    "+OK\r\n:42\r\n$5\r\na\r\nbc\r\n$0\r\n\r\n$-1\r\n-ERR first\r\n-ERR second\r\n";
+    "+OK\r\n:42\r\n$5\r\na\r\nbc\r\n$0\r\n\r\n$-1\r\n-ERR first\r\n-ERR second\r\n"
+    "*3\r\n*2\r\n$10\r\n0123456789\r\n$-1\r\n:1\r\n$1\r\nx\r\n*0\r\n*-1\r\n";
 
 TEST(ReplyScanner, CountsTheSameHoweverTheBytesAreCut) {
   for (size_t chunk = 1; chunk <= kReplies.size(); ++chunk) {
@@ -22,9 +23,9 @@ TEST(ReplyScanner, CountsTheSameHoweverTheBytesAreCut) {
       total.nils += counts.nils;
     }
     EXPECT_FALSE(scanner.malformed());
-    EXPECT_EQ(total.replies, 7U) << chunk;
+    EXPECT_EQ(total.replies, 10U) << chunk;
     EXPECT_EQ(total.errors, 2U) << chunk;
-    EXPECT_EQ(total.nils, 1U) << chunk;
+    EXPECT_EQ(total.nils, 4U) << chunk;
     EXPECT_EQ(scanner.first_error(), "ERR first");
   }
 }
@@ -36,7 +37,7 @@ TEST(ReplyScanner, AnUnfinishedReplyIsNotCounted) {
 }
 
 TEST(ReplyScanner, WhatIsNoReplyIsMalformed) {
-  for (const std::string_view bytes : {"HTTP/1.1\r\n", "$x\r\n", "$-2\r\n", "+OK\n", "*1\r\n"}) {
+  for (const std::string_view bytes : {"HTTP/1.1\r\n", "$x\r\n", "$-2\r\n", "+OK\n", "%1\r\n"}) {
     ReplyScanner scanner;
     scanner.feed(bytes);
     EXPECT_TRUE(scanner.malformed()) << bytes;

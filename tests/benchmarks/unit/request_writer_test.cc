@@ -24,6 +24,20 @@ std::string next(RequestWriter& writer) {
   return out;
 }
 
+TEST(RequestWriter, ACommandHasOneNumberInAllItsWords) {
+  Options options;
+  options.workload = Workload::kCommand;
+  options.command = "X {9}-0 f:{0} v";
+  options.sequential = true;
+  RequestWriter writer(options);
+  std::string out;
+  writer.append_request(out);
+  writer.append_request(out);
+  EXPECT_EQ(out,
+            "*4\r\n$1\r\nX\r\n$3\r\n9-0\r\n$10\r\nf:00000000\r\n$1\r\nv\r\n"
+            "*4\r\n$1\r\nX\r\n$4\r\n10-0\r\n$10\r\nf:00000001\r\n$1\r\nv\r\n");
+}
+
 TEST(RequestWriter, SequentialKeysCountUpAndStartAgain) {
   RequestWriter writer(small_options(Workload::kGet));
   for (const char* key : {"key:0000", "key:0001", "key:0002", "key:0000"}) {
