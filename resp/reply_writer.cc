@@ -145,7 +145,10 @@ std::string_view print_real(double value, std::array<char, kRealBytes>& buffer) 
 
 void ReplyWriter::real(double value) {
   std::array<char, kRealBytes> buffer;
-  const std::string_view text = print_real(value, buffer);
+  printed_real(print_real(value, buffer));
+}
+
+void ReplyWriter::printed_real(std::string_view text) {
   if (protocol_ == Protocol::kResp2) {
     bulk(text);
   } else {

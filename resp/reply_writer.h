@@ -42,6 +42,8 @@ class ReplyWriter {
   void boolean(bool value);
   // Seventeen significant digits, "inf", "-inf", "nan".
   void real(double value);
+  // A double that the caller has printed.
+  void printed_real(std::string_view text);
   // `format` is exactly three characters, "txt" or "mkd". RESP2 drops it.
   void verbatim(std::string_view format, std::string_view text);
   // `digits` is a decimal integer of any length.

@@ -3,7 +3,7 @@
 import random
 from typing import Callable, List, NamedTuple, Optional
 
-from differential import random_sessions
+from differential import random_geo, random_sessions
 from harness.minimise import minimise
 from harness.player import Mismatch, Player, show_step
 from harness.report import Report
@@ -25,6 +25,7 @@ KINDS = {
     "lists": Kind(random_sessions.lists, 1000, 30, 3),
     "sets": Kind(random_sessions.sets, 1000, 30, 3),
     "sorted-sets": Kind(random_sessions.sorted_sets, 1000, 30, 3),
+    "geo": Kind(random_geo.geo, 500, 5, 1),
     "transactions": Kind(random_sessions.transactions, 1000, 30, 3),
     "pipeline": Kind(random_sessions.single_commands, 1000, 30, 3, is_pipeline=True),
     "keyspace-events": Kind(random_sessions.keyspace_events, 400, 15, 2),

@@ -29,6 +29,10 @@ HASHES = (
     "hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hrandfield hscan hset"
     " hsetnx hstrlen hvals"
 )
+GEO = (
+    "geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro"
+    " geosearch geosearchstore"
+)
 BITMAPS = "bitcount bitfield bitfield_ro bitop bitpos getbit setbit"
 HYPERLOGLOGS = "pfadd pfcount pfdebug pfmerge pfselftest"
 CONNECTION = "auth hello ping echo select quit reset"
@@ -50,7 +54,7 @@ CONTAINERS = {
 }
 
 PLAIN_COMMANDS = " ".join(
-    (STRINGS, HASHES, LISTS, SETS, SORTED_SETS, BITMAPS, HYPERLOGLOGS, GENERIC, CONNECTION)
+    (STRINGS, HASHES, LISTS, SETS, SORTED_SETS, GEO, BITMAPS, HYPERLOGLOGS, GENERIC, CONNECTION)
     + (TRANSACTIONS, PUBLISH, SERVER)
 ).split()
 SUBCOMMANDS = [

@@ -59,6 +59,7 @@ struct KeySpec {
   std::vector<std::string_view> flags;
   int first = 0, last = 0, step = 0;
   bool counted = false;
+  std::string_view keyword = {};  // the key follows this word, which is at `first` or later
 };
 std::vector<KeySpec> key_specs(const KeyRange& keys);
 

@@ -89,8 +89,18 @@ void write_key_spec(resp::ReplyWriter& reply, const KeySpec& spec) {
   reply.bulk("begin_search");
   reply.map(2);
   reply.bulk("type");
-  reply.bulk("index");
-  write_spec_numbers(reply, {{"index", spec.first}});
+  if (spec.keyword.empty()) {
+    reply.bulk("index");
+    write_spec_numbers(reply, {{"index", spec.first}});
+  } else {
+    reply.bulk("keyword");
+    reply.bulk("spec");
+    reply.map(2);
+    reply.bulk("keyword");
+    reply.bulk(spec.keyword);
+    reply.bulk("startfrom");
+    reply.integer(spec.first);
+  }
   reply.bulk("find_keys");
   reply.map(2);
   reply.bulk("type");
@@ -135,6 +145,14 @@ std::vector<KeySpec> key_specs(const KeyRange& keys) {
   for (size_t i = 0; i < accesses.size(); ++i) {
     if (accesses[i].starts_with('?')) {
       specs.push_back({base::split(accesses[i].substr(1), " ")});
+      continue;
+    }
+    if (const size_t at = accesses[i].find('@'); at != std::string_view::npos) {
+      const auto words = base::split(accesses[i].substr(at + 1), " ");
+      specs.push_back({.flags = {words.begin() + 1, words.end()},
+                       .first = base::parse_integer<int>(words.front()).value(),
+                       .step = 1,
+                       .keyword = accesses[i].substr(0, at)});
       continue;
     }
     const bool rest = i + 1 == accesses.size();

@@ -71,6 +71,7 @@ struct KeyRange {
   int first = 0, last = 0, step = 0;  // first 0: none. last < 0 counts from the end
   // Redis' words for it, as COMMAND INFO shows them: "RW access update". "RO access;OW update" is
   // for the first key and for all others. "?OW update": for keys that stand behind an option.
+  // "STORE@6 OW update": for the key behind the word STORE, from argument 6 on.
   std::string_view access = {};
   // The argument that says how many keys come behind it ("numkeys"); 0: none. They come after the
   // others, and the last access is theirs.

@@ -44,7 +44,7 @@ std::string_view event_name(CollectionEvent event) {
       "",  // 35
       "",  // 36
       "",  // 37
-      "",  // 38
+      "georadiusstore",
       "",  // 39
       "xadd",
       "xtrim",

@@ -43,6 +43,7 @@ enum class CollectionEvent : uint8_t {
   kSortStore = 31,
   kGeoSearchStore = 32,
   kRestore = 33,
+  kGeoRadiusStore = 38,
   kStreamAdd = 40,
   kStreamTrim = 41,
   kStreamDelete = 42,

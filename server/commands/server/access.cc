@@ -6,6 +6,7 @@
 #include "server/commands/command_docs.h"
 #include "server/commands/command_help.h"
 #include "server/commands/server/handlers.h"
+#include "server/engine/arguments.h"
 
 namespace kvorum::server {
 

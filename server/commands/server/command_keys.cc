@@ -50,6 +50,15 @@ size_t find_destination(resp::Arguments arguments) {
   return found;
 }
 
+// The key behind an option. 0: there is none.
+size_t find_optional_key(const KeySpec& spec, resp::Arguments arguments) {
+  if (spec.keyword.empty()) return spec.flags.front() == "OW" ? find_destination(arguments) : 0;
+  for (auto i = static_cast<size_t>(spec.first); i + 1 < arguments.size(); ++i) {
+    if (is_word(arguments[i], spec.keyword)) return i + 1;
+  }
+  return 0;
+}
+
 // The keys of a whole command. False if it has replied with an error.
 bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<FoundKey>& keys) {
   const Command* command = find_command(arguments[0]);
@@ -73,8 +82,8 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
     return false;
   }
   for (const KeySpec& spec : specs) {
-    if (spec.first == 0) {
-      const size_t destination = spec.flags.front() == "OW" ? find_destination(arguments) : 0;
+    if (spec.first == 0 || !spec.keyword.empty()) {
+      const size_t destination = find_optional_key(spec, arguments);
       if (destination != 0) keys.push_back({arguments[destination], spec.flags});
       continue;
     }

@@ -1,0 +1,189 @@
+#include "server/commands/geo/earth.h"
+
+#include <algorithm>
+#include <cmath>
+#include <numbers>
+#include <set>
+#include <string_view>
+#include <utility>
+
+namespace kvorum::server {
+namespace {
+
+constexpr int kFinestGridBits = 26;
+constexpr double kEarthRadiusM = 6372797.560856;
+constexpr double kHalfEquatorM = 20037726.37;
+constexpr double kRadiansPerDegree = std::numbers::pi / 180;
+
+// The degrees from -limit to limit, cut into 2^bits parts. `limit` itself lies in one more part
+// behind the last.
+struct GridAxis {
+  double limit;
+  int bits;
+
+  int64_t parts() const { return int64_t{1} << bits; }
+  int64_t part_of(double degrees) const {
+    return static_cast<int64_t>(
+        std::floor((degrees + limit) / (2 * limit) * static_cast<double>(parts())));
+  }
+  double begin_of(int64_t part) const {
+    return -limit + static_cast<double>(part) / static_cast<double>(parts()) * (2 * limit);
+  }
+  double middle_of(int64_t part) const {
+    return std::min((begin_of(part) + begin_of(part + 1)) / 2, limit);
+  }
+  int64_t wrapped(int64_t part) const { return part & (parts() - 1); }
+  int64_t neighbor(double degrees, int direction) const {
+    return direction == 0 ? part_of(degrees) : wrapped(part_of(degrees) + direction);
+  }
+  // Whether the part of `degrees` and its two neighbors reach so far to both sides.
+  bool neighbors_reach(double degrees, double reach) const {
+    return begin_of(neighbor(degrees, 1) + 1) >= degrees + reach &&
+           begin_of(neighbor(degrees, -1)) <= degrees - reach;
+  }
+};
+
+uint64_t grid_cell(int64_t column, int64_t row) {
+  uint64_t cell = 0;
+  for (int bit = kFinestGridBits; bit >= 0; --bit) {
+    cell = cell << 2 | static_cast<uint64_t>((column >> bit & 1) << 1 | (row >> bit & 1));
+  }
+  return cell;
+}
+
+uint64_t finest_cell(GeoPoint point, double max_latitude) {
+  return grid_cell(GridAxis{kMaxLongitude, kFinestGridBits}.part_of(point.longitude),
+                   GridAxis{max_latitude, kFinestGridBits}.part_of(point.latitude));
+}
+
+// Bits 0, 2, 4 … side by side.
+int64_t even_bits(uint64_t bits) {
+  bits &= 0x5555555555555555;
+  bits = (bits | bits >> 1) & 0x3333333333333333;
+  bits = (bits | bits >> 2) & 0x0f0f0f0f0f0f0f0f;
+  bits = (bits | bits >> 4) & 0x00ff00ff00ff00ff;
+  bits = (bits | bits >> 8) & 0x0000ffff0000ffff;
+  return static_cast<uint32_t>(bits | bits >> 16);
+}
+
+double latitude_reach(const GeoShape& shape) {
+  return shape.half_height * shape.unit_m / kEarthRadiusM / kRadiansPerDegree;
+}
+
+// No point of the shape is more degrees east or west of its center. This is the haversine formula
+// solved for the longitude, at the shape's latitude that is nearest to a pole.
+double longitude_reach(const GeoShape& shape) {
+  const double latitude =
+      std::min(std::abs(shape.center.latitude) + latitude_reach(shape), kMaxLatitude);
+  const double angle = std::min(shape.half_width * shape.unit_m / kEarthRadiusM, std::numbers::pi);
+  const double sine = std::sin(angle / 2) / std::cos(latitude * kRadiansPerDegree);
+  // Near 1, asin magnifies rounding errors.
+  return sine > 0.999 ? kMaxLongitude : 2 * std::asin(sine) / kRadiansPerDegree;
+}
+
+// The grid whose cells are about as large as the shape. Any other would find the same points, but
+// only this one finds them in Redis's order.
+int grid_bits_for(const GeoShape& shape) {
+  const double width = shape.half_width;
+  const double height = shape.half_height;
+  const double radius_m =
+      (shape.box ? std::sqrt(width * width + height * height) : width) * shape.unit_m;
+  const double latitude = std::abs(shape.center.latitude);
+  const int coarser = 1 + (latitude > 66) + (latitude > 80);
+  int bits = 1;
+  while (bits < kFinestGridBits && std::ldexp(radius_m, bits + coarser) < kHalfEquatorM) ++bits;
+
+  const double north = latitude_reach(shape);
+  const double east = width * shape.unit_m / kEarthRadiusM /
+                      std::cos((latitude + north) * kRadiansPerDegree) / kRadiansPerDegree;
+  const bool fits = GridAxis{kMaxLatitude, bits}.neighbors_reach(shape.center.latitude, north) &&
+                    GridAxis{kMaxLongitude, bits}.neighbors_reach(shape.center.longitude, east);
+  return fits ? bits : std::max(bits - 1, 1);
+}
+
+std::set<uint64_t> cells_touching(const GeoShape& shape, GridAxis columns, GridAxis rows) {
+  constexpr double kRoundingDegrees = 1e-7;
+  const double north = latitude_reach(shape) + kRoundingDegrees;
+  const double east = longitude_reach(shape) + kRoundingDegrees;
+  const int64_t first_row = rows.part_of(std::max(shape.center.latitude - north, -kMaxLatitude));
+  const int64_t last_row = rows.part_of(std::min(shape.center.latitude + north, kMaxLatitude));
+  const int64_t first = columns.part_of(shape.center.longitude - east);
+  const int64_t last = columns.part_of(shape.center.longitude + east);
+  std::set<uint64_t> cells;
+  for (int64_t row = first_row; row <= last_row; ++row) {
+    for (int64_t column = first; column <= last; ++column) {
+      cells.insert(grid_cell(columns.wrapped(column), row));
+    }
+    // Points at exactly 180° have a column of their own.
+    if (first < 0 || last >= columns.parts()) cells.insert(grid_cell(columns.parts(), row));
+  }
+  return cells;
+}
+
+}  // namespace
+
+uint64_t score_of_point(GeoPoint point) { return finest_cell(point, kMaxLatitude); }
+
+GeoPoint point_of_score(double score) {
+  // Scores outside of 64 bits get what the conversion gives in Redis on x86-64.
+  uint64_t cell = 0;
+  if (score < 0) {
+    cell = static_cast<uint64_t>(static_cast<int64_t>(std::max(score, -0x1p63)));
+  } else if (score < 0x1p64) {
+    cell = static_cast<uint64_t>(score);
+  }
+  return {GridAxis{kMaxLongitude, kFinestGridBits}.middle_of(even_bits(cell >> 1)),
+          GridAxis{kMaxLatitude, kFinestGridBits}.middle_of(even_bits(cell))};
+}
+
+std::string geohash_text(GeoPoint point) {
+  constexpr std::string_view kBase32 = "0123456789bcdefghjkmnpqrstuvwxyz";
+  const uint64_t cell = finest_cell(point, 90);
+  std::string text;
+  for (int shift = 2 * kFinestGridBits - 5; shift >= 0; shift -= 5) {
+    text += kBase32[cell >> shift & 31];
+  }
+  return text + '0';
+}
+
+double distance_m(GeoPoint from, GeoPoint to) {
+  const double first = from.latitude * kRadiansPerDegree;
+  const double second = to.latitude * kRadiansPerDegree;
+  const double east =
+      std::sin((to.longitude * kRadiansPerDegree - from.longitude * kRadiansPerDegree) / 2);
+  if (east == 0) return kEarthRadiusM * std::abs(second - first);
+  const double north = std::sin((second - first) / 2);
+  const double haversine = north * north + std::cos(first) * std::cos(second) * east * east;
+  return 2 * kEarthRadiusM * std::asin(std::sqrt(std::min(haversine, 1.0)));
+}
+
+bool GeoShape::contains(GeoPoint point) const {
+  if (!box) return distance_m(center, point) <= half_width * unit_m;
+  const GeoPoint corner = {center.longitude, point.latitude};
+  return distance_m(center, corner) <= half_height * unit_m &&
+         distance_m(point, corner) <= half_width * unit_m;
+}
+
+std::vector<ScoreRange> ranges_covering(const GeoShape& shape) {
+  constexpr std::pair<int, int> kEastAndNorth[] = {{0, 0}, {0, 1},  {0, -1}, {1, 0},  {-1, 0},
+                                                   {1, 1}, {-1, 1}, {1, -1}, {-1, -1}};
+  const int bits = grid_bits_for(shape);
+  const GridAxis columns = {kMaxLongitude, bits};
+  const GridAxis rows = {kMaxLatitude, bits};
+  std::vector<ScoreRange> ranges;
+  const auto add = [&ranges, shift = 2 * (kFinestGridBits - bits)](uint64_t cell) {
+    ranges.push_back(
+        {static_cast<double>(cell << shift), static_cast<double>((cell + 1) << shift)});
+  };
+  // Redis looks at the center's cell and its neighbors. Near the poles that is not always enough.
+  std::set<uint64_t> cells = cells_touching(shape, columns, rows);
+  for (const auto& [east, north] : kEastAndNorth) {
+    const uint64_t cell = grid_cell(columns.neighbor(shape.center.longitude, east),
+                                    rows.neighbor(shape.center.latitude, north));
+    if (cells.erase(cell) != 0) add(cell);
+  }
+  for (const uint64_t cell : cells) add(cell);
+  return ranges;
+}
+
+}  // namespace kvorum::server

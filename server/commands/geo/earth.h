@@ -1,0 +1,48 @@
+// Positions on the earth as scores of a sorted set. The map is a grid of 2^26 columns and rows; a
+// score has the bits of both numbers in turn, so every cell of a coarser grid is a range of scores.
+// Constants and the order of floating-point operations are those that give Redis's replies to the
+// last digit. Pure functions, any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kvorum::server {
+
+inline constexpr double kMaxLongitude = 180;
+inline constexpr double kMaxLatitude = 85.05112878;  // where a square Mercator map ends
+
+// In degrees, within the limits above.
+struct GeoPoint {
+  double longitude = 0;
+  double latitude = 0;
+};
+
+[[nodiscard]] uint64_t score_of_point(GeoPoint point);
+// The middle of the score's cell. Any score gives a point: ZADD may have written it.
+[[nodiscard]] GeoPoint point_of_score(double score);
+// Eleven characters of the standard geohash, whose map reaches to the poles.
+[[nodiscard]] std::string geohash_text(GeoPoint point);
+// On a sphere.
+[[nodiscard]] double distance_m(GeoPoint from, GeoPoint to);
+
+// A circle or a box. The width of a box is measured at the latitude of the point in question.
+struct GeoShape {
+  GeoPoint center = {};
+  bool box = false;
+  double half_width = 0;  // of a circle, both are the radius
+  double half_height = 0;
+  double unit_m = 1;
+
+  [[nodiscard]] bool contains(GeoPoint point) const;
+};
+
+struct ScoreRange {
+  double first = 0;
+  double end = 0;  // not part of it
+};
+// A few disjoint ranges that hold every point of the shape, in the order in which Redis answers.
+[[nodiscard]] std::vector<ScoreRange> ranges_covering(const GeoShape& shape);
+
+}  // namespace kvorum::server
