@@ -40,6 +40,7 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"no-appendfsync-on-rewrite", "no"},
     {"replica-read-only", "yes"},
     {"replicaof", ""},
+    {"sanitize-dump-payload", "yes"},
     {"slave-read-only", "yes"},
     {"slaveof", ""},
     {"supervised", "no"},

@@ -53,6 +53,13 @@ constexpr Command kConfigSubcommands[] = {
      "request_policy:all_nodes response_policy:all_succeeded"},
 };
 
+constexpr Command kFunctionSubcommands[] = {
+    {"function|flush", -2, kWrite | kNoScript, kNoKeys, function_flush_command, "scripting",
+     "7.0.0", "async(ASYNC|SYNC)?", "Answers OK: there is no function to remove",
+     "request_policy:all_shards response_policy:all_succeeded"},
+    help_row("function|help", "scripting", "7.0.0"),
+};
+
 constexpr Command kLatencySubcommands[] = {
     {"latency|doctor", 2, kAdmin | kNoScript | kLoading | kStale, kNoKeys, latency_doctor_command,
      "server", "2.8.13", "", "A report on what was slow",
@@ -145,6 +152,8 @@ constexpr Command kCommands[] = {
     {"failover", -1, kAdmin | kNoScript | kStale, kNoKeys, failover_command, "server", "6.2.0",
      "target{host port<integer> FORCE?}=TO? ABORT? milliseconds<integer>=TIMEOUT?",
      "Hand leadership over to another node"},
+    container("function", "scripting", "7.0.0",
+              "For tools that empty a server; there are no functions", kFunctionSubcommands),
     {"info", -1, kLoading | kStale, kNoKeys, info_command, "server", "1.0.0", "section?*",
      "The server's state and counters, by section",
      "nondeterministic_output request_policy:all_shards response_policy:special", "dangerous"},
