@@ -5,6 +5,7 @@ import io
 import re
 from typing import Callable, Dict, Optional
 
+from harness.cluster import NODES, StartedCluster
 from harness.report import Report
 from harness.servers import Endpoint
 from tools.program import run_program, server_words, show
@@ -12,6 +13,7 @@ from tools.program import run_program, server_words, show
 TESTS = "set,get,incr,mset,lpush,rpush,lpop,rpop,sadd,spop,zadd,zpopmin"
 ROWS = {"SET", "GET", "INCR", "MSET (10 keys)", "LPUSH", "RPUSH", "LPOP", "RPOP", "SADD", "SPOP"}
 ROWS |= {"ZADD", "ZPOPMIN"}
+DEFAULT_LIST_ROWS = 20
 
 
 class Benchmark:
@@ -44,6 +46,13 @@ class Benchmark:
         if counter < self._requests:
             return f"{self._requests} INCR were answered, the counter is {counter}"
         return None
+
+    def default_list(self) -> Optional[str]:
+        """Without -t. The program ends at the first error reply."""
+        result = self._run("-n", str(self._requests))
+        rows = result.stdout.splitlines()[1:]
+        complete = result.returncode == 0 and not result.stderr and len(rows) == DEFAULT_LIST_ROWS
+        return None if complete else show(result)
 
     def pipelined(self) -> Optional[str]:
         return self._all_rows("-P", "16", "-c", "50")
@@ -86,3 +95,22 @@ def run(report: Report, endpoint: Endpoint, quick: bool) -> None:
     }
     for name, test in tests.items():
         report.run(f"redis-benchmark/{name}", test)
+
+
+def _default_list_at_each_node(server_command: str) -> Optional[str]:
+    requests = 600  # enough for the longest LRANGE
+    cluster = StartedCluster(server_command)
+    try:
+        for endpoint in cluster.endpoints:
+            if problem := Benchmark(endpoint, requests).default_list():
+                return f"{problem}\n{cluster.log_tail()}"
+        counters = [cluster.ask(node, "GET", "counter:__rand_int__") for node in range(NODES)]
+        if counters != NODES * [b"%d" % (NODES * requests)]:
+            return f"{NODES * requests} INCR were answered, the nodes have {counters}"
+        return None
+    finally:
+        cluster.end()
+
+
+def run_on_cluster(report: Report, server_command: str) -> None:
+    report.run("cluster/redis-benchmark", lambda: _default_list_at_each_node(server_command))
