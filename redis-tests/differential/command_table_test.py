@@ -2,12 +2,13 @@
 
 from typing import Callable, Dict, List, Optional
 
-from differential.supported import ALL_COMMANDS, PLAIN_COMMANDS
+from differential.supported import ALL_COMMANDS, GENERIC, PLAIN_COMMANDS
 from harness.player import Player
 from harness.report import Report
 from harness.resp import Reply
 
 UNSUPPORTED_SAMPLE = ("hset", "lpush", "sadd", "zadd", "xadd", "eval", "geoadd", "pfadd", "setbit")
+TYPE_GROUPS = b"string hash list set sorted-set bitmap hyperloglog".split()
 
 
 def describe(info: Reply) -> Dict[str, object]:
@@ -80,6 +81,30 @@ def docs_for_redis_cli(player: Player) -> Optional[str]:
     return "\n".join(problems) or None
 
 
+def _syntax(name: str, entry: Reply) -> set:
+    """The command, its subcommands, and the words of all their options, as "zadd NX"."""
+    fields = entry.pairs()
+    found = {f"{name} {fields[b'token'].body.decode()}" if b"token" in fields else name}
+    for argument in fields[b"arguments"].children() if b"arguments" in fields else ():
+        found |= _syntax(name, argument)
+    for inner, docs in (fields[b"subcommands"].pairs() if b"subcommands" in fields else {}).items():
+        found |= _syntax(inner.decode(), docs)
+    return found
+
+
+def types_are_complete(player: Player) -> Optional[str]:
+    """No command and no option is missing that the reference has for a type of value."""
+    reference, subject = (
+        side.connection("a").command("COMMAND", "DOCS").pairs() for side in player.sides
+    )
+    missing = set()
+    for name, entry in reference.items():
+        if entry.pairs()[b"group"].body in TYPE_GROUPS or name.decode() in GENERIC.split():
+            known = _syntax(name.decode(), subject[name]) if name in subject else set()
+            missing |= _syntax(name.decode(), entry) - known
+    return f"COMMAND DOCS lacks {', '.join(sorted(missing))}" if missing else None
+
+
 def unsupported_commands_say_so(player: Player) -> Optional[str]:
     """What the subject's table lacks is an unknown command, with its arguments quoted."""
     subject = player.subject.connection("a")
@@ -97,6 +122,7 @@ TESTS: Dict[str, Callable[[Player], Optional[str]]] = {
     "info": compare_info,
     "whole": table_is_whole,
     "docs": docs_for_redis_cli,
+    "types": types_are_complete,
     "unsupported": unsupported_commands_say_so,
 }
 

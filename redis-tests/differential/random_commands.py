@@ -15,9 +15,7 @@ class CommandMaker:
     def __init__(self, rng: random.Random) -> None:
         self.rng = rng
         self.times = ExpiryTimes(rng)
-        self._makers: Sequence[Callable[[], Words]] = []
-        self._weights: Sequence[int] = []
-        self._fill_table()
+        self._makers, self._weights = zip(*self._table().items())
 
     def make(self) -> Words:
         words = self.rng.choices(self._makers, self._weights)[0]()
@@ -26,8 +24,9 @@ class CommandMaker:
         words[0] = random_case(self.rng, words[0])
         return words
 
-    def _fill_table(self) -> None:
-        table: Dict[Callable[[], Words], int] = {
+    def _table(self) -> Dict[Callable[[], Words], int]:
+        """The generators, and how often each is drawn."""
+        return {
             self.set: 14,
             self.one_key: 16,
             self.key_and_value: 10,
@@ -50,7 +49,6 @@ class CommandMaker:
             self.select: 2,
             self.connection: 2,
         }
-        self._makers, self._weights = list(table), list(table.values())
 
     def _damage(self, words: Words) -> Words:
         """Drops, doubles or replaces a word.
@@ -211,3 +209,33 @@ class CommandMaker:
         choices += [[b"CLIENT", b"GETNAME"], [b"CLIENT", b"SETNAME", b"me"]]
         choices += [[b"NOSUCH", b"a", b"b"]]
         return self.rng.choice(choices)
+
+
+class TypeMaker(CommandMaker):
+    """What the generators for the types of values share. They use the keys that they are given."""
+
+    def __init__(self, rng: random.Random, keys: Sequence[bytes]) -> None:
+        super().__init__(rng)
+        self._all_keys = keys
+
+    def _key(self) -> bytes:
+        return self.rng.choice(self._all_keys)
+
+    def _keys(self) -> Words:
+        return [self._key() for _ in range(self.rng.choice([1, 1, 2, 2, 3, 5]))]
+
+    def _long_element(self) -> bytes:
+        """Near a length at which one of the servers changes its form, or of any length."""
+        length = self.rng.choice([64, 64, 127, 1000, self.rng.randint(3, 5000)])
+        return b"l" * (length + self.rng.randint(-1, 1))
+
+    def _some(self, options: List[Words], most: int = 2) -> Words:
+        chosen = self.rng.sample(options, self.rng.randint(0, min(most, len(options))))
+        return [word for name, *rest in chosen for word in (self._option(name), *rest)]
+
+    def other(self) -> Words:
+        """Rarely a string: the commands of other types refuse it until the key is deleted."""
+        pick = self.rng.random()
+        if pick < 0.05:
+            return [b"SET", self._key(), b"text"]
+        return [b"DEL", self._key()] if pick < 0.6 else [b"OBJECT", b"ENCODING", self._key()]

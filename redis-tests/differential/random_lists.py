@@ -1,16 +1,13 @@
 """Random commands on a few lists, short and long, valid and not."""
 
-from typing import Callable, Dict
+from differential.random_commands import TypeMaker, Words
 
-from differential.random_commands import CommandMaker, Words
-
-KEYS = [b"a", b"b", b"c"]
 ENDS = [b"LEFT", b"RIGHT"]
 
 
-class ListMaker(CommandMaker):
-    def _fill_table(self) -> None:
-        table: Dict[Callable[[], Words], int] = {
+class ListMaker(TypeMaker):
+    def _table(self):
+        return {
             self.push: 12,
             self.pop: 4,
             self.pop_from_several: 3,
@@ -24,15 +21,11 @@ class ListMaker(CommandMaker):
             self.position: 5,
             self.other: 1,
         }
-        self._makers, self._weights = list(table), list(table.values())
-
-    def _key(self) -> bytes:
-        return self.rng.choice(KEYS)
 
     def _element(self) -> bytes:
         pick = self.rng.random()
         if pick < 0.02:
-            return b"long" * self.rng.randint(1, 400)
+            return self._long_element()
         return b"%d" % self.rng.randint(0, 5 if pick < 0.5 else 300)
 
     def _index(self) -> bytes:
@@ -84,7 +77,3 @@ class ListMaker(CommandMaker):
         for name in self.rng.sample([b"RANK", b"COUNT", b"MAXLEN"], self.rng.randint(0, 3)):
             words += [name, b"%d" % self.rng.randint(-3, 5)]
         return words
-
-    def other(self) -> Words:
-        """Rarely a string: every list command refuses it until the key is deleted."""
-        return [b"SET", self._key(), b"text"] if self.rng.random() < 0.1 else [b"DEL", self._key()]

@@ -4,9 +4,6 @@ import random
 from typing import List
 
 from differential.random_commands import CommandMaker
-from differential.random_lists import KEYS as LISTS, ListMaker
-from differential.random_sets import KEYS as SETS, SetMaker
-from differential.random_sorted_sets import KEYS as SORTED_SETS, SortedSetMaker
 from differential.random_values import KEYS, key
 from harness.step import Step, command
 
@@ -33,27 +30,6 @@ def single_commands(rng: random.Random, length: int) -> List[Step]:
     """One connection, one command after the other."""
     maker = CommandMaker(rng)
     return [command(*maker.make()) for _ in range(length)] + final_state()
-
-
-def lists(rng: random.Random, length: int) -> List[Step]:
-    maker = ListMaker(rng)
-    steps = [command(*maker.make()) for _ in range(length)]
-    return steps + [command(b"LRANGE", name, b"0", b"-1") for name in LISTS]
-
-
-def sets(rng: random.Random, length: int) -> List[Step]:
-    maker = SetMaker(rng)
-    steps = [command(*maker.make(), normaliser="sorted") for _ in range(length)]
-    return steps + [command(b"SMEMBERS", name, normaliser="sorted") for name in SETS]
-
-
-def sorted_sets(rng: random.Random, length: int) -> List[Step]:
-    maker = SortedSetMaker(rng)
-    steps = [command(*maker.make()) for _ in range(length)]
-    for name in SORTED_SETS:
-        steps.append(command(b"ZRANGE", name, b"0", b"-1", b"WITHSCORES"))
-        steps.append(command(b"OBJECT", b"ENCODING", name))
-    return steps
 
 
 def transactions(rng: random.Random, length: int) -> List[Step]:

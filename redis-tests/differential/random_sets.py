@@ -3,17 +3,16 @@
 Without SPOP and SRANDMEMBER, which choose by chance.
 """
 
-from typing import Callable, Dict, List
+from typing import List
 
-from differential.random_commands import CommandMaker, Words
+from differential.random_commands import TypeMaker, Words
 
-KEYS = [b"s%d" % number for number in range(5)]
 NUMBERS = [b"0", b"1", b"2", b"5", b"100", b"-1", b"x", b"9223372036854775807"]
 
 
-class SetMaker(CommandMaker):
-    def _fill_table(self) -> None:
-        table: Dict[Callable[[], Words], int] = {
+class SetMaker(TypeMaker):
+    def _table(self):
+        return {
             self.add: 12,
             self.add_many: 1,
             self.remove: 6,
@@ -25,18 +24,11 @@ class SetMaker(CommandMaker):
             self.scan: 2,
             self.other: 2,
         }
-        self._makers, self._weights = list(table), list(table.values())
-
-    def _key(self) -> bytes:
-        return self.rng.choice(KEYS)
-
-    def _keys(self) -> List[bytes]:
-        return [self._key() for _ in range(self.rng.choice([1, 2, 2, 3, 5]))]
 
     def _member(self) -> bytes:
         pick = self.rng.random()
         if pick < 0.02:
-            return b"long" * self.rng.randint(1, 400)
+            return self._long_element()
         if pick < 0.05:
             return self.rng.choice([b"", b"01", b"+1", b"\x00\r\n", b"9223372036854775808"])
         return b"%s%d" % (self.rng.choice([b"", b"", b"m"]), self.rng.randint(-3, 30))
@@ -82,7 +74,3 @@ class SetMaker(CommandMaker):
     def scan(self) -> Words:
         """For one member, in one step: order and cursors are each server's own."""
         return [b"SSCAN", self._key(), b"0", b"MATCH", self._member(), b"COUNT", b"100000"]
-
-    def other(self) -> Words:
-        """What meets any type."""
-        return self.rng.choice([[b"DEL", self._key()], [b"SET", self._key(), b"text"]])

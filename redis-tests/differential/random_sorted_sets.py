@@ -1,23 +1,20 @@
 """Random commands on a few sorted sets, small and large, valid and not."""
 
-import random
-from typing import Callable, Dict, List
+from typing import List
 
-from differential.random_commands import CommandMaker, Words
-from differential.random_values import random_case
+from differential.random_commands import TypeMaker, Words
 
-KEYS = [b"z%d" % number for number in range(4)]
 SCORES = [b"inf", b"-inf", b"+inf", b"0", b"1e17", b"0.1", b"-2.5", b"3.0e-20", b"x", b"", b"nan"]
 # Above 0: Redis keeps a score of -0 in large sorted sets only, kvorum never.
 WEIGHTS = [b"1", b"2", b"0.1", b"3.7", b"1e10", b"inf", b"x"]
 RANKS = [b"9223372036854775807", b"-9223372036854775808", b"4294967296", b"x", b"1.5"]
 
 
-class SortedSetMaker(CommandMaker):
-    def _fill_table(self) -> None:
-        table: Dict[Callable[[], Words], int] = {
+class SortedSetMaker(TypeMaker):
+    def _table(self):
+        return {
             self.add: 20,
-            self.add_many: 3,
+            self.add_many: 1,
             self.increment: 5,
             self.remove: 5,
             self.remove_range: 2,
@@ -30,17 +27,14 @@ class SortedSetMaker(CommandMaker):
             self.store_range: 2,
             self.combine: 6,
             self.combine_and_store: 2,
-            self.other: 2,
+            self.by_name: 4,
+            self.other: 4,
         }
-        self._makers, self._weights = list(table), list(table.values())
-
-    def _key(self) -> bytes:
-        return self.rng.choice(KEYS)
 
     def _member(self) -> bytes:
         pick = self.rng.random()
         if pick < 0.02:
-            return b"long" * self.rng.randint(1, 400)
+            return self._long_element()
         return b"m%d" % self.rng.randint(0, 40 if pick < 0.7 else 400)
 
     def _score(self) -> bytes:
@@ -50,10 +44,6 @@ class SortedSetMaker(CommandMaker):
         if pick < 0.8:
             return b"%d" % self.rng.randint(-3, 12)
         return b"%.3f" % (self.rng.randint(-5000, 20_000) / 1000)
-
-    def _some(self, options: List[Words], most: int = 2) -> Words:
-        chosen = self.rng.sample(options, self.rng.randint(0, min(most, len(options))))
-        return [random_case(self.rng, word) for option in chosen for word in option]
 
     def _rank(self) -> bytes:
         return self.rng.choice(RANKS) if self.rng.random() < 0.04 else self._any_rank()
@@ -85,7 +75,10 @@ class SortedSetMaker(CommandMaker):
         return [b"ZADD", self._key(), *self._some(options), *self._pairs(count)]
 
     def add_many(self) -> Words:
-        return [b"ZADD", self._key(), *self._pairs(self.rng.randint(50, 200))]
+        """Only valid scores, or one of so many would always be wrong."""
+        numbers = self.rng.sample(range(400), self.rng.randint(20, 150))
+        pairs = [word for n in numbers for word in (b"%d" % self.rng.randint(-3, 12), b"m%d" % n)]
+        return [b"ZADD", self._key(), *pairs]
 
     def increment(self) -> Words:
         return [b"ZINCRBY", self._key(), self._score(), self._member()]
@@ -115,7 +108,7 @@ class SortedSetMaker(CommandMaker):
         return [name, self._key(), self._member()]
 
     def _range_words(self) -> Words:
-        """Limits and options of ZRANGE. Names are a range of their own, in _with_one_score()."""
+        """Limits and options of ZRANGE. Names are a range of their own, in by_name()."""
         if self.rng.random() < 0.5:
             options: List[Words] = [[b"REV"], [b"WITHSCORES"]]
             return [self._rank(), self._rank(), *self._some(options)]
@@ -159,16 +152,9 @@ class SortedSetMaker(CommandMaker):
         name = self.rng.choice([b"ZUNIONSTORE", b"ZINTERSTORE", b"ZDIFFSTORE"])
         return [name, self._key(), *self._sources(name != b"ZDIFFSTORE")]
 
-    def other(self) -> Words:
-        """By name among members of one score, and what meets any type."""
-        pick = self.rng.random()
-        if pick < 0.1:
-            return [b"DEL", self._key()]
-        if pick < 0.2:
-            return [b"SET", self._key(), b"text"]
-        if pick < 0.4:
-            return [b"OBJECT", b"ENCODING", self._key()]
-        if pick < 0.7:
+    def by_name(self) -> Words:
+        """Among members of one score."""
+        if self.rng.random() < 0.5:
             return [b"ZADD", b"names", b"0", self._member(), b"0", self._member()]
         name = self.rng.choice([b"ZRANGEBYLEX", b"ZREVRANGEBYLEX", b"ZLEXCOUNT", b"ZREMRANGEBYLEX"])
         return [name, b"names", self._name_limit(), self._name_limit()]

@@ -1,9 +1,18 @@
 """Plays random sequences; a failing one is shortened and shown with the seed that replays it."""
 
 import random
+from functools import partial
 from typing import Callable, List, NamedTuple, Optional
 
 from differential import random_geo, random_sessions
+from differential.random_bits import BitmapMaker, HyperLogLogMaker
+from differential.random_borders import borders
+from differential.random_generic import SortMaker
+from differential.random_hashes import HashMaker
+from differential.random_lists import ListMaker
+from differential.random_sets import SetMaker
+from differential.random_sorted_sets import SortedSetMaker
+from differential.random_types import all_types, one_type
 from harness.minimise import minimise
 from harness.player import Mismatch, Player, show_step
 from harness.report import Report
@@ -22,10 +31,16 @@ class Kind(NamedTuple):
 
 KINDS = {
     "single-commands": Kind(random_sessions.single_commands, 1000, 30, 3),
-    "lists": Kind(random_sessions.lists, 1000, 30, 3),
-    "sets": Kind(random_sessions.sets, 1000, 30, 3),
-    "sorted-sets": Kind(random_sessions.sorted_sets, 1000, 30, 3),
+    "hashes": Kind(partial(one_type, HashMaker), 1000, 6, 2),
+    "lists": Kind(partial(one_type, ListMaker), 1000, 10, 2),
+    "sets": Kind(partial(one_type, SetMaker), 1000, 10, 2),
+    "sorted-sets": Kind(partial(one_type, SortedSetMaker), 1000, 10, 2),
+    "bitmaps": Kind(partial(one_type, BitmapMaker), 1000, 5, 2),
+    "hyperloglogs": Kind(partial(one_type, HyperLogLogMaker), 300, 4, 2),
+    "sort": Kind(partial(one_type, SortMaker), 400, 5, 2),
     "geo": Kind(random_geo.geo, 500, 5, 1),
+    "all-types": Kind(all_types, 1000, 10, 2),
+    "borders": Kind(borders, 0, 3, 1),
     "transactions": Kind(random_sessions.transactions, 1000, 30, 3),
     "pipeline": Kind(random_sessions.single_commands, 1000, 30, 3, is_pipeline=True),
     "keyspace-events": Kind(random_sessions.keyspace_events, 400, 15, 2),

@@ -86,6 +86,8 @@ def hello(reference: Reply, subject: Reply, _argument: str = "") -> bool:
 
 def as_map(reference: Reply, subject: Reply, _argument: str = "") -> bool:
     """The same pairs in any order."""
+    if not reference.is_aggregate or len(reference.children()) != len(subject.children()):
+        return False
     return same_type(reference, subject) and reference.pairs() == subject.pairs()
 
 

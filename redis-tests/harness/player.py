@@ -15,7 +15,15 @@ from harness.step import Step, substitute
 SUBSCRIPTION_COMMANDS = (b"subscribe", b"psubscribe", b"unsubscribe", b"punsubscribe")
 UNTIL_TIMEOUT_S = 15.0
 PIPELINE_DEPTH = 64
+ENCODING_OPTIONS = {
+    "hash-max-listpack-entries": "512",
+    "hash-max-listpack-value": "64",
+    "set-max-intset-entries": "512",
+    "zset-max-listpack-entries": "128",
+    "zset-max-listpack-value": "64",
+}
 OPTIONS_THAT_SCRIPTS_CHANGE = {
+    **ENCODING_OPTIONS,
     "notify-keyspace-events": "",
     "maxmemory": "0",
     "maxclients": "10000",
