@@ -7,8 +7,8 @@
 namespace kvorum::resp {
 
 struct Limits {
-  // Arguments of one command, its name included.
-  size_t max_arguments = size_t{1024} * 1024;
+  // Arguments of one command, its name included: enough for a million fields with their values.
+  size_t max_arguments = size_t{4} * 1024 * 1024;
   // Bytes of one argument; `proto-max-bulk-len`.
   size_t max_bulk_bytes = size_t{512} * 1024 * 1024;
   // Bytes of an inline command without its line end, and of a count line ("*3", "$5").

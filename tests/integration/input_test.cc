@@ -37,7 +37,7 @@ TEST_F(InputTest, MalformedInputIsAnsweredWithAnErrorAndTheConnectionClosed) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"*abc\r\n", "invalid multibulk length"},
       {"*99999999999999999999\r\n", "invalid multibulk length"},
-      {"*1048577\r\n", "invalid multibulk length"},
+      {"*4194305\r\n", "invalid multibulk length"},
       {"*2147483648\r\n", "invalid multibulk length"},
       {"*1\r\n:1\r\n", "expected '$', got ':'"},
       {"*1\r\n$abc\r\n", "invalid bulk length"},

@@ -94,7 +94,7 @@ TEST(Parser, AnIncompleteCommandNeedsMore) {
 
 TEST(Parser, CountsThatAreNoStrictIntegersAreErrors) {
   for (const std::string_view count :
-       {"", "x", "1x", "1 ", " 1", "+1", "01", "00", "-0", "-", "2147483648", "1048577",
+       {"", "x", "1x", "1 ", " 1", "+1", "01", "00", "-0", "-", "2147483648", "4194305",
         "9223372036854775807", "9223372036854775808", "99999999999999999999999", "\n1"}) {
     EXPECT_EQ(error_of("*" + std::string(count) + "\r\n"),
               "Protocol error: invalid multibulk length")
