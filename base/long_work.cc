@@ -2,6 +2,7 @@
 
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -38,12 +39,27 @@ void prepare_long(char* memory, size_t bytes) {
   madvise(reinterpret_cast<void*>(begin), end - begin, MADV_HUGEPAGE);
 }
 
+void reserve_long(std::string& out, size_t more) {
+  const size_t size = out.size() + more;
+  if (size + kRoomBehind / 2 <= out.capacity()) return;
+  std::string larger;
+  larger.reserve(std::max(size, 2 * out.size()) + kRoomBehind);
+  prepare_long(larger.data(), size);
+  in_stretches(out, [&larger](std::string_view piece) { larger.append(piece); });
+  out.swap(larger);
+}
+
 void append_long(std::string& out, std::string_view bytes) {
-  if (bytes.size() > kStretchBytes) {
-    out.reserve(out.size() + bytes.size() + kRoomBehind);
-    prepare_long(out.data() + out.size(), bytes.size());
+  const size_t before = out.size();
+  if (before + bytes.size() <= kStretchBytes) {
+    out.append(bytes);
+    return;
   }
+  reserve_long(out, bytes.size());
   in_stretches(bytes, [&out](std::string_view piece) { out.append(piece); });
+  if (bytes.size() <= kStretchBytes && before / kStretchBytes != out.size() / kStretchBytes) {
+    keep_alive();
+  }
 }
 
 }  // namespace kvorum::base

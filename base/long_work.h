@@ -41,6 +41,8 @@ class LongLoop {
     steps_ = 0;
     keep_alive();
   }
+  // A step that compares, hashes or copies an element of this size.
+  void step_over(size_t bytes) { step(1 + bytes / 1024); }
 
  private:
   size_t steps_ = 0;
@@ -74,8 +76,10 @@ inline void copy_long(char* to, std::string_view bytes) {
 // times as long as the copying.
 void prepare_long(char* memory, size_t bytes);
 
-// Like out.append(bytes). After long ones it reserves some room, so that appending the end of a
-// message or a frame does not copy them all again.
+// Makes room for `more` bytes and a few beyond, so that appending the end of a message or a frame
+// does not copy everything again. A string that grows by itself is moved without keep_alive().
+void reserve_long(std::string& out, size_t more);
+// Like out.append(bytes), with keep_alive() for each MiB that `out` gains, in whatever pieces.
 void append_long(std::string& out, std::string_view bytes);
 [[nodiscard]] inline std::string copy_of_long(std::string_view bytes) {
   if (bytes.size() <= kStretchBytes) return std::string(bytes);

@@ -25,5 +25,27 @@ TEST_F(ClusterLongValueTest, AHundredMegabyteWriteThroughAFollowerCausesNoElecti
   }
 }
 
+// The sources are named several times, so that the union outlasts an election on a fast machine
+// too.
+TEST_F(ClusterLongValueTest, AUnionOfAMillionMembersCausesNoElection) {
+  constexpr int kMembers = KVORUM_SANITIZED ? 50'000 : 1'000'000;  // these take as long
+  ASSERT_NO_FATAL_FAILURE(start_cluster(3, {"--write-timeout-ms", std::to_string(kPatienceMs)}));
+  const int leader = cluster_->wait_for_leader();
+  ASSERT_NE(leader, 0) << cluster_->logs();
+  const uint64_t term = cluster_->info_number(leader, "replication", "term");
+  const std::unique_ptr<Client> client = cluster_->connect(leader);
+  ASSERT_NE(client, nullptr);
+  for (const std::string key : {"a", "b"}) {
+    Arguments add = {"SADD", key};
+    for (int i = 0; i < kMembers / 2; ++i) add.push_back(key + std::to_string(i));
+    ASSERT_EQ(client->ask(add), std::to_string(kMembers / 2)) << cluster_->logs();
+  }
+  EXPECT_EQ(client->ask({"SUNIONSTORE", "all", "a", "b", "a", "b", "a", "b"}),
+            std::to_string(kMembers));
+  for (int node = 1; node <= 3; ++node) {
+    EXPECT_EQ(cluster_->info_number(node, "replication", "term"), term) << cluster_->logs();
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::integration

@@ -90,7 +90,9 @@ void combine(std::string& result, std::string_view source, BitOperation operatio
 // False, with the error answered, if a key holds something else than a string.
 bool combine_sources(CommandContext& context, BitOperation operation, std::string& result) {
   const resp::Arguments keys = context.arguments.subspan(3);
+  base::LongLoop loop;
   for (size_t i = 0; i < keys.size(); ++i) {
+    loop.step_over(result.size());
     const Entry* entry = context.keys.lookup(keys[i], Lookup::kRead);
     if (refuse_other_type(context, entry, ValueType::kString)) return false;
     const std::string_view source = entry == nullptr ? "" : entry->string();

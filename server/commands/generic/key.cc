@@ -1,4 +1,5 @@
 // Commands on whole keys, whatever they hold.
+#include "base/long_work.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/observe.h"
 #include "server/commands/value_names.h"
@@ -68,7 +69,9 @@ bool read_copy_options(CommandContext& context, CopyOptions& options) {
 void del_command(CommandContext& context) {
   const int database = context.session.database;
   int64_t deleted = 0;
+  base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
+    loop.step();
     if (context.keys.lookup(key, Lookup::kWrite) == nullptr) continue;
     context.keys.change(Effect{
         .kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
@@ -81,7 +84,9 @@ void del_command(CommandContext& context) {
 // EXISTS key [key ...]
 void exists_command(CommandContext& context) {
   int64_t count = 0;  // a key named twice counts twice
+  base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
+    loop.step();
     if (observe(context, key) != nullptr) ++count;
   }
   context.reply.integer(count);
@@ -90,7 +95,9 @@ void exists_command(CommandContext& context) {
 // TOUCH key [key ...]
 void touch_command(CommandContext& context) {
   int64_t count = 0;
+  base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
+    loop.step();
     if (context.keys.lookup(key, Lookup::kRead) != nullptr) ++count;
   }
   context.reply.integer(count);

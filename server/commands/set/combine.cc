@@ -46,7 +46,7 @@ class NamedSets {
   };
 
   bool has(const Elements& members, std::string_view name) {
-    loop_.step();
+    loop_.step_over(name.size());
     return !members.find(name).at_end();
   }
   // False if it was there.
@@ -67,6 +67,7 @@ class NamedSets {
 
 bool NamedSets::read(resp::Arguments keys) {
   for (const std::string_view key : keys) {
+    loop_.step();
     const Entry* entry = context_.keys.lookup(key, Lookup::kRead);
     if (refuse_other_type(context_, entry, ValueType::kSet)) return false;
     const Elements members = elements_of(context_, entry, ValueType::kSet);
@@ -77,10 +78,14 @@ bool NamedSets::read(resp::Arguments keys) {
 
 uint64_t NamedSets::intersect_up_to(uint64_t limit, Visit visit) {
   // A member that is not in all sets is most likely missing in a small one.
-  std::sort(sets_.begin(), sets_.end(), [](const Set& a, const Set& b) { return a.size < b.size; });
+  std::sort(sets_.begin(), sets_.end(), [this](const Set& a, const Set& b) {
+    loop_.step();
+    return a.size < b.size;
+  });
   uint64_t found = 0;
   for (auto place = sets_[0].members.begin(); !place.at_end() && found < limit; place.next()) {
     const std::string_view name = place.row().name;
+    loop_.step();
     if (std::all_of(sets_.begin() + 1, sets_.end(),
                     [&](const Set& other) { return has(other.members, name); })) {
       visit(name);
@@ -122,6 +127,7 @@ void NamedSets::subtract(Visit visit) {
   }
   for (auto place = sets_[0].members.begin(); !place.at_end(); place.next()) {
     const std::string_view name = place.row().name;
+    loop_.step();
     const bool found =
         join ? has(joined, name) : std::any_of(others.begin(), others.end(), [&](const Set& other) {
           return has(other.members, name);

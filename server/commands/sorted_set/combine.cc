@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <climits>
 #include <cmath>
+#include <deque>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -45,10 +47,11 @@ struct Combination {
   std::vector<Source> sources = {};
   Aggregate aggregate = Aggregate::kSum;
   bool with_scores = false;
-  uint64_t limit = 0;  // 0: none
+  uint64_t limit = 0;                // 0: none
+  mutable base::LongLoop loop = {};  // one for all sources, which may be many and small
 };
 
-using Members = std::vector<Row>;
+using Members = std::deque<Row>;  // grows without a pause, unlike a vector
 
 // --- Arguments.
 
@@ -68,6 +71,7 @@ size_t read_sources(CommandContext& context, size_t first, Combination& combinat
     return 0;
   }
   for (const std::string_view key : rest.first(static_cast<size_t>(count))) {
+    combination.loop.step();
     const Entry* entry = context.keys.lookup(key, Lookup::kRead);
     const bool set = entry != nullptr && entry->type() == ValueType::kSet;
     const ValueType type = set ? ValueType::kSet : ValueType::kSortedSet;
@@ -80,7 +84,9 @@ size_t read_sources(CommandContext& context, size_t first, Combination& combinat
 }
 
 bool read_weights(CommandContext& context, size_t first, std::vector<Source>& sources) {
+  base::LongLoop loop;
   for (Source& source : sources) {
+    loop.step();
     if (!read_double(context, context.arguments[first++], source.weight,
                      "ERR weight value is not a float")) {
       return false;
@@ -141,7 +147,10 @@ bool read_combination(CommandContext& context, Combination& combination) {
   if (combination.operation != Operation::kDifference) {
     // The order shows in sums, which are rounded.
     std::stable_sort(combination.sources.begin(), combination.sources.end(),
-                     [](const Source& a, const Source& b) { return a.size < b.size; });
+                     [&](const Source& a, const Source& b) {
+                       combination.loop.step();
+                       return a.size < b.size;
+                     });
   }
   return true;
 }
@@ -159,30 +168,62 @@ double aggregate_scores(Aggregate aggregate, double score, double other) {
 // --- Members. Their names point into the sources.
 
 template <typename Visit>  // returns false to end it
-void visit_members(const Source& source, Visit visit) {
-  base::LongLoop loop;
-  for (auto place = source.members.begin(); !place.at_end(); place.next(), loop.step()) {
-    if (!visit(place.row())) return;
+void visit_members(const Combination& combination, const Source& source, Visit visit) {
+  for (auto place = source.members.begin(); !place.at_end(); place.next()) {
+    const Row member = place.row();
+    combination.loop.step_over(member.name.size());
+    if (!visit(member)) return;
   }
 }
 
-Members unite(const Combination& combination) {
-  absl::flat_hash_map<std::string_view, double> scores;
-  scores.reserve(combination.sources.back().size);
-  for (const Source& source : combination.sources) {
-    visit_members(source, [&](const Row& member) {
-      const double score = number_or_zero(source.weight * source.score_of(member));
-      const auto [known, is_new] = scores.try_emplace(member.name, score);
-      if (!is_new) {
-        known->second = aggregate_scores(combination.aggregate, known->second, score);
-      }
-      return true;
-    });
+uint64_t total_size(std::span<const Source> sources) {
+  uint64_t size = 0;
+  for (const Source& source : sources) size += source.size;
+  return size;
+}
+
+// The members of several sources with their aggregated scores. They are spread over many tables:
+// one with millions of them would grow for so long that the node misses its heartbeats.
+class UnitedSources {
+ public:
+  UnitedSources(const Combination& combination, std::span<const Source> sources)
+      : tables_(std::clamp<uint64_t>(total_size(sources) / kMembersPerTable, 1, kMaxTables)) {
+    for (const Source& source : sources) {
+      visit_members(combination, source, [&](const Row& member) {
+        const double score = number_or_zero(source.weight * source.score_of(member));
+        const auto [known, is_new] = tables_[table_of(member.name)].try_emplace(member.name, score);
+        if (!is_new) known->second = aggregate_scores(combination.aggregate, known->second, score);
+        return true;
+      });
+    }
   }
-  Members members;
-  members.reserve(scores.size());
-  for (const auto& [name, score] : scores) members.push_back({.name = name, .score = score});
-  return members;
+
+  [[nodiscard]] bool has(std::string_view name) const {
+    return tables_[table_of(name)].contains(name);
+  }
+  [[nodiscard]] Members members() const {
+    Members all;
+    base::LongLoop loop;
+    for (const auto& table : tables_) {
+      for (const auto& [name, score] : table) all.push_back({.name = name, .score = score});
+      loop.step(table.size());
+    }
+    return all;
+  }
+
+ private:
+  static constexpr uint64_t kMembersPerTable = 4096;
+  static constexpr uint64_t kMaxTables = 65536;
+
+  [[nodiscard]] size_t table_of(std::string_view name) const {
+    return tables_.size() == 1 ? 0 : std::hash<std::string_view>()(name) % tables_.size();
+  }
+
+  std::vector<absl::flat_hash_map<std::string_view, double>> tables_;
+};
+
+Members unite(const Combination& combination) {
+  return UnitedSources(combination, combination.sources).members();
 }
 
 // The member's score in all sources together. False if one of them lacks it.
@@ -190,6 +231,7 @@ bool intersect(const Combination& combination, const Row& member, double& score)
   const std::vector<Source>& sources = combination.sources;
   score = number_or_zero(sources[0].weight * sources[0].score_of(member));
   for (size_t i = 1; i < sources.size(); ++i) {
+    combination.loop.step_over(member.name.size());
     const auto other = sources[i].by_name.find(member.name);
     if (other.at_end()) return false;
     score = aggregate_scores(combination.aggregate, score,
@@ -200,7 +242,7 @@ bool intersect(const Combination& combination, const Row& member, double& score)
 
 Members intersection(const Combination& combination) {
   Members members;
-  visit_members(combination.sources[0], [&](const Row& member) {
+  visit_members(combination, combination.sources[0], [&](const Row& member) {
     double score = 0;
     if (intersect(combination, member, score)) {
       members.push_back({.name = member.name, .score = score});
@@ -211,14 +253,19 @@ Members intersection(const Combination& combination) {
 }
 
 Members difference(const Combination& combination) {
-  const std::vector<Source>& sources = combination.sources;
+  const Source& first = combination.sources[0];
+  const auto others = std::span(combination.sources).subspan(1);
+  // Many small sources are first put into one, or each member would be looked up in all of them.
+  const size_t joined = total_size(others) < first.size * others.size() / 2 ? others.size() : 0;
+  const UnitedSources united(combination, others.first(joined));
   Members members;
-  visit_members(sources[0], [&](const Row& member) {
-    if (std::all_of(sources.begin() + 1, sources.end(), [&](const Source& source) {
-          return source.by_name.find(member.name).at_end();
-        })) {
-      members.push_back({.name = member.name, .score = sources[0].score_of(member)});
+  visit_members(combination, first, [&](const Row& member) {
+    if (united.has(member.name)) return true;
+    for (const Source& other : others.subspan(joined)) {
+      combination.loop.step_over(member.name.size());
+      if (!other.by_name.find(member.name).at_end()) return true;
     }
+    members.push_back({.name = member.name, .score = first.score_of(member)});
     return true;
   });
   return members;
@@ -230,7 +277,7 @@ Members combine(const Combination& combination) {
                                                                         : difference(combination);
   base::LongLoop loop;
   std::sort(members.begin(), members.end(), [&loop](const Row& a, const Row& b) {
-    loop.step();
+    loop.step_over(std::min(a.name.size(), b.name.size()));
     return a.score != b.score ? a.score < b.score : a.name < b.name;
   });
   return members;
@@ -244,14 +291,20 @@ void reply_combination(CommandContext& context, Operation operation) {
   const MemberForm form = combination.with_scores ? form_with_scores(context) : MemberForm::kAlone;
   const Members members = combine(combination);
   begin_members(context, members.size(), form);
-  for (const Row& member : members) reply_member(context, member, form);
+  for (const Row& member : members) {
+    reply_member(context, member, form);
+    combination.loop.step();
+  }
 }
 
 void store_combination(CommandContext& context, Operation operation, CollectionEvent event) {
   Combination combination{.operation = operation, .store = true};
   if (!read_combination(context, combination)) return;
   NewCollection result(context, ValueType::kSortedSet);
-  for (const Row& member : combine(combination)) result.add(member);
+  for (const Row& member : combine(combination)) {
+    result.add(member);
+    combination.loop.step();
+  }
   result.store(context.arguments[1], event);
   context.reply.integer(static_cast<int64_t>(result.size()));
 }
@@ -292,7 +345,7 @@ void zintercard_command(CommandContext& context) {
   Combination combination{.operation = Operation::kIntersection, .count_only = true};
   if (!read_combination(context, combination)) return;
   uint64_t count = 0;
-  visit_members(combination.sources[0], [&](const Row& member) {
+  visit_members(combination, combination.sources[0], [&](const Row& member) {
     double score = 0;
     if (intersect(combination, member, score)) ++count;
     return combination.limit == 0 || count < combination.limit;

@@ -1,6 +1,7 @@
 // Commands that read single members of a sorted set, or count them.
 #include <string_view>
 
+#include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/rank_span.h"
@@ -78,7 +79,11 @@ void zmscore_command(CommandContext& context) {
   const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
-  for (const std::string_view name : names) reply_score(context, members, name);
+  base::LongLoop loop;
+  for (const std::string_view name : names) {
+    reply_score(context, members, name);
+    loop.step_over(name.size());
+  }
 }
 
 // ZCOUNT key min max

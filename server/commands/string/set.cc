@@ -1,5 +1,6 @@
 // Commands that store whole strings. SET without options is a hot path: it allocates nothing and
 // looks nothing up that the change itself does not look up.
+#include "base/long_work.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string/options.h"
 #include "server/engine/arguments.h"
@@ -130,7 +131,9 @@ void mset_command(CommandContext& context) {
 void msetnx_command(CommandContext& context) {
   const resp::Arguments arguments = context.arguments;
   if (arguments.size() % 2 == 0) return reply_wrong_arity(context);
+  base::LongLoop loop;
   for (size_t i = 1; i < arguments.size(); i += 2) {
+    loop.step();
     if (context.keys.lookup(arguments[i], Lookup::kWrite) != nullptr) {
       context.reply.integer(0);
       return;

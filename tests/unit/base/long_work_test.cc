@@ -48,6 +48,26 @@ TEST(LongWorkTest, LongBytesAreHandledPieceByPiece) {
   EXPECT_EQ(copy, bytes);
 }
 
+TEST(LongWorkTest, ManyShortAppendsCallKeepAliveToo) {
+  int beats = 0;
+  const KeepAlive keep([&] { ++beats; });
+  const std::string piece(kStretchBytes / 4, 'x');
+  std::string out;
+  out.reserve(6 * kStretchBytes);
+  for (int i = 0; i < 20; ++i) append_long(out, piece);
+  EXPECT_EQ(beats, 4);
+}
+
+TEST(LongWorkTest, ALongStringIsMovedInStretchesWhenItGrows) {
+  int beats = 0;
+  const KeepAlive keep([&] { ++beats; });
+  const std::string before(4 * kStretchBytes, 'x');
+  std::string out = before;
+  append_long(out, "end");
+  EXPECT_EQ(beats, 3);
+  EXPECT_TRUE(out == before + "end");
+}
+
 // `flags` of the mapping that holds the address, as /proc/self/smaps spells them.
 std::string flags_at(const void* address) {
   const auto wanted = reinterpret_cast<uintptr_t>(address);
