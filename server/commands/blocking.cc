@@ -43,7 +43,8 @@ bool read_deadline(CommandContext& context, std::string_view text, int64_t& dead
 void wait_for_keys(CommandContext& context, resp::Arguments keys, storage::ValueType type,
                    int64_t deadline_us, TimeoutReply reply) {
   Session& session = context.session;
-  if (session.executes_transaction || context.node.waits().gives_up(session)) {
+  if (session.executes_transaction || context.node.waits().gives_up(session) ||
+      context.keys.refused()) {
     return reply_timeout(session, reply);
   }
   auto blocked = std::make_unique<Blocked>();

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/long_work.h"
 #include "server/commands/scan_options.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keyspace_events.h"
@@ -23,9 +24,9 @@ namespace {
 // A value has to fit into a block of a snapshot, and a change into the record.
 bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t record_bytes) {
   constexpr uint64_t kMaxValueBytes = uint64_t{3} << 30;
-  const bool fits = value_bytes <= kMaxValueBytes && record_bytes <= context.keys.room_in_record();
-  if (!fits) context.keys.refuse("ERR the value, or the transaction, would become too large");
-  return !fits;
+  if (value_bytes > kMaxValueBytes) context.keys.refuse("ERR the value would be larger than 3 GiB");
+  if (record_bytes > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
+  return context.keys.refused();
 }
 
 }  // namespace
@@ -101,6 +102,7 @@ void CollectionEdit::make(storage::CollectionEvent event) {
 }
 
 void NewCollection::add(const Row& row) {
+  if (refuse_too_large(context_, rows_.size(), rows_.size())) return;
   storage::append_row(row, storage::row_tail(type_), rows_);
   ++size_;
   limits_.add(row, type_);
@@ -151,7 +153,9 @@ void scan_elements(CommandContext& context, ValueType type) {
   if (entry != nullptr && !read_scan_options(context, 3, options)) return;
 
   std::vector<Row> found;
+  base::LongLoop loop;
   const auto visit = [&](const Row& row) {
+    loop.step_over(row.name.size());
     if (options.matches(row.name)) found.push_back(row);
   };
   uint64_t next = 0;
@@ -167,6 +171,7 @@ void scan_elements(CommandContext& context, ValueType type) {
   context.reply.bulk(std::to_string(next));
   context.reply.array(type == ValueType::kSet ? found.size() : 2 * found.size());
   for (const Row& row : found) {
+    loop.step();
     context.reply.bulk(row.name);
     if (type == ValueType::kHash) context.reply.bulk(row.value);
     if (type == ValueType::kSortedSet) reply_scanned_score(context, row.score, small);

@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "server/commands/collections.h"
+#include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
 #include "server/engine/host.h"
 #include "server/engine/node.h"
@@ -124,7 +125,8 @@ void reply_random_elements(CommandContext& context, ValueType type, std::string_
     return;
   }
   RandomNumbers random(context);
-  for (uint64_t i = 0; i < replies; ++i, loop.step()) {
+  LongReply reply(context);
+  for (uint64_t i = 0; i < replies && reply.make_room(); ++i) {
     reply_element(context, elements, repeated ? random.below(size) : i, with);
   }
 }

@@ -62,6 +62,19 @@ bool is_peer_hello(const Command& command, resp::Arguments arguments) {
          base::equal_ignoring_case(arguments[1], "hello");
 }
 
+void reply_discarded(Session& session, std::string_view error) {
+  if (error.starts_with("ERR ")) error.remove_prefix(4);
+  session.writer().error(base::concat("EXECABORT Transaction discarded because of: ", error));
+}
+
+// The command has met a limit while it ran: nothing of it remains but an error.
+void take_back(CommandContext& context, size_t reply_begin) {
+  const std::string_view error = context.keys.take_back();
+  context.session.output.buffer().resize(reply_begin);
+  if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
+  context.reply.error(error);
+}
+
 }  // namespace
 
 Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
@@ -203,10 +216,7 @@ void Dispatch::call(CommandContext& context) {
   const size_t reply_begin = session.output.buffer().size();
   const int64_t begin_us = node_.clock().monotonic_us();
   command.handler(context);
-  if (const std::string_view refusal = node_.keys().take_refusal(); !refusal.empty()) {
-    session.output.buffer().resize(reply_begin);
-    session.writer().error(refusal);
-  }
+  if (context.keys.refused() && !session.executes_transaction) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
@@ -367,8 +377,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
     // As in Redis, a refused EXEC discards the transaction.
     node_.transactions().discard(session);
     node_.cluster_interface().unwatch(session);
-    if (error.starts_with("ERR ")) error.remove_prefix(4);
-    session.writer().error(base::concat("EXECABORT Transaction discarded because of: ", error));
+    reply_discarded(session, error);
   } else {
     session.writer().error(error);
   }

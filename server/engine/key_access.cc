@@ -93,6 +93,14 @@ void KeyAccess::change_collection(const Effect& effect) {
   if (emptied) notify('g', "del", effect.key, effect.database);
 }
 
+std::string_view KeyAccess::take_back() {
+  if (log_.record_open()) log_.abandon();
+  publications_.discard();
+  // It may have read its own changes, and their record will never be committed.
+  basis_.dependency = std::min(basis_.dependency, log_.last().lsn);
+  return refusal_.empty() ? kRecordTooLong : std::exchange(refusal_, {});
+}
+
 void KeyAccess::expire(int database, const Entry& entry) {
   // The entry moves into the inverse: its key stays readable until the record is committed.
   const std::string_view key = entry.key();
@@ -106,14 +114,14 @@ bool KeyAccess::expire_some() {
   // First the keys that were hidden from clients as expired: if the clock was set back since, the
   // loop below does not find them.
   told_expired_.committed(log_.commit().lsn);
-  for (; expired_keys < kExpiredPerTurn; ++expired_keys) {
+  for (; expired_keys < kExpiredPerTurn && room_in_record() > 0; ++expired_keys) {
     const ToldExpired::Key* key = told_expired_.next(log_.next().lsn);
     if (key == nullptr) break;
     const Entry* entry = keyspace_->find(key->database, key->name);
     if (entry != nullptr && entry->told_expired()) expire(key->database, *entry);
   }
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    while (expired_keys < kExpiredPerTurn) {
+    while (expired_keys < kExpiredPerTurn && room_in_record() > 0) {
       const Entry* entry = keyspace_->next_to_expire(database);
       if (entry == nullptr || !expired(*entry)) break;
       expire(database, *entry);

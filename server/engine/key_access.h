@@ -25,6 +25,9 @@
 
 namespace kvorum::server {
 
+inline constexpr std::string_view kRecordTooLong =
+    "ERR the changes would be larger than max-record-bytes";
+
 // What the reply of the running command shows, and so has to wait for.
 struct ReplyBasis {
   storage::Lsn dependency{0};     // newest uncommitted record that it shows
@@ -55,6 +58,7 @@ class KeyAccess {
   void reset(uint64_t hash_seed);
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
+  void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
 
   // --- For commands.
   // The entry in the client's database; null if there is none or it has expired. An expired key is
@@ -74,11 +78,15 @@ class KeyAccess {
   // How much a value may have that is not in the command as it came, such as a compressed one: its
   // record, with the rest of the transaction, must not become too long.
   [[nodiscard]] uint64_t room_in_record() const {
-    return kMaxTransactionBytes - std::min(kMaxTransactionBytes, log_.open_bytes());
+    return max_record_bytes_ - std::min(max_record_bytes_, log_.open_bytes());
   }
-  // The running command cannot be done, and has changed nothing: its reply becomes this error.
+  // The running command has met a limit. All that it has changed is taken back when it returns,
+  // with the rest of its transaction, and the reply becomes this error, which must be a constant.
   void refuse(std::string_view error) { refusal_ = error; }
-  [[nodiscard]] std::string_view take_refusal() { return std::exchange(refusal_, {}); }
+  // True after refuse(), or if the record has become too long. Further work is in vain.
+  [[nodiscard]] bool refused() const {
+    return !refusal_.empty() || log_.open_bytes() > max_record_bytes_;
+  }
   // Keyspace notification: see Publications.
   void notify(char event_class, std::string_view event, std::string_view key, int database) {
     publications_.notify(event_class, event, key, database);
@@ -96,6 +104,9 @@ class KeyAccess {
   }
   void command_ended() { session_ = nullptr; }
   ReplyBasis& basis() { return basis_; }
+  // Undoes the changes of the command or transaction, and drops its events. Returns its error.
+  // REQUIRES: refused().
+  [[nodiscard]] std::string_view take_back();
 
   // --- Records that no command makes. REQUIRES: this node leads, no record is open.
   // Deletes some of the keys that have expired. True: there are more.
@@ -121,6 +132,7 @@ class KeyAccess {
   Statistics& statistics_;
   const Alone alone_;
   const Session* session_ = nullptr;  // of the running command
+  uint64_t max_record_bytes_ = kMaxTransactionBytes;
   std::string_view refusal_;
   ReplyBasis basis_;
   ToldExpired told_expired_;

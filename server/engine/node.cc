@@ -126,6 +126,7 @@ void Node::close_dismissed() {
 void Node::apply_options() {
   const Options& options = options_.values();
   const uint32_t events = *parse_keyspace_events(options.notify_keyspace_events);
+  keys_.set_max_record_bytes(options.max_record_bytes);
   publications_.set_wanted_events(events);
   log_.tell_effects(events != 0);
   default_consistency_ = *parse_consistency(options.read_consistency);

@@ -175,6 +175,14 @@ std::vector<Row> limits_rows() {
       {{"limits", "max-pubsub-output-bytes", "", kBytes, true, false, 0, kNoLimit, "",
         "The same for a client that subscribes or monitors."},
        &Options::max_pubsub_output_bytes},
+      {{"limits", "max-record-bytes", "", kBytes, true, false, kMiB, 2047 * kMiB, "",
+        "Most bytes that one command or transaction may log; one that needs more is taken back and "
+        "refused."},
+       &Options::max_record_bytes},
+      {{"limits", "max-reply-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
+        "Bytes after which a reply that can repeat values (MGET, SRANDMEMBER, EXEC and others) "
+        "becomes an error."},
+       &Options::max_reply_bytes},
   };
 }
 
@@ -208,7 +216,8 @@ std::vector<Row> encoding_rows() {
         kNoLimit, "", "Bytes of a field or value up to which it does."},
        &Options::hash_max_listpack_value},
       {{"encoding", "list-max-listpack-size", "list-max-ziplist-size", kInteger, true, false, -5,
-        kNoLimit, "", "Accepted for tools that set it; without effect, as all lists have one encoding."},
+        kNoLimit, "",
+        "Accepted for tools that set it; without effect, as all lists have one encoding."},
        &Options::list_max_listpack_size},
       {{"encoding", "list-compress-depth", "", kInteger, true, false, 0, kNoLimit, "",
         "Accepted for tools that set it; without effect, as lists are not compressed."},

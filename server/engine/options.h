@@ -60,6 +60,8 @@ struct Options {
   uint64_t max_query_bytes = 1 << 30;   // client-query-buffer-limit
   uint64_t max_output_bytes = 0;        // client-output-buffer-limit normal, hard; 0: none
   uint64_t max_pubsub_output_bytes = 32 << 20;
+  uint64_t max_record_bytes = 1 << 30;
+  uint64_t max_reply_bytes = 1 << 30;
   // [log]
   std::string log_level = "info";
   std::string log_file;          // empty: standard output

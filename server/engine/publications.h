@@ -30,6 +30,7 @@ class Publications {
   bool any() const { return !pending_.empty(); }
   // Sends what was collected; each copy leaves when `record` is committed.
   void publish(storage::Position record);
+  void discard() { pending_.clear(); }
 
  private:
   struct Publication {

@@ -123,6 +123,14 @@ Position RecordLog::seal() {
   return last_;
 }
 
+void RecordLog::abandon() {
+  CHECK(open_);
+  keyspace_->undo(std::move(uncommitted_.back().inverse));
+  uncommitted_.pop_back();
+  open_ = open_removes_ = open_swaps_ = false;
+  clear_scratch(record_);
+}
+
 Position RecordLog::add(RecordKind kind, std::string_view payload, uint64_t now_ms) {
   CHECK(leading_ && !open_);
   open_record(now_ms);

@@ -89,11 +89,13 @@ class RecordLog {
   bool change(const storage::Effect& effect, uint64_t now_ms);
   bool record_open() const { return open_; }
   // Of the open record; 0: none is.
-  size_t open_bytes() const { return open_ ? record_.size() : 0; }
+  size_t open_bytes() const { return record_.size(); }
   // The next record's stamp is above this one.
   void observe(storage::Hlc hlc) { clock_.observe(hlc); }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
   storage::Position seal();
+  // Undoes the effects of the open record and forgets it. REQUIRES: record_open().
+  void abandon();
   // A record of another kind than effects. REQUIRES: leading, !record_open().
   storage::Position add(storage::RecordKind kind, std::string_view payload, uint64_t now_ms);
   // Whether records may contain the time of day, where it differs from their stamps: older builds

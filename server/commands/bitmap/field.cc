@@ -63,7 +63,9 @@ bool read_operations(CommandContext& context, std::vector<FieldOperation>& opera
   using enum FieldOperation::Kind;
   resp::Arguments words = context.arguments.subspan(2);
   FieldOperation next;
+  base::LongLoop loop;
   while (!words.empty()) {
+    loop.step();
     if (words.size() >= 2 && is_word(words[0], "OVERFLOW")) {
       if (!read_overflow(context, words[1], next.overflow)) return false;
       words = words.subspan(2);
@@ -177,6 +179,7 @@ void run_operations(CommandContext& context, bool read_only) {
   context.reply.array(operations.size());
   base::LongLoop loop;
   for (const FieldOperation& each : operations) {
+    if (context.keys.refused()) return;  // each change logs the key, which may be long
     editor.run(each);
     loop.step();
   }

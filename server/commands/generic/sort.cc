@@ -11,6 +11,7 @@
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/generic/handlers.h"
+#include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 
@@ -107,7 +108,7 @@ struct Sorted {
 
 // As Redis reads it: white space may come first, and a zero byte ends the text.
 bool read_weight(std::string_view text, double& number) {
-  const std::string copy(text);
+  const std::string copy = base::copy_of_long(text);
   char* end = nullptr;
   errno = 0;
   number = std::strtod(copy.c_str(), &end);
@@ -119,8 +120,8 @@ bool weigh(CommandContext& context, const SortOptions& options, std::vector<Sort
   base::LongLoop loop;
   bool numbers = true;
   for (Sorted& each : elements) {
-    loop.step();
     each.text = options.by ? options.by->look_up(context, each.element) : each.element;
+    loop.step_over(each.element.size() + (each.text ? each.text->size() : 0));
     if (!options.as_text && each.text) numbers &= read_weight(*each.text, each.number);
   }
   return numbers;
@@ -131,7 +132,7 @@ void sort_range(const SortOptions& options, std::vector<Sorted>& elements, size_
                 size_t end) {
   base::LongLoop loop;
   const auto compare = [&](const Sorted& a, const Sorted& b) {
-    loop.step();
+    loop.step_over(a.element.size() + (a.text ? a.text->size() : 0));
     const Sorted& first = options.descending ? b : a;
     const Sorted& second = options.descending ? a : b;
     if (options.as_text) {
@@ -199,6 +200,8 @@ void visit_results(CommandContext& context, const SortOptions& options,
     loop.step();
     if (options.get.empty()) visit(std::optional(each.element));
     for (const ElementPattern& pattern : options.get) {
+      if (context.keys.refused()) return;
+      loop.step_over(each.element.size());
       visit(pattern.look_up(context, each.element));
     }
   }
@@ -224,7 +227,9 @@ void sort_elements(CommandContext& context, bool may_store) {
     return context.reply.integer(static_cast<int64_t>(list.size()));
   }
   context.reply.array(selected.size() * std::max<size_t>(options.get.size(), 1));
-  visit_results(context, options, selected, [&context](std::optional<std::string_view> value) {
+  LongReply reply(context);
+  visit_results(context, options, selected, [&](std::optional<std::string_view> value) {
+    if (!reply.make_room()) return;
     value ? context.reply.bulk(*value) : context.reply.null();
   });
 }

@@ -4,6 +4,7 @@
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/hash/handlers.h"
+#include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
 
 namespace kvorum::server {
@@ -58,7 +59,11 @@ void hmget_command(CommandContext& context) {
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
-  for (const std::string_view name : names) reply_value(context, fields, name);
+  LongReply reply(context);
+  for (const std::string_view name : names) {
+    if (!reply.make_room()) return;
+    reply_value(context, fields, name);
+  }
 }
 
 // HGETALL key

@@ -1,4 +1,5 @@
 // Commands that answer whole strings. GET is a hot path: one lookup, one copy into the reply.
+#include "server/commands/long_reply.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string/options.h"
 #include "server/engine/arguments.h"
@@ -82,7 +83,9 @@ void getex_command(CommandContext& context) {
 void mget_command(CommandContext& context) {
   const resp::Arguments keys = context.arguments.subspan(1);
   context.reply.array(keys.size());
+  LongReply reply(context);
   for (std::string_view key : keys) {
+    if (!reply.make_room()) return;
     const Entry* entry = context.keys.lookup(key, Lookup::kRead);
     if (entry == nullptr || entry->type() != ValueType::kString) {
       context.reply.null();

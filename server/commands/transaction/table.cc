@@ -2,6 +2,8 @@
 #include <string>
 #include <vector>
 
+#include "base/long_work.h"
+#include "server/commands/long_reply.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command.h"
 #include "server/engine/node.h"
@@ -36,7 +38,9 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
   context.reply.array(queued.size());
   context.session.executes_transaction = true;
   std::vector<std::string_view> arguments;
+  LongReply reply(context);
   for (const QueuedCommand& each : queued) {
+    if (context.keys.refused() || !reply.make_room()) break;
     arguments.assign(each.arguments.begin(), each.arguments.end());
     // HELLO cannot be queued, so the protocol stays; RESP version is read anew all the same.
     CommandContext inner{context.node,  context.keys, context.session,
@@ -82,7 +86,9 @@ void watch(CommandContext& context) {
     context.reply.error("ERR WATCH inside MULTI is not allowed");
     return;
   }
+  base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
+    loop.step();
     // An expired key is deleted first, so that its deletion does not count as a change later.
     if (context.node.loaded()) context.keys.lookup(key, Lookup::kPeek);
     context.node.transactions().watch(context.session, context.session.database, key);

@@ -1,0 +1,17 @@
+#include "server/commands/long_reply.h"
+
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+bool LongReply::grow() {
+  OutputQueue& output = context_.session.output;
+  if (output.unsealed().size() > context_.node.options().values().max_reply_bytes) {
+    context_.keys.refuse("ERR the reply would be larger than max-reply-bytes");
+    return false;
+  }
+  base::reserve_long(output.buffer(), 0);
+  return true;
+}
+
+}  // namespace kvorum::server
