@@ -59,7 +59,7 @@ void add_derived(const Options& options, Values& values) {
                        : base::concat(options.snapshot_interval_s, " 1");
 }
 
-// Those that cannot be set.
+// Those that are not in the option table.
 Values fixed_values(const Options& options) {
   Values values;
   for (const auto& [name, value] : kFixed) values.emplace(name, value);
@@ -80,6 +80,14 @@ Values all_values(const OptionTable& table) {
   return values;
 }
 
+// Redis' `save` is another way to write snapshot-interval, as far as that can express it.
+absl::Status set_save(OptionTable& table, const Option& interval, std::string_view rules) {
+  const auto words = base::split(rules, " ");
+  if (words.empty()) return table.set(interval, "0");
+  if (words.size() == 2 && words[1] == "1") return table.set(interval, words[0]);
+  return absl::InvalidArgumentError("argument must be empty or '<seconds> 1'");
+}
+
 void reply_set_failure(CommandContext& context, std::string_view name, std::string_view reason) {
   context.reply.error(
       base::concat("ERR CONFIG SET failed (possibly related to argument '", name, "') - ", reason));
@@ -92,7 +100,7 @@ bool find_options(CommandContext& context, std::vector<const Option*>& options) 
   std::vector<std::string> seen;
   for (size_t i = 2; i < context.arguments.size(); i += 2) {
     std::string name = base::lower(context.arguments[i]);
-    const Option* option = OptionTable::find(name);
+    const Option* option = OptionTable::find(name == "save" ? "snapshot-interval" : name);
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
       context.reply.error(
@@ -173,7 +181,10 @@ void config_set_command(CommandContext& context) {
   for (size_t i = 0; i < options.size(); ++i) {
     before.push_back(options[i] == nullptr ? std::string() : table.get(*options[i]));
     if (options[i] == nullptr) continue;
-    const absl::Status status = table.set(*options[i], arguments[2 * i + 3]);
+    const std::string_view value = arguments[2 * i + 3];
+    const absl::Status status = is_word(arguments[2 * i + 2], "save")
+                                    ? set_save(table, *options[i], value)
+                                    : table.set(*options[i], value);
     if (status.ok()) continue;
     for (size_t j = i; j-- > 0;) {
       if (options[j] == nullptr) continue;

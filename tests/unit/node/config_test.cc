@@ -96,5 +96,13 @@ TEST_F(ConfigCommands, ResetStatZeroesWhatInfoCounts) {
   EXPECT_THAT(run({"INFO", "commandstats"}), Not(HasSubstr("cmdstat_get:")));
 }
 
+TEST_F(ConfigCommands, SaveSetsTheSnapshotInterval) {
+  EXPECT_EQ(run({"CONFIG", "SET", "save", ""}), kOk);
+  EXPECT_EQ(node->options().values().snapshot_interval_s, 0);
+  EXPECT_EQ(run({"CONFIG", "SET", "SAVE", "900 1"}), kOk);
+  EXPECT_THAT(run({"CONFIG", "SET", "save", "60 10000"}), testing::StartsWith("-ERR"));
+  EXPECT_EQ(node->options().values().snapshot_interval_s, 900);
+}
+
 }  // namespace
 }  // namespace kvorum::server
