@@ -33,6 +33,9 @@ GEO = (
     "geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro"
     " geosearch geosearchstore"
 )
+STREAMS = (
+    "xack xadd xautoclaim xclaim xdel xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim"
+)
 BITMAPS = "bitcount bitfield bitfield_ro bitop bitpos getbit setbit"
 HYPERLOGLOGS = "pfadd pfcount pfdebug pfmerge pfselftest"
 CONNECTION = "auth hello ping echo select quit reset"
@@ -51,11 +54,13 @@ CONTAINERS = {
     "slowlog": "get len reset",
     "latency": "history latest reset doctor",
     "memory": "usage",
+    "xgroup": "create createconsumer delconsumer destroy setid",
+    "xinfo": "consumers groups stream",
 }
 
 PLAIN_COMMANDS = " ".join(
     (STRINGS, HASHES, LISTS, SETS, SORTED_SETS, GEO, BITMAPS, HYPERLOGLOGS, GENERIC, CONNECTION)
-    + (TRANSACTIONS, PUBLISH, SERVER)
+    + (STREAMS, TRANSACTIONS, PUBLISH, SERVER)
 ).split()
 SUBCOMMANDS = [
     (container, name) for container, names in CONTAINERS.items() for name in names.split()

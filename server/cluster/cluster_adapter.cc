@@ -152,7 +152,7 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   forwarder.take(session, arguments,
                  {.command = &command,
                   .writes = writes(session, command),
-                  .timeout = timeout_form(command),
+                  .timeout = timeout_form(command, arguments),
                   .watches = (command.flags & command_flag::kWatches) != 0,
                   .silent = session.must_drop_reply()});
   return {Placement::Kind::kForwarded};

@@ -102,9 +102,12 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
   peer::Forward forward = forward_of(session);
   forward.commands.push_back(std::move(wait.elsewhere));
   const bool on_keys = wait.command != nullptr;
-  const Traits traits{.writes = on_keys,
-                      .timeout = on_keys ? timeout_form(*wait.command) : TimeoutForm::kMilliseconds,
-                      .silent = silent};
+  const std::vector<std::string_view> arguments(forward.commands[0].begin(),
+                                                forward.commands[0].end());
+  const Traits traits{
+      .writes = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
+      .timeout = on_keys ? timeout_form(*wait.command, arguments) : TimeoutForm::kMilliseconds,
+      .silent = silent};
   client.items.push_front(make_item(std::move(forward), traits));
   client.items.front().taken_us = client.items.front().waits_since_us = wait.since_us;
   added(client, client.items.front());
@@ -131,7 +134,7 @@ void Forwarder::unwatch(Session& session) {
 
 bool Forwarder::waits_for_key(const Item& item) {
   const TimeoutForm form = item.traits.timeout;
-  return form == TimeoutForm::kSeconds || form == TimeoutForm::kSecondsFirst;
+  return form != TimeoutForm::kNone && form != TimeoutForm::kMilliseconds;
 }
 
 bool Forwarder::anything_under_way() const {
@@ -208,13 +211,18 @@ void Forwarder::shorten_wait(Item& item) const {
   const TimeoutForm form = item.traits.timeout;
   if (form == TimeoutForm::kNone) return;
   std::vector<std::string>& command = item.forward().commands.front();
-  std::string& timeout = form == TimeoutForm::kSecondsFirst ? command[1] : command.back();
+  std::string& timeout = form == TimeoutForm::kBlockOption
+                             ? command[find_stream_arguments(command).timeout]
+                         : form == TimeoutForm::kSecondsFirst ? command[1]
+                                                              : command.back();
   const int64_t now_us = node_.clock().monotonic_us();
   const int64_t passed_ms = (now_us - item.waits_since_us) / 1000;
   long double left = 0;
   if (passed_ms <= 0 || !parse_long_double(timeout, left) || left <= 0) return;
-  if (form == TimeoutForm::kMilliseconds) {
-    timeout = std::to_string(std::max<int64_t>(1, static_cast<int64_t>(left) - passed_ms));
+  if (form == TimeoutForm::kMilliseconds || form == TimeoutForm::kBlockOption) {
+    int64_t left_ms = 0;
+    if (!parse_integer(timeout, left_ms)) return;  // the leader answers with the error
+    timeout = std::to_string(std::max<int64_t>(1, left_ms - passed_ms));
   } else {
     timeout = text_for_people(std::max(0.001L, left - static_cast<long double>(passed_ms) / 1000));
   }

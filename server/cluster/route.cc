@@ -16,6 +16,13 @@ namespace {
 
 using namespace command_flag;
 
+// For how long the session's next command has waited; the first call begins the wait.
+int64_t read_waited_us(Node& node, Session& session) {
+  const int64_t now_us = node.clock().patience_us();
+  if (!session.read_wait.has_value()) session.read_wait = ReadWait{.since_us = now_us};
+  return now_us - session.read_wait->since_us;
+}
+
 // For a read at a follower: if need be it waits until this node can show what the session's
 // consistency level promises.
 Route route_of_local_read(Node& node, Session& session) {
@@ -32,9 +39,7 @@ Route route_of_local_read(Node& node, Session& session) {
   const bool may_ask = cluster.read_index().started();
   if (!may_ask && cluster.leader() != storage::NodeId{0}) return Route::kLeader;
   if (cluster.outage()) return Route::kLeaderless;
-  if (!session.read_wait.has_value())
-    session.read_wait = ReadWait{.since_us = node.clock().patience_us()};
-  const int64_t waited_us = node.clock().patience_us() - session.read_wait->since_us;
+  const int64_t waited_us = read_waited_us(node, session);
   if (waited_us >= int64_t{1000} * node.options().values().write_timeout_ms) return Route::kBehind;
   if (!indexed) {
     cluster.read_index().ask(session);
@@ -76,6 +81,11 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
   }
   for (int i = count_keys(keys, arguments); i > 0; --i) {
     if (is_due(keys.counted_by + i)) return true;
+  }
+  const auto streams =
+      keys.streams_from == 0 ? StreamArguments() : find_stream_arguments(arguments);
+  for (size_t i = 0; i < streams.keys; ++i) {
+    if (is_due(static_cast<int>(streams.first_key + i))) return true;
   }
   return false;
 }
@@ -123,6 +133,20 @@ Route route_of_read(Node& node, Session& session, bool ordered, const Command& c
   return due ? route_of_due_key(node) : route;
 }
 
+// XREAD BLOCK with `$` must first run at the client's node, which replaces the `$` by an ID. Sent
+// to a second leader after a failover, a `$` would skip the entries that came in between.
+Route route_of_stream_read(Node& node, Session& session, const Command& command,
+                           resp::Arguments arguments) {
+  const Route route = route_of_read(node, session, /*ordered=*/true, command, arguments);
+  if (route != Route::kLeader) return route;
+  const StreamArguments found = find_stream_arguments(arguments);
+  const resp::Arguments ids = arguments.last(found.keys);
+  if (found.timeout == 0 || std::find(ids.begin(), ids.end(), "$") == ids.end()) return route;
+  if (session.forwarded != 0) return Route::kLater;
+  const int64_t limit_us = int64_t{1000} * node.options().values().write_timeout_ms;
+  return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kBehind;
+}
+
 Route route_of_exec(Node& node, Session& session, Route here, const Command& command,
                     resp::Arguments arguments) {
   const bool runs = session.in_transaction && !session.transaction_broken && !session.watch_touched;
@@ -149,6 +173,7 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   if ((command.flags & kRaisesVersion) && leader_is_older(node)) return here;
   // Most commands at a follower are plain reads: the special cases below do not concern them.
   if (!session.in_transaction && reads(command) && !(command.flags & kWrite)) {
+    if (command.flags & kBlocking) return route_of_stream_read(node, session, command, arguments);
     return route_of_read(node, session, has_keys(command), command, arguments);
   }
   const bool writing = writes(session, command);

@@ -40,12 +40,14 @@ bool read_deadline(CommandContext& context, std::string_view text, int64_t& dead
   return true;
 }
 
-void wait_for_keys(CommandContext& context, resp::Arguments keys, storage::ValueType type,
-                   int64_t deadline_us, TimeoutReply reply) {
+std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments keys,
+                                      storage::ValueType type, int64_t deadline_us,
+                                      TimeoutReply reply) {
   Session& session = context.session;
   if (session.executes_transaction || context.node.waits().gives_up(session) ||
       context.keys.refused()) {
-    return reply_timeout(session, reply);
+    reply_timeout(session, reply);
+    return nullptr;
   }
   auto blocked = std::make_unique<Blocked>();
   blocked->deadline_us = deadline_us;
@@ -54,7 +56,13 @@ void wait_for_keys(CommandContext& context, resp::Arguments keys, storage::Value
   blocked->command = &context.command;
   blocked->arguments.assign(context.arguments.begin(), context.arguments.end());
   for (const std::string_view key : keys) blocked->keys.emplace_back(session.database, key);
-  context.node.waits().block(session, std::move(blocked));
+  return blocked;
+}
+
+void wait_for_keys(CommandContext& context, resp::Arguments keys, storage::ValueType type,
+                   int64_t deadline_us, TimeoutReply reply) {
+  std::unique_ptr<Blocked> blocked = prepare_wait(context, keys, type, deadline_us, reply);
+  if (blocked != nullptr) context.node.waits().block(context.session, std::move(blocked));
 }
 
 }  // namespace kvorum::server

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 #include "server/engine/command.h"
+#include "server/engine/session.h"
 #include "storage/values/value_type.h"
 
 namespace kvorum::server {
@@ -21,5 +23,9 @@ enum class TimeoutReply : uint8_t { kNull, kNullArray };
 // MULTI it does not: the reply is that of a timeout.
 void wait_for_keys(CommandContext& context, resp::Arguments keys, storage::ValueType type,
                    int64_t deadline_us, TimeoutReply reply);
+// The same, but the caller begins the wait. Null: it does not wait, and the reply is written.
+[[nodiscard]] std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments keys,
+                                                    storage::ValueType type, int64_t deadline_us,
+                                                    TimeoutReply reply);
 
 }  // namespace kvorum::server

@@ -19,17 +19,12 @@ using storage::Entry;
 using storage::Row;
 using storage::ValueType;
 
-namespace {
-
-// A value has to fit into a block of a snapshot, and a change into the record.
 bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t record_bytes) {
   constexpr uint64_t kMaxValueBytes = uint64_t{3} << 30;
   if (value_bytes > kMaxValueBytes) context.keys.refuse("ERR the value would be larger than 3 GiB");
   if (record_bytes > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
   return context.keys.refused();
 }
-
-}  // namespace
 
 Elements elements_of(const CommandContext& context, const Entry* entry, ValueType type) {
   const uint64_t seed = context.node.keyspace().hash_seed();

@@ -22,6 +22,11 @@ namespace kvorum::server {
                                                  const storage::Entry* entry,
                                                  storage::ValueType type);
 
+// A value has to fit into a block of a snapshot, and a change into the record. True: the command is
+// refused.
+[[nodiscard]] bool refuse_too_large(CommandContext& context, uint64_t value_bytes,
+                                    uint64_t record_bytes);
+
 // Redis has one encoding for small collections and one for the others; OBJECT ENCODING shows which.
 // This notes what is added to a collection, and says whether it is too large for the first.
 class EncodingLimits {

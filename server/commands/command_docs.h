@@ -60,6 +60,7 @@ struct KeySpec {
   int first = 0, last = 0, step = 0;
   bool counted = false;
   std::string_view keyword = {};  // the key follows this word, which is at `first` or later
+  int limit = 0;                  // 2: only the first half of the range are keys
 };
 std::vector<KeySpec> key_specs(const KeyRange& keys);
 

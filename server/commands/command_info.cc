@@ -109,7 +109,8 @@ void write_key_spec(resp::ReplyWriter& reply, const KeySpec& spec) {
     return write_spec_numbers(reply, {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}});
   }
   reply.bulk("range");
-  write_spec_numbers(reply, {{"lastkey", spec.last}, {"keystep", spec.step}, {"limit", 0}});
+  write_spec_numbers(reply,
+                     {{"lastkey", spec.last}, {"keystep", spec.step}, {"limit", spec.limit}});
 }
 
 }  // namespace
@@ -139,6 +140,9 @@ std::vector<std::string_view> categories(const Command& command) {
 }
 
 std::vector<KeySpec> key_specs(const KeyRange& keys) {
+  if (keys.streams_from != 0) {
+    return {{base::split(keys.access, " "), keys.streams_from, -1, 1, false, "STREAMS", 2}};
+  }
   std::vector<KeySpec> specs;
   const auto accesses = base::split(keys.access, ";");
   int first = keys.first;

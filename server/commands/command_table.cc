@@ -27,7 +27,7 @@ struct Table {
 
   Table() {
     for (auto rows : {string_commands(), hash_commands(), set_commands(), list_commands(),
-                      sorted_set_commands(), geo_commands(), bitmap_commands(),
+                      sorted_set_commands(), geo_commands(), stream_commands(), bitmap_commands(),
                       hyperloglog_commands(), generic_commands(), transaction_commands(),
                       connection_commands(), pubsub_commands(), server_commands()}) {
       for (const Command& row : rows) {

@@ -76,6 +76,9 @@ struct KeyRange {
   // The argument that says how many keys come behind it ("numkeys"); 0: none. They come after the
   // others, and the last access is theirs.
   int counted_by = 0;
+  // Not 0: the keys are the first half of what follows STREAMS, which is this argument or a later
+  // one.
+  int streams_from = 0;
 };
 inline constexpr KeyRange kNoKeys = {};
 constexpr KeyRange one_key(std::string_view access) { return {1, 1, 1, access}; }
@@ -84,6 +87,9 @@ constexpr KeyRange keys_at(int first, int last, int step, std::string_view acces
 }
 constexpr KeyRange counted_keys(int counted_by, std::string_view access) {
   return {0, 0, 0, access, counted_by};
+}
+constexpr KeyRange stream_keys(int from, std::string_view access) {
+  return {0, 0, 0, access, 0, from};
 }
 // As ZUNIONSTORE has them: destination numkeys key [key ...]
 constexpr KeyRange key_and_counted_keys(std::string_view access) { return {1, 1, 1, access, 2}; }
@@ -122,6 +128,7 @@ std::span<const Command> set_commands();
 std::span<const Command> list_commands();
 std::span<const Command> sorted_set_commands();
 std::span<const Command> geo_commands();
+std::span<const Command> stream_commands();
 std::span<const Command> bitmap_commands();
 std::span<const Command> hyperloglog_commands();
 std::span<const Command> generic_commands();

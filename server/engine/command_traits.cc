@@ -55,7 +55,11 @@ bool waits_for_keys(const Command& command) {
   return (command.flags & kBlocking) != 0 && (command.flags & kCollections) != 0;
 }
 
-TimeoutForm timeout_form(const Command& command) {
+TimeoutForm timeout_form(const Command& command, resp::Arguments arguments) {
+  if (command.keys.streams_from != 0) {
+    return find_stream_arguments(arguments).timeout == 0 ? TimeoutForm::kNone
+                                                         : TimeoutForm::kBlockOption;
+  }
   if (waits_for_followers(command)) return TimeoutForm::kMilliseconds;
   if (!waits_for_keys(command)) return TimeoutForm::kNone;
   return (command.flags & kMovableKeys) != 0 ? TimeoutForm::kSecondsFirst : TimeoutForm::kSeconds;

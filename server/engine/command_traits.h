@@ -42,8 +42,28 @@ enum class TimeoutForm : uint8_t {
   kMilliseconds,  // its last argument
   kSeconds,       // its last argument, perhaps with a fraction
   kSecondsFirst,  // its first one
+  kBlockOption,   // milliseconds after BLOCK
 };
-TimeoutForm timeout_form(const Command& command);
+TimeoutForm timeout_form(const Command& command, resp::Arguments arguments);
+// Where the arguments of XREAD and XREADGROUP are; 0: nowhere.
+struct StreamArguments {
+  size_t timeout = 0;
+  size_t first_key = 0;
+  size_t keys = 0;  // as many IDs follow them
+};
+template <class Arguments>
+StreamArguments find_stream_arguments(const Arguments& arguments) {
+  size_t timeout = 0;
+  for (size_t at = 1; at + 1 < arguments.size();) {
+    const auto is = [&](std::string_view word) {
+      return base::equal_ignoring_case(arguments[at], word);
+    };
+    if (is("STREAMS")) return {timeout, at + 1, (arguments.size() - at - 1) / 2};
+    if (is("BLOCK")) timeout = at + 1;
+    at += is("GROUP") ? 3 : is("NOACK") ? 1 : 2;
+  }
+  return {};
+}
 // Names keys in its arguments.
 bool has_keys(const Command& command);
 // How many keys come behind the argument that counts them. 0 if there is no such argument, or what

@@ -173,13 +173,14 @@ void Dispatch::serve_key_waiters() {
   while (may_write) {
     const auto key = waiters.take_filled();
     if (!key.has_value()) break;
+    const storage::Entry* entry = node_.keyspace().find(key->first, key->second);
     for (Session* session : waiters.waiting_for(*key)) {
-      const storage::Entry* entry = node_.keyspace().find(key->first, key->second);
-      if (entry == nullptr) break;
       // An earlier one of this list may have ended its wait at another key.
       if (session->waits_for == nullptr || session->closing()) continue;
-      if (entry->type() != session->waits_for->type) continue;
+      const bool has_type = entry != nullptr && entry->type() == session->waits_for->type;
+      if (!has_type && !session->waits_for->needs_keys) continue;
       const Again again = run_again(*session);
+      entry = node_.keyspace().find(key->first, key->second);
       may_write = again != Again::kNobody;
       if (again == Again::kDone) continue;
       later.push_back(*key);

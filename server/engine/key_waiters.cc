@@ -44,32 +44,46 @@ void KeyWaiters::note(int database, std::string_view key) {
   if (known_filled_.insert(filled).second) filled_.push_back(std::move(filled));
 }
 
-void KeyWaiters::note_all() {
-  for (const auto& [key, sessions] : waiting_) note(key.first, key.second);
+void KeyWaiters::note_all() { note_database(storage::kAllDatabases); }
+
+// Sorted, so that what happens does not depend on the addresses that the table hashes with.
+void KeyWaiters::note_database(int database) {
+  std::vector<Key> keys;
+  for (const auto& [key, sessions] : waiting_) {
+    if (database == storage::kAllDatabases || key.first == database) keys.push_back(key);
+  }
+  std::sort(keys.begin(), keys.end());
+  for (const Key& key : keys) note(key.first, key.second);
 }
 
 void KeyWaiters::note(const Effect& effect) {
+  // Deliveries and acknowledgements give no reader of a stream anything.
+  if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream &&
+      effect.event != storage::CollectionEvent::kStreamAdd &&
+      effect.event != storage::CollectionEvent::kStreamDestroyGroup) {
+    return;
+  }
   switch (effect.kind) {
     case EffectKind::kSet:
     case EffectKind::kChange:
       return note(effect.database, effect.key);
     case EffectKind::kRename:
+      note(effect.database, effect.key);
       return note(effect.database, effect.other_key);
     case EffectKind::kMove:
+      note(effect.database, effect.key);
       return note(effect.other_database, effect.key);
     case EffectKind::kCopy:
       return note(effect.other_database, effect.other_key);
+    case EffectKind::kDelete:
+      return note(effect.database, effect.key);
     case EffectKind::kSwapDatabases:
-      for (const auto& [key, sessions] : waiting_) {
-        if (key.first == effect.database || key.first == effect.other_database) {
-          note(key.first, key.second);
-        }
-      }
-      return;
+      note_database(effect.database);
+      return note_database(effect.other_database);
+    case EffectKind::kFlush:
+      return note_database(effect.database);
     case EffectKind::kSplice:
     case EffectKind::kSetExpiry:
-    case EffectKind::kDelete:
-    case EffectKind::kFlush:
     case EffectKind::kMerge:
     case EffectKind::kForgetTombstones:
       return;

@@ -24,7 +24,8 @@ class KeyWaiters {
   void add(Session& session, const std::vector<Key>& keys);
   void forget(Session& session, const std::vector<Key>& keys);
 
-  // An effect is applied: notes which of the keys that somebody waits for it may have filled.
+  // An effect is applied: notes which of the keys that somebody waits for it may have filled or
+  // removed.
   void touch(const storage::Effect& effect) {
     if (!waiting_.empty()) note(effect);
   }
@@ -40,6 +41,7 @@ class KeyWaiters {
  private:
   void note(const storage::Effect& effect);
   void note(int database, std::string_view key);
+  void note_database(int database);  // or kAllDatabases
 
   absl::flat_hash_map<Key, std::vector<Session*>> waiting_;
   std::deque<Key> filled_;  // first come first

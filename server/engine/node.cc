@@ -170,6 +170,7 @@ void Node::leadership_lost() {
   gates_.leadership_lost(cluster_interface_->gate_view().reads_until_us);
   transactions_.touch_all();
   keys_.records_undone();
+  waits_.records_undone();
   open_gates();
   waits_.hand_over_on_keys();
 }
@@ -186,6 +187,7 @@ void Node::on_tail_lost(Position kept, const absl::Status& reason) {
                    " were undone, and writes are refused until there is room: ", reason.message()));
   last_probe_us_ = clock_.monotonic_us();
   keys_.records_undone();
+  waits_.records_undone();
   key_waiters_.note_all();
   const bool for_good = cluster_interface_->log_tail_lost(kept);
   drop_gates_above(kept.lsn, for_good);

@@ -75,6 +75,8 @@ struct Options {
   int64_t set_max_intset_entries = 512;
   int64_t zset_max_listpack_entries = 128;
   int64_t zset_max_listpack_value = 64;
+  int64_t stream_node_max_entries = 100;
+  uint64_t stream_node_max_bytes = 4096;
   uint64_t hll_sparse_max_bytes = 3000;
   // [observe]
   std::string notify_keyspace_events;

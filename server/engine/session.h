@@ -60,6 +60,9 @@ struct Blocked {
   // type (key_waiters.h).
   std::vector<std::pair<int, std::string>> keys;
   storage::ValueType type = storage::ValueType::kString;
+  bool needs_keys = false;  // it is also run again when one of them goes, or gets another type
+  // If set: called after records were undone, to correct arguments that came from them.
+  std::function<void(Blocked&)> on_undo;
   const Command* command = nullptr;
   std::vector<std::string> arguments;
 };

@@ -54,6 +54,13 @@ void Transactions::touch_key(int database, std::string_view key) {
 }
 
 void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {
+  // As in Redis, WATCH sees a stream's entries, not its groups and counters.
+  if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream) {
+    using enum storage::CollectionEvent;
+    const bool of_entries =
+        effect.event == kStreamAdd || effect.event == kStreamTrim || effect.event == kStreamDelete;
+    if (!of_entries && keyspace.find(effect.database, effect.key) != nullptr) return;
+  }
   switch (effect.kind) {
     case EffectKind::kSet:
     case EffectKind::kSplice:

@@ -64,6 +64,20 @@ void WaitingSessions::hand_over_on_keys() {
   }
 }
 
+void WaitingSessions::block_at_leader(Session& session, Blocked wait) {
+  wait.since_us = clock_.monotonic_us();
+  wait.elsewhere = std::move(wait.arguments);
+  elsewhere_(session, std::move(wait), session.must_drop_reply());
+}
+
+void WaitingSessions::records_undone() {
+  for (const std::vector<Session*>* sessions : {&on_keys_, &blocked_}) {
+    for (Session* session : *sessions) {
+      if (session->waits_for->on_undo) session->waits_for->on_undo(*session->waits_for);
+    }
+  }
+}
+
 void WaitingSessions::unblock(Session& session, bool with_error) {
   const std::unique_ptr<Blocked> blocked = std::move(session.waits_for);
   std::erase(blocked_, &session);

@@ -52,6 +52,10 @@ class WaitingSessions {
   }
   // This node is no longer the leader: the next one executes their commands.
   void hand_over_on_keys();
+  // As block(), for a read that has found nothing at a follower: the leader goes on with it.
+  void block_at_leader(Session& session, Blocked wait);
+  // Calls each Blocked::on_undo.
+  void records_undone();
 
   // The session's next command was not executed. It is tried again when the session is woken.
   void postpone(Session& session);

@@ -214,14 +214,15 @@ void Stream::put(const Row& row, std::string_view bytes, std::string* undo) {
 
 void Stream::take(std::string_view first, std::string_view last, std::string* undo) {
   Tree& rows = tree(part_of(first));
-  bool more = true;
-  for (base::LongLoop loop; more; loop.step()) {
-    const Elements::Place place = rows.lower_bound(first);
-    if (place.at_end() || place.row().name > last) return;
-    more = place.row().name != last;
+  const Elements::Place begin = rows.lower_bound(first);
+  uint64_t count = 0;
+  base::LongLoop loop;
+  for (auto place = begin; !place.at_end() && place.row().name <= last; place.next(), ++count) {
     row_removed(place.bytes(), undo);
-    rows.erase(place);
+    loop.step();
   }
+  if (count == 1) rows.erase(begin);
+  if (count > 1) rows.erase(rows.rank_of(begin), count, [&loop](std::string_view) { loop.step(); });
 }
 
 void Stream::row_added(const Row& row, std::string_view bytes) {

@@ -15,6 +15,7 @@ namespace kvorum::storage {
 template <typename Part>
 class StreamRange {
  public:
+  StreamRange() = default;
   explicit StreamRange(const Elements& rows) : StreamRange(rows, rows.begin(), rows.size()) {}
   // From `first` up to the row before the one with rank `end`.
   StreamRange(const Elements& rows, const Elements::Place& first, uint64_t end)
@@ -58,6 +59,7 @@ class StreamRange {
   // Calls visit(const Part&) for the last `count`, the last one first. REQUIRES: count <= size().
   template <typename Visit>
   void visit_backwards(uint64_t count, Visit visit) const {
+    if (count == 0) return;
     base::LongLoop loop;
     rows_->visit_backwards(rank_ + size_, count, [&](const Row& row) {
       visit(parse(row));
@@ -72,10 +74,10 @@ class StreamRange {
     return part;
   }
 
-  const Elements* rows_;
+  const Elements* rows_ = nullptr;
   Elements::Place first_;
-  uint64_t rank_;
-  uint64_t size_;
+  uint64_t rank_ = 0;
+  uint64_t size_ = 0;
 };
 
 }  // namespace kvorum::storage

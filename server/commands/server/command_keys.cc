@@ -20,6 +20,18 @@ bool has_word(resp::Arguments arguments, std::string_view word) {
                      [word](std::string_view each) { return is_word(each, word); });
 }
 
+// As Redis finds them: after the first STREAMS, even if that is the value of an option.
+bool find_stream_keys(CommandContext& context, const KeySpec& spec, resp::Arguments arguments,
+                      std::vector<FoundKey>& keys) {
+  auto at = static_cast<size_t>(spec.first);
+  while (at < arguments.size() && !is_word(arguments[at++], spec.keyword)) continue;
+  for (const std::string_view key : arguments.subspan(at, (arguments.size() - at) / 2)) {
+    keys.push_back({key, spec.flags});
+  }
+  if (keys.empty()) context.reply.error("ERR Invalid arguments specified for command");
+  return !keys.empty();
+}
+
 // What SET and BITFIELD do with a key depends on their options.
 std::vector<std::string_view> flags_of(const Command& command, const KeySpec& spec,
                                        resp::Arguments arguments) {
@@ -81,6 +93,7 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
     context.reply.error("ERR Invalid number of arguments specified for command");
     return false;
   }
+  if (command->keys.streams_from != 0) return find_stream_keys(context, specs[0], arguments, keys);
   for (const KeySpec& spec : specs) {
     if (spec.first == 0 || !spec.keyword.empty()) {
       const size_t destination = find_optional_key(spec, arguments);

@@ -1,0 +1,91 @@
+#include "server/commands/stream/access.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "server/commands/collections.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+using storage::CollectionEvent;
+
+bool find_stream(CommandContext& context, std::string_view key, Lookup mode,
+                 const Stream*& stream) {
+  const storage::Entry* entry = context.keys.lookup(key, mode);
+  if (refuse_other_type(context, entry, storage::ValueType::kStream)) return false;
+  stream = stream_of(entry);
+  return true;
+}
+
+const Stream* find_stream_with_group(CommandContext& context) {
+  const std::string_view key = context.arguments[1];
+  const std::string_view group = context.arguments[2];
+  const Stream* stream = nullptr;
+  if (!find_stream(context, key, Lookup::kRead, stream)) return nullptr;
+  if (stream != nullptr && stream->find_group(group)) return stream;
+  context.reply.error(base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
+                                   quoted_name(group)));
+  return nullptr;
+}
+
+CollectionEvent StreamEdit::see_consumer(std::string_view group, std::string_view consumer) {
+  const uint64_t now_ms = stream_time_ms(context_);
+  const auto known = stream_->find_consumer(group, consumer);
+  if (!known || known->seen_ms != now_ms) put(storage::StreamConsumer{group, consumer, now_ms});
+  return known ? CollectionEvent::kNone : CollectionEvent::kStreamCreateConsumer;
+}
+
+bool StreamEdit::fits() const {
+  const uint64_t bytes = grows_ && stream_ != nullptr ? stream_->encoded_bytes() : 0;
+  return !refuse_too_large(context_, bytes + change_.size(), change_.size());
+}
+
+void StreamEdit::make(CollectionEvent event) {
+  if (change_.empty() || !fits()) return;
+  context_.keys.change_collection({.kind = storage::EffectKind::kChange,
+                                   .database = static_cast<uint8_t>(context_.session.database),
+                                   .type = storage::ValueType::kStream,
+                                   .event = event,
+                                   .key = key_,
+                                   .value = change_});
+}
+
+uint64_t stream_time_ms(const CommandContext& context) {
+  return static_cast<uint64_t>(std::max<int64_t>(0, context.node.clock().now_ms()));
+}
+
+int64_t idle_ms(const CommandContext& context, uint64_t since_ms) {
+  const uint64_t now_ms = stream_time_ms(context);
+  return static_cast<int64_t>(now_ms - std::min(now_ms, since_ms));
+}
+
+void reply_entry(resp::ReplyWriter& reply, const StreamEntry& entry) {
+  reply.array(2);
+  reply_stream_id(reply, entry.id);
+  reply.array(entry.words);
+  base::LongLoop loop;
+  entry.visit_words([&](std::string_view word) {
+    reply.bulk(word);
+    loop.step();
+  });
+  constexpr size_t kLongEntryBytes = 4096;  // a thousand of them take some milliseconds
+  if (entry.packed.size() >= kLongEntryBytes) base::keep_alive();
+}
+
+void reply_entries(resp::ReplyWriter& reply, const storage::StreamRange<StreamEntry>& entries) {
+  reply.array(entries.size());
+  for (const StreamEntry& entry : entries) reply_entry(reply, entry);
+}
+
+std::string quoted_name(std::string_view name) {
+  return base::concat("'", name.substr(0, name.find('\0')), "'");
+}
+
+void reply_no_such_group(CommandContext& context) {
+  context.reply.error(base::concat("NOGROUP No such consumer group ",
+                                   quoted_name(context.arguments[3]), " for key name ",
+                                   quoted_name(context.arguments[2])));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,216 @@
+// XADD, XDEL and XSETID.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_set.h"
+#include "server/commands/stream/access.h"
+#include "server/commands/stream/handlers.h"
+#include "server/commands/stream/trim.h"
+#include "server/engine/node.h"
+#include "storage/values/stream_node.h"
+
+namespace kvorum::server {
+
+using storage::CollectionEvent;
+using storage::StreamHead;
+
+namespace {
+
+struct XaddOptions {
+  enum class Given : uint8_t { kNothing, kMilliseconds, kWholeId };
+  Given given = Given::kNothing;
+  StreamId id;
+  bool creates = true;
+  StreamTrim trim;
+  resp::Arguments words;
+};
+
+bool read_xadd_id(CommandContext& context, std::string_view text, XaddOptions& options) {
+  if (text == "*") return true;
+  const bool open = text.ends_with("-*") && text.find('-') == text.size() - 2;
+  if (open) text.remove_suffix(2);
+  options.given = open ? XaddOptions::Given::kMilliseconds : XaddOptions::Given::kWholeId;
+  return read_stream_id(context, text, options.id);
+}
+
+bool read_xadd_options(CommandContext& context, XaddOptions& options) {
+  const resp::Arguments arguments = context.arguments;
+  size_t at = 2;
+  for (;; ++at, options.creates = false) {
+    if (!read_trim_options(context, at, options.trim)) return false;
+    if (at == arguments.size() || !is_word(arguments[at], "NOMKSTREAM")) break;
+  }
+  if (at < arguments.size() && !read_xadd_id(context, arguments[at++], options)) return false;
+  if (!check_trim_options(context, options.trim)) return false;
+  options.words = arguments.subspan(at);
+  if (options.words.empty() || options.words.size() % 2 != 0) {
+    reply_wrong_arity(context);
+    return false;
+  }
+  if (options.given == XaddOptions::Given::kWholeId && options.id == StreamId()) {
+    context.reply.error("ERR The ID specified in XADD must be greater than 0-0");
+    return false;
+  }
+  return true;
+}
+
+// Not above `last` if the client has asked for an ID that cannot be had.
+StreamId id_to_add(const CommandContext& context, const XaddOptions& options, StreamId last) {
+  if (options.given == XaddOptions::Given::kNothing) {
+    return std::max(StreamId{stream_time_ms(context), 0}, next_id(last));
+  }
+  const bool follows =
+      options.given == XaddOptions::Given::kMilliseconds && options.id.ms == last.ms;
+  return follows ? StreamId{last.ms, last.sequence + 1} : options.id;
+}
+
+// A node goes with its last entry. If that is the open one, the last one left is open again.
+// `ids`: of the entries that go, sorted.
+void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids, StreamHead& head,
+                        StreamEdit& edit) {
+  const auto nodes = stream.nodes();
+  const StreamId open = head.open_node.first;
+  absl::btree_set<uint64_t> emptied;
+  auto id = ids.begin();
+  for (base::LongLoop loop; id != ids.end() && *id < open; loop.step(4)) {
+    const uint64_t next = stream.nodes({}, *id).size();
+    const StreamId end = next < nodes.size() ? nodes.at(next).first : open;
+    const auto begin = std::exchange(id, std::lower_bound(id, ids.end(), end));
+    if (next == 0) continue;
+    const StreamId first = nodes.at(next - 1).first;
+    const uint64_t entries = stream.entries(first).size() - stream.entries(end).size();
+    if (entries != static_cast<uint64_t>(id - begin)) continue;
+    emptied.insert(next - 1);
+    edit.take(storage::stream_name::node(first));
+  }
+  if (id == ids.end() || stream.entries(open).size() != static_cast<uint64_t>(ids.end() - id))
+    return;
+  uint64_t left = nodes.size();
+  while (left > 0 && emptied.contains(left - 1)) --left;
+  head.open_node = left == 0 ? storage::StreamNode() : nodes.at(left - 1);
+  if (left > 0) edit.take(storage::stream_name::node(head.open_node.first));
+}
+
+struct XsetidOptions {
+  StreamId last_id;
+  StreamId max_deleted_id;     // 0-0: stays
+  int64_t entries_added = -1;  // -1: stays
+};
+
+bool read_xsetid_options(CommandContext& context, XsetidOptions& options) {
+  const resp::Arguments arguments = context.arguments;
+  if (!read_stream_id(context, arguments[2], options.last_id)) return false;
+  std::string_view error;
+  for (size_t at = 3; at < arguments.size() && error.empty(); at += 2) {
+    const bool has_value = at + 1 < arguments.size();
+    if (has_value && is_word(arguments[at], "ENTRIESADDED")) {
+      if (!read_integer(context, arguments[at + 1], options.entries_added)) return false;
+      if (options.entries_added < 0) error = "ERR entries_added must be positive";
+    } else if (has_value && is_word(arguments[at], "MAXDELETEDID")) {
+      if (!read_stream_id(context, arguments[at + 1], options.max_deleted_id)) return false;
+      if (options.last_id < options.max_deleted_id) {
+        error = "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id";
+      }
+    } else {
+      error = kSyntaxError;
+    }
+  }
+  if (!error.empty()) context.reply.error(error);
+  return error.empty();
+}
+
+}  // namespace
+
+// XADD key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|id field value [...]
+void xadd_command(CommandContext& context) {
+  XaddOptions options;
+  if (!read_xadd_options(context, options)) return;
+  const std::string_view key = context.arguments[1];
+  const Stream* stream = nullptr;
+  if (!find_stream(context, key, Lookup::kWrite, stream)) return;
+  if (stream == nullptr && !options.creates) return context.reply.null();
+  StreamHead head = stream == nullptr ? StreamHead() : stream->head();
+  if (head.last_id == storage::kMaxStreamId) {
+    return context.reply.error(
+        "ERR The stream has exhausted the last possible ID, unable to add more items");
+  }
+  const storage::NewStreamEntry entry{id_to_add(context, options, head.last_id), options.words};
+  if (entry.id <= head.last_id) {
+    return context.reply.error(
+        "ERR The ID specified in XADD is equal or smaller than the target stream top item");
+  }
+
+  StreamEdit edit(context, key, stream);
+  const Options& settings = context.node.options().values();
+  const storage::StreamNodeLimits limits{static_cast<uint64_t>(settings.stream_node_max_entries),
+                                         settings.stream_node_max_bytes};
+  if (is_full(head.open_node, entry, limits)) edit.put(std::exchange(head.open_node, {}));
+  add_to_node(entry, head.open_node);
+  head.last_id = entry.id;
+  ++head.entries_added;
+  edit.put(head);
+  edit.put(entry);
+  if (!edit.fits()) return;
+  edit.make(CollectionEvent::kStreamAdd);
+  reply_stream_id(context.reply, entry.id);
+  if (options.trim.by == StreamTrim::By::kNothing) return;
+  trim_stream(context, context.keys.keyspace().find(context.session.database, key)->stream(),
+              options.trim);
+}
+
+// XDEL key id [id ...]
+void xdel_command(CommandContext& context) {
+  const Stream* stream = nullptr;
+  if (!find_stream(context, context.arguments[1], Lookup::kWrite, stream)) return;
+  if (stream == nullptr) return context.reply.integer(0);
+  std::vector<StreamId> named;
+  if (!read_stream_ids(context, context.arguments.subspan(2), named)) return;
+  StreamEdit edit(context, context.arguments[1], stream);
+  std::vector<StreamId> found;
+  base::LongLoop loop;
+  for (const StreamId id : named) {
+    loop.step();
+    if (!stream->find_entry(id)) continue;
+    found.push_back(id);
+    edit.take(storage::stream_name::entry(id));
+  }
+  context.reply.integer(static_cast<int64_t>(found.size()));
+  if (found.empty()) return;
+  StreamHead head = stream->head();
+  head.max_deleted_id = std::max(head.max_deleted_id, found.back());
+  take_emptied_nodes(*stream, found, head, edit);
+  edit.put(head);
+  edit.make(CollectionEvent::kStreamDelete);
+}
+
+// XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id]
+void xsetid_command(CommandContext& context) {
+  XsetidOptions options;
+  if (!read_xsetid_options(context, options)) return;
+  const Stream* stream = nullptr;
+  if (!find_stream(context, context.arguments[1], Lookup::kWrite, stream)) return;
+  if (stream == nullptr) return context.reply.error(kNoSuchKey);
+  if (stream->length() > 0 && options.last_id < stream->entries().back().id) {
+    return context.reply.error(
+        "ERR The ID specified in XSETID is smaller than the target stream top item");
+  }
+  StreamHead head = stream->head();
+  if (options.entries_added >= 0) {
+    head.entries_added = static_cast<uint64_t>(options.entries_added);
+    if (head.entries_added < stream->length()) {
+      return context.reply.error(
+          "ERR The entries_added specified in XSETID is smaller than the target stream length");
+    }
+  }
+  head.last_id = options.last_id;
+  if (options.max_deleted_id != StreamId()) head.max_deleted_id = options.max_deleted_id;
+  // Nodes without entries must not begin above the entries that come next.
+  if (head.open_node.first > head.last_id) head.open_node = {};
+  StreamEdit edit(context, context.arguments[1], stream);
+  edit.put(head);
+  edit.make(CollectionEvent::kStreamSetId);
+  context.reply.ok();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,142 @@
+// XREAD and XREADGROUP.
+#include "server/commands/stream/handlers.h"
+#include "server/commands/stream/progress.h"
+#include "server/commands/stream/read_request.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// The reply: for each stream that has something, its key and its entries.
+class ReplyByStream {
+ public:
+  ReplyByStream(resp::ReplyWriter& reply, size_t keys)
+      : reply_(reply), as_map_(reply.protocol() == resp::Protocol::kResp3), single_(keys == 1) {}
+
+  [[nodiscard]] bool empty() const { return streams_ == 0; }
+  // The entries follow.
+  void add(std::string_view key) {
+    if (single_) {
+      as_map_ ? reply_.map(1) : reply_.array(1);
+    } else if (streams_ == 0) {
+      mark_ = as_map_ ? reply_.begin_map() : reply_.begin_array();
+    }
+    ++streams_;
+    if (!as_map_) reply_.array(2);
+    reply_.bulk(key);
+  }
+  // REQUIRES: !empty().
+  void end() {
+    if (!single_) as_map_ ? reply_.end_map(mark_, streams_) : reply_.end_array(mark_, streams_);
+  }
+
+ private:
+  resp::ReplyWriter& reply_;
+  const bool as_map_;
+  const bool single_;
+  size_t mark_ = 0;
+  size_t streams_ = 0;
+};
+
+const Stream* stream_to_read(CommandContext& context, const StreamReadRequest& request, size_t i) {
+  return stream_of(
+      context.keys.lookup(request.keys[i], request.woken ? Lookup::kWrite : Lookup::kRead));
+}
+
+// The first check spares an idle reader the search.
+storage::StreamRange<StreamEntry> entries_after(const Stream& stream, StreamId id) {
+  return id >= stream.head().last_id ? storage::StreamRange<StreamEntry>()
+                                     : stream.entries(next_id(id));
+}
+
+void deliver_new(CommandContext& context, const StreamReadRequest& request, const Stream& stream,
+                 const storage::StreamRange<StreamEntry>& entries, StreamEdit& edit) {
+  StreamGroup group = *stream.find_group(request.group);
+  const StreamProgress progress(stream);
+  context.reply.array(entries.size());
+  for (const StreamEntry& entry : entries) {
+    reply_entry(context.reply, entry);
+    progress.advance(group, entry.id);
+    if (!request.acknowledges) continue;
+    edit.put(StreamPending{request.group, entry.id, request.consumer, stream_time_ms(context), 1});
+    if (!edit.fits()) return;
+  }
+  edit.put(group);
+}
+
+void deliver_again(CommandContext& context, const Stream& stream,
+                   const storage::StreamRange<StreamPending>& history, StreamEdit& edit) {
+  context.reply.array(history.size());
+  for (StreamPending pending : history) {
+    if (const auto entry = stream.find_entry(pending.id)) {
+      reply_entry(context.reply, *entry);
+      pending.delivered_ms = stream_time_ms(context);
+      ++pending.deliveries;
+      edit.put(pending);
+      if (!edit.fits()) return;
+    } else {
+      context.reply.array(2);
+      reply_stream_id(context.reply, pending.id);
+      context.reply.null_array();
+    }
+  }
+}
+
+// Without new entries nothing changes, so an idle consumer that polls makes no record.
+void deliver_from_stream(CommandContext& context, const StreamReadRequest& request, size_t i,
+                         ReplyByStream& streams) {
+  const Stream& stream = *stream_to_read(context, request, i);
+  const bool wants_new = request.after[i] == storage::kMaxStreamId;
+  storage::StreamRange<StreamEntry> entries;
+  if (wants_new) entries = entries_after(stream, stream.find_group(request.group)->last_id);
+  if (wants_new && entries.empty()) return;
+
+  StreamEdit edit(context, request.keys[i], &stream);
+  const storage::CollectionEvent event = edit.see_consumer(request.group, request.consumer);
+  streams.add(request.keys[i]);
+  if (wants_new) {
+    deliver_new(context, request, stream, entries.first(request.count), edit);
+  } else {
+    const auto history =
+        stream.pending_of(request.group, request.consumer, next_id(request.after[i]));
+    deliver_again(context, stream, history.first(request.count), edit);
+  }
+  edit.make(event);
+}
+
+}  // namespace
+
+// XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]
+void xread_command(CommandContext& context) {
+  StreamReadRequest request;
+  if (!read_stream_request(context, /*grouped=*/false, request)) return;
+  ReplyByStream streams(context.reply, request.keys.size());
+  base::LongLoop loop;
+  for (size_t i = 0; i < request.keys.size(); ++i, loop.step()) {
+    const Stream* stream = stream_to_read(context, request, i);
+    if (stream == nullptr) continue;
+    const auto entries = entries_after(*stream, request.after[i]).first(request.count);
+    if (entries.empty()) continue;
+    streams.add(request.keys[i]);
+    reply_entries(context.reply, entries);
+    loop.step(entries.size());
+  }
+  if (streams.empty()) return wait_for_entries(context, request);
+  streams.end();
+}
+
+// XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...]
+//            id [id ...]
+void xreadgroup_command(CommandContext& context) {
+  StreamReadRequest request;
+  if (!read_stream_request(context, /*grouped=*/true, request)) return;
+  ReplyByStream streams(context.reply, request.keys.size());
+  for (size_t i = 0; i < request.keys.size(); ++i) {
+    if (i > 0) base::keep_alive();
+    deliver_from_stream(context, request, i, streams);
+  }
+  if (streams.empty()) return wait_for_entries(context, request);
+  streams.end();
+}
+
+}  // namespace kvorum::server

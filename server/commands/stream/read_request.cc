@@ -1,0 +1,164 @@
+#include "server/commands/stream/read_request.h"
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/commands/blocking.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+namespace {
+
+bool refuse_stream_read(CommandContext& context, std::string_view error) {
+  context.reply.error(error);
+  return false;
+}
+
+bool allow_group_option(CommandContext& context, const StreamReadRequest& request,
+                        std::string_view option) {
+  return request.grouped ||
+         refuse_stream_read(context, base::concat("ERR The ", option,
+                                                  " option is only supported by XREADGROUP. You "
+                                                  "called XREAD instead."));
+}
+
+// Takes one option other than STREAMS from the front of `rest`.
+bool take_stream_read_option(CommandContext& context, resp::Arguments& rest,
+                             StreamReadRequest& request) {
+  const resp::Arguments words = rest;
+  const auto takes = [&](std::string_view option, size_t size) {
+    if (words.size() < size || !is_word(words[0], option)) return false;
+    rest = words.subspan(size);
+    return true;
+  };
+  if (takes("COUNT", 2)) {
+    int64_t count = 0;
+    if (!read_integer(context, words[1], count)) return false;
+    request.count = count > 0 ? static_cast<uint64_t>(count) : UINT64_MAX;
+    return true;
+  }
+  if (takes("BLOCK", 2)) return read_timeout_ms(context, words[1], request.timeout_ms);
+  if (takes("GROUP", 3)) {
+    request.has_group = true;
+    request.group = words[1];
+    request.consumer = words[2];
+    return allow_group_option(context, request, "GROUP");
+  }
+  if (!takes("NOACK", 1)) return refuse_stream_read(context, kSyntaxError);
+  request.acknowledges = false;
+  return allow_group_option(context, request, "NOACK");
+}
+
+bool check_read_stream(CommandContext& context, const StreamReadRequest& request,
+                       std::string_view key, const Stream*& stream) {
+  if (!request.woken) {
+    if (!find_stream(context, key, Lookup::kRead, stream)) return false;
+    if (!request.grouped || (stream != nullptr && stream->find_group(request.group))) return true;
+    return refuse_stream_read(
+        context, base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
+                              quoted_name(request.group), " in XREADGROUP with GROUP option"));
+  }
+  if (!request.grouped) return true;  // XREAD goes on waiting, whatever has become of the key
+  stream = stream_of(context.keys.lookup(key, Lookup::kPeek));
+  if (stream == nullptr) {
+    return refuse_stream_read(context, "UNBLOCKED the stream key no longer exists");
+  }
+  return stream->find_group(request.group) ||
+         refuse_stream_read(
+             context, "NOGROUP the consumer group this client was blocked on no longer exists");
+}
+
+StreamId last_id_of(const Stream* stream) {
+  return stream == nullptr ? StreamId() : stream->head().last_id;
+}
+
+bool read_id_to_follow(CommandContext& context, bool grouped, std::string_view text,
+                       const Stream* stream, StreamId& id) {
+  if (text != "$" && text != ">") return read_stream_id(context, text, id);
+  id = grouped ? storage::kMaxStreamId : last_id_of(stream);
+  if (grouped == (text == ">")) return true;
+  return refuse_stream_read(
+      context,
+      grouped ? "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the "
+                "history of this consumer by specifying a proper ID, or use the > ID to get new "
+                "messages. The $ ID would just return an empty result set."
+              : "ERR The > ID can be specified only when calling XREADGROUP using the GROUP "
+                "<group> <consumer> option.");
+}
+
+// Replaces each `$` by the ID that it stands for now, so that no entry is skipped wherever the
+// command runs again. At the leader that ID may come from a record that is undone later; the
+// entries that follow then may have lower IDs, so it is read anew from what is left.
+void fix_last_ids(CommandContext& context, const StreamReadRequest& request, Blocked& wait) {
+  const size_t first_id = wait.arguments.size() - request.keys.size();
+  std::vector<size_t> fixed;
+  for (size_t i = 0; i < request.keys.size(); ++i) {
+    if (wait.arguments[first_id + i] != "$") continue;
+    wait.arguments[first_id + i] = stream_id_text(request.after[i]);
+    fixed.push_back(first_id + i);
+  }
+  if (fixed.empty()) return;
+  wait.on_undo = [&node = context.node, database = context.session.database,
+                  keys = request.keys.size(), fixed = std::move(fixed),
+                  seen = context.keys.basis().dependency](Blocked& undone) mutable {
+    if (node.log().applied().lsn >= seen) return;
+    seen = node.log().applied().lsn;
+    for (const size_t at : fixed) {
+      const Stream* stream = stream_of(node.keyspace().find(database, undone.arguments[at - keys]));
+      undone.arguments[at] = stream_id_text(last_id_of(stream));
+    }
+  };
+}
+
+}  // namespace
+
+bool read_stream_request(CommandContext& context, bool grouped, StreamReadRequest& request) {
+  request.grouped = grouped;
+  request.woken = context.node.waits().tries_again(context.session);
+  resp::Arguments rest = context.arguments.subspan(1);
+  while (rest.size() < 2 || !is_word(rest[0], "STREAMS")) {
+    if (!take_stream_read_option(context, rest, request)) return false;
+  }
+  rest = rest.subspan(1);
+  if (rest.size() % 2 != 0) {
+    return refuse_stream_read(context,
+                              "ERR Unbalanced XREAD list of streams: for each stream key an ID or "
+                              "'$' must be specified.");
+  }
+  if (grouped && !request.has_group) {
+    return refuse_stream_read(context, "ERR Missing GROUP option for XREADGROUP");
+  }
+  constexpr uint64_t kCountAfterWaiting = 1000;
+  if (request.woken && request.count == UINT64_MAX) request.count = kCountAfterWaiting;
+  request.keys = rest.first(rest.size() / 2);
+  base::LongLoop loop;
+  for (size_t i = 0; i < request.keys.size(); ++i, loop.step()) {
+    const Stream* stream = nullptr;
+    if (!check_read_stream(context, request, request.keys[i], stream) ||
+        !read_id_to_follow(context, grouped, rest[request.keys.size() + i], stream,
+                           request.after.emplace_back())) {
+      return false;
+    }
+  }
+  return true;
+}
+
+void wait_for_entries(CommandContext& context, const StreamReadRequest& request) {
+  if (request.timeout_ms < 0) return context.reply.null_array();
+  const int64_t now_us = context.node.clock().monotonic_us();
+  const bool ends = request.timeout_ms != 0 && request.timeout_ms < (INT64_MAX - now_us) / 1000;
+  std::unique_ptr<Blocked> wait =
+      prepare_wait(context, request.keys, storage::ValueType::kStream,
+                   ends ? now_us + 1000 * request.timeout_ms : 0, TimeoutReply::kNullArray);
+  if (wait == nullptr) return;
+  wait->needs_keys = request.grouped;
+  fix_last_ids(context, request, *wait);
+  if (context.node.log().leading())
+    return context.node.waits().block(context.session, std::move(wait));
+  context.node.waits().block_at_leader(context.session, std::move(*wait));
+}
+
+}  // namespace kvorum::server
