@@ -8,7 +8,7 @@ from harness.report import Report
 from harness.resp import Reply
 
 UNSUPPORTED_SAMPLE = ("hset", "lpush", "sadd", "zadd", "xadd", "eval", "geoadd", "pfadd", "setbit")
-TYPE_GROUPS = b"string hash list set sorted-set bitmap hyperloglog".split()
+TYPE_GROUPS = b"string hash list set sorted-set stream geo bitmap hyperloglog".split()
 
 
 def describe(info: Reply) -> Dict[str, object]:

@@ -41,12 +41,17 @@ class BitmapMaker(TypeMaker):
         kind = self.rng.choice([b"i%d" % bits, b"u%d" % bits, b"u%d" % bits, b"i64"])
         return [kind, self.rng.choice([self._offset(), b"#%d" % self.rng.randint(0, 4)])]
 
+    def _operand(self, name: bytes) -> bytes:
+        """Redis's own arithmetic overflows on SET of the lowest integers: it saturates upwards."""
+        number = integer(self.rng)
+        return number[:18] if name == b"SET" and number.startswith(b"-") else number
+
     def fields(self) -> Words:
         words = [self.rng.choices([b"BITFIELD", b"BITFIELD_RO"], [8, 1])[0], self._key()]
         for _ in range(self.rng.randint(0, 3)):
             words += self._some([[b"OVERFLOW", self.rng.choice([b"WRAP", b"SAT", b"FAIL"])]])
             name = self.rng.choice([b"GET", b"SET", b"INCRBY"])
-            words += [name, *self._field()] + ([] if name == b"GET" else [integer(self.rng)])
+            words += [name, *self._field()] + ([] if name == b"GET" else [self._operand(name)])
         return words
 
 

@@ -12,6 +12,7 @@ from differential.random_hashes import HashMaker
 from differential.random_lists import ListMaker
 from differential.random_sets import SetMaker
 from differential.random_sorted_sets import SortedSetMaker
+from differential.random_streams import StreamMaker
 from differential.random_types import all_types, one_type
 from harness.minimise import minimise
 from harness.player import Mismatch, Player, show_step
@@ -35,6 +36,7 @@ KINDS = {
     "lists": Kind(partial(one_type, ListMaker), 1000, 10, 2),
     "sets": Kind(partial(one_type, SetMaker), 1000, 10, 2),
     "sorted-sets": Kind(partial(one_type, SortedSetMaker), 1000, 10, 2),
+    "streams": Kind(partial(one_type, StreamMaker), 1000, 10, 2),
     "bitmaps": Kind(partial(one_type, BitmapMaker), 1000, 5, 2),
     "hyperloglogs": Kind(partial(one_type, HyperLogLogMaker), 300, 4, 2),
     "sort": Kind(partial(one_type, SortMaker), 400, 5, 2),

@@ -10,10 +10,12 @@ from differential.random_hashes import HashMaker
 from differential.random_lists import ListMaker
 from differential.random_sets import SetMaker
 from differential.random_sorted_sets import SortedSetMaker
+from differential.random_streams import StreamMaker
 from harness.player import ENCODING_OPTIONS
 from harness.step import Step
 
-MAKERS = (HashMaker, ListMaker, SetMaker, SortedSetMaker, BitmapMaker, HyperLogLogMaker)
+MAKERS = (HashMaker, ListMaker, SetMaker, SortedSetMaker, StreamMaker)
+MAKERS += (BitmapMaker, HyperLogLogMaker)
 KEYS_PER_TYPE = 3
 COMMANDS_PER_DRAIN = 10
 # Of these, the one for the key's type shows its whole value.
@@ -23,13 +25,16 @@ READS = [
     b"LRANGE %s 0 -1",
     b"SMEMBERS %s",
     b"ZRANGE %s 0 -1 WITHSCORES",
+    b"XINFO STREAM %s FULL COUNT 0",
     b"TTL %s",
 ]
-# The order of sets and of large hashes is each server's own, and so is chance.
+# The order of sets and of large hashes is each server's own, and so are chance and times.
 NORMALISERS = {
     **dict.fromkeys(b"SMEMBERS SINTER SUNION SDIFF HKEYS HVALS".split(), "sorted"),
     b"HGETALL": "map",
     b"HRANDFIELD": "shape",
+    b"XINFO": "stream-info",
+    b"XPENDING": "pending",
 }
 
 
@@ -59,10 +64,10 @@ def one_type(kind: Type[TypeMaker], rng: random.Random, length: int) -> List[Ste
 
 
 def _waiting(rng: random.Random, keys: Sequence[bytes]) -> Step:
-    """For transactions, where it does not wait."""
-    forms = [b"BLPOP %s %s 0", b"BRPOP %s %s 0", b"BRPOPLPUSH %s %s 0", b"BZPOPMIN %s %s 0"]
-    forms += [b"BZPOPMAX %s %s 0", b"BLMOVE %s %s LEFT RIGHT 0", b"BZMPOP 0 2 %s %s MAX COUNT 2"]
-    forms += [b"BLMPOP 0 2 %s %s RIGHT COUNT 2"]
+    """For transactions, where it does not wait. A shortened sequence may have lost the MULTI."""
+    forms = [b"%s %%s %%s 0.01" % name for name in b"BLPOP BRPOP BZPOPMIN BZPOPMAX".split()]
+    forms += [b"BRPOPLPUSH %s %s 0.01", b"BLMOVE %s %s LEFT RIGHT 0.01"]
+    forms += [b"BZMPOP 0.01 2 %s %s MAX COUNT 2", b"BLMPOP 0.01 2 %s %s RIGHT COUNT 2"]
     return command(*(rng.choice(forms) % (rng.choice(keys), rng.choice(keys))).split())
 
 

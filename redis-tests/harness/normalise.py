@@ -148,6 +148,43 @@ def channel_counts(reference: Reply, subject: Reply, _argument: str = "") -> boo
     )
 
 
+def _near_in_time(reference: Reply, subject: Reply) -> bool:
+    return near(reference, subject, str(TTL_TOLERANCE_S * 1000))
+
+
+def _each(same: Callable[[Reply, Reply], bool], reference: Reply, subject: Reply) -> bool:
+    first, second = reference.children(), subject.children()
+    if not first or reference.kind != subject.kind or len(first) != len(second):
+        return reference == subject
+    return all(map(same, first, second))
+
+
+def pending(reference: Reply, subject: Reply, _argument: str = "") -> bool:
+    """Pending entries of a stream: each ends with a time and the number of its deliveries."""
+
+    def same(first: Reply, second: Reply) -> bool:
+        one, other = list(first.children()), list(second.children())
+        if not len(one) == len(other) >= 3:
+            return first == second
+        return _near_in_time(one.pop(-2), other.pop(-2)) and one == other
+
+    return _each(same, reference, subject)
+
+
+def stream_info(reference: Reply, subject: Reply, _argument: str = "") -> bool:
+    """XINFO. Leaves out the nodes of Redis's tree, and the two numbers that Redis 7.0 gets wrong
+    after entries were removed (docs/commands.md)."""
+    if not reference.children() or reference.body[0].is_aggregate:
+        return _each(stream_info, reference, subject)
+    first, second = reference.pairs(), subject.pairs()
+    if reference.kind != subject.kind or list(first) != list(second):
+        return False
+    special = {b"groups": stream_info, b"consumers": stream_info, b"pending": pending}
+    special |= {b"idle": _near_in_time, b"seen-time": _near_in_time}
+    names = first.keys() - {b"radix-tree-nodes", b"entries-read", b"lag"}
+    return all(special.get(name, exact)(first[name], second[name]) for name in names)
+
+
 NORMALISERS: Dict[str, Comparison] = {
     "exact": exact,
     "near": near,
@@ -162,6 +199,8 @@ NORMALISERS: Dict[str, Comparison] = {
     "client-list": client_list,
     "monitor": monitor,
     "slowlog": slowlog,
+    "pending": pending,
+    "stream-info": stream_info,
     "channel-counts": channel_counts,
 }
 

@@ -21,6 +21,7 @@ ENCODING_OPTIONS = {
     "set-max-intset-entries": "512",
     "zset-max-listpack-entries": "128",
     "zset-max-listpack-value": "64",
+    "stream-node-max-entries": "100",
 }
 OPTIONS_THAT_SCRIPTS_CHANGE = {
     **ENCODING_OPTIONS,
