@@ -1,0 +1,227 @@
+// Messages between nodes, on their way out.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/cluster/peer_fields.h"
+#include "server/cluster/peer_message.h"
+#include "server/cluster/peer_words.h"
+
+namespace kvorum::server::peer {
+namespace {
+
+using replication::MessageKind;
+
+// Up to the length line of the records.
+std::string append_head(const replication::Message& message, size_t records_bytes) {
+  return FieldWriter(kAppend, 7)
+      .number(message.term.value())
+      .position(message.position)
+      .number(message.commit.value())
+      .signed_number(message.sent_us)
+      .signed_number(message.wall_us)
+      .length(records_bytes)
+      .take();
+}
+
+std::string encode_ack(std::string_view word, const replication::Message& message) {
+  return FieldWriter(word, 5)
+      .number(message.term.value())
+      .position(message.position)
+      .signed_number(message.sent_us)
+      .signed_number(message.wall_us)
+      .take();
+}
+
+std::string encode_voted(const replication::Message& message) {
+  const bool tells_time = message.time_us != 0;
+  FieldWriter out(kVoted, tells_time ? 10 : 9);
+  out.number(message.term.value())
+      .position(message.position)
+      .signed_number(message.sent_us)
+      .flag(message.pre_vote)
+      .flag(message.granted)
+      .position(message.claim)
+      .signed_number(message.wall_us);
+  if (tells_time) out.signed_number(message.time_us);
+  return out.take();
+}
+
+std::string encode_message(const replication::Message& message) {
+  const uint64_t term = message.term.value();
+  switch (message.kind) {
+    case MessageKind::kVoteRequest:
+      return FieldWriter(kVote, 8)
+          .number(term)
+          .position(message.position)
+          .signed_number(message.sent_us)
+          .flag(message.pre_vote)
+          .flag(message.transfer)
+          .flag(message.everyone)
+          .signed_number(message.wall_us)
+          .take();
+    case MessageKind::kVoteReply:
+      return encode_voted(message);
+    case MessageKind::kAppend: {
+      size_t bytes = 0;
+      for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
+      std::string out = append_head(message, bytes);
+      for (const storage::RecordView& record : message.records) out += record.bytes;
+      return out += "\r\n";
+    }
+    case MessageKind::kAck:
+      return encode_ack(kAck, message);
+    case MessageKind::kReject:
+      return encode_ack(kReject, message);
+    case MessageKind::kTimeoutNow:
+      return FieldWriter(kTimeoutNow, 2).number(term).signed_number(message.wall_us).take();
+  }
+  CHECK(false) << "a message of no kind";
+  return {};
+}
+
+std::string encode_hello(const Hello& hello, bool with_secret) {
+  FieldWriter out(kHello, is_long(hello) ? 8 : with_secret ? 7 : 6);
+  out.number(hello.version)
+      .bytes(hello.cluster_id)
+      .number(hello.node.value())
+      .id(hello.instance)
+      .id(hello.incarnation)
+      .number(hello.boot);
+  if (with_secret || is_long(hello)) out.bytes(with_secret ? hello.secret : "");
+  if (is_long(hello)) out.digest(uint64_t{hello.noted} << kStartBits | hello.start);
+  return out.take();
+}
+
+std::string encode_forward(const Forward& forward) {
+  size_t fields = 8 + forward.commands.size();
+  for (const auto& command : forward.commands) fields += command.size();
+  FieldWriter out(kForward, fields);
+  out.number(forward.client)
+      .number(forward.sequence)
+      .number(forward.term.value())
+      .number(forward.database)
+      .number(forward.protocol)
+      .number(forward.write_quorum)
+      .flag(forward.transaction)
+      .number(forward.commands.size());
+  for (const auto& command : forward.commands) {
+    out.number(command.size());
+    for (const std::string& argument : command) out.bytes(argument);
+  }
+  return out.take();
+}
+
+struct Encode {
+  std::string operator()(const replication::Message& message) const {
+    return encode_message(message);
+  }
+  std::string operator()(const Hello& hello) const { return encode_hello(hello, true); }
+  std::string operator()(const DirectoryVersion& noted) const {
+    return FieldWriter(kVersion, 1).number(noted.version).take();
+  }
+  std::string operator()(const Birth& birth) const {
+    return FieldWriter(kBirth, 3)
+        .id(birth.incarnation)
+        .digest(birth.hash_seed)
+        .bytes(birth.record)
+        .take();
+  }
+  std::string operator()(const Members& members) const {
+    return FieldWriter(kMembers, 2)
+        .number(members.lsn.value())
+        .bytes(replication::encode_membership(members.membership))
+        .take();
+  }
+  std::string operator()(const SnapshotChunk& chunk) const {
+    return FieldWriter(kSnapshot, 7)
+        .number(chunk.term.value())
+        .position(chunk.cut)
+        .number(chunk.total_bytes)
+        .number(chunk.offset)
+        .flag(chunk.keyspace_only)
+        .bytes(chunk.bytes)
+        .take();
+  }
+  std::string operator()(const SnapshotAck& ack) const {
+    return FieldWriter(kSnapshotAck, 5)
+        .number(ack.term.value())
+        .position(ack.cut)
+        .number(ack.offset)
+        .flag(ack.failed)
+        .take();
+  }
+  std::string operator()(const SnapshotWanted& wanted) const {
+    return FieldWriter(kSnapshotWanted, 1).number(wanted.at_least.value()).take();
+  }
+  std::string operator()(const Forward& forward) const { return encode_forward(forward); }
+  std::string operator()(const Relay& relay) const {
+    return FieldWriter(kRelay, 6)
+        .number(relay.client)
+        .number(relay.sequence)
+        .position(relay.reflects)
+        .flag(relay.refused)
+        .bytes(relay.bytes)
+        .take();
+  }
+  std::string operator()(const Gone& gone) const {
+    return FieldWriter(kGone, 1).number(gone.client).take();
+  }
+  std::string operator()(const ReadIndex& request) const {
+    return FieldWriter(kReadIndex, 2).number(request.term.value()).number(request.sequence).take();
+  }
+  std::string operator()(const ReadIndexAck& ack) const {
+    return FieldWriter(kReadIndexAck, 4)
+        .number(ack.term.value())
+        .number(ack.sequence)
+        .number(ack.index.value())
+        .flag(ack.refused)
+        .take();
+  }
+  std::string operator()(const Published& published) const {
+    return FieldWriter(kPublished, 2).bytes(published.channel).bytes(published.message).take();
+  }
+  std::string operator()(const DigestReport& report) const {
+    return FieldWriter(kDigest, 2).number(report.lsn.value()).digest(report.digest).take();
+  }
+  std::string operator()(const Differs& differs) const {
+    return FieldWriter(kDiffers, 2).number(differs.lsn.value()).digest(differs.majority).take();
+  }
+  std::string operator()(const Orphans& orphans) const {
+    return FieldWriter(kOrphans, 3)
+        .number(orphans.term.value())
+        .number(orphans.files_left)
+        .bytes(orphans.records)
+        .take();
+  }
+  std::string operator()(const OrphansAck& ack) const {
+    return FieldWriter(kOrphansAck, 7)
+        .number(ack.term.value())
+        .position(ack.last)
+        .number(ack.merged)
+        .number(ack.lost)
+        .number(ack.kept)
+        .flag(ack.refused)
+        .take();
+  }
+  std::string operator()(const Part& part) const { return encode_part(part.bytes, part.last); }
+};
+
+}  // namespace
+
+std::string encode(const Message& message) { return std::visit(Encode(), message); }
+
+EncodedAppend encode_append(const replication::Message& message, size_t records_bytes) {
+  CHECK(message.kind == MessageKind::kAppend);
+  CHECK(message.records.empty());
+  return {append_head(message, records_bytes), "\r\n"};
+}
+
+std::string encode_hello_answer(const Hello& hello) { return encode_hello(hello, false); }
+
+std::string encode_part(std::string_view bytes, bool last) {
+  return FieldWriter(kPart, 2).flag(last).bytes(bytes).take();
+}
+
+}  // namespace kvorum::server::peer
