@@ -134,7 +134,10 @@ std::string describe(const storage::RecordHeader& header, size_t payload_bytes) 
   return base::concat(
       "record ", header.lsn.value(), " term ", header.term.value(), " ", time(header.stamp.hlc),
       " origin ", header.stamp.origin.value(), " ", name_of(header.kind), " bytes ", payload_bytes,
-      header.time_ms == 0 ? std::string() : base::concat(" time-of-day ", header.time_ms, " ms"));
+      header.time_ms == 0 ? std::string() : base::concat(" time-of-day ", header.time_ms, " ms"),
+      header.source.stream == 0
+          ? std::string()
+          : base::concat(" forwarded ", header.source.stream, "/", header.source.sequence));
 }
 
 std::string describe(const Effect& effect) {

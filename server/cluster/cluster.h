@@ -294,6 +294,7 @@ class Cluster {
   void handle(Session& session, peer::Forward& forward);
   void handle(Session& session, const peer::Relay& relay);
   void handle(Session& session, const peer::Gone& gone);
+  void handle(Session& session, const peer::Recall& recall);
   void handle(Session& session, const peer::ReadIndex& request);
   void handle(Session& session, const peer::ReadIndexAck& ack);
   void handle(Session& session, const peer::Published& published);

@@ -1,6 +1,7 @@
 // The cluster as the engine knows it (cluster_interface.h).
 #include "server/cluster/cluster_adapter.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -22,6 +23,18 @@ namespace {
 using storage::Lsn;
 using storage::NodeId;
 using storage::Position;
+
+// It may do more than change keys: MEMBER ADD, or EXEC with PUBLISH or CONFIG SET in it.
+bool acts_beside_keys(const Session& session, const Command& command) {
+  using namespace command_flag;
+  const auto beside = [](const Command& each) {
+    return (each.flags & (kOfMembers | kRaisesVersion | kAdmin)) != 0 ||
+           (each.flags & (kWrite | kReadOnly | kSelects)) == 0;
+  };
+  if (!(command.flags & kExec)) return beside(command);
+  return std::any_of(session.queued.begin(), session.queued.end(),
+                     [&](const QueuedCommand& queued) { return beside(*queued.command); });
+}
 
 class ClusterAdapter final : public ClusterInterface {
  public:
@@ -74,6 +87,9 @@ class ClusterAdapter final : public ClusterInterface {
   }
   void digest_reached(Lsn lsn, storage::Digest digest) override {
     cluster_.digest_reached(lsn, digest);
+  }
+  void source_applied(storage::RecordSource source) override {
+    forwarding_.forwarder().source_applied(source);
   }
   void orphans_saved(const std::string& path) override { cluster_.orphans_saved(path); }
 
@@ -149,12 +165,14 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   CHECK(session.remote == nullptr) << "never forwarded twice";
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
-  forwarder.take(session, arguments,
-                 {.command = &command,
-                  .writes = writes(session, command),
-                  .timeout = timeout_form(command, arguments),
-                  .watches = (command.flags & command_flag::kWatches) != 0,
-                  .silent = session.must_drop_reply()});
+  forwarder.take(
+      session, arguments,
+      {.command = &command,
+       .writes = writes(session, command) || has_flag(session, command, command_flag::kPubSub),
+       .unlogged = acts_beside_keys(session, command),
+       .timeout = timeout_form(command, arguments),
+       .watches = (command.flags & command_flag::kWatches) != 0,
+       .silent = session.must_drop_reply()});
   return {Placement::Kind::kForwarded};
 }
 

@@ -371,6 +371,10 @@ void Cluster::handle(Session& session, const peer::Gone& gone) {
   node_.forwarding().receive(session, gone);
 }
 
+void Cluster::handle(Session& session, const peer::Recall& recall) {
+  node_.forwarding().receive(session, recall);
+}
+
 void Cluster::handle(Session& session, const peer::ReadIndex& request) {
   if (replica_ == nullptr) return;
   advance_time();
@@ -435,6 +439,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
   // This node has applied all of it, but a full disk has cut records off its log: only the log is
   // replaced.
   const bool newer_here = !keyspace_only && cut.lsn <= log.applied().lsn;
+  if (cut.lsn > log.applied().lsn) node_.forwarding().forwarder().records_skipped();
   if (!newer_here) node_.replace_keyspace(std::move(keyspace));
   if (keyspace_only) {
     reads_from_ = std::max(reads_from_, log.applied().lsn);

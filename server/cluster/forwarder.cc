@@ -19,13 +19,6 @@ using storage::NodeId;
 
 namespace {
 
-constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
-
-constexpr std::string_view kLeaderLost =
-    "TIMEOUT The leader was lost; the outcome of the command is unknown.";
-constexpr std::string_view kAskAgain =
-    "TRYAGAIN The leader was lost before it answered. Ask again.";
-
 size_t bytes_of(const peer::Forward& forward) {
   size_t bytes = sizeof(peer::Forward);
   for (const std::vector<std::string>& command : forward.commands) {
@@ -164,6 +157,8 @@ bool Forwarder::begin_stream(Client& client) {
   client.sequence = 0;
   client.closed = false;
   client.give_up_us = kNever;
+  // A command is executed in its term or not at all.
+  client.trace = {.end = {client.term.next(), storage::Lsn{0}}};
   streams_[client.stream] = &client;
   return true;
 }
@@ -185,7 +180,9 @@ void Forwarder::send_waiting(Client& client) {
     PeerLink* link = node_.cluster().ready_link(client.leader);
     if (link == nullptr || link->full()) return;
     peer::Forward& forward = item.forward();
-    if (forward.transaction && client.watch_stream != 0 && client.watch_stream != client.stream) {
+    const bool watch_lost = client.session.watch_touched ||
+                            (client.watch_stream != 0 && client.watch_stream != client.stream);
+    if (forward.transaction && watch_lost) {
       answer_nil(client, item);  // the leader that executed WATCH is gone
       continue;
     }
@@ -193,6 +190,7 @@ void Forwarder::send_waiting(Client& client) {
     forward.client = client.stream;
     forward.sequence = ++client.sequence;
     forward.term = client.term;
+    if (item.traits.writes && !shows_in_log(item)) client.trace.maybe_executed = client.sequence;
     item.state = State::kSent;
     move_deadline(item);
     ++client.sent;
@@ -328,6 +326,11 @@ void Forwarder::receive(NodeId from, const peer::Relay& relay) {
   const auto row = streams_.find(relay.client);
   if (row == streams_.end() || row->second->leader != from) return;  // given up long ago
   Client& client = *row->second;
+  if (relay.sequence == peer::Relay::kEnded) {
+    client.trace.end = std::min(client.trace.end, relay.reflects);
+    return;
+  }
+  if (client.trace.lost) return;  // the replies before these may be missing
   if (relay.refused) {
     refused(client, relay.sequence);
     return;
@@ -366,32 +369,6 @@ void Forwarder::refused(Client& client, uint64_t sequence) {
   client.closed = true;
   for (Item& item : client.items) {
     if (item.state == State::kSent && item.forward().sequence >= sequence) send_again(client, item);
-  }
-}
-
-void Forwarder::give_up(Client& client) {
-  bool before_write = false;
-  for (auto item = client.items.rbegin(); item != client.items.rend(); ++item) {
-    if (item->state != State::kSent) continue;
-    if (item->traits.writes) {
-      before_write = true;
-      answer(client, *item, kLeaderLost);
-    } else if (before_write) {
-      // A read that is executed only now might see what the client wrote after it.
-      answer(client, *item, kAskAgain);
-    } else {
-      send_again(client, *item);
-    }
-  }
-  close_stream(client);
-  schedule(client);
-}
-
-void Forwarder::connection_lost(NodeId peer) {
-  for (const auto& [id, client] : clients_) {
-    if (client->stream == 0 || client->leader != peer) continue;
-    give_up(*client);
-    deliver(*client);
   }
 }
 
@@ -451,7 +428,9 @@ void Forwarder::move_deadline(Item& item) const {
     item.left_us = item.deadline_us - node_.clock().patience_us();
     item.deadline_us = kNever;
   } else {
-    item.deadline_us = node_.clock().patience_us() + item.left_us;
+    // An idle worker outlives any number of failovers: their times do not add up.
+    item.deadline_us =
+        waits_for_key(item) ? deadline_us() : node_.clock().patience_us() + item.left_us;
   }
 }
 
@@ -474,25 +453,14 @@ void Forwarder::refuse_waiting(Client& client) {
   }
 }
 
-// A leader that is still there will answer, at the latest when a write's deadline there has passed,
-// or when a postponed command (CLIENT PAUSE, no room) can go on. So this node gives up only on a
-// leader that is lost.
 void Forwarder::look_at_deadlines(Client& client) {
-  const int64_t now_us = node_.clock().monotonic_us();
-  const int64_t election_us = int64_t{1000} * node_.cluster().membership().election_timeout_ms;
-  if (client.sent > 0) {
-    if (current(client)) {
-      client.give_up_us = kNever;
-    } else if (client.give_up_us == kNever) {
-      client.give_up_us = now_us + election_us;
-    }
-    if (now_us >= client.give_up_us) give_up(client);
-  }
+  if (client.sent > 0) look_at_unanswered(client);
   refuse_waiting(client);
   deliver(client);
 }
 
 void Forwarder::tick() {
+  look_at_version();
   for (const auto& [id, client] : clients_) {
     // This node is executing a WAIT of the session: the commands after it are answered after it.
     if (client->items.empty() || client->session.waits_for != nullptr) continue;

@@ -1,6 +1,7 @@
 // The follower's half of forwarding: commands that this node's clients sent and a leader must
 // execute, in order, until their replies are back. A command is sent again only if it is certain
-// that no leader executed it; otherwise a write's outcome is unknown, and the client is told so.
+// that it has had no effect: the leader has refused it, or the log has no record that names it and
+// will get none. Otherwise a write's outcome is unknown, and the client is told so.
 //
 // A command waits for a leader for write-timeout-ms in all, however often leaders change; then it
 // is refused. The time at a leader, another node or this one, does not count: there it may be
@@ -42,8 +43,9 @@ class Forwarder {
   // --- For dispatch.
   // What to know of a command besides its arguments.
   struct Traits {
-    const Command* command = nullptr;  // null: the statistics have counted it already
-    bool writes = false;
+    const Command* command = nullptr;          // null: the statistics have counted it already
+    bool writes = false;                       // it must not take effect twice
+    bool unlogged = false;                     // it may take effect without a record that names it
     TimeoutForm timeout = TimeoutForm::kNone;  // of one that waits: it runs from the start
     bool watches = false;
     bool silent = false;  // CLIENT REPLY: its reply is dropped
@@ -69,12 +71,18 @@ class Forwarder {
   // Commands on their way to the peer, or replies on their way from it, may be lost.
   void connection_lost(storage::NodeId peer);
   void leader_changed();
+  // The log has a record of this command, which may be another node's.
+  void source_applied(storage::RecordSource source);
+  // A snapshot takes the place of records that this node has not seen.
+  void records_skipped();
   void session_closed(Session& session);
   // Sends the commands that wait, or executes them if this node is the leader by now.
   void end_turn();
   void tick();
 
  private:
+  static constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
+
   enum class State : uint8_t {
     kWaiting,  // not sent, or refused
     kSent,
@@ -93,6 +101,14 @@ class Forwarder {
     std::string answer;
     peer::Forward& forward() { return std::get<peer::Forward>(message); }
   };
+  // What the log tells about the commands of a stream.
+  struct Trace {
+    // Commands up to this one have a record, or would not show in the log, or precede such a one.
+    uint64_t maybe_executed = 0;
+    storage::Position end;  // the stream has no record after it
+    bool lost = false;      // no more answers are taken: the log has to tell
+    int64_t ask_us = 0;     // when to ask the leader for an earlier `end`
+  };
   struct Client {
     explicit Client(Session& of) : session(of) {}
 
@@ -107,10 +123,11 @@ class Forwarder {
     storage::NodeId leader{0};
     storage::Term term{0};
     uint64_t sequence = 0;
-    bool closed = true;                                        // nothing more is sent in it
-    int64_t give_up_us = std::numeric_limits<int64_t>::max();  // on unanswered commands
-    uint64_t watch_stream = 0;  // in which WATCH was executed; 0: nothing is watched
+    bool closed = true;           // nothing more is sent in it
+    int64_t give_up_us = kNever;  // on unanswered commands, in TurnClock::patience_us()
+    uint64_t watch_stream = 0;    // in which WATCH was executed; 0: nothing is watched
     bool scheduled = false;
+    Trace trace;
   };
 
   Client& client_of(Session& session);
@@ -139,14 +156,28 @@ class Forwarder {
   void pop(Client& client);
   void deliver(Client& client);
   void refused(Client& client, uint64_t sequence);
-  // The commands that were sent and not answered never will be.
-  void give_up(Client& client);
   void refuse_waiting(Client& client);
   void look_at_deadlines(Client& client);
   void schedule(Client& client);
 
+  // forwarder_lost.cc
+  bool shows_in_log(const Item& item) const;
+  // All records of the stream that will ever be committed have been seen.
+  bool trace_complete(const Client& client) const;
+  // The commands that were sent and not answered never will be.
+  void lose(Client& client);
+  // Answers those that may have been executed, and lets the others wait for a leader again.
+  void give_up(Client& client);
+  void look_at_unanswered(Client& client);
+  void ask_for_end(Client& client);
+  // Asks the leader for the client's oldest command. False: its build cannot give it back.
+  bool recall(Client& client);
+  void recall_waiters();
+  void look_at_version();
+
   Node& node_;
   uint64_t newest_stream_;
+  bool sources_named_ = false;  // by the records of this and every later leader
   absl::btree_map<uint64_t, std::unique_ptr<Client>> clients_;  // by session id
   absl::flat_hash_map<uint64_t, Client*> streams_;
   std::vector<uint64_t> scheduled_;  // session ids: end_turn() looks at them

@@ -33,6 +33,9 @@ class Forwarding {
   }
   void receive(Session& from, const peer::Relay& relay) { forwarder_.receive(from.peer, relay); }
   void receive(Session& from, const peer::Gone& gone) { remote_sessions_.receive(from, gone); }
+  void receive(Session& from, const peer::Recall& recall) {
+    remote_sessions_.receive(from, recall);
+  }
 
   // --- What has changed.
   // Our own link to the peer.

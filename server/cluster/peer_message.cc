@@ -230,6 +230,10 @@ Message decode_gone(FieldReader& fields, const storage::Incarnation&) {
   return Gone{fields.number<uint64_t>("client")};
 }
 
+Message decode_recall(FieldReader& fields, const storage::Incarnation&) {
+  return Recall{fields.number<uint64_t>("client"), fields.number<uint64_t>("sequence")};
+}
+
 Message decode_read_index(FieldReader& fields, const storage::Incarnation&) {
   ReadIndex request;
   request.term = fields.named<Term>("term");
@@ -309,6 +313,7 @@ constexpr Word kWords[] = {
     {kGone, decode_gone},
     {kReadIndex, decode_read_index},
     {kReadIndexAck, decode_read_index_ack},
+    {kRecall, decode_recall},
     {kVote, decode_vote},
     {kVoted, decode_voted},
     {kReject, decode_reject},

@@ -100,6 +100,9 @@ struct Forward {
 
 // Replies to forwarded commands, from the leader: `bytes` answers everything up to `sequence`.
 struct Relay {
+  // In place of a sequence: the stream has ended, and has no record after `reflects`.
+  static constexpr uint64_t kEnded = 0;
+
   uint64_t client = 0;
   uint64_t sequence = 0;
   storage::Position reflects;  // what the follower must have applied before it reads for the client
@@ -123,6 +126,15 @@ struct ReadIndexAck {
 // The follower's client is gone: forget its session.
 struct Gone {
   uint64_t client = 0;
+};
+
+// The follower wants a command back: the leader refuses it if it still waits. If the leader does
+// not have the stream, it says where its log ends (Relay::kEnded).
+struct Recall {
+  static constexpr uint32_t kSince = 5;
+
+  uint64_t client = 0;
+  uint64_t sequence = 0;
 };
 
 struct Published {
@@ -167,7 +179,7 @@ struct Part {
 
 using Message =
     std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
-                 SnapshotAck, SnapshotWanted, Forward, Relay, Gone, ReadIndex, ReadIndexAck,
+                 SnapshotAck, SnapshotWanted, Forward, Relay, Gone, Recall, ReadIndex, ReadIndexAck,
                  Published, DigestReport, Differs, Orphans, OrphansAck, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and

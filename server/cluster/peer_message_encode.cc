@@ -168,6 +168,9 @@ struct Encode {
   std::string operator()(const Gone& gone) const {
     return FieldWriter(kGone, 1).number(gone.client).take();
   }
+  std::string operator()(const Recall& recall) const {
+    return FieldWriter(kRecall, 2).number(recall.client).number(recall.sequence).take();
+  }
   std::string operator()(const ReadIndex& request) const {
     return FieldWriter(kReadIndex, 2).number(request.term.value()).number(request.sequence).take();
   }

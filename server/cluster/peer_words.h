@@ -23,6 +23,7 @@ inline constexpr std::string_view kSnapshotWanted = "SNAPSHOT-WANTED";
 inline constexpr std::string_view kForward = "FORWARD";
 inline constexpr std::string_view kRelay = "RELAY";
 inline constexpr std::string_view kGone = "GONE";
+inline constexpr std::string_view kRecall = "RECALL";
 inline constexpr std::string_view kReadIndex = "READ-INDEX";
 inline constexpr std::string_view kReadIndexAck = "READ-INDEX-ACK";
 inline constexpr std::string_view kPublished = "PUBLISHED";

@@ -8,6 +8,7 @@
 #include "server/cluster/forwarder.h"
 #include "server/cluster/reply_span.h"
 #include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -49,6 +50,28 @@ void RemoteSessions::receive(const Session& from, peer::Forward forward) {
 void RemoteSessions::receive(const Session& from, const peer::Gone& gone) {
   const auto row = clients_.find({from.peer, gone.client});
   if (row != clients_.end()) end(row);
+}
+
+void RemoteSessions::receive(const Session& from, const peer::Recall& recall) {
+  const auto row = clients_.find({from.peer, recall.client});
+  if (row == clients_.end()) {
+    // The stream cannot begin later either: its first command was sent before this message, or on a
+    // connection that this one has replaced.
+    PeerLink* link = node_.cluster().ready_link(from.peer);
+    if (link == nullptr || !node_.cluster().leads()) return;
+    link->send_bulk(peer::Relay{recall.client, peer::Relay::kEnded, node_.log().last(), false, {}});
+    return;
+  }
+  RemoteClient& client = *row->second;
+  if (client.refused != 0) return;
+  const uint64_t executed = client.received - client.waiting.size();
+  const Blocked* wait = client.session.waits_for.get();
+  if (recall.sequence > executed) {
+    refuse_unexecuted(client);
+  } else if (recall.sequence == executed && wait != nullptr && wait->unblockable) {
+    node_.waits().cancel(client.session);
+    give_back_wait(client);
+  }
 }
 
 RemoteClient& RemoteSessions::begin(const Session& from, const peer::Forward& forward) {
@@ -124,6 +147,11 @@ void RemoteSessions::serve(RemoteClient& client) {
     session.database = std::min<int>(next.database, storage::kDatabaseCount - 1);
     session.protocol = next.protocol == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2;
     session.write_quorum = replication::WriteQuorum(next.write_quorum);
+    // By the membership in force: the follower may know that it is committed before a new leader
+    // does, and then relies on the name.
+    if (node_.cluster().membership().version >= storage::kRecordSourceVersion) {
+      session.source = {client.stream, next.sequence};
+    }
     if (execute_forwarded(node_, session, next) == Execution::kComeAgain) break;
     client.waiting.pop_front();
   }
@@ -172,7 +200,7 @@ void RemoteSessions::refuse_unexecuted(RemoteClient& client) {
 
 void RemoteSessions::give_back_wait(RemoteClient& client) {
   refuse_unexecuted(client);
-  // Nothing is executed after a command that waits, so the WAIT is the last one that was executed.
+  // Nothing is executed after a command that waits, so it is the last one that was executed.
   refuse(client.follower, client.stream, --client.refused);
 }
 

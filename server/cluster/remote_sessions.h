@@ -43,6 +43,7 @@ class RemoteSessions final : public SessionOwner {
 
   void receive(const Session& from, peer::Forward forward);
   void receive(const Session& from, const peer::Gone& gone);
+  void receive(const Session& from, const peer::Recall& recall);
   void link_ready(storage::NodeId follower);
   // Relays on their way are lost: the clients begin new streams.
   void link_lost(storage::NodeId follower);
@@ -50,7 +51,7 @@ class RemoteSessions final : public SessionOwner {
   void peer_session_closed(const Session& closed);
   void leader_changed();
   void session_ready(Session& session) override { schedule(*session.remote); }
-  // It was executing a WAIT, which the next leader has to answer.
+  // Its command was waiting (WAIT, BLPOP) and has changed nothing: the follower gets it back.
   void give_back_wait(RemoteClient& client);
   // Executes and relays.
   void end_turn();

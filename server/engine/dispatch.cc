@@ -75,6 +75,13 @@ void take_back(CommandContext& context, size_t reply_begin) {
   context.reply.error(error);
 }
 
+// A read, or a command that goes on waiting, may delete an expired key. That record does not name
+// it: it may be executed again.
+storage::RecordSource source_of(const Session& session, bool writing) {
+  if (session.remote == nullptr || !writing || session.awaits_key()) return {};
+  return session.source;
+}
+
 }  // namespace
 
 Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
@@ -135,7 +142,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // turn of the loop it goes to the followers and to the disk. A read makes one, too, if it has met
   // an expired key.
   const bool recorded = log.record_open();
-  const Position record = recorded ? log.seal() : Position();
+  const Position record = recorded ? log.seal(source_of(session, writing)) : Position();
   ReplyBasis& basis = keys.basis();
   if (recorded) basis.dependency = record.lsn;
 

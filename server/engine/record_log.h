@@ -58,6 +58,9 @@ class RecordLog {
     // made.
     std::function<void(const storage::Effect& effect, uint64_t unix_ms, storage::Position record)>
         applying;
+    // A record that names a forwarded command is applied, other than by making it. It is committed,
+    // or this node begins to lead.
+    std::function<void(storage::RecordSource source)> source_applied;
     // What was dropped from the log is in this file (orphan_file.h).
     std::function<void(const std::string& path)> orphans_saved;
     // The log cannot go on (failed fsync, I/O error): the process has to end.
@@ -93,7 +96,7 @@ class RecordLog {
   // The next record's stamp is above this one.
   void observe(storage::Hlc hlc) { clock_.observe(hlc); }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
-  storage::Position seal();
+  storage::Position seal(storage::RecordSource source = {});
   // Undoes the effects of the open record and forgets it. REQUIRES: record_open().
   void abandon();
   // A record of another kind than effects. REQUIRES: leading, !record_open().
@@ -197,7 +200,7 @@ class RecordLog {
   };
 
   void open_record(uint64_t now_ms);
-  void close_record(storage::RecordKind kind);
+  void close_record(storage::RecordKind kind, storage::RecordSource source);
   void queue_long(const storage::RecordHeader& header, std::string record);
   void apply(const storage::RecordView& record);
   void apply_effects(const storage::RecordView& record, storage::Inverse& inverse);

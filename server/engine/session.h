@@ -210,6 +210,7 @@ class Session {
   bool awaits_key_at_leader = false;
   // On the leader: this session stands for a client of another node (forwarding.h).
   struct RemoteClient* remote = nullptr;
+  storage::RecordSource source;  // of such a session: how a record names its current command
 
   // Set while it is blocked, and still after close_now(): until the wait or the session ends.
   std::unique_ptr<Blocked> waits_for;

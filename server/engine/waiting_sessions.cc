@@ -93,6 +93,12 @@ void WaitingSessions::unblock(Session& session, bool with_error) {
   session.go_on();
 }
 
+void WaitingSessions::cancel(Session& session) {
+  forget(session);
+  session.waits_for = nullptr;
+  session.go_on();
+}
+
 void WaitingSessions::check() {
   if (blocked_.empty()) return;
   for (Session* session : std::vector<Session*>(blocked_)) {

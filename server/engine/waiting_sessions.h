@@ -34,6 +34,8 @@ class WaitingSessions {
   void block(Session& session, std::unique_ptr<Blocked> blocked);
   // Ends a wait as if it had timed out, or with -UNBLOCKED.
   void unblock(Session& session, bool with_error);
+  // Ends a wait without a reply.
+  void cancel(Session& session);
   size_t blocked() const { return blocked_.size() + on_keys_.size(); }
   // After commits and with each tick: ends the waits that are over.
   void check();

@@ -23,6 +23,8 @@ inline constexpr uint32_t kCollectionsVersion = 4;
 // Since when it can hold streams, and hash fields that expire.
 inline constexpr uint32_t kStreamsVersion = 5;
 inline constexpr uint32_t kFieldExpiryVersion = 5;
+// Since when a record names the forwarded command that made it.
+inline constexpr uint32_t kRecordSourceVersion = 5;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -18,8 +18,9 @@ constexpr size_t kOriginAt = 32;
 constexpr size_t kRecordKindAt = 34;
 constexpr size_t kFlagsAt = 35;
 static_assert(kFlagsAt + 1 == kRecordHeaderBytes);
-constexpr char kHasTimeFlag = 1;
-constexpr size_t kTimeBytes = 8;  // after the payload
+// What a flag announces comes after the payload: first the source, then the time.
+constexpr char kHasTimeFlag = 1, kHasSourceFlag = 2;
+constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
 
 uint32_t record_crc(const Incarnation& incarnation, std::string_view record) {
   const std::string_view seed(reinterpret_cast<const char*>(incarnation.data()),
@@ -29,10 +30,22 @@ uint32_t record_crc(const Incarnation& incarnation, std::string_view record) {
 
 // `from`: a record with a payload of this size.
 bool has_good_flags(const char* from, size_t payload_size) {
-  if (from[kFlagsAt] == 0) return true;
-  if (from[kFlagsAt] != kHasTimeFlag || payload_size < kTimeBytes) return false;
-  const char* time = from + kRecordHeaderBytes + payload_size - kTimeBytes;
-  return load_little_endian<uint64_t>(time) != 0;
+  const char flags = from[kFlagsAt];
+  if (flags == 0) return true;
+  // Both fields begin with a number that is not 0.
+  const auto good = [&](char flag, size_t bytes) {
+    if ((flags & flag) == 0) return true;
+    if (payload_size < bytes) return false;
+    payload_size -= bytes;
+    return load_little_endian<uint64_t>(from + kRecordHeaderBytes + payload_size) != 0;
+  };
+  return (flags & ~(kHasTimeFlag | kHasSourceFlag)) == 0 && good(kHasTimeFlag, kTimeBytes) &&
+         good(kHasSourceFlag, kSourceBytes);
+}
+
+uint64_t take_last_number(std::string_view& bytes) {
+  bytes.remove_suffix(sizeof(uint64_t));
+  return load_little_endian<uint64_t>(bytes.data() + bytes.size());
 }
 
 bool is_record_kind(uint8_t kind) {
@@ -50,21 +63,36 @@ RecordView view_of(std::string_view whole) {
   record.header.kind = static_cast<RecordKind>(from[kRecordKindAt]);
   record.payload = whole.substr(kRecordHeaderBytes);
   record.bytes = whole;
-  if (from[kFlagsAt] == kHasTimeFlag) {
-    const size_t size = record.payload.size() - kTimeBytes;
-    record.header.time_ms = load_little_endian<uint64_t>(record.payload.data() + size);
-    record.payload = record.payload.substr(0, size);
+  if (from[kFlagsAt] & kHasTimeFlag) record.header.time_ms = take_last_number(record.payload);
+  if (from[kFlagsAt] & kHasSourceFlag) {
+    record.header.source.sequence = take_last_number(record.payload);
+    record.header.source.stream = take_last_number(record.payload);
   }
   return record;
 }
 
-void append_time(const RecordHeader& header, std::string& record) {
-  if (header.time_ms == 0) return;
-  record.append(kTimeBytes, '\0');
-  store_little_endian(record.data() + record.size() - kTimeBytes, header.time_ms);
+void append_last_number(uint64_t number, std::string& record) {
+  char bytes[sizeof number];
+  store_little_endian(bytes, number);
+  record.append(bytes, sizeof bytes);
 }
 
-void fill_header(const Incarnation& incarnation, const RecordHeader& header, char* to,
+// Returns the flags that announce them.
+char append_optional_fields(const RecordHeader& header, std::string& record) {
+  char flags = 0;
+  if (header.source.stream != 0) {
+    append_last_number(header.source.stream, record);
+    append_last_number(header.source.sequence, record);
+    flags |= kHasSourceFlag;
+  }
+  if (header.time_ms != 0) {
+    append_last_number(header.time_ms, record);
+    flags |= kHasTimeFlag;
+  }
+  return flags;
+}
+
+void fill_header(const Incarnation& incarnation, const RecordHeader& header, char flags, char* to,
                  size_t size) {
   CHECK(size - kRecordHeaderBytes <= kMaxRecordPayloadBytes);
   store_little_endian(to + kPayloadSizeAt, static_cast<uint32_t>(size - kRecordHeaderBytes));
@@ -73,7 +101,7 @@ void fill_header(const Incarnation& incarnation, const RecordHeader& header, cha
   store_little_endian(to + kHlcAt, header.stamp.hlc.value());
   store_little_endian(to + kOriginAt, header.stamp.origin.value());
   to[kRecordKindAt] = static_cast<char>(header.kind);
-  to[kFlagsAt] = header.time_ms != 0 ? kHasTimeFlag : '\0';
+  to[kFlagsAt] = flags;
   store_little_endian(to + kCrcAt, record_crc(incarnation, {to, size}));
 }
 
@@ -82,8 +110,8 @@ void fill_header(const Incarnation& incarnation, const RecordHeader& header, cha
 void begin_record(std::string& record) { record.assign(kRecordHeaderBytes, '\0'); }
 
 void seal_record(const Incarnation& incarnation, const RecordHeader& header, std::string& record) {
-  append_time(header, record);
-  fill_header(incarnation, header, record.data(), record.size());
+  const char flags = append_optional_fields(header, record);
+  fill_header(incarnation, header, flags, record.data(), record.size());
 }
 
 void encode_record(const Incarnation& incarnation, const RecordHeader& header,
@@ -91,8 +119,8 @@ void encode_record(const Incarnation& incarnation, const RecordHeader& header,
   const size_t start = out.size();
   out.append(kRecordHeaderBytes, '\0');
   out.append(payload);
-  append_time(header, out);
-  fill_header(incarnation, header, out.data() + start, out.size() - start);
+  const char flags = append_optional_fields(header, out);
+  fill_header(incarnation, header, flags, out.data() + start, out.size() - start);
 }
 
 size_t record_bytes(std::string_view bytes) {

@@ -28,6 +28,12 @@ enum class RecordKind : uint8_t {
   kDigest = 4,      // keyspace digest at an lsn
 };
 
+// The forwarded command that made a record (docs/replication.md, Forwarding).
+struct RecordSource {
+  uint64_t stream = 0;  // 0: the record names none
+  uint64_t sequence = 0;
+};
+
 struct RecordHeader {
   Lsn lsn{0};
   Term term{0};
@@ -36,6 +42,7 @@ struct RecordHeader {
   // Time of day when the record was made, in Unix ms. 0: the same as the stamp's. They differ after
   // a clock was set back, as stamps never go back.
   uint64_t time_ms = 0;
+  RecordSource source = {};
   uint64_t unix_ms() const {
     return time_ms != 0 ? time_ms : HybridLogicalClock::wall_ms(stamp.hlc);
   }

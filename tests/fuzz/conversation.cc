@@ -143,6 +143,7 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"ORPHANS", "iir"},
     {"ORPHANS-ACK", "ipiiif"},
     {"PART", "fb"},
+    {"RECALL", "ii"},
 };
 
 std::string number(Input& input, const Knowledge& knowledge) {

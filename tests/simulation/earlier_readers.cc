@@ -27,7 +27,9 @@ constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 constexpr std::array<std::string_view, 13> kEffectFields = {
     "", "tss", "svvs", "s8", "s", "ss", "ds", "dss", "d", "", "82", "8", "tss"};
 constexpr uint8_t kChange = 12;
-constexpr size_t kTimeBytes = 8;  // of day, at the end of a record that says so
+// What stands at the end of a record whose flags say so.
+constexpr uint8_t kHasTime = 1, kHasSource = 2;
+constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
 
 bool skip(std::string_view& bytes, uint64_t count) {
   if (count > bytes.size()) return false;
@@ -86,7 +88,9 @@ uint32_t version_that_reads(const storage::RecordView& record) {
   if (kind == 0 || kind > kLastKind) return kNone;
   std::string_view payload = record.bytes.substr(storage::kRecordHeaderBytes);
   uint32_t version = 1;
-  if (record.bytes[kFlagsAt] != 0) {
+  const auto flags = static_cast<uint8_t>(record.bytes[kFlagsAt]);
+  if (flags & kHasSource) payload.remove_suffix(kSourceBytes);
+  if (flags & kHasTime) {
     version = replication::ClusterTime::kSince;
     payload.remove_suffix(kTimeBytes);
   }
@@ -98,7 +102,7 @@ uint32_t version_that_reads(const storage::RecordView& record) {
   while (kind == kEffects && !payload.empty()) {
     if (!take_effect(payload, version)) return kNone;
   }
-  return version;
+  return flags & kHasSource ? std::max(version, 5u) : version;
 }
 
 }  // namespace kvorum::simulation

@@ -134,8 +134,9 @@ TEST_F(OutageTest, AFollowerNoticesThatItsLeaderDoesNotHearIt) {
   writer.send({"SET", "a", "1"});
   reader.send({"GET", "k"});
   run_ms(1000);
-  EXPECT_THAT(writer.take(), HasSubstr("outcome of the command is unknown"));
+  EXPECT_EQ(writer.take(), "") << "a new connection could still tell what was executed";
   run_ms(1000);
+  EXPECT_THAT(writer.take(), HasSubstr("outcome of the command is unknown"));
   ASSERT_EQ(asked.node->cluster().leader(), leads.id);
   EXPECT_THAT(reader.take(), StartsWith("-CLUSTERDOWN"));
   EXPECT_EQ(ask(writer, {"SET", "a", "1"}, 10),

@@ -111,6 +111,25 @@ TEST(RecordTest, SaysTheTimeOfDayWhereTheStampDoesNot) {
   EXPECT_EQ(in_place, bytes);
 }
 
+TEST(RecordTest, NamesItsForwardedCommandBeforeTheTimeOfDay) {
+  RecordHeader header = kHeader;
+  header.source = {.stream = 0x0807060504030201, .sequence = 9};
+  const std::string source = "hello\1\2\3\4\5\6\7\10\11\0\0\0\0\0\0\0"s;
+  for (const bool with_time : {false, true}) {
+    header.time_ms = with_time ? 7 : 0;
+    std::string bytes;
+    encode_record(kIncarnation, header, "hello", bytes);
+    EXPECT_EQ(bytes.substr(35), with_time ? '\3' + source + "\7\0\0\0\0\0\0\0"s : '\2' + source);
+    std::string_view view = bytes;
+    RecordView record;
+    ASSERT_EQ(decode_record(kIncarnation, view, record), RecordError::kNone);
+    EXPECT_EQ(record.header.source.stream, header.source.stream);
+    EXPECT_EQ(record.header.source.sequence, 9u);
+    EXPECT_EQ(record.header.time_ms, header.time_ms);
+    EXPECT_EQ(record.payload, "hello");
+  }
+}
+
 TEST(RecordTest, EveryTruncationIsTruncatedAndTakesNothing) {
   const std::string bytes = encode("hello");
   for (size_t size = 0; size < bytes.size(); ++size) {

@@ -1,0 +1,149 @@
+// Forwarded commands whose answers do not come: the log tells which of them were executed.
+// docs/replication.md, Commands without an answer.
+#include <algorithm>
+#include <string_view>
+
+#include "server/cluster/cluster.h"
+#include "server/cluster/forwarder.h"
+#include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr std::string_view kLeaderLost =
+    "TIMEOUT The leader was lost; the outcome of the command is unknown.";
+constexpr std::string_view kAskAgain =
+    "TRYAGAIN The leader was lost before it answered. Ask again.";
+
+}  // namespace
+
+// --- What the log tells.
+
+// Where orphans are merged, a write that the log lacks may still take effect. The record of a
+// command that waits changes a part of a collection, and such records are never merged.
+bool Forwarder::shows_in_log(const Item& item) const {
+  const bool may_merge = node_.cluster().membership().divergence == replication::Divergence::kMerge;
+  return sources_named_ && !item.traits.unlogged && (!may_merge || waits_for_key(item));
+}
+
+void Forwarder::source_applied(storage::RecordSource source) {
+  const auto row = streams_.find(source.stream);
+  if (row == streams_.end()) return;
+  Trace& trace = row->second->trace;
+  trace.maybe_executed = std::max(trace.maybe_executed, source.sequence);
+}
+
+void Forwarder::records_skipped() {
+  for (const auto& [id, client] : clients_) client->trace.maybe_executed = client->sequence;
+  recall_waiters();
+}
+
+void Forwarder::look_at_version() {
+  if (sources_named_ || node_.cluster_status().version < storage::kRecordSourceVersion) return;
+  sources_named_ = true;
+  recall_waiters();
+}
+
+// A follower applies after the commit, a leader before it.
+bool Forwarder::trace_complete(const Client& client) const {
+  return std::min(node_.log().applied(), node_.log().commit()) >= client.trace.end;
+}
+
+// --- Asking the leader.
+
+bool Forwarder::recall(Client& client) {
+  Item& item = client.items.front();
+  PeerLink* link = node_.cluster().ready_link(client.leader);
+  if (item.state != State::kSent || link == nullptr) return true;  // it is back, or will be
+  if (link->version() < peer::Recall::kSince) return false;
+  link->send_bulk(peer::Recall{client.stream, item.forward().sequence});
+  return true;
+}
+
+// The log cannot tell about the commands that were sent so far, and those that wait may still do so
+// at the next failover. Once they have come back and were sent again, it can.
+void Forwarder::recall_waiters() {
+  for (const auto& [id, client] : clients_) {
+    if (client->sent == 0) continue;
+    const Item& item = client->items.front();
+    if (item.traits.writes && waits_for_key(item) && shows_in_log(item)) recall(*client);
+  }
+}
+
+// If only a connection was lost, no new term ends the stream. The leader has to.
+void Forwarder::ask_for_end(Client& client) {
+  const int64_t now_us = node_.clock().patience_us();
+  PeerLink* link = node_.cluster().ready_link(client.leader);
+  if (link == nullptr || link->full() || now_us < client.trace.ask_us) return;
+  // Soon again: the leader cannot answer before its own connection is up, too.
+  client.trace.ask_us = now_us + int64_t{1000} * node_.cluster().membership().heartbeat_ms;
+  link->send_bulk(peer::Gone{client.stream});
+  recall(client);
+}
+
+// --- Giving up.
+
+void Forwarder::connection_lost(storage::NodeId peer) {
+  for (const auto& [id, client] : clients_) {
+    if (client->stream == 0 || client->leader != peer || client->trace.lost) continue;
+    lose(*client);
+    deliver(*client);
+  }
+}
+
+void Forwarder::lose(Client& client) {
+  const bool log_will_tell = std::any_of(client.items.begin(), client.items.end(), [&](Item& item) {
+    return item.state == State::kSent && item.traits.writes &&
+           item.forward().sequence > client.trace.maybe_executed;
+  });
+  if (!log_will_tell) return give_up(client);
+  client.closed = client.trace.lost = true;
+  client.give_up_us = deadline_us();
+}
+
+void Forwarder::give_up(Client& client) {
+  const uint64_t in_doubt = trace_complete(client) ? client.trace.maybe_executed : client.sequence;
+  bool before_write = false;
+  for (auto item = client.items.rbegin(); item != client.items.rend(); ++item) {
+    if (item->state != State::kSent) continue;
+    if (item->traits.writes && item->forward().sequence <= in_doubt) {
+      before_write = true;
+      answer(client, *item, kLeaderLost);
+    } else if (before_write) {
+      // A read that is executed only now might see what the client wrote after it.
+      answer(client, *item, kAskAgain);
+    } else {
+      send_again(client, *item);
+    }
+  }
+  close_stream(client);
+  schedule(client);
+}
+
+// A leader that is still there will answer, at the latest when a write's deadline there has passed,
+// or when a postponed command (CLIENT PAUSE, no room) can go on. A former leader is given an
+// election timeout to answer.
+void Forwarder::look_at_unanswered(Client& client) {
+  const int64_t now_us = node_.clock().patience_us();
+  const bool overdue = now_us >= client.give_up_us;
+  if (client.trace.lost) {
+    if (trace_complete(client) || overdue || node_.cluster().outage()) return give_up(client);
+    return ask_for_end(client);
+  }
+  Item& oldest = client.items.front();
+  const bool unrecorded =
+      oldest.traits.writes && oldest.forward().sequence > client.trace.maybe_executed;
+  if (current(client)) {
+    client.give_up_us = kNever;
+  } else if (unrecorded && trace_complete(client)) {
+    give_up(client);  // nothing has taken effect, so no answer is worth waiting for
+  } else if (overdue) {
+    lose(client);
+  } else if (client.give_up_us == kNever) {
+    client.give_up_us = now_us + int64_t{1000} * node_.cluster().membership().election_timeout_ms;
+  }
+}
+
+}  // namespace kvorum::server
