@@ -50,7 +50,10 @@ Execution execute_forwarded(Node& node, Session& session, const peer::Forward& f
   }
   const std::vector<std::string_view> arguments(forward.commands[0].begin(),
                                                 forward.commands[0].end());
-  return node.execute(session, arguments);
+  const Execution execution = node.execute(session, arguments);
+  if (forward.waited_us != 0)
+    node.waits().backdate(session, static_cast<int64_t>(forward.waited_us));
+  return execution;
 }
 
 }  // namespace kvorum::server

@@ -62,7 +62,8 @@ Forwarder::Item Forwarder::make_item(peer::Forward forward, const Traits& traits
   Item item;
   item.bytes = bytes_of(forward);
   item.message = std::move(forward);
-  item.taken_us = item.waits_since_us = node_.clock().monotonic_us();
+  item.taken_us = node_.clock().monotonic_us();
+  begin_wait(item);
   item.deadline_us = deadline_us();
   item.traits = traits;
   return item;
@@ -102,8 +103,11 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
       .timeout = on_keys ? timeout_form(*wait.command, arguments) : TimeoutForm::kMilliseconds,
       .silent = silent};
   client.items.push_front(make_item(std::move(forward), traits));
-  client.items.front().taken_us = client.items.front().waits_since_us = wait.since_us;
-  added(client, client.items.front());
+  Item& item = client.items.front();
+  item.waits_since_us = wait.since_us;
+  item.taken_us = item.came_us = wait.came_us;
+  item.again = true;
+  added(client, item);
 }
 
 void Forwarder::added(Client& client, const Item& item) {
@@ -186,7 +190,10 @@ void Forwarder::send_waiting(Client& client) {
       answer_nil(client, item);  // the leader that executed WATCH is gone
       continue;
     }
-    shorten_wait(item);
+    const bool oldest = &item == &client.items.front();
+    if (oldest) shorten_wait(item);
+    forward.waited_us =
+        oldest && link->version() >= peer::Forward::kWaitedSince ? waited_us(item) : 0;
     forward.client = client.stream;
     forward.sequence = ++client.sequence;
     forward.term = client.term;
@@ -200,6 +207,7 @@ void Forwarder::send_waiting(Client& client) {
 
 void Forwarder::send_again(Client& client, Item& item) {
   item.state = State::kWaiting;
+  item.again = true;
   --client.sent;
   move_deadline(item);
 }
@@ -227,6 +235,17 @@ void Forwarder::shorten_wait(Item& item) const {
   item.waits_since_us = now_us;
 }
 
+// A command in a pipeline begins to wait when those before it are done.
+void Forwarder::begin_wait(Item& item) const {
+  item.came_us = item.waits_since_us = node_.clock().monotonic_us();
+}
+
+// With this the next leader restores the order in which the waiters of all nodes came.
+uint64_t Forwarder::waited_us(const Item& item) const {
+  if (!item.again || !waits_for_key(item)) return 0;
+  return static_cast<uint64_t>(node_.clock().monotonic_us() - item.came_us);
+}
+
 // This node is the leader by now: executes the commands here.
 void Forwarder::run_here(Client& client) {
   Session& session = client.session;
@@ -234,6 +253,7 @@ void Forwarder::run_here(Client& client) {
     if (session.waits_for != nullptr || session.state() == SessionState::kClosed) return;
     Item& item = client.items.front();
     shorten_wait(item);
+    item.forward().waited_us = waited_us(item);
     // Otherwise dispatch would make the command wait for those under way, of which it is the first.
     session.forwarded = 0;
     const ReplyMode mode =
@@ -304,6 +324,7 @@ void Forwarder::pop(Client& client) {
   client.session.awaits_key_at_leader = false;
   client.bytes -= client.items.front().bytes;
   client.items.pop_front();
+  if (!client.items.empty()) begin_wait(client.items.front());
 }
 
 void Forwarder::deliver(Client& client) {
@@ -462,8 +483,12 @@ void Forwarder::look_at_deadlines(Client& client) {
 void Forwarder::tick() {
   look_at_version();
   for (const auto& [id, client] : clients_) {
-    // This node is executing a WAIT of the session: the commands after it are answered after it.
-    if (client->items.empty() || client->session.waits_for != nullptr) continue;
+    if (client->items.empty()) continue;
+    // A command of the session waits at this node: those after it have not begun.
+    if (client->session.waits_for != nullptr) {
+      begin_wait(client->items.front());
+      continue;
+    }
     look_at_deadlines(*client);
     pump(*client);
   }

@@ -95,6 +95,8 @@ class Forwarder {
     int64_t deadline_us = 0;  // of being sent, in TurnClock::patience_us(); never while at a leader
     int64_t left_us = 0;      // meanwhile: how long it may wait for the next leader
     int64_t waits_since_us = 0;  // WAIT: the timeout in the message counts from then
+    int64_t came_us = 0;         // when the commands before it were done
+    bool again = false;          // it has been at a leader
     State state = State::kWaiting;
     Traits traits;
     std::vector<const Command*> queued;  // what MULTI has collected
@@ -145,6 +147,8 @@ class Forwarder {
   void close_stream(Client& client);
   void send_again(Client& client, Item& item);
   void shorten_wait(Item& item) const;
+  uint64_t waited_us(const Item& item) const;
+  void begin_wait(Item& item) const;
   void send_waiting(Client& client);
   void run_here(Client& client);
   void pump(Client& client);

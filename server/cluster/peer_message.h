@@ -96,6 +96,9 @@ struct Forward {
   uint16_t write_quorum = 0;                       // replication::WriteQuorum::setting()
   std::vector<std::vector<std::string>> commands;  // one, or a transaction's (none: empty EXEC)
   bool transaction = false;
+  // How long the command has waited for a key already. Sent unless it is 0.
+  static constexpr uint32_t kWaitedSince = 5;
+  uint64_t waited_us = 0;
 };
 
 // Replies to forwarded commands, from the leader: `bytes` answers everything up to `sequence`.

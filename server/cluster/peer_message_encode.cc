@@ -95,7 +95,7 @@ std::string encode_hello(const Hello& hello, bool with_secret) {
 }
 
 std::string encode_forward(const Forward& forward) {
-  size_t fields = 8 + forward.commands.size();
+  size_t fields = (forward.waited_us == 0 ? 8 : 9) + forward.commands.size();
   for (const auto& command : forward.commands) fields += command.size();
   FieldWriter out(kForward, fields);
   out.number(forward.client)
@@ -110,6 +110,7 @@ std::string encode_forward(const Forward& forward) {
     out.number(command.size());
     for (const std::string& argument : command) out.bytes(argument);
   }
+  if (forward.waited_us != 0) out.number(forward.waited_us);
   return out.take();
 }
 

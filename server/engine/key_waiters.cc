@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/engine/session.h"
+
 namespace kvorum::server {
 
 using storage::Effect;
@@ -10,9 +12,11 @@ using storage::EffectKind;
 void KeyWaiters::add(Session& session, const std::vector<Key>& keys) {
   for (const Key& key : keys) {
     std::vector<Session*>& sessions = waiting_[key];
-    if (std::find(sessions.begin(), sessions.end(), &session) == sessions.end()) {
-      sessions.push_back(&session);
-    }
+    const auto place = std::partition_point(sessions.begin(), sessions.end(), [&](Session* other) {
+      return other->waits_for->came_us <= session.waits_for->came_us;
+    });
+    const bool named_twice = place != sessions.begin() && place[-1] == &session;
+    if (!named_twice) sessions.insert(place, &session);
   }
 }
 

@@ -21,6 +21,7 @@ class KeyWaiters {
  public:
   using Key = std::pair<int, std::string>;  // database, key
 
+  // Its place is by Blocked::came_us.
   void add(Session& session, const std::vector<Key>& keys);
   void forget(Session& session, const std::vector<Key>& keys);
 

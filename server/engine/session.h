@@ -45,6 +45,7 @@ enum class ReplyMode : uint8_t {
 // What a blocked session waits for, and what to answer when it gives up.
 struct Blocked {
   int64_t since_us = 0;     // monotonic; set by WaitingSessions::block
+  int64_t came_us = 0;      // the same, but earlier if it has waited for another leader before
   int64_t deadline_us = 0;  // 0: for ever
   bool unblockable = true;  // CLIENT UNBLOCK may end it
   // Called after every commit and at every tick. True: the wait is over, and this has written the

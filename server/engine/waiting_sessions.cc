@@ -9,7 +9,7 @@ namespace kvorum::server {
 
 void WaitingSessions::block(Session& session, std::unique_ptr<Blocked> blocked) {
   CHECK(!session.executes_transaction);
-  blocked->since_us = clock_.monotonic_us();
+  blocked->since_us = blocked->came_us = clock_.monotonic_us();
   const bool on_keys = !blocked->keys.empty();
   session.waits_for = std::move(blocked);
   if (&session == trying_) return;
@@ -23,6 +23,14 @@ void WaitingSessions::block(Session& session, std::unique_ptr<Blocked> blocked) 
   } else {
     blocked_.push_back(&session);
   }
+}
+
+void WaitingSessions::backdate(Session& session, int64_t waited_us) {
+  if (session.waits_for == nullptr) return;
+  Blocked& wait = *session.waits_for;
+  key_waiters_.forget(session, wait.keys);
+  wait.came_us -= waited_us;
+  key_waiters_.add(session, wait.keys);
 }
 
 void WaitingSessions::try_again(Session& session, const std::function<void()>& run) {
@@ -65,7 +73,7 @@ void WaitingSessions::hand_over_on_keys() {
 }
 
 void WaitingSessions::block_at_leader(Session& session, Blocked wait) {
-  wait.since_us = clock_.monotonic_us();
+  wait.since_us = wait.came_us = clock_.monotonic_us();
   wait.elsewhere = std::move(wait.arguments);
   elsewhere_(session, std::move(wait), session.must_drop_reply());
 }

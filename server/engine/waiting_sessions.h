@@ -42,6 +42,9 @@ class WaitingSessions {
 
   // --- Those that wait for keys.
   KeyWaiters& key_waiters() { return key_waiters_; }
+  // If the session has just begun to wait: it goes before those that have waited for less than
+  // that.
+  void backdate(Session& session, int64_t waited_us);
   // Runs the session's command again by calling `run`, which may find nothing once more: then the
   // session keeps its place.
   void try_again(Session& session, const std::function<void()>& run);
