@@ -164,7 +164,10 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
     node_.publications().publish(recorded ? record : session.last_write);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();
+  const bool revocable =
+      node_.waits().tries_again(session) && gate && !session.output.unsealed().empty();
   gates.seal(session, gate, written.lsn != Lsn{0} ? OutputKind::kWrite : OutputKind::kRead);
+  if (revocable) session.output.make_revocable();
   gates.reply_ended(session);
   if (node_.waits().key_waiters().any_filled()) serve_key_waiters();
 }
@@ -183,7 +186,7 @@ void Dispatch::serve_key_waiters() {
     const storage::Entry* entry = node_.keyspace().find(key->first, key->second);
     for (Session* session : waiters.waiting_for(*key)) {
       // An earlier one of this list may have ended its wait at another key.
-      if (session->waits_for == nullptr || session->closing()) continue;
+      if (!session->awaits_key_here() || session->closing()) continue;
       const bool has_type = entry != nullptr && entry->type() == session->waits_for->type;
       if (!has_type && !session->waits_for->needs_keys) continue;
       const Again again = run_again(*session);
@@ -200,7 +203,7 @@ void Dispatch::serve_key_waiters() {
 
 void Dispatch::end_expired_waits() {
   for (Session* session : node_.waits().expired_on_keys()) {
-    if (session->waits_for == nullptr || session->closing()) continue;
+    if (!session->awaits_key_here() || session->closing()) continue;
     if (run_again(*session) == Again::kRefused) node_.waits().unblock(*session, false);
   }
 }

@@ -1,5 +1,6 @@
 #include "server/engine/output_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -45,7 +46,7 @@ bool OutputQueue::open(const GateView& view) {
 }
 
 template <class Predicate>
-void OutputQueue::replace_if(const Errors& errors, const Predicate& hopeless) {
+void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate& hopeless) {
   CHECK(sealed_ == buffer_.size());
   std::string rebuilt = buffer_.substr(0, open_);
   size_t begin = open_;
@@ -56,7 +57,9 @@ void OutputQueue::replace_if(const Errors& errors, const Predicate& hopeless) {
     if (!mark.gate || !hopeless(*mark.gate, mark.kind)) {
       rebuilt.append(bytes);
     } else {
-      if (mark.kind != OutputKind::kPush) {
+      if (revokes && mark.revocable) {
+        revoked_ = true;
+      } else if (mark.kind != OutputKind::kPush) {
         rebuilt.append(mark.kind == OutputKind::kWrite ? errors.write : errors.read);
       }
       mark.gate.reset();
@@ -69,11 +72,12 @@ void OutputQueue::replace_if(const Errors& errors, const Predicate& hopeless) {
 }
 
 void OutputQueue::drop_above(storage::Lsn kept, const Errors& errors) {
-  replace_if(errors, [&](const Gate& gate, OutputKind) { return gate.lsn > kept; });
+  replace_if(errors, /*revokes=*/false,
+             [&](const Gate& gate, OutputKind) { return gate.lsn > kept; });
 }
 
 void OutputQueue::cut_above(storage::Lsn kept, const Errors& errors) {
-  replace_if(errors, [&](Gate& gate, OutputKind kind) {
+  replace_if(errors, /*revokes=*/true, [&](Gate& gate, OutputKind kind) {
     if (gate.lsn > kept) gate.cut_off = true;
     return gate.lsn > kept && kind != OutputKind::kWrite;
   });
@@ -81,7 +85,7 @@ void OutputQueue::cut_above(storage::Lsn kept, const Errors& errors) {
 
 bool OutputQueue::settle(const Committed& committed, const Errors& errors) {
   bool open = false;
-  replace_if(errors, [&](Gate& gate, OutputKind) {
+  replace_if(errors, /*revokes=*/true, [&](Gate& gate, OutputKind) {
     if (!gate.cut_off) return false;
     const std::optional<bool> fate = committed({gate.term, gate.lsn});
     gate.cut_off = !fate.has_value();
@@ -92,13 +96,18 @@ bool OutputQueue::settle(const Committed& committed, const Errors& errors) {
 }
 
 void OutputQueue::drop_reads(int64_t reads_until_us, const Errors& errors) {
-  replace_if(errors, [&](const Gate& gate, OutputKind kind) {
+  replace_if(errors, /*revokes=*/true, [&](const Gate& gate, OutputKind kind) {
     return kind == OutputKind::kRead && gate.read_us > reads_until_us;
   });
 }
 
 void OutputQueue::expire(int64_t patience_us, const Errors& errors) {
-  replace_if(errors, [&](const Gate& gate, OutputKind) { return gate.deadline_us <= patience_us; });
+  replace_if(errors, /*revokes=*/false,
+             [&](const Gate& gate, OutputKind) { return gate.deadline_us <= patience_us; });
+}
+
+bool OutputQueue::has_revocable() const {
+  return std::any_of(marks_.begin(), marks_.end(), [](const Mark& mark) { return mark.revocable; });
 }
 
 void OutputQueue::sent(size_t bytes) {

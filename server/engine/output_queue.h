@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "storage/disk/types.h"
 
@@ -85,6 +86,15 @@ class OutputQueue {
   // Gates whose deadline has passed become errors: the outcome of a write is then unknown.
   void expire(int64_t patience_us, const Errors& errors);
 
+  // The reply that was sealed last vanishes, instead of becoming an error, if a change of leader
+  // undoes it or leaves it unconfirmed: its command can be executed again. For one reply at a time.
+  // REQUIRES: it was sealed with a gate.
+  void make_revocable() { marks_.back().revocable = true; }
+  // Such a reply is waiting for its gate.
+  bool has_revocable() const;
+  // True, once, if it has vanished.
+  bool take_revoked() { return std::exchange(revoked_, false); }
+
   bool gated() const { return !marks_.empty(); }
   // When the oldest gate gives up; INT64_MAX: none does.
   int64_t deadline_us() const {
@@ -103,15 +113,17 @@ class OutputQueue {
     std::optional<Gate> gate;
     size_t end;  // offset in buffer_
     OutputKind kind;
+    bool revocable = false;
   };
   template <class Predicate>
-  void replace_if(const Errors& errors, const Predicate& hopeless);
+  void replace_if(const Errors& errors, bool revokes, const Predicate& hopeless);
 
   std::string buffer_;
   size_t sent_ = 0;  // bytes before it have left
   size_t open_ = 0;  // bytes before it may leave
   size_t sealed_ = 0;
   std::deque<Mark> marks_;
+  bool revoked_ = false;
 };
 
 }  // namespace kvorum::server

@@ -205,9 +205,8 @@ class Session {
   uint32_t forwarded = 0;
   // Its command waits until a key is filled, here or at the leader: nobody may be there to take it
   // when the client has closed the connection.
-  bool awaits_key() const {
-    return awaits_key_at_leader || (waits_for && !waits_for->keys.empty());
-  }
+  bool awaits_key() const { return awaits_key_at_leader || awaits_key_here(); }
+  bool awaits_key_here() const { return waits_for && !waits_for->keys.empty(); }
   bool awaits_key_at_leader = false;
   // On the leader: this session stands for a client of another node (forwarding.h).
   struct RemoteClient* remote = nullptr;

@@ -45,7 +45,24 @@ void WaitingSessions::try_again(Session& session, const std::function<void()>& r
   }
   std::erase(on_keys_, &session);
   key_waiters_.forget(session, wait->keys);
+  if (session.output.has_revocable()) return hold_until_certain(session, std::move(wait));
   session.go_on();
+}
+
+// The wait has ended, but this node may have been deposed without knowing it. Then the client has
+// merely waited, and goes on doing so at the next leader; so its later commands must not run yet.
+void WaitingSessions::hold_until_certain(Session& session, std::unique_ptr<Blocked> wait) {
+  wait->keys.clear();
+  wait->deadline_us = 0;  // the gate has one
+  wait->unblockable = false;
+  wait->try_finish = [](Session& held) {
+    if (held.output.has_revocable()) return false;
+    if (held.output.take_revoked())
+      held.waits_for->elsewhere = std::move(held.waits_for->arguments);
+    return true;
+  };
+  session.waits_for = std::move(wait);
+  blocked_.push_back(&session);
 }
 
 std::vector<Session*> WaitingSessions::expired_on_keys() {

@@ -71,6 +71,8 @@ class WaitingSessions {
   void forget(Session& session);
 
  private:
+  void hold_until_certain(Session& session, std::unique_ptr<Blocked> wait);
+
   const TurnClock& clock_;
   const ClientPause& pause_;
   ReplyGates& gates_;
