@@ -54,6 +54,9 @@ class ClusterAdapter final : public ClusterInterface {
   void wait_elsewhere(Session& session, Blocked wait, bool silent) override {
     forwarding_.wait_elsewhere(session, std::move(wait), silent);
   }
+  void unblock_at_leader(Session& session, bool with_error) override {
+    forwarding_.forwarder().unblock(session, with_error);
+  }
   void unwatch(Session& session) override { forwarding_.forwarder().unwatch(session); }
   void fan_out(std::string_view channel, std::string_view message, Position record) override {
     if (cluster_.started()) cluster_.fan_out(channel, message, record);

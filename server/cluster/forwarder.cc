@@ -111,10 +111,47 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
 }
 
 void Forwarder::added(Client& client, const Item& item) {
-  client.session.awaits_key_at_leader = waits_for_key(item);
+  note_oldest(client);
   client.bytes += item.bytes;
   client.session.forwarded = static_cast<uint32_t>(client.items.size());
   schedule(client);
+}
+
+void Forwarder::note_oldest(Client& client) {
+  using Kind = LeaderWait::Kind;
+  Kind& kind = client.session.leader_wait.kind;
+  kind = Kind::kNone;
+  if (client.items.empty() || client.items.front().traits.timeout == TimeoutForm::kNone) return;
+  const Item& item = client.items.front();
+  kind = waits_for_key(item) ? Kind::kKey : Kind::kFollowers;
+  if (item.traits.command == nullptr) return;
+  // CLIENT LIST shows what it waits in.
+  client.session.last_command = item.traits.command;
+  client.session.last_statistics = &node_.statistics().commands[item.traits.command];
+}
+
+void Forwarder::unblock(Session& session, bool with_error) {
+  using Unblock = LeaderWait::Unblock;
+  Client& client = client_of(session);
+  if (!recall(client)) return;
+  session.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
+  schedule(client);
+}
+
+void Forwarder::end_unblocked(Client& client) {
+  using Unblock = LeaderWait::Unblock;
+  LeaderWait& wait = client.session.leader_wait;
+  if (wait.unblock == Unblock::kNo || client.items.front().state != State::kWaiting) return;
+  Item& item = client.items.front();
+  ++wait.unblocked;
+  if (std::exchange(wait.unblock, Unblock::kNo) == Unblock::kWithError) {
+    answer(client, item, kUnblockedError);
+  } else if (waits_for_key(item)) {
+    answer_nil(client, item);
+  } else {
+    item.forward().commands.front().back() = "1";  // ms: only the leader can count for WAIT
+  }
+  deliver(client);
 }
 
 bool Forwarder::watches(const Session& session) const {
@@ -271,6 +308,7 @@ void Forwarder::run_here(Client& client) {
 
 void Forwarder::pump(Client& client) {
   if (client.session.waits_for != nullptr) return;
+  end_unblocked(client);
   if (node_.cluster().leads()) {
     run_here(client);
   } else {
@@ -321,9 +359,10 @@ void Forwarder::answer_nil(Client& client, Item& item) {
 }
 
 void Forwarder::pop(Client& client) {
-  client.session.awaits_key_at_leader = false;
   client.bytes -= client.items.front().bytes;
   client.items.pop_front();
+  client.session.leader_wait.unblock = LeaderWait::Unblock::kNo;
+  note_oldest(client);
   if (!client.items.empty()) begin_wait(client.items.front());
 }
 

@@ -58,6 +58,9 @@ class Forwarder {
   // The same for a command that waited here (WAIT, BLPOP) when it stopped being the leader. It goes
   // before everything that the session has sent since.
   void take_wait(Session& session, Blocked wait, bool silent);
+  // Ends the wait of its oldest command as soon as no leader has it. REQUIRES: it is one that
+  // waits.
+  void unblock(Session& session, bool with_error);
   // The session watches keys at a leader.
   bool watches(const Session& session) const;
   void unwatch(Session& session);
@@ -149,6 +152,8 @@ class Forwarder {
   void shorten_wait(Item& item) const;
   uint64_t waited_us(const Item& item) const;
   void begin_wait(Item& item) const;
+  void note_oldest(Client& client);
+  void end_unblocked(Client& client);
   void send_waiting(Client& client);
   void run_here(Client& client);
   void pump(Client& client);

@@ -71,6 +71,8 @@ class ClusterInterface {
   // The session's command waited for something that only the new leader can tell: sends it there.
   // `silent`: its reply is dropped.
   virtual void wait_elsewhere(Session& session, Blocked wait, bool silent) = 0;
+  // CLIENT UNBLOCK of a command that was forwarded: Session::leader_wait tells what comes of it.
+  virtual void unblock_at_leader(Session& session, bool with_error) = 0;
   // Forgets the keys that the session watches at the leader.
   virtual void unwatch(Session& session) = 0;
   // Sends the message to the other nodes' subscribers once the record is committed.

@@ -78,7 +78,7 @@ void take_back(CommandContext& context, size_t reply_begin) {
 // A read, or a command that goes on waiting, may delete an expired key. That record does not name
 // it: it may be executed again.
 storage::RecordSource source_of(const Session& session, bool writing) {
-  if (session.remote == nullptr || !writing || session.awaits_key()) return {};
+  if (session.remote == nullptr || !writing || session.awaits_key_here()) return {};
   return session.source;
 }
 

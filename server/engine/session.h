@@ -68,6 +68,16 @@ struct Blocked {
   std::vector<std::string> arguments;
 };
 
+// The oldest of a session's forwarded commands, if it is one that waits.
+struct LeaderWait {
+  enum class Kind : uint8_t { kNone, kFollowers /* WAIT */, kKey };
+  enum class Unblock : uint8_t { kNo, kAsTimeout, kWithError };
+
+  Kind kind = Kind::kNone;
+  Unblock unblock = Unblock::kNo;  // what CLIENT UNBLOCK wants, until the command is back or done
+  uint32_t unblocked = 0;          // how many of the session's commands it has ended
+};
+
 // What a session's next command, a read, waits for before it is tried again (route.h).
 struct ReadWait {
   enum class Index : uint8_t { kNotAsked, kAsked, kConfirmed };
@@ -205,9 +215,15 @@ class Session {
   uint32_t forwarded = 0;
   // Its command waits until a key is filled, here or at the leader: nobody may be there to take it
   // when the client has closed the connection.
-  bool awaits_key() const { return awaits_key_at_leader || awaits_key_here(); }
+  bool awaits_key() const {
+    return leader_wait.kind == LeaderWait::Kind::kKey || awaits_key_here();
+  }
   bool awaits_key_here() const { return waits_for && !waits_for->keys.empty(); }
-  bool awaits_key_at_leader = false;
+  LeaderWait leader_wait;
+  // As CLIENT LIST and INFO show it.
+  bool blocked_anywhere() const {
+    return state_ == SessionState::kBlocked || leader_wait.kind != LeaderWait::Kind::kNone;
+  }
   // On the leader: this session stands for a client of another node (forwarding.h).
   struct RemoteClient* remote = nullptr;
   storage::RecordSource source;  // of such a session: how a record names its current command

@@ -109,7 +109,7 @@ void WaitingSessions::unblock(Session& session, bool with_error) {
   std::erase(on_keys_, &session);
   key_waiters_.forget(session, blocked->keys);
   if (with_error) {
-    session.writer().error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+    session.writer().error(kUnblockedError);
   } else {
     blocked->on_timeout(session);
   }

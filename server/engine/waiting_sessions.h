@@ -2,9 +2,10 @@
 // postponed ones until they may be tried again. Belongs to the loop.
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <string_view>
 #include <vector>
 
 #include "server/engine/client_pause.h"
@@ -14,6 +15,8 @@
 #include "server/engine/turn_clock.h"
 
 namespace kvorum::server {
+
+inline constexpr std::string_view kUnblockedError = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
 class WaitingSessions {
  public:
@@ -36,7 +39,6 @@ class WaitingSessions {
   void unblock(Session& session, bool with_error);
   // Ends a wait without a reply.
   void cancel(Session& session);
-  size_t blocked() const { return blocked_.size() + on_keys_.size(); }
   // After commits and with each tick: ends the waits that are over.
   void check();
 

@@ -15,7 +15,7 @@ std::string flags_of(const Session& session) {
   if (session.peer != storage::NodeId{0}) flags += 'S';
   if (session.subscribed()) flags += 'P';
   if (session.in_transaction) flags += 'x';
-  if (session.state() == SessionState::kBlocked) flags += 'b';
+  if (session.blocked_anywhere()) flags += 'b';
   if (session.watch_touched) flags += 'd';
   if (session.state() == SessionState::kClosing) flags += 'c';
   if (session.state() == SessionState::kClosed) flags += 'A';

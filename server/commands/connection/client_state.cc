@@ -1,5 +1,7 @@
 // What a client tells about itself and its connection, and CLIENT PAUSE and UNBLOCK.
+#include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/text.h"
 #include "server/commands/command_help.h"
@@ -18,6 +20,26 @@ std::optional<bool> read_switch(CommandContext& context, std::string_view text) 
   if (is_word(text, "off")) return false;
   context.reply.error(kSyntaxError);
   return std::nullopt;
+}
+
+// The leader may serve the other client at this very moment. So the reply waits until it is known
+// which came first; inside MULTI, where nothing waits, it says that the leader was asked.
+void unblock_forwarded(CommandContext& context, Session& other, bool with_error) {
+  Node& node = context.node;
+  node.cluster_interface().unblock_at_leader(other, with_error);
+  const bool asked = other.leader_wait.unblock != LeaderWait::Unblock::kNo;
+  if (!asked || context.session.executes_transaction) return context.reply.integer(asked ? 1 : 0);
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish = [&node, id = other.id,
+                         before = other.leader_wait.unblocked](Session& self) {
+    const auto row = node.sessions().find(id);
+    const LeaderWait* wait = row == node.sessions().end() ? nullptr : &row->second->leader_wait;
+    if (wait != nullptr && wait->unblock != LeaderWait::Unblock::kNo) return false;
+    self.writer().integer(wait != nullptr && wait->unblocked != before ? 1 : 0);
+    return true;
+  };
+  node.waits().block(context.session, std::move(blocked));
 }
 
 }  // namespace
@@ -202,6 +224,10 @@ void client_unblock_command(CommandContext& context) {
   if (!read_integer(context, arguments[2], id)) return;
   const auto& sessions = context.node.sessions();
   const auto row = sessions.find(static_cast<uint64_t>(id));
+  if (row != sessions.end() && row->second->waits_for == nullptr &&
+      row->second->blocked_anywhere()) {
+    return unblock_forwarded(context, *row->second, with_error);
+  }
   const bool waits = row != sessions.end() && row->second->state() == SessionState::kBlocked &&
                      row->second->waits_for->unblockable;
   if (waits) context.node.waits().unblock(*row->second, with_error);

@@ -80,10 +80,12 @@ void write_server_section(Node& node, InfoLines& lines) {
 
 void write_clients_section(Node& node, InfoLines& lines) {
   size_t clients = 0, peers = 0, largest_input = 0, largest_output = 0, with_deadline = 0;
+  size_t waiting = 0;
   for (const auto& [id, session] : node.sessions()) {
     ++(session->peer == storage::NodeId{0} ? clients : peers);
     largest_input = std::max(largest_input, session->query_buffer_bytes);
     largest_output = std::max(largest_output, session->output.size());
+    if (session->blocked_anywhere()) ++waiting;
     const Blocked* blocked = session->waits_for.get();
     if (blocked != nullptr && blocked->deadline_us != 0) ++with_deadline;
   }
@@ -93,7 +95,7 @@ void write_clients_section(Node& node, InfoLines& lines) {
                                    node.host().process_figures().client_room));
   lines.add("client_recent_max_input_buffer", largest_input);
   lines.add("client_recent_max_output_buffer", largest_output);
-  lines.add("blocked_clients", node.waits().blocked());
+  lines.add("blocked_clients", waiting);
   lines.add("tracking_clients", 0);
   lines.add("clients_in_timeout_table", with_deadline);
 }

@@ -27,6 +27,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   std::string why_not_started() const override { return "LOADING"; }
   Placement place(Session&, const Command&, resp::Arguments) override { return placement; }
   void wait_elsewhere(Session&, Blocked, bool) override {}
+  void unblock_at_leader(Session&, bool) override {}
   void unwatch(Session&) override {}
   void fan_out(std::string_view, std::string_view, storage::Position) override {}
 
