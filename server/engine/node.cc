@@ -79,6 +79,10 @@ RecordLog::Events Node::log_events() {
         notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
         publications_.publish(record);
       },
+      [this](const storage::Effect& effect, Position record) {
+        publications_.notify('g', "del", effect.key, effect.database);
+        publications_.publish(record);
+      },
       [this](storage::RecordSource source) { cluster_interface_->source_applied(source); },
       [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
       [this](const absl::Status& reason) { on_fatal(reason); }};

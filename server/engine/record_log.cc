@@ -369,14 +369,13 @@ void RecordLog::apply_effects(const RecordView& record, storage::Inverse& invers
     return;
   }
   told_effects_ = header.lsn;
-  const bool committed = header.lsn <= commit_.lsn;
+  const Position gate = header.lsn <= commit_.lsn ? Position{} : Position{header.term, header.lsn};
   std::string_view payload = record.payload;
   Effect effect;
   while (!payload.empty()) {
     CHECK(storage::decode_effect(payload, effect));
-    events_.applying(effect, header.unix_ms(),
-                     committed ? Position{} : Position{header.term, header.lsn});
-    keyspace_->apply(effect, header.stamp, inverse);
+    events_.applying(effect, header.unix_ms(), gate);
+    if (keyspace_->apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
   }
 }
 

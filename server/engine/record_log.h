@@ -58,6 +58,8 @@ class RecordLog {
     // made.
     std::function<void(const storage::Effect& effect, uint64_t unix_ms, storage::Position record)>
         applying;
+    // After `applying`: the effect has taken the last element of its key.
+    std::function<void(const storage::Effect& effect, storage::Position record)> emptied;
     // A record that names a forwarded command is applied, other than by making it. It is committed,
     // or this node begins to lead.
     std::function<void(storage::RecordSource source)> source_applied;

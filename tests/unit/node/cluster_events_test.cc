@@ -58,6 +58,9 @@ TEST_F(EventsTest, AFollowerAnnouncesWhatItApplies) {
   EXPECT_EQ(events_of({"COPY", "d", "e"}), "0:new e, 0:copy_to e");
   EXPECT_EQ(events_of({"MOVE", "e", "1"}), "1:new e, 0:move_from e, 1:move_to e");
   EXPECT_EQ(events_of({"DEL", "d", "n", "absent"}), "0:del d, 0:del n");
+  EXPECT_EQ(events_of({"RPUSH", "l", "1", "2"}), "0:new l, 0:rpush l");
+  EXPECT_EQ(events_of({"LPOP", "l"}), "0:lpop l");
+  EXPECT_EQ(events_of({"LPOP", "l"}), "0:lpop l, 0:del l");
   EXPECT_EQ(events_of({"GET", "absent"}), "");
   EXPECT_EQ(events_of({"FLUSHALL"}), "");
 }
