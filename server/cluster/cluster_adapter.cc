@@ -50,6 +50,11 @@ class ClusterAdapter final : public ClusterInterface {
                                              cluster_.forming_waits_for())
                               : "LOADING kvorum is loading the dataset in memory";
   }
+  std::string how_to_upgrade() override {
+    const std::string members = cluster_.versions().held_back_by(cluster_.membership());
+    if (members.empty()) return "say MEMBER UPGRADE";
+    return base::concat("MEMBER UPGRADE is held back by ", members);
+  }
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
   void wait_elsewhere(Session& session, Blocked wait, bool silent) override {
     forwarding_.wait_elsewhere(session, std::move(wait), silent);

@@ -65,6 +65,8 @@ class ClusterInterface {
   // --- Commands.
   // The error that commands get until the cluster has started.
   virtual std::string why_not_started() const = 0;
+  // What an operator has to do for the newest version, and which members hold it back.
+  virtual std::string how_to_upgrade() = 0;
   // REQUIRES: it has started; this node is not the leader, or the leader has not answered all
   // commands of the session yet.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;

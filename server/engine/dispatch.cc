@@ -313,10 +313,9 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
     error = "ERR Command not allowed inside a transaction";
   } else if (leads && cluster.version < storage::kStreamsVersion &&
              cluster.version < needed_version(session, command)) {
-    error =
-        base::concat("ERR '", command.name, "' needs version ", needed_version(session, command),
-                     " of the cluster, which has ", cluster.version,
-                     ": upgrade all nodes, then say MEMBER UPGRADE (INFO quorum tells more)");
+    error = base::concat("ERR '", command.name, "' needs version ",
+                         needed_version(session, command), " of the cluster, which has ",
+                         cluster.version, ": ", node_.cluster_interface().how_to_upgrade());
   } else if (leads && writing && !changes_membership(command) && lacks_voters(session)) {
     error = "NOREPLICAS Not enough good replicas to write.";
   }

@@ -25,6 +25,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
 
   ClusterStorage& storage() override { return *this; }
   std::string why_not_started() const override { return "LOADING"; }
+  std::string how_to_upgrade() override { return {}; }
   Placement place(Session&, const Command&, resp::Arguments) override { return placement; }
   void wait_elsewhere(Session&, Blocked, bool) override {}
   void unblock_at_leader(Session&, bool) override {}

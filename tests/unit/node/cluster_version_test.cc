@@ -67,6 +67,22 @@ TEST_F(VersionTest, ANewClusterBeginsWithTheNewestThatAllItsFoundersKnow) {
   }
 }
 
+TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
+  builds = {{3, 3}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  kill(*members[2]);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], 3));
+  const std::string needs = "-ERR 'sadd' needs version 4 of the cluster, which has 3: ";
+  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}),
+            needs + "MEMBER UPGRADE is held back by node 3 (its build knows version 3)\r\n");
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
+  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), needs + "say MEMBER UPGRADE\r\n");
+  EXPECT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
+}
+
 TEST_F(VersionTest, OneOldBuildAmongTheFoundersKeepsTheVersionDown) {
   builds = {{3, 1}};
   start(3);
