@@ -44,6 +44,10 @@ class ScenarioClient {
     std::string request;
     resp::append_request(request, {words.begin(), words.size()});
     simulation_->world().network.send(state_->id, Side::kDialler, std::move(request));
+    return answer(ms);
+  }
+  // The same for a command that was asked before, and met silence.
+  std::string answer(int64_t ms = 6000) {
     resp::Reply reply;
     bool answered = false;  // perhaps with the last reply before the connection is closed
     simulation_->run_until(

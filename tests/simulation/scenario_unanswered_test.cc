@@ -1,0 +1,83 @@
+// Forwarded commands whose answer does not come: the log tells the follower which of them it may
+// send again.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/simulation/scenario.h"
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::StartsWith;
+
+ScenarioClient idle_worker(Scenario& story, Endpoint node) {
+  ScenarioClient client = story.client(node);
+  EXPECT_EQ(client.ask({"BLPOP", "jobs", "0"}, 50), "silence");
+  return client;
+}
+
+// One of the two followers becomes the leader.
+TEST(ScenarioUnansweredTest, IdleWorkersOutliveTheLeaderInTheirOrder) {
+  for (const bool power_cut : {false, true}) {
+    Scenario story(3);
+    story.elect();
+    ScenarioClient first = idle_worker(story, story.follower(0));
+    ScenarioClient second = idle_worker(story, story.follower(1));
+    ScenarioClient third = idle_worker(story, story.follower(0));
+    power_cut ? story.power_cut(story.leader()) : story.crash(story.leader());
+    ASSERT_EQ(first.answer(2000), "silence");
+    EXPECT_EQ(story.client(story.leader()).ask({"RPUSH", "jobs", "a", "b", "c", "d"}), "4");
+    EXPECT_EQ(first.answer(), "[jobs a]");
+    EXPECT_EQ(second.answer(), "[jobs b]");
+    EXPECT_EQ(third.answer(), "[jobs c]");
+    EXPECT_EQ(first.ask({"LRANGE", "jobs", "0", "-1"}), "[d]");
+    story.expect_recovery();
+  }
+}
+
+// The worker's node gets the record only from the next leader.
+TEST(ScenarioUnansweredTest, AWorkerWhoseAnswerIsLostIsNotServedTwice) {
+  Scenario story(3);
+  story.elect();
+  const Endpoint old = story.leader(), asked = story.follower();
+  ScenarioClient worker = idle_worker(story, asked);
+  network_of(story).block(old, asked);
+  EXPECT_EQ(story.client(old).ask({"RPUSH", "jobs", "a", "b"}), "2");
+  story.power_cut(old);
+  EXPECT_THAT(worker.answer(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(worker.ask({"LRANGE", "jobs", "0", "-1"}), "[b]");
+  story.expect_recovery();
+}
+
+TEST(ScenarioUnansweredTest, ASnapshotMayHideTheRecordOfACommand) {
+  Scenario story(3, [](Parameters& parameters) {
+    parameters.segment_bytes = 4 << 10;
+    parameters.snapshot_wal_bytes = 8 << 10;
+    // The follower is away for less than an outage.
+    parameters.election_timeout_ms = 3000;
+    parameters.write_timeout_ms = 20'000;
+  });
+  story.elect();
+  const Endpoint old = story.leader(), asked = story.follower(), next = other_than(old, asked);
+  ScenarioClient worker = idle_worker(story, asked);
+  network_of(story).block(old, asked);
+  ScenarioClient producer = story.client(old);
+  EXPECT_EQ(producer.ask({"RPUSH", "jobs", "a", "b"}), "2");
+  for (int i = 0; i < 20; ++i) ASSERT_EQ(producer.ask({"SET", "k", std::string(3000, 'v')}), "OK");
+  story.run_ms(1500);
+  // It forgets the records in its memory.
+  story.crash(next);
+  story.start(next);
+  story.run_ms(500);
+  ASSERT_NO_FATAL_FAILURE(story.hand_over(next));
+  EXPECT_THAT(worker.answer(), StartsWith("-TIMEOUT"));
+  EXPECT_GT(story.simulation().world().faults.of(Fault::kLogReplaced), 0u);
+  EXPECT_EQ(worker.ask({"LRANGE", "jobs", "0", "-1"}), "[b]");
+  story.expect_recovery();
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
