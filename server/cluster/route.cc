@@ -56,22 +56,27 @@ bool knows_time(const Cluster& cluster) {
   return cluster.replica().time().known() || cluster.only_voter();
 }
 
-// The key has expired, or this node does not know the time and cannot tell.
+// The key or one of its fields has expired, or this node does not know the time and cannot tell.
 bool may_be_due(Node& node, const storage::Entry& entry) {
-  return entry.expiry_ms() != 0 && (node.keys().expired(entry) || !knows_time(node.cluster()));
+  return entry.anything_expires() &&
+         (node.keys().anything_due(entry) || !knows_time(node.cluster()));
 }
 
 // Whether the command names such a key, and the key is here.
 template <class Arguments>
 bool names_due_key(Node& node, int database, const Command& command, const Arguments& arguments) {
   const storage::Keyspace& keyspace = node.keyspace();
-  const storage::Entry* first = keyspace.next_to_expire(database);
-  if (first == nullptr || !may_be_due(node, *first)) return false;  // as nearly always
+  const auto due = [&](const storage::Entry* entry) {
+    return entry != nullptr && may_be_due(node, *entry);
+  };
+  if (!due(keyspace.next_to_expire(database)) &&
+      !due(keyspace.next_with_expiring_field(database))) {
+    return false;  // as nearly always
+  }
   const auto count = static_cast<int>(arguments.size());
   const KeyRange& keys = command.keys;
   const auto is_due = [&](int at) {
-    const storage::Entry* entry = keyspace.find(database, arguments[static_cast<size_t>(at)]);
-    return entry != nullptr && may_be_due(node, *entry);
+    return due(keyspace.find(database, arguments[static_cast<size_t>(at)]));
   };
   // KEYS, SORT_RO and similar ones leave out expired keys, if the time is known.
   if ((command.flags & kKeyspaceWide) != 0 && !knows_time(node.cluster())) return true;

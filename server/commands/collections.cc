@@ -68,6 +68,12 @@ void CollectionEdit::take(std::string_view name) {
   storage::append_row({.name = name}, storage::RowTail::kNothing, change_);
 }
 
+void CollectionEdit::expire(std::string_view name, storage::ExpiryMs expiry_ms) {
+  if (change_.empty()) storage::begin_expire(expiry_ms, change_);
+  storage::append_row({.name = name}, storage::RowTail::kNothing, change_);
+  expiry_bytes_ += sizeof(expiry_ms) + 1;
+}
+
 void CollectionEdit::exchange(uint64_t rank, uint64_t removed) {
   storage::begin_exchange(rank, removed, change_);
 }
@@ -86,7 +92,7 @@ bool CollectionEdit::outgrows() const {
 void CollectionEdit::make(storage::CollectionEvent event) {
   if (change_.empty()) return;
   const uint64_t bytes = entry_ == nullptr ? 0 : entry_->value_bytes();
-  if (refuse_too_large(context_, bytes + change_.size(), change_.size())) return;
+  if (refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) return;
   context_.keys.change_collection({.kind = storage::EffectKind::kChange,
                                    .database = static_cast<uint8_t>(context_.session.database),
                                    .type = type_,

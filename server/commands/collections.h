@@ -53,6 +53,8 @@ class CollectionEdit {
   // An element of a hash, a set or a sorted set. `added`: there is none with its name yet.
   void put(const storage::Row& row, bool added);
   void take(std::string_view name);
+  // A field of a hash gets an expiry, the same for all of this edit; 0: none.
+  void expire(std::string_view name, storage::ExpiryMs expiry_ms);
   // In a list: `removed` elements go from `rank` on, and what push() adds comes there.
   void exchange(uint64_t rank, uint64_t removed);
   void push(std::string_view element);
@@ -71,6 +73,7 @@ class CollectionEdit {
   const storage::ValueType type_;
   std::string change_;
   uint64_t added_ = 0;
+  uint64_t expiry_bytes_ = 0;  // by which expire() may let the rows grow
   EncodingLimits limits_;
 };
 

@@ -16,7 +16,8 @@ std::string_view encoding_name(const storage::Entry& entry) {
     case storage::ValueType::kString:
       break;
     case storage::ValueType::kHash:
-      return entry.raw() ? "hashtable" : "listpack";
+      if (entry.raw()) return "hashtable";
+      return entry.fields_expire() ? "listpackex" : "listpack";
     case storage::ValueType::kSet:
       return entry.raw() ? "hashtable" : "intset";
     case storage::ValueType::kList:

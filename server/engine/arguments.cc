@@ -126,6 +126,14 @@ void reply_wrong_arity(CommandContext& context) {
       base::concat("ERR wrong number of arguments for '", context.command.name, "' command"));
 }
 
+ExpiryForm expiry_form(std::string_view word) {
+  if (is_word(word, "EX")) return ExpiryForm::kSeconds;
+  if (is_word(word, "PX")) return ExpiryForm::kMilliseconds;
+  if (is_word(word, "EXAT")) return ExpiryForm::kUnixSeconds;
+  if (is_word(word, "PXAT")) return ExpiryForm::kUnixMilliseconds;
+  return ExpiryForm::kNone;
+}
+
 bool read_expiry(CommandContext& context, std::string_view text, ExpiryForm form,
                  storage::ExpiryMs& expiry_ms) {
   constexpr int64_t kMaximum = std::numeric_limits<int64_t>::max();

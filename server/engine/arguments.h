@@ -77,6 +77,7 @@ void reply_wrong_arity(CommandContext& context);
 
 // How an expiry was written: EX, PX (from now), EXAT, PXAT (Unix time).
 enum class ExpiryForm : uint8_t { kNone, kSeconds, kMilliseconds, kUnixSeconds, kUnixMilliseconds };
+[[nodiscard]] ExpiryForm expiry_form(std::string_view word);
 
 // The time at which a key expires by SET, SETEX, GETEX and the like: positive, and below 2^63 ms.
 // REQUIRES: form != kNone.

@@ -41,20 +41,25 @@ std::unique_ptr<storage::Keyspace> KeyAccess::replace(std::unique_ptr<storage::K
   return keyspace;
 }
 
+inline const Entry* KeyAccess::without_expired(int database, const Entry& entry) {
+  if (!expired(entry)) return entry.fields_expire() ? without_due_fields(database, entry) : &entry;
+  // A follower, or a full disk, makes no record: then the key only looks deleted.
+  if (log_.leading() && !log_.disk_full()) {
+    expire(database, entry);
+  } else if (log_.leading()) {
+    basis_.expired_unlogged = true;
+    if (alone_() && !entry.told_expired()) {
+      entry.tell_expired();
+      told_expired_.add(database, entry.key());
+    }
+  }
+  return nullptr;
+}
+
 const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mode) {
   const Entry* entry = keyspace_->find(database, key);
-  if (entry != nullptr && expired(*entry)) {
-    // A follower, or a full disk, makes no record: then the key only looks deleted.
-    if (log_.leading() && !log_.disk_full()) {
-      expire(database, *entry);
-    } else if (log_.leading()) {
-      basis_.expired_unlogged = true;
-      if (alone_() && !entry->told_expired()) {
-        entry->tell_expired();
-        told_expired_.add(database, key);
-      }
-    }
-    entry = nullptr;
+  if (entry != nullptr && entry->anything_expires()) {
+    entry = without_expired(database, *entry);
   }
   if (entry == nullptr) {
     depend_on(log_.newest_removal());
@@ -118,8 +123,9 @@ bool KeyAccess::expire_some() {
     const ToldExpired::Key* key = told_expired_.next(log_.next().lsn);
     if (key == nullptr) break;
     const Entry* entry = keyspace_->find(key->database, key->name);
-    if (entry != nullptr && entry->told_expired()) expire(key->database, *entry);
+    if (entry != nullptr) without_expired(key->database, *entry);
   }
+  const bool told_remain = expired_keys == kExpiredPerTurn;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     while (expired_keys < kExpiredPerTurn && room_in_record() > 0) {
       const Entry* entry = keyspace_->next_to_expire(database);
@@ -128,8 +134,10 @@ bool KeyAccess::expire_some() {
       ++expired_keys;
     }
   }
+  // A slice of a hash would end what told_expired_ knows about its other fields.
+  const bool fields_remain = !told_remain && expire_some_fields();
   if (log_.record_open()) publications_.publish(log_.seal());
-  return expired_keys == kExpiredPerTurn;
+  return expired_keys == kExpiredPerTurn || fields_remain;
 }
 
 void KeyAccess::merge(storage::Stamp stamp, std::string_view effects) {

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/hidden_fields.h"
 #include "server/engine/key_waiters.h"
 #include "server/engine/publications.h"
 #include "server/engine/record_log.h"
@@ -62,7 +63,8 @@ class KeyAccess {
 
   // --- For commands.
   // The entry in the client's database; null if there is none or it has expired. An expired key is
-  // deleted first, and the reply waits for the record that does it. Valid until the key changes.
+  // deleted first, and the reply waits for the record that does it. So are the fields of a hash
+  // that are due. Valid until the key changes.
   const storage::Entry* lookup(std::string_view key, Lookup mode) {
     return lookup_in(session_->database, key, mode);
   }
@@ -75,6 +77,16 @@ class KeyAccess {
   // The same for a change of a collection (EffectKind::kChange), with all its events: the key may
   // appear, and goes with the last element.
   void change_collection(const storage::Effect& effect);
+  // lookup() would find nothing: the key has expired, or all of its fields have.
+  bool gone(const storage::Entry& entry) const {
+    return expired(entry) ||
+           (entry.fields_expire() && entry.all_fields_due({fields_due_until(entry)}));
+  }
+  // lookup() would remove something: the key has expired, or one of its fields has.
+  bool anything_due(const storage::Entry& entry) const {
+    return expired(entry) ||
+           (entry.fields_expire() && entry.has_due_fields(fields_due_until(entry)));
+  }
   // How much a value may have that is not in the command as it came, such as a compressed one: its
   // record, with the rest of the transaction, must not become too long.
   [[nodiscard]] uint64_t room_in_record() const {
@@ -107,9 +119,11 @@ class KeyAccess {
   // Undoes the changes of the command or transaction, and drops its events. Returns its error.
   // REQUIRES: refused().
   [[nodiscard]] std::string_view take_back();
+  // Called between commands, on every node.
+  void tick() { hidden_fields_.tick(clock_.monotonic_us()); }
 
   // --- Records that no command makes. REQUIRES: this node leads, no record is open.
-  // Deletes some of the keys that have expired. True: there are more.
+  // Deletes some of the keys and hash fields that have expired. True: there are more.
   bool expire_some();
   // Called when records were undone: they may have deleted expired keys.
   void records_undone() { told_expired_.undone(); }
@@ -122,6 +136,14 @@ class KeyAccess {
  private:
   bool apply(const storage::Effect& effect);
   void expire(int database, const storage::Entry& entry);
+  // These three return what commands see of the entry afterwards; null: nothing.
+  const storage::Entry* without_expired(int database, const storage::Entry& entry);
+  const storage::Entry* without_due_fields(int database, const storage::Entry& hash);
+  const storage::Entry* expire_fields(int database, const storage::Entry& hash,
+                                      storage::DueFields due);
+  // Now, unless clients were told of a later time.
+  storage::ExpiryMs fields_due_until(const storage::Entry& hash) const;
+  bool expire_some_fields();
 
   std::unique_ptr<storage::Keyspace> keyspace_;
   RecordLog& log_;
@@ -136,6 +158,7 @@ class KeyAccess {
   std::string_view refusal_;
   ReplyBasis basis_;
   ToldExpired told_expired_;
+  HiddenFields hidden_fields_;
 };
 
 }  // namespace kvorum::server

@@ -237,6 +237,7 @@ bool Node::tick() {
   if (now_us - last_sample_us_ >= kSampleIntervalUs) sample_rates();
   cluster_interface_->tick();
   bool more = use_spare_time();
+  keys_.tick();
   more |= may_expire() && keys_.expire_some();
   dispatch_.serve_key_waiters();
   dispatch_.end_expired_waits();

@@ -52,6 +52,7 @@ struct Statistics {
   uint64_t keyspace_hits = 0;
   uint64_t keyspace_misses = 0;
   uint64_t expired_keys = 0;
+  uint64_t expired_fields = 0;
   uint64_t reads_processed = 0, writes_processed = 0;  // socket reads and writes
   uint64_t error_replies = 0;
   uint64_t protocol_errors = 0;

@@ -1,10 +1,12 @@
 // Expired keys that were hidden from clients while the disk was too full for the records that
 // delete them. They are deleted first when there is room, and stay here until that is committed: a
 // disk that fills again undoes it, and after a restart the clock may say that they are not due. At
-// most a copy of each such key's name. Belongs to the loop.
+// most a copy of each such key's name. The same goes for hashes of which fields were hidden.
+// Belongs to the loop.
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +23,16 @@ class ToldExpired {
   };
 
   void add(int database, std::string_view name) { keys_.push_back({database, std::string(name)}); }
+  // The fields of this hash that are due at `until_ms` were hidden. `digest`: of its entry. So this
+  // ends with the change that removes them, and counts again if that is undone.
+  void add_fields(int database, std::string_view name, uint64_t digest, int64_t until_ms) {
+    if (fields_until_ms_.insert_or_assign(digest, until_ms).second) add(database, name);
+  }
+  bool any_fields() const { return !fields_until_ms_.empty(); }
+  int64_t fields_until(uint64_t digest) const {  // 0: none were hidden
+    const auto found = fields_until_ms_.find(digest);
+    return found == fields_until_ms_.end() ? 0 : found->second;
+  }
   // The next one to be deleted, unless it has been, or has a new value; null: none is left.
   // `record`: the one that deletes it. Valid until the next call.
   const Key* next(storage::Lsn record) {
@@ -33,11 +45,13 @@ class ToldExpired {
   void committed(storage::Lsn commit) {
     if (keys_.empty() || next_ < keys_.size() || commit < deleted_by_) return;
     keys_ = {};
+    fields_until_ms_.clear();
     next_ = 0;
   }
 
  private:
   std::vector<Key> keys_;
+  std::map<uint64_t, int64_t> fields_until_ms_;
   size_t next_ = 0;
   storage::Lsn deleted_by_{0};  // newest record that next() was told
 };

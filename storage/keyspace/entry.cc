@@ -19,6 +19,22 @@ void EntryDeleter::operator()(Entry* entry) const {
 
 const Stream& Entry::stream() const { return *static_cast<const Stream*>(large()); }
 
+ExpiryMs Entry::first_field_expiry_ms() const {
+  if (!is_large()) return first_to_expire(inline_value()).expiry_ms;
+  const Tree& expiring = static_cast<const Collection*>(large())->expiring_fields();
+  return expiry_tree::first_to_expire(expiring).expiry_ms;
+}
+
+uint64_t Entry::count_due_fields(const DueFields& due) const {
+  if (!is_large()) return count_due(inline_value(), due);
+  return expiry_tree::count_due(static_cast<const Collection*>(large())->expiring_fields(), due);
+}
+
+bool Entry::all_fields_due(const DueFields& due) const {
+  const uint64_t count = count_due_fields(due);
+  return count != 0 && count == elements(/*hash_seed=*/0).size();
+}
+
 EntryPtr EntryAccess::allocate(const Fields& fields, bool large, size_t inline_bytes) {
   const size_t key_size = fields.key.size();
   const bool long_key = key_size >= Entry::kLongKey;
@@ -72,17 +88,24 @@ EntryPtr EntryAccess::make_of_type(const Fields& fields, std::string_view encode
 
 EntryPtr EntryAccess::make_collection(const Fields& fields, Collection::Reference collection) {
   const std::string_view run = collection->only_run();
-  if (run.empty() || run.size() > kMaxInlineRows) return make_large(fields, std::move(collection));
-  EntryPtr entry = allocate(fields, false, run.size());
-  std::memcpy(value_bytes(*entry), run.data(), run.size());
+  const bool fields_expire = collection->fields_expire();
+  const bool large = run.empty() || run.size() > kMaxInlineRows;
+  EntryPtr entry = large ? make_large(fields, std::move(collection)) : make(fields, run);
+  set_fields_expire(*entry, fields_expire);
   return entry;
 }
 
-EntryPtr EntryAccess::make_changed(const Fields& fields, std::string_view rows,
-                                   std::string_view change, uint64_t hash_seed,
-                                   const Collection::Dropped& dropped) {
+EntryPtr EntryAccess::make_changed(const Fields& fields, const Entry* old, std::string_view change,
+                                   uint64_t hash_seed, const Collection::Dropped& dropped) {
+  const std::string_view rows = old == nullptr ? std::string_view() : old->inline_value();
   if (InlineRows few(fields.type, rows); few.change(change)) {
-    return few.rows().empty() ? nullptr : make(fields, few.rows());
+    if (few.rows().empty()) return nullptr;
+    EntryPtr entry = make(fields, few.rows());
+    const bool may_expire = few.wrote_expiry() || (old != nullptr && old->fields_expire());
+    if (may_expire && fields.type == ValueType::kHash) {
+      set_fields_expire(*entry, first_to_expire(few.rows()).expiry_ms != 0);
+    }
+    return entry;
   }
   auto collection = Collection::create(fields.type, hash_seed, rows, dropped);
   collection->change(change, nullptr);
@@ -114,8 +137,10 @@ EntryPtr EntryAccess::make_spliced(const Fields& fields, const Splice& splice) {
 EntryPtr EntryAccess::make_sharing(const Entry& from, std::string_view key, ExpiryMs expiry_ms,
                                    Stamp stamp) {
   const Fields fields{key, from.type(), from.raw(), expiry_ms, stamp};
-  if (from.is_large()) return make_large(fields, from.large()->share());
-  return make(fields, from.inline_value());
+  EntryPtr entry = from.is_large() ? make_large(fields, from.large()->share())
+                                   : make(fields, from.inline_value());
+  set_fields_expire(*entry, from.fields_expire());
+  return entry;
 }
 
 void EntryAccess::drop_large(Entry& entry) {
@@ -143,6 +168,9 @@ void EntryAccess::restamp(Entry& entry, Stamp stamp, bool raw) {
   // Clients were told that the old value has expired, not the new one.
   const int kept = entry.flags_ & ~(Entry::kRaw | Entry::kToldExpired);
   entry.flags_ = static_cast<uint8_t>(kept | (raw ? Entry::kRaw : 0));
+  if (entry.type() == ValueType::kHash) {
+    set_fields_expire(entry, static_cast<const Collection*>(entry.large())->fields_expire());
+  }
 }
 
 }  // namespace kvorum::storage

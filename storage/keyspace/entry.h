@@ -66,6 +66,17 @@ class Entry {
     std::memcpy(&expiry_ms, bytes() + kHeaderBytes, sizeof(expiry_ms));
     return expiry_ms;
   }
+  // The key expires, or some of its fields do. One test for both, as most entries have neither.
+  bool anything_expires() const { return (flags_ & (kHasExpiry | kFieldsExpire)) != 0; }
+  // It is a hash, and at least one field has an expiry.
+  bool fields_expire() const { return (flags_ & kFieldsExpire) != 0; }
+  bool has_due_fields(ExpiryMs until_ms) const {
+    return fields_expire() && first_field_expiry_ms() <= until_ms;
+  }
+  // REQUIRES: fields_expire(), as for the next two.
+  ExpiryMs first_field_expiry_ms() const;
+  uint64_t count_due_fields(const DueFields& due) const;
+  bool all_fields_due(const DueFields& due) const;
   Stamp stamp() const { return {Hlc{hlc_}, NodeId{origin_}}; }  // of its last change
   // Allocations owned by this entry, the table's slot not included. A value shared by several
   // entries counts in each.
@@ -100,7 +111,8 @@ class Entry {
   // fit the header, key, value if inline.
   static constexpr size_t kHeaderBytes = 16;
   static constexpr size_t kPointerBytes = 8;  // of the LargeValue
-  static constexpr uint8_t kTypeMask = 0x0f;
+  static constexpr uint8_t kTypeMask = 0x07;
+  static constexpr uint8_t kFieldsExpire = 0x08;
   static constexpr uint8_t kRaw = 0x10;
   static constexpr uint8_t kHasExpiry = 0x20;
   static constexpr uint8_t kLarge = 0x40;

@@ -28,8 +28,8 @@ class EntryAccess {
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
                                Collection::Dropped dropped = nullptr);
   static EntryPtr make_collection(const Fields& fields, Collection::Reference collection);
-  // What a change makes of the rows of an inline collection, or of none. Null: no row is left.
-  static EntryPtr make_changed(const Fields& fields, std::string_view rows, std::string_view change,
+  // What a change makes of an inline collection, or of none (`old` is null). Null: no row is left.
+  static EntryPtr make_changed(const Fields& fields, const Entry* old, std::string_view change,
                                uint64_t hash_seed, const Collection::Dropped& dropped);
 
   // `bytes` put into `old` at `offset`, `length` bytes in all, a gap filled with zeros.
@@ -63,6 +63,7 @@ class EntryAccess {
   static void share_large(Entry& entry, const Entry& from);
   // The large value, cloned first if anybody else holds it.
   static LargeValue& writable_large(Entry& entry);
+  // Call it when the large value has been changed in place.
   static void restamp(Entry& entry, Stamp stamp, bool raw);
 
   static EntryTraits traits(const Entry& entry) {
@@ -89,6 +90,10 @@ class EntryAccess {
   static EntryPtr allocate(const Fields& fields, bool large, size_t inline_bytes);
   static char* value_bytes(Entry& entry) {
     return entry.bytes() + entry.key_offset() + entry.key_size();
+  }
+  static void set_fields_expire(Entry& entry, bool expire) {
+    const int others = entry.flags_ & ~Entry::kFieldsExpire;
+    entry.flags_ = static_cast<uint8_t>(others | (expire ? Entry::kFieldsExpire : 0));
   }
   static void set_large(Entry& entry, LargeValue* value);
 };

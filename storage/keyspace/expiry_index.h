@@ -1,4 +1,4 @@
-// The entries of one database that expire, soonest first; equal times in key order, so that the
+// Entries of one database by an expiry, soonest first; equal times in key order, so that the
 // order is the same on every node. Entries are not owned. Belongs to the node's loop.
 #pragma once
 
@@ -15,17 +15,17 @@ namespace kvorum::storage {
 
 class ExpiryIndex {
  public:
-  // REQUIRES: entry.expiry_ms() != 0, and no other entry of the same key and expiry is present.
-  void add(const Entry& entry) {
-    const bool added = entries_.insert({entry.expiry_ms(), &entry}).second;
+  // REQUIRES: no other entry of the same key and expiry is present.
+  void add(const Entry& entry, ExpiryMs expiry_ms) {
+    const bool added = entries_.insert({expiry_ms, &entry}).second;
     CHECK(added);
-    sum_ms_ += entry.expiry_ms();
+    sum_ms_ += expiry_ms;
   }
-  // REQUIRES: present, unchanged.
-  void remove(const Entry& entry) {
-    const size_t removed = entries_.erase({entry.expiry_ms(), &entry});
+  // REQUIRES: present with this expiry.
+  void remove(const Entry& entry, ExpiryMs expiry_ms) {
+    const size_t removed = entries_.erase({expiry_ms, &entry});
     CHECK_EQ(removed, 1u);
-    sum_ms_ -= entry.expiry_ms();
+    sum_ms_ -= expiry_ms;
   }
   // Removes any one entry without reading it: it may be freed already. REQUIRES: not empty.
   void drop_one() { entries_.erase(entries_.begin()); }

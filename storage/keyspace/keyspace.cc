@@ -221,6 +221,10 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   const HashPrefix prefix = hash_prefix(effect.key);
   Entry* entry = database_table(effect.database).find(prefix, effect.key);
   const bool known = entry != nullptr && entry->type() == effect.type;
+  if (known && entry->fields_expire() && takes_all_as_due(*entry, effect.value)) {
+    take(effect.database, prefix, effect.key, nullptr, inverse);  // as quick as DEL
+    return true;
+  }
   if (known && EntryAccess::is_large(*entry)) {
     return change_in_place(effect, prefix, *entry, stamp, inverse);
   }
@@ -228,8 +232,7 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
   EntryPtr changed =
       EntryAccess::make_changed({effect.key, effect.type, raw, expiry_ms, stamp},
-                                known ? EntryAccess::inline_value(*entry) : std::string_view(),
-                                effect.value, hash_seed_, dropped_);
+                                known ? entry : nullptr, effect.value, hash_seed_, dropped_);
   if (changed == nullptr) {
     if (known) take(effect.database, prefix, effect.key, nullptr, inverse);
     return known;
@@ -461,6 +464,14 @@ const Entry* Keyspace::random_entry(int database, uint64_t random) const {
 
 const Entry* Keyspace::next_to_expire(int database) const {
   return database_table(database).expiries().first();
+}
+
+size_t Keyspace::hashes_with_expiring_fields(int database) const {
+  return database_table(database).field_expiries().size();
+}
+
+const Entry* Keyspace::next_with_expiring_field(int database) const {
+  return database_table(database).field_expiries().first();
 }
 
 bool Keyspace::reclaim(size_t max_entries) {

@@ -80,6 +80,7 @@ class Keyspace {
   size_t memory_bytes() const;
   Digest digest() const;
   Digest partition_digest(int database, size_t partition) const;
+  uint64_t entry_digest(const Entry& entry) const;
 
   // SCAN: calls `visit` for at least `count` entries where there are so many, in hash order, and
   // returns the cursor to go on from; 0 at the end. A cursor means the same on every node, whatever
@@ -93,6 +94,12 @@ class Keyspace {
   const Entry* random_entry(int database, uint64_t random) const;
   // The key that expires first, or null if no key has an expiry.
   const Entry* next_to_expire(int database) const;
+
+  // Hashes with fields that expire: how many there are, and the one whose field is first, or null.
+  size_t hashes_with_expiring_fields(int database) const;
+  const Entry* next_with_expiring_field(int database) const;
+  // A copy that belongs to no database. REQUIRES: some of its fields are not due.
+  EntryPtr without_due_fields(const Entry& hash, ExpiryMs until_ms) const;
 
   // Frees dropped tables and trees a slice at a time. True while there is more.
   bool reclaim(size_t max_entries);
@@ -122,6 +129,7 @@ class Keyspace {
   bool apply_change(const Effect& effect, Stamp stamp, Inverse& inverse);
   bool change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
                        Inverse& inverse);
+  static bool takes_all_as_due(const Entry& hash, std::string_view change);
   void apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inverse);
   void apply_rename(const Effect& effect, int to_database, std::string_view to_key, Stamp stamp,
                     Inverse& inverse);

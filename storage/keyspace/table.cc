@@ -7,14 +7,26 @@
 
 namespace kvorum::storage {
 
+void Table::add_expiries(const Entry& entry) {
+  if (entry.expiry_ms() != 0) expiries_.add(entry, entry.expiry_ms());
+  if (entry.fields_expire()) field_expiries_.add(entry, entry.first_field_expiry_ms());
+}
+
+void Table::remove_expiries(const Entry& entry) {
+  if (entry.expiry_ms() != 0) expiries_.remove(entry, entry.expiry_ms());
+  if (entry.fields_expire()) field_expiries_.remove(entry, entry.first_field_expiry_ms());
+}
+
 void Table::begin_change(HashPrefix prefix, const Entry& entry) {
   add_to_digest(partition(prefix), -EntryAccess::hash(entry, hash_seed_));
   entry_memory_bytes_ -= entry.memory_bytes();
+  if (entry.fields_expire()) field_expiries_.remove(entry, entry.first_field_expiry_ms());
 }
 
 void Table::end_change(HashPrefix prefix, const Entry& entry) {
   add_to_digest(partition(prefix), EntryAccess::hash(entry, hash_seed_));
   entry_memory_bytes_ += entry.memory_bytes();
+  if (entry.fields_expire()) field_expiries_.add(entry, entry.first_field_expiry_ms());
 }
 
 EntryPtr Table::exchange(HashPrefix prefix, EntryPtr entry) {
@@ -34,10 +46,10 @@ EntryPtr Table::exchange(HashPrefix prefix, EntryPtr entry) {
     if (!EntryAccess::same_memory(*old, added)) {
       entry_memory_bytes_ += added.memory_bytes() - old->memory_bytes();
     }
-    if (old->expiry_ms() != 0) expiries_.remove(*old);
+    if (old->anything_expires()) remove_expiries(*old);
   }
   add_to_digest(home, digest_change);
-  if (added.expiry_ms() != 0) expiries_.add(added);
+  if (added.anything_expires()) add_expiries(added);
   return old;
 }
 
@@ -55,7 +67,7 @@ EntryPtr Table::remove(HashPrefix prefix, std::string_view key) {
   if (old == nullptr) return nullptr;
   add_to_digest(home, -EntryAccess::hash(*old, hash_seed_));
   entry_memory_bytes_ -= old->memory_bytes();
-  if (old->expiry_ms() != 0) expiries_.remove(*old);
+  if (old->anything_expires()) remove_expiries(*old);
   slot_memory_bytes_ -= slot_memory_before - home.memory_bytes();
   --size_;
   --partitions_->group_sizes[partition_of(prefix) / kPartitionsPerGroup];
@@ -76,7 +88,7 @@ void Table::reserve(size_t size) {
 size_t Table::memory_bytes() const {
   const size_t fixed = partitions_ == nullptr ? 0 : sizeof(Partitions);
   return sizeof(Table) + fixed + slot_memory_bytes_ + entry_memory_bytes_ +
-         expiries_.memory_bytes();
+         expiries_.memory_bytes() + field_expiries_.memory_bytes();
 }
 
 uint64_t Table::partition_digest(size_t partition) const {
@@ -101,6 +113,7 @@ size_t Table::release(size_t max) {
     const size_t taken = partition.take_last(max - released, [&](EntryPtr entry) {
       entry_memory_bytes_ -= entry->memory_bytes();
       if (expiries_.size() > 0) expiries_.drop_one();
+      if (field_expiries_.size() > 0) field_expiries_.drop_one();
     });
     slot_memory_bytes_ -= slot_memory_before - partition.memory_bytes();
     size_ -= taken;

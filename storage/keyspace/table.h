@@ -1,5 +1,5 @@
 // The keys of one database: 4096 partitions chosen by the first bits of a key's hash, the expiry
-// index, and sums that are kept exactly through every change. Whole tables change places when
+// indexes, and sums that are kept exactly through every change. Whole tables change places when
 // databases are swapped or flushed, so a table does not know its database's number.
 // Belongs to the node's loop.
 #pragma once
@@ -52,6 +52,8 @@ class Table {
   [[nodiscard]] uint64_t digest() const { return digest_; }
   [[nodiscard]] uint64_t partition_digest(size_t partition) const;
   [[nodiscard]] const ExpiryIndex& expiries() const { return expiries_; }
+  // The hashes with fields that expire, by the first of them.
+  [[nodiscard]] const ExpiryIndex& field_expiries() const { return field_expiries_; }
 
   // Calls visit(prefix, const Entry&) in hash order from the first entry whose prefix is at least
   // `prefix`, until it returns false.
@@ -75,6 +77,8 @@ class Table {
   static size_t partition_of(HashPrefix prefix) { return prefix >> Partition::kTagBits; }
   static uint32_t tag_of(HashPrefix prefix) { return prefix & (Partition::kTags - 1); }
   Partition& partition(HashPrefix prefix) const { return partitions_->at[partition_of(prefix)]; }
+  void add_expiries(const Entry& entry);
+  void remove_expiries(const Entry& entry);
   // Sums wrap around: taking out is adding the negative.
   void add_to_digest(Partition& partition, uint64_t hash) {
     partition.digest += hash;
@@ -84,6 +88,7 @@ class Table {
   const uint64_t hash_seed_;
   std::unique_ptr<Partitions> partitions_;  // made with the first entry
   ExpiryIndex expiries_;
+  ExpiryIndex field_expiries_;
   size_t size_ = 0;
   size_t entry_memory_bytes_ = 0;
   size_t slot_memory_bytes_ = 0;

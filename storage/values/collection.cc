@@ -101,7 +101,14 @@ bool is_change(ValueType type, std::string_view change) {
   if (!is_collection(type) || change.empty()) return false;
   const auto kind = static_cast<CollectionChange>(change.front());
   change.remove_prefix(1);
-  if (kind == CollectionChange::kExchange) {
+  if (kind == CollectionChange::kTakeDue) {
+    DueFields due;
+    return type == ValueType::kHash && take_due_fields(change, due) && change.empty();
+  }
+  if (kind == CollectionChange::kExpire) {
+    ExpiryMs expiry_ms = 0;
+    if (type != ValueType::kHash || !take_field_expiry(change, expiry_ms)) return false;
+  } else if (kind == CollectionChange::kExchange) {
     uint64_t number = 0;
     if (type != ValueType::kList || !take_varint(change, number) || !take_varint(change, number)) {
       return false;
@@ -110,7 +117,7 @@ bool is_change(ValueType type, std::string_view change) {
              (kind != CollectionChange::kPut && kind != CollectionChange::kTake)) {
     return false;
   }
-  const RowTail tail = kind == CollectionChange::kTake ? RowTail::kNothing : row_tail(type);
+  const RowTail tail = kind == CollectionChange::kPut ? row_tail(type) : RowTail::kNothing;
   Row row;
   for (base::LongLoop loop; !change.empty(); loop.step()) {
     if (!take_row(change, tail, row)) return false;
@@ -149,21 +156,22 @@ Collection::Collection(ValueType type, uint64_t seed, Dropped dropped)
       seed_(seed),
       dropped_(std::move(dropped)),
       rows_(order_of(type), row_tail(type), seed),
-      names_(Order::kHash, row_tail(type), seed) {}
+      index_(type == ValueType::kHash ? expiry_tree::make()
+                                      : Tree(Order::kHash, row_tail(type), seed)) {}
 
 Collection::Collection(const Collection& other)
     : type_(other.type_),
       seed_(other.seed_),
       dropped_(other.dropped_),
       rows_(other.rows_),
-      names_(other.names_),
+      index_(other.index_),
       hash_(other.hash_),
       row_bytes_(other.row_bytes_) {}
 
 Collection::~Collection() {
   if (dropped_ == nullptr) return;
   dropped_->add(std::move(rows_));
-  dropped_->add(std::move(names_));
+  dropped_->add(std::move(index_));
 }
 
 Collection::Reference Collection::create(ValueType type, uint64_t seed, std::string_view rows,
@@ -189,7 +197,7 @@ LargeValue::Reference Collection::clone() const {
 }
 
 size_t Collection::memory_bytes() const {
-  return allocation_bytes(sizeof(Collection)) + rows_.memory_bytes() + names_.memory_bytes();
+  return allocation_bytes(sizeof(Collection)) + rows_.memory_bytes() + index_.memory_bytes();
 }
 
 void Collection::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const {
@@ -197,8 +205,8 @@ void Collection::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) 
 }
 
 Elements Collection::by_name() const {
-  if (names_.size() > 0) return names_;
   if (type_ != ValueType::kSortedSet) return rows_;
+  if (index_.size() > 0) return index_;
   return {Order::kHash, row_tail(type_), seed_, rows_.only_leaf()};
 }
 
@@ -208,28 +216,30 @@ void Collection::insert(std::string_view row) {
   } else {
     rows_.insert(row);
     hash_ += hash_row(row, seed_);
-    if (names_.size() > 0) names_.insert(row);
-    if (type_ == ValueType::kSortedSet && names_.size() == 0) index_names();
+    if (is_expiring_field(row)) expiry_tree::add(index_, row);
+    if (type_ == ValueType::kSortedSet && index_.size() > 0) index_.insert(row);
+    if (type_ == ValueType::kSortedSet && index_.size() == 0) index_names();
   }
   row_bytes_ += row.size();
 }
 
 void Collection::index_names() {
   if (!rows_.only_leaf().empty()) return;
-  for (Place place = rows_.begin(); !place.at_end(); place.next()) names_.insert(place.bytes());
+  for (Place place = rows_.begin(); !place.at_end(); place.next()) index_.insert(place.bytes());
 }
 
 // REQUIRES: the place is one of by_name().
 void Collection::erase(const Place& place) {
   const std::string_view row = place.bytes();
+  if (is_expiring_field(row)) expiry_tree::remove(index_, row);
   hash_ -= hash_row(row, seed_);
   row_bytes_ -= row.size();
   if (type_ != ValueType::kSortedSet) return rows_.erase(place);
   const Row old = place.row();
   rows_.erase(rows_.lower_bound(old.score, old.name));
-  if (names_.size() == 0) return;
-  names_.erase(place);
-  if (!rows_.only_leaf().empty()) names_ = Tree(Order::kHash, row_tail(type_), seed_);
+  if (index_.size() == 0) return;
+  index_.erase(place);
+  if (!rows_.only_leaf().empty()) index_ = Tree(Order::kHash, row_tail(type_), seed_);
 }
 
 void Collection::put(std::string_view row, std::string* undo) {
@@ -257,6 +267,8 @@ void Collection::put(std::string_view row, std::string* undo) {
   }
   hash_ += hash_row(row, seed_) - hash_row(old, seed_);
   row_bytes_ += row.size() - old.size();
+  if (is_expiring_field(old)) expiry_tree::remove(index_, old);
+  if (is_expiring_field(row)) expiry_tree::add(index_, row);
   rows_.replace(place, row);
 }
 
@@ -287,6 +299,10 @@ void Collection::change(std::string_view change, std::string* undo) {
       });
     case CollectionChange::kExchange:
       return exchange(change, undo);
+    case CollectionChange::kExpire:
+      return expire(change, undo);
+    case CollectionChange::kTakeDue:
+      return take_due(change, undo);
   }
   CHECK(false) << "change of a collection: " << static_cast<int>(kind);
 }
@@ -297,6 +313,43 @@ void Collection::undo(std::string_view steps) {
     const auto length = load_little_endian<uint32_t>(steps.data() + steps.size());
     change(steps.substr(steps.size() - length), nullptr);
     steps.remove_suffix(length);
+  }
+}
+
+// --- Fields that expire.
+
+void Collection::expire(std::string_view change, std::string* undo) {
+  ExpiryMs expiry_ms = 0;
+  CHECK(take_field_expiry(change, expiry_ms));
+  base::LongLoop loop;
+  for_each_row(change, RowTail::kNothing, [&](std::string_view name) {
+    Row field;
+    load_row(name.data(), RowTail::kNothing, field);
+    const Place place = rows_.find(field.name);
+    if (place.at_end()) return;
+    field = place.row();
+    if (undo != nullptr) {
+      const size_t step = undo->size();
+      begin_expire(field.expiry_ms, *undo);
+      base::append_long(*undo, name);
+      end_step(step, *undo);
+    }
+    loop.step_over(field.value.size());
+    field.expiry_ms = expiry_ms;
+    std::string row;
+    append_row(field, RowTail::kValue, row);
+    put(row, nullptr);
+  });
+}
+
+void Collection::take_due(std::string_view change, std::string* undo) {
+  DueFields due;
+  CHECK(take_due_fields(change, due));
+  base::LongLoop loop;
+  for (uint64_t left = expiry_tree::count_due(index_, due); left > 0; --left) {
+    const uint64_t bytes = row_bytes_;
+    take(expiry_tree::first_to_expire(index_).name, undo);
+    loop.step_over(bytes - row_bytes_);
   }
 }
 

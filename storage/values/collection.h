@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "storage/values/dropped_trees.h"
+#include "storage/values/field_expiry.h"
 #include "storage/values/large_value.h"
 #include "storage/values/tree.h"
 #include "storage/values/value_type.h"
@@ -27,6 +28,9 @@ enum class CollectionChange : uint8_t {
   // Rank, number of rows that go there, rows that come (list). Counted in what there is: a rank
   // beyond the end is the end.
   kExchange = 3,
+  // Of hashes, since version 5 (field_expiry.h).
+  kExpire = 4,   // an expiry, and the names of the fields that get it
+  kTakeDue = 5,  // DueFields, which go
 };
 
 // Each of these begins a change; rows are appended behind it (append_row, row_tail).
@@ -83,6 +87,11 @@ class Collection final : public LargeValue {
   [[nodiscard]] const Elements& elements() const { return rows_; }
   // The same by name: of sorted sets another tree.
   [[nodiscard]] Elements by_name() const;
+  // Of a hash: its fields that expire, for the functions of expiry_tree.
+  [[nodiscard]] const Tree& expiring_fields() const { return index_; }
+  [[nodiscard]] bool fields_expire() const {
+    return type_ == ValueType::kHash && index_.memory_bytes() != 0;
+  }
   // All rows in one run, if they are so few; else empty.
   [[nodiscard]] std::string_view only_run() const { return rows_.only_leaf(); }
 
@@ -99,6 +108,11 @@ class Collection final : public LargeValue {
   void put(std::string_view row, std::string* undo);
   void take(std::string_view name, std::string* undo);
   void exchange(std::string_view change, std::string* undo);
+  void expire(std::string_view change, std::string* undo);
+  void take_due(std::string_view change, std::string* undo);
+  [[nodiscard]] bool is_expiring_field(std::string_view row) const {
+    return row_expires(row) && type_ == ValueType::kHash;
+  }
   void insert(std::string_view row);
   void erase(const Elements::Place& place);
   [[nodiscard]] RowsHash sum_from(uint64_t rank, uint64_t rows) const;
@@ -111,7 +125,8 @@ class Collection final : public LargeValue {
   const uint64_t seed_;
   const Dropped dropped_;
   Tree rows_;
-  Tree names_;  // of a sorted set with more than one leaf
+  // Of a sorted set with more than one leaf: its rows by name. Of a hash: see expiring_fields().
+  Tree index_;
   uint64_t hash_ = 0;
   uint64_t row_bytes_ = 0;
   RowsHash known_front_;  // of a list: the rows before the last change

@@ -40,9 +40,9 @@ std::string_view event_name(CollectionEvent event) {
       "sortstore",
       "geosearchstore",
       "restore",
-      "",  // 34
-      "",  // 35
-      "",  // 36
+      "hexpire",
+      "hpersist",
+      "hexpired",
       "",  // 37
       "georadiusstore",
       "",  // 39

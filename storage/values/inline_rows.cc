@@ -1,6 +1,7 @@
 #include "storage/values/inline_rows.h"
 
 #include <cstring>
+#include <string>
 
 #include "base/check.h"
 
@@ -15,8 +16,12 @@ bool InlineRows::change(std::string_view change) {
   const auto kind = static_cast<CollectionChange>(change.front());
   change.remove_prefix(1);
   if (kind == CollectionChange::kExchange) return exchange(change);
+  if (kind == CollectionChange::kExpire) return expire(change);
+  if (kind == CollectionChange::kTakeDue) {
+    take_due(change);
+    return true;
+  }
   const bool puts = kind == CollectionChange::kPut;
-  if (!puts && kind != CollectionChange::kTake) return false;
   const RowTail tail = puts ? row_tail(type_) : RowTail::kNothing;
   for (Row row; !change.empty();) {
     const auto bytes = static_cast<size_t>(load_row(change.data(), tail, row) - change.data());
@@ -35,6 +40,7 @@ bool InlineRows::put(const Row& row, std::string_view bytes) {
     take(row.name);
     return splice(elements().lower_bound(row.score, row.name).offset(), 0, bytes);
   }
+  wrote_expiry_ |= row.expiry_ms != 0;
   const Elements::Place old = elements().find(row.name);
   return splice(old.offset(), old.at_end() ? 0 : old.bytes().size(), bytes);
 }
@@ -50,6 +56,27 @@ bool InlineRows::exchange(std::string_view change) {
   const size_t begin = elements().at_rank(rank).offset();
   const Elements behind = inline_elements(type_, 0, rows().substr(begin));
   return splice(begin, behind.at_rank(removed).offset(), change);
+}
+
+bool InlineRows::expire(std::string_view change) {
+  ExpiryMs expiry_ms = 0;
+  CHECK(take_field_expiry(change, expiry_ms));
+  for (Row field; take_row(change, RowTail::kNothing, field);) {
+    const Elements::Place old = elements().find(field.name);
+    if (old.at_end()) continue;
+    field.value = old.row().value;
+    field.expiry_ms = expiry_ms;
+    std::string bytes;
+    append_row(field, RowTail::kValue, bytes);
+    if (!put(field, bytes)) return false;
+  }
+  return true;
+}
+
+void InlineRows::take_due(std::string_view change) {
+  DueFields due;
+  CHECK(take_due_fields(change, due));
+  for (uint64_t left = count_due(rows(), due); left > 0; --left) take(first_to_expire(rows()).name);
 }
 
 bool InlineRows::splice(size_t offset, size_t removed, std::string_view added) {

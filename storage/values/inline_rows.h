@@ -19,15 +19,20 @@ class InlineRows {
   // means nothing. REQUIRES: is_change().
   [[nodiscard]] bool change(std::string_view change);
   [[nodiscard]] std::string_view rows() const { return {bytes_.data(), size_}; }
+  // A change has given an expiry to a row.
+  [[nodiscard]] bool wrote_expiry() const { return wrote_expiry_; }
 
  private:
   [[nodiscard]] Elements elements() const { return inline_elements(type_, 0, rows()); }
   bool put(const Row& row, std::string_view bytes);
   void take(std::string_view name);
   bool exchange(std::string_view change);
+  bool expire(std::string_view change);
+  void take_due(std::string_view change);
   bool splice(size_t offset, size_t removed, std::string_view added);
 
   const ValueType type_;
+  bool wrote_expiry_ = false;
   size_t size_ = 0;
   std::array<char, kMaxInlineRows> bytes_;
 };

@@ -70,6 +70,28 @@ void append_random_stream_step(const std::function<uint64_t(uint64_t)>& below,
   }
 }
 
+void expire_in_model(ModelCollection& model, std::string_view change) {
+  ExpiryMs expiry_ms = 0;
+  CHECK(take_field_expiry(change, expiry_ms));
+  for (const ModelElement& named : parse(RowTail::kNothing, change)) {
+    for (ModelElement& each : model) {
+      if (each.name == named.name) each.expiry_ms = expiry_ms;
+    }
+  }
+}
+
+void take_due_in_model(ModelCollection& model, std::string_view change) {
+  DueFields due;
+  CHECK(take_due_fields(change, due));
+  std::sort(model.begin(), model.end(), [](const ModelElement& a, const ModelElement& b) {
+    return a.expiry_ms != b.expiry_ms ? a.expiry_ms < b.expiry_ms : a.name < b.name;
+  });
+  uint64_t taken = 0;
+  std::erase_if(model, [&](const ModelElement& each) {
+    return each.expiry_ms != 0 && each.expiry_ms <= due.until_ms && taken++ < due.most;
+  });
+}
+
 }  // namespace
 
 ModelCollection parse_rows(ValueType type, std::string_view rows) {
@@ -110,6 +132,10 @@ std::string change_rows(ValueType type, std::string_view rows, std::string_view 
     const auto at = model.erase(from, from + static_cast<ptrdiff_t>(std::min(removed, left)));
     const ModelCollection added = parse(RowTail::kNothing, change);
     model.insert(at, added.begin(), added.end());
+    return print_rows(type, model);
+  }
+  if (kind == CollectionChange::kExpire || kind == CollectionChange::kTakeDue) {
+    (kind == CollectionChange::kExpire ? expire_in_model : take_due_in_model)(model, change);
     return print_rows(type, model);
   }
   const bool put = kind == CollectionChange::kPut;

@@ -36,10 +36,12 @@ int64_t set_fields(CommandContext& context, const Entry* entry) {
   return added;
 }
 
-void set_field(CommandContext& context, const Entry* entry, std::string_view value, bool added,
-               CollectionEvent event) {
+// `old`: the field, which keeps its expiry, or the end.
+void set_field(CommandContext& context, const Entry* entry, std::string_view value,
+               const Elements::Place& old, CollectionEvent event) {
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
-  edit.put({.name = context.arguments[2], .value = value}, added);
+  const storage::ExpiryMs expiry_ms = old.at_end() ? 0 : old.row().expiry_ms;
+  edit.put({.name = context.arguments[2], .value = value, .expiry_ms = expiry_ms}, old.at_end());
   edit.make(event);
 }
 
@@ -66,9 +68,9 @@ void hmset_command(CommandContext& context) {
 void hsetnx_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  const bool free =
-      elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]).at_end();
-  if (free) set_field(context, entry, context.arguments[3], true, CollectionEvent::kHashSet);
+  const auto field = elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]);
+  const bool free = field.at_end();
+  if (free) set_field(context, entry, context.arguments[3], field, CollectionEvent::kHashSet);
   context.reply.integer(free ? 1 : 0);
 }
 
@@ -90,7 +92,7 @@ void hincrby_command(CommandContext& context) {
   }
   char digits[20];
   const char* end = std::to_chars(digits, digits + sizeof(digits), value).ptr;
-  set_field(context, entry, {digits, static_cast<size_t>(end - digits)}, field.at_end(),
+  set_field(context, entry, {digits, static_cast<size_t>(end - digits)}, field,
             CollectionEvent::kHashIncrement);
   context.reply.integer(value);
 }
@@ -120,7 +122,7 @@ void hincrbyfloat_command(CommandContext& context) {
     return;
   }
   const std::string text = text_for_people(value);
-  set_field(context, entry, text, field.at_end(), CollectionEvent::kHashIncrementFloat);
+  set_field(context, entry, text, field, CollectionEvent::kHashIncrementFloat);
   context.reply.bulk(text);
 }
 

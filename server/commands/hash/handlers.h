@@ -13,6 +13,20 @@ void hmset_command(CommandContext& context);
 void hset_command(CommandContext& context);
 void hsetnx_command(CommandContext& context);
 
+// expiry.cc
+void hexpire_command(CommandContext& context);
+void hexpireat_command(CommandContext& context);
+void hexpiretime_command(CommandContext& context);
+void hgetdel_command(CommandContext& context);
+void hgetex_command(CommandContext& context);
+void hpersist_command(CommandContext& context);
+void hpexpire_command(CommandContext& context);
+void hpexpireat_command(CommandContext& context);
+void hpexpiretime_command(CommandContext& context);
+void hpttl_command(CommandContext& context);
+void hsetex_command(CommandContext& context);
+void httl_command(CommandContext& context);
+
 // read.cc
 void hexists_command(CommandContext& context);
 void hget_command(CommandContext& context);

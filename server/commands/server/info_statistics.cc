@@ -52,6 +52,7 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("sync_partial_ok", 0);
   lines.add("sync_partial_err", 0);
   lines.add("expired_keys", statistics.expired_keys);
+  lines.add("expired_subkeys", statistics.expired_fields);
   lines.add("expired_stale_perc", "0.00");
   lines.add("expired_time_cap_reached_count", 0);
   lines.add("evicted_keys", 0);
@@ -124,10 +125,14 @@ void write_keyspace_section(Node& node, InfoLines& lines) {
   const storage::Keyspace& keyspace = node.keyspace();
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     if (keyspace.size(database) == 0) continue;
-    lines.add(base::concat("db", database),
-              std::string_view(base::concat(
-                  "keys=", keyspace.size(database), ",expires=", keyspace.expires(database),
-                  ",avg_ttl=", keyspace.average_ttl_ms(database, node.clock().now_ms()))));
+    // Redis 7.0 has no such figure, so it is left out unless it says something.
+    const size_t hashes = keyspace.hashes_with_expiring_fields(database);
+    const std::string subexpiry = hashes == 0 ? "" : base::concat(",subexpiry=", hashes);
+    lines.add(
+        base::concat("db", database),
+        std::string_view(base::concat(
+            "keys=", keyspace.size(database), ",expires=", keyspace.expires(database),
+            ",avg_ttl=", keyspace.average_ttl_ms(database, node.clock().now_ms()), subexpiry)));
   }
 }
 

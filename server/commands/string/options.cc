@@ -4,14 +4,6 @@ namespace kvorum::server {
 
 namespace {
 
-ExpiryForm expiry_form(std::string_view word) {
-  if (is_word(word, "EX")) return ExpiryForm::kSeconds;
-  if (is_word(word, "PX")) return ExpiryForm::kMilliseconds;
-  if (is_word(word, "EXAT")) return ExpiryForm::kUnixSeconds;
-  if (is_word(word, "PXAT")) return ExpiryForm::kUnixMilliseconds;
-  return ExpiryForm::kNone;
-}
-
 // An option of one word; false if it is none or may not stand beside the others.
 bool accept_word(std::string_view word, OptionsOf command, StringOptions& options) {
   const bool no_expiry = options.form == ExpiryForm::kNone;

@@ -50,11 +50,12 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
   context.session.executes_transaction = false;
 }
 
-// A key that was there when it was watched and has expired since has changed too.
+// A key that was there when it was watched and has expired since has changed too, and so has a hash
+// with a field that has.
 bool watched_expired(CommandContext& context) {
   for (const auto& [database, key] : context.session.watched) {
     const storage::Entry* entry = context.node.keyspace().find(database, key);
-    if (entry != nullptr && context.keys.expired(*entry)) return true;
+    if (entry != nullptr && context.keys.anything_due(*entry)) return true;
   }
   return false;
 }

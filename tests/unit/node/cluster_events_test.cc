@@ -31,6 +31,23 @@ class EventsTest : public ClusterFixture {
   }
 };
 
+TEST_F(EventsTest, EveryNodeAnnouncesTheSameOfFieldsThatExpire) {
+  start_three({{"notify-keyspace-events", "EAn"}});
+  TestClient& at_leader = listen(*leader());
+  TestClient& at_follower = listen(follower());
+  TestClient& writer = connect(follower());
+  ask(writer, {"HSETEX", "h", "PX", "500", "FIELDS", "2", "a", "1", "b", "2"});
+  ask(writer, {"HPERSIST", "h", "FIELDS", "1", "a"});
+  ask(writer, {"HSETEX", "h", "PXAT", "5", "FIELDS", "1", "c", "3"});
+  ask(writer, {"HPEXPIRE", "h", "800", "FIELDS", "1", "a"});
+  run_ms(1000);
+  for (TestClient* listener : {&at_leader, &at_follower}) {
+    EXPECT_EQ(heard(*listener),
+              "0:new h, 0:hset h, 0:hexpire h, 0:hpersist h, 0:hset h, 0:hdel h, 0:hexpire h, "
+              "0:hexpired h, 0:hexpired h, 0:del h");
+  }
+}
+
 // Redis 7.0.15 replicas announce the same events, except where a comment says otherwise.
 TEST_F(EventsTest, AFollowerAnnouncesWhatItApplies) {
   start_three();

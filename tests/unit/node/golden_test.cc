@@ -1,6 +1,6 @@
 // Replies compared with those recorded from redis-server 7.0.15, byte for byte but for the words of
 // COMMAND DOCS: golden/*.txt, in the format that golden/record describes. Every section is a test
-// of its own.
+// of its own. Files of commands that came later say which version has answered.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -169,7 +169,7 @@ TEST_P(Golden, RepliesAreThoseOfRedis) {
   Session& observed = connect();
   Session& listener = connect();
   resp3.protocol = resp::Protocol::kResp3;
-  if (GetParam().file == "events") {
+  if (GetParam().file.ends_with("events")) {
     set_option("notify-keyspace-events", "EAnm");
     run(listener, {"PSUBSCRIBE", "__keyevent@*"});
   }

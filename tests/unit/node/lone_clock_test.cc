@@ -103,6 +103,36 @@ TEST_F(LoneClockTest, KeysReadAsExpiredAreDeletedThoughTheDiskFillsUpAgain) {
   EXPECT_EQ(run({"GET", "other"}), "$1\r\nv\r\n");
 }
 
+TEST_F(LoneClockTest, FieldsHiddenOnAFullDiskStayGoneAndAreRemovedWhenThereIsRoom) {
+  for (const std::string key : {"small", "large", "whole", "unread"}) {
+    run({"HSETEX", key, "EX", "3000", "FIELDS", "1", "first", "v"});
+    run({"HSETEX", key, "EX", "6000", "FIELDS", "1", "second", "v"});
+    if (key != "whole") run({"HSET", key, "stays", std::string(key == "large" ? 2000 : 1, 'v')});
+  }
+  const auto expect_expiring = [this](int64_t fields) {
+    EXPECT_EQ(number({"HLEN", "small"}), fields + 1);
+    EXPECT_EQ(number({"HLEN", "large"}), fields + 1);
+    EXPECT_EQ(number({"EXISTS", "whole"}), fields);
+  };
+  fill_disk();
+  shift_clock(kHourMs);
+  expect_expiring(1);
+  shift_clock(kHourMs);
+  expect_expiring(0);
+  shift_clock(-2 * kHourMs);
+  expect_expiring(0);
+  EXPECT_EQ(run({"KEYS", "whole"}), "*0\r\n");
+
+  make_room();
+  EXPECT_EQ(number({"HSETEX", "small", "FNX", "EX", "10", "FIELDS", "1", "first", "again"}), 1);
+  tick();
+  settle();
+  restart();
+  EXPECT_EQ(number({"HDEL", "small", "first"}), 1);
+  expect_expiring(0);
+  EXPECT_EQ(number({"HLEN", "unread"}), 3);
+}
+
 TEST_F(LoneClockTest, IdleTimeDoesNotFollowTheWallClock) {
   run({"SET", "saved", "v"});
   save();

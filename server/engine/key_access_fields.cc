@@ -1,0 +1,66 @@
+// The part of KeyAccess that removes hash fields when they are due, or hides them where no record
+// can be made. Commands never see such a field, and need no code for it.
+#include <algorithm>
+#include <string>
+
+#include "base/long_work.h"
+#include "server/engine/key_access.h"
+
+namespace kvorum::server {
+
+using storage::DueFields;
+using storage::Entry;
+using storage::ExpiryMs;
+
+ExpiryMs KeyAccess::fields_due_until(const Entry& hash) const {
+  if (!told_expired_.any_fields()) return clock_.now_ms();
+  return std::max(clock_.now_ms(), told_expired_.fields_until(keyspace_->entry_digest(hash)));
+}
+
+const Entry* KeyAccess::without_due_fields(int database, const Entry& hash) {
+  const ExpiryMs until_ms = fields_due_until(hash);
+  if (!hash.has_due_fields(until_ms)) return &hash;
+  if (log_.leading() && !log_.disk_full()) return expire_fields(database, hash, {until_ms});
+  if (log_.leading()) {
+    basis_.expired_unlogged = true;
+    if (alone_()) {
+      told_expired_.add_fields(database, hash.key(), keyspace_->entry_digest(hash), until_ms);
+    }
+  }
+  if (hash.all_fields_due({until_ms})) return nullptr;
+  return hidden_fields_.hide(*keyspace_, hash, until_ms);
+}
+
+const Entry* KeyAccess::expire_fields(int database, const Entry& hash, DueFields due) {
+  const std::string key = base::copy_of_long(hash.key());
+  due.most = hash.count_due_fields(due);
+  statistics_.expired_fields += due.most;
+  change_collection({.kind = storage::EffectKind::kChange,
+                     .database = static_cast<uint8_t>(database),
+                     .type = storage::ValueType::kHash,
+                     .event = storage::CollectionEvent::kHashExpired,
+                     .key = key,
+                     .value = take_due_change(due)});
+  return keyspace_->find(database, key);
+}
+
+bool KeyAccess::expire_some_fields() {
+  // The work of one turn of the loop, counted in fields: about a third of a millisecond.
+  constexpr uint64_t kFieldsPerTurn = 256;
+  constexpr uint64_t kFieldsPerHash = 3;  // what a change costs by itself
+  uint64_t work = 0;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    while (work < kFieldsPerTurn) {
+      const Entry* hash = keyspace_->next_with_expiring_field(database);
+      if (hash == nullptr || !hash->has_due_fields(clock_.now_ms())) break;
+      DueFields due{clock_.now_ms()};
+      // A hash that goes as a whole does so at once, and is freed in slices like any other.
+      if (!hash->all_fields_due(due)) due.most = kFieldsPerTurn;
+      work += kFieldsPerHash + hash->count_due_fields(due);
+      expire_fields(database, *hash, due);
+    }
+  }
+  return work >= kFieldsPerTurn;
+}
+
+}  // namespace kvorum::server

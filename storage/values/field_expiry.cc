@@ -1,0 +1,122 @@
+#include "storage/values/field_expiry.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "storage/disk/byte_order.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::storage {
+
+namespace {
+
+void append_eight_bytes(uint64_t number, std::string& out) {
+  char bytes[sizeof(number)];
+  store_little_endian(bytes, number);
+  out.append(bytes, sizeof(bytes));
+}
+
+}  // namespace
+
+void begin_expire(ExpiryMs expiry_ms, std::string& change) {
+  change += static_cast<char>(CollectionChange::kExpire);
+  append_eight_bytes(static_cast<uint64_t>(expiry_ms), change);
+}
+
+std::string take_due_change(const DueFields& due) {
+  std::string change(1, static_cast<char>(CollectionChange::kTakeDue));
+  append_eight_bytes(static_cast<uint64_t>(due.until_ms), change);
+  char most[kMaxVarintBytes];
+  change.append(most, static_cast<size_t>(store_varint(most, due.most) - most));
+  return change;
+}
+
+bool take_field_expiry(std::string_view& change, ExpiryMs& expiry_ms) {
+  if (change.size() < sizeof(expiry_ms)) return false;
+  expiry_ms = load_little_endian<ExpiryMs>(change.data());
+  change.remove_prefix(sizeof(expiry_ms));
+  return true;
+}
+
+bool take_due_fields(std::string_view& change, DueFields& due) {
+  return take_field_expiry(change, due.until_ms) && take_varint(change, due.most);
+}
+
+Row first_to_expire(std::string_view rows) {
+  Row first;
+  Row row;
+  for (const char* at = rows.data(); at < rows.data() + rows.size();) {
+    at = load_row(at, RowTail::kValue, row);
+    if (row.expiry_ms == 0) continue;
+    const bool sooner = std::tie(row.expiry_ms, row.name) < std::tie(first.expiry_ms, first.name);
+    if (first.expiry_ms == 0 || sooner) first = row;
+  }
+  return first;
+}
+
+uint64_t count_due(std::string_view rows, const DueFields& due) {
+  uint64_t count = 0;
+  Row row;
+  for (const char* at = rows.data(); at < rows.data() + rows.size();) {
+    at = load_row(at, RowTail::kValue, row);
+    if (due.covers(row.expiry_ms)) ++count;
+  }
+  return std::min(count, due.most);
+}
+
+namespace expiry_tree {
+
+namespace {
+
+constexpr uint64_t kSignBit = uint64_t{1} << 63;
+
+// A name in the tree is the expiry, written so that bytes sort as times do, and the field's name.
+std::string timed_name(const Row& field) {
+  std::string name;
+  append_eight_bytes(__builtin_bswap64(static_cast<uint64_t>(field.expiry_ms) ^ kSignBit), name);
+  base::append_long(name, field.name);
+  return name;
+}
+
+std::string timed_name_of_row(std::string_view row) {
+  Row field;
+  load_row(row.data(), RowTail::kValue, field);
+  return timed_name(field);
+}
+
+}  // namespace
+
+Tree make() { return {Elements::Order::kName, RowTail::kNothing, 0}; }
+
+void add(Tree& tree, std::string_view row) {
+  std::string bytes;
+  append_row({.name = timed_name_of_row(row)}, RowTail::kNothing, bytes);
+  tree.insert(bytes);
+}
+
+void remove(Tree& tree, std::string_view row) {
+  const std::string name = timed_name_of_row(row);
+  Elements::Place place = tree.begin();  // where fields go when they are due
+  if (place.row().name != name) place = tree.lower_bound(name);
+  CHECK(!place.at_end() && place.row().name == name);
+  tree.erase(place);
+}
+
+Row first_to_expire(const Tree& tree) {
+  if (tree.size() == 0) return {};
+  const std::string_view name = tree.begin().row().name;
+  const uint64_t time = __builtin_bswap64(load_little_endian<uint64_t>(name.data())) ^ kSignBit;
+  return {.name = name.substr(sizeof(time)), .expiry_ms = static_cast<ExpiryMs>(time)};
+}
+
+uint64_t count_due(const Tree& tree, const DueFields& due) {
+  if (due.until_ms == INT64_MAX) return std::min(tree.size(), due.most);
+  const Elements::Place later = tree.lower_bound(timed_name({.expiry_ms = due.until_ms + 1}));
+  return std::min(tree.rank_of(later), due.most);
+}
+
+}  // namespace expiry_tree
+
+}  // namespace kvorum::storage
