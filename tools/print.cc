@@ -7,6 +7,7 @@
 #include "storage/disk/hlc.h"
 #include "storage/log/identity.h"
 #include "tools/json.h"
+#include "tools/print_stream.h"
 
 namespace kvorum::tools {
 namespace {
@@ -142,6 +143,12 @@ std::string describe(const storage::RecordHeader& header, size_t payload_bytes) 
 
 std::string describe(const Effect& effect) {
   const std::string from = place(effect.database, effect.key);
+  if (effect.type == storage::ValueType::kStream) {
+    const std::string_view event = event_name(effect.event);
+    return base::concat(name_of(effect.kind), " ", from, event.empty() ? "" : " by ", event,
+                        effect.expiry_ms == 0 ? std::string() : " expiry " + expiry(effect), ": ",
+                        describe_stream(effect));
+  }
   switch (effect.kind) {
     case EffectKind::kSet:
       return base::concat("set ", from, " = ", quoted(effect.value), " expiry ", expiry(effect),

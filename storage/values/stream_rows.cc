@@ -222,11 +222,14 @@ bool parse_stream_row(const Row& row, StreamConsumer& consumer) {
 
 bool parse_stream_row(const Row& row, StreamPending& pending) {
   std::string_view name = row.name.substr(1);
+  if (!take_sized(name, pending.group)) return false;
+  if (part_of(row.name) == StreamPart::kOwned) {
+    return take_sized(name, pending.consumer) && is_ordered_id(name, pending.id) &&
+           are_varints(row.value, pending.delivered_ms, pending.deliveries);
+  }
   pending.consumer = row.value;
-  return take_varints(pending.consumer, pending.delivered_ms, pending.deliveries) &&
-         take_sized(name, pending.group) &&
-         (part_of(row.name) != StreamPart::kOwned || take_sized(name, pending.consumer)) &&
-         is_ordered_id(name, pending.id);
+  return is_ordered_id(name, pending.id) &&
+         take_varints(pending.consumer, pending.delivered_ms, pending.deliveries);
 }
 
 bool is_stream_row(const Row& row) {

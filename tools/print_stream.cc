@@ -1,0 +1,90 @@
+#include "tools/print_stream.h"
+
+#include "base/check.h"
+#include "base/text.h"
+#include "storage/values/stream_change.h"
+#include "tools/print.h"
+
+namespace kvorum::tools {
+namespace {
+
+using base::concat;
+using storage::StreamPart;
+
+constexpr size_t kMaxStreamTextBytes = 1000;
+
+std::string id_text(storage::StreamId id) { return concat(id.ms, "-", id.sequence); }
+
+// Of a row that is taken only the name is there, and only what that says is filled in.
+template <typename Part>
+Part part_in(const storage::Row& row) {
+  Part part;
+  parse_stream_row(row, part);
+  return part;
+}
+
+struct PartText {
+  std::string name;
+  std::string value;
+};
+
+PartText entry_text(const storage::StreamEntry& entry) {
+  PartText text{concat("entry ", id_text(entry.id)), ""};
+  entry.visit_words([&](std::string_view word) {
+    if (text.value.size() <= kMaxStreamTextBytes) text.value += concat(" ", quoted(word));
+  });
+  return text;
+}
+
+PartText part_text(const storage::Row& row) {
+  const StreamPart part = storage::part_of(row.name);
+  if (part == StreamPart::kEntry) return entry_text(part_in<storage::StreamEntry>(row));
+  if (part == StreamPart::kHead) {
+    const auto head = part_in<storage::StreamHead>(row);
+    return {"head", concat(" last ", id_text(head.last_id), " max-deleted ",
+                           id_text(head.max_deleted_id), " added ", head.entries_added)};
+  }
+  if (part == StreamPart::kNode) {
+    const auto node = part_in<storage::StreamNode>(row);
+    return {concat("node ", id_text(node.first)), concat(" last ", id_text(node.last))};
+  }
+  if (part == StreamPart::kGroup) {
+    const auto group = part_in<storage::StreamGroup>(row);
+    return {concat("group ", quoted(group.name)), concat(" last ", id_text(group.last_id), " read ",
+                                                         static_cast<int64_t>(group.entries_read))};
+  }
+  if (part == StreamPart::kConsumer) {
+    const auto consumer = part_in<storage::StreamConsumer>(row);
+    return {concat("consumer ", quoted(consumer.group), " ", quoted(consumer.name)),
+            concat(" seen ", consumer.seen_ms, " ms")};
+  }
+  const auto pending = part_in<storage::StreamPending>(row);
+  return {concat("pending ", quoted(pending.group), " ", id_text(pending.id)),
+          concat(" for ", quoted(pending.consumer), " delivery ", pending.deliveries, " at ",
+                 pending.delivered_ms, " ms")};
+}
+
+std::string step_text(const storage::StreamStep& step) {
+  const PartText first = part_text(step.row);
+  if (step.kind == storage::StreamStep::Kind::kPut) return first.name + first.value;
+  if (step.kind == storage::StreamStep::Kind::kTake) return concat("take ", first.name);
+  return concat("take ", first.name, " to ", part_text({.name = step.last_name}).name);
+}
+
+}  // namespace
+
+std::string describe_stream(const storage::Effect& effect) {
+  std::string text;
+  for (std::string_view rest = effect.value; !rest.empty();) {
+    storage::StreamStep step;
+    CHECK(effect.kind == storage::EffectKind::kChange
+              ? take_stream_step(rest, step)
+              : take_row(rest, storage::RowTail::kValue, step.row));
+    text += concat(text.empty() ? "" : ", ", step_text(step));
+    if (text.size() > kMaxStreamTextBytes)
+      return concat(text, " ... (", effect.value.size(), " bytes)");
+  }
+  return text;
+}
+
+}  // namespace kvorum::tools
