@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "server/commands/long_reply.h"
 #include "server/commands/stream/access.h"
 #include "server/commands/stream/handlers.h"
 
@@ -56,17 +57,19 @@ class Claims {
 
   void reply_claimed() {
     context_.reply.array(claimed_.size());
+    LongReply reply(context_);
     for (const StreamEntry& entry : claimed_) {
+      if (!reply.make_room()) return;
       options_.only_ids ? reply_stream_id(context_.reply, entry.id)
                         : reply_entry(context_.reply, entry);
-      loop_.step();
     }
   }
   void reply_deleted() {
     context_.reply.array(deleted_.size());
+    base::LongLoop loop;
     for (const StreamId id : deleted_) {
       reply_stream_id(context_.reply, id);
-      loop_.step();
+      loop.step();
     }
   }
   // After the replies, which read the stream.
@@ -90,7 +93,6 @@ class Claims {
   absl::btree_map<StreamId, StreamPending> changed_;  // XCLAIM may name an ID twice
   std::vector<StreamEntry> claimed_;
   std::vector<StreamId> deleted_;
-  base::LongLoop loop_;
 };
 
 bool read_xclaim_options(CommandContext& context, resp::Arguments words, ClaimOptions& options) {

@@ -1,4 +1,5 @@
 // XREAD and XREADGROUP.
+#include "server/commands/long_reply.h"
 #include "server/commands/stream/handlers.h"
 #include "server/commands/stream/progress.h"
 #include "server/commands/stream/read_request.h"
@@ -112,7 +113,9 @@ void xread_command(CommandContext& context) {
   if (!read_stream_request(context, /*grouped=*/false, request)) return;
   ReplyByStream streams(context.reply, request.keys.size());
   base::LongLoop loop;
-  for (size_t i = 0; i < request.keys.size(); ++i, loop.step()) {
+  LongReply reply(context);
+  for (size_t i = 0; i < request.keys.size(); ++i) {
+    if (!reply.make_room()) return;
     const Stream* stream = stream_to_read(context, request, i);
     if (stream == nullptr) continue;
     const auto entries = entries_after(*stream, request.after[i]).first(request.count);
@@ -131,7 +134,9 @@ void xreadgroup_command(CommandContext& context) {
   StreamReadRequest request;
   if (!read_stream_request(context, /*grouped=*/true, request)) return;
   ReplyByStream streams(context.reply, request.keys.size());
+  LongReply reply(context);
   for (size_t i = 0; i < request.keys.size(); ++i) {
+    if (!reply.make_room() || context.keys.refused()) return;
     if (i > 0) base::keep_alive();
     deliver_from_stream(context, request, i, streams);
   }
