@@ -112,7 +112,8 @@ TEST(CommandTable, SubcommandsAreNamedAfterTheirContainer) {
 
 TEST(CommandTable, RowsWithKeysSayWhatHappensToThem) {
   for_each_row([](const Command& row) {
-    const bool has_keys = row.keys.first != 0 || row.keys.counted_by != 0;
+    const bool has_keys =
+        row.keys.first != 0 || row.keys.counted_by != 0 || row.keys.streams_from != 0;
     EXPECT_EQ(has_keys, !row.keys.access.empty()) << row.name;
   });
 }

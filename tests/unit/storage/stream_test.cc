@@ -1,0 +1,168 @@
+// Streams against a plain model, and their bytes. keyspace_test.cc and snapshot_writer_test.cc have
+// them among the other types.
+#include "storage/values/stream.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "storage/values/stream_change.h"
+#include "tests/support/collection_model.h"
+#include "tests/support/random.h"
+
+namespace kvorum::storage {
+namespace {
+
+constexpr uint64_t kStreamSeed = 11;
+
+std::string stream_bytes(const LargeValue& stream) {
+  std::string rows;
+  stream.visit_encoded([&](std::string_view piece) { rows += piece; });
+  return rows;
+}
+
+// Everything that is kept up to date is as if computed afresh from the rows.
+void expect_stream_of(const Stream& stream, const std::string& rows) {
+  ASSERT_EQ(stream_bytes(stream), rows);
+  ASSERT_TRUE(are_stream_rows(rows));
+  const RowsHash afresh = hash_rows(ValueType::kStream, kStreamSeed, rows);
+  EXPECT_EQ(stream.hash(), afresh.hash);
+  EXPECT_EQ(stream.size(), afresh.rows);
+  EXPECT_EQ(stream.encoded_bytes(), rows.size());
+  uint64_t parts = 1 + stream.length() + stream.nodes().size() + stream.groups().size();
+  for (const std::string_view group : {"", "\xff", "\xff\xff"}) {
+    parts += stream.consumers(group).size() + stream.pending(group).size();
+    for (const std::string_view consumer : {"", "c", "cc", "ccc"}) {
+      std::vector<std::tuple<StreamId, uint64_t, uint64_t>> filtered, owned;
+      for (const StreamPending& each : stream.pending(group)) {
+        if (each.consumer == consumer)
+          filtered.emplace_back(each.id, each.delivered_ms, each.deliveries);
+      }
+      for (const StreamPending& each : stream.pending_of(group, consumer)) {
+        owned.emplace_back(each.id, each.delivered_ms, each.deliveries);
+      }
+      EXPECT_EQ(owned, filtered);
+    }
+  }
+  EXPECT_EQ(parts, afresh.rows);
+}
+
+TEST(StreamValue, ChangesAsTheModelDoesAndIsUndoneWhileClonesAreHeld) {
+  simulation::Random random{1};
+  const auto stream = Stream::create(kStreamSeed, {});
+  struct Step {
+    std::string undo;
+    std::string before;
+    LargeValue::Reference clone;
+  };
+  std::vector<Step> steps;
+  std::string model = stream_bytes(*stream);
+  for (int i = 0; i < 200; ++i) {
+    Step& step = steps.emplace_back(Step{{}, model, i % 20 == 0 ? stream->clone() : nullptr});
+    const std::string change =
+        random_change(ValueType::kStream, 0, [&](uint64_t n) { return random.below(n); });
+    ASSERT_TRUE(is_stream_change(change));
+    stream->change(change, &step.undo);
+    model = change_rows(ValueType::kStream, model, change);
+    ASSERT_NO_FATAL_FAILURE(expect_stream_of(*stream, model));
+  }
+  expect_stream_of(*Stream::create(kStreamSeed, model), model);
+  for (; !steps.empty(); steps.pop_back()) {
+    const Step& step = steps.back();
+    stream->undo(step.undo);
+    ASSERT_NO_FATAL_FAILURE(expect_stream_of(*stream, step.before));
+    if (step.clone != nullptr) expect_stream_of(static_cast<Stream&>(*step.clone), step.before);
+  }
+  EXPECT_EQ(stream->memory_bytes(), Stream::create(kStreamSeed, {})->memory_bytes());
+}
+
+// IDs of one millisecond share the prefix by which the tree's inner nodes are ordered.
+TEST(StreamValue, EntriesAreFoundInADeepTreeAfterATrimIsUndone) {
+  constexpr uint64_t kEntries = 6000;
+  const auto id_of = [](uint64_t i) { return StreamId{1'700'000'000'000 + i / 700, i % 700}; };
+  const std::string_view words[] = {"field", "value"};
+  const auto stream = Stream::create(kStreamSeed, {});
+  std::string add, trim, undo;
+  for (uint64_t i = 0; i < kEntries; ++i) append_put_step(NewStreamEntry{id_of(i), words}, add);
+  stream->change(add, nullptr);
+  append_take_range_step(stream_name::entry({}), stream_name::entry(id_of(3999)), trim);
+  stream->change(trim, &undo);
+  EXPECT_EQ(stream->entries().front().id, id_of(4000));
+  stream->undo(undo);
+  for (uint64_t i = 0; i < kEntries; i += 7) {
+    ASSERT_EQ(stream->entries(id_of(i)).size(), kEntries - i);
+    ASSERT_EQ(stream->entries(id_of(i / 2), id_of(i)).back().id, id_of(i));
+  }
+}
+
+std::string change_with_every_part() {
+  const std::string_view words[] = {"f", "v"};
+  std::string change;
+  append_put_step(StreamHead{{1, 2}, {3, 4}, 5, {{6, 7}, {8, 9}, 10, 11, 12}}, change);
+  append_put_step(NewStreamEntry{{258, 0}, words}, change);
+  append_put_step(StreamNode{{1, 2}, {3, 4}, 5, 6, 7}, change);
+  append_put_step(StreamGroup{"g", {1, 2}, 3}, change);
+  append_put_step(StreamConsumer{"g", "c", 128}, change);
+  append_put_step(StreamPending{"g", {1, 2}, "c", 3, 4}, change);
+  append_take_step(stream_name::group("h"), change);
+  append_take_range_step(stream_name::entry({}), stream_name::entry({1, 0}), change);
+  return change;
+}
+
+TEST(StreamValue, GoldenBytes) {
+  EXPECT_EQ(absl::BytesToHexString(change_with_every_part()),
+            "0101000c0102030405060708090a0b0c"
+            "01050102010200050201660176"
+            "01050201010102050304050607"
+            "0102036703010203"
+            "010404016763028001"
+            "01070501670101010203030463"
+            "02020368"
+            "03030100000401010100");
+}
+
+TEST(StreamValue, ADamagedChangeIsRefusedOrLeavesAReadableStream) {
+  const std::string whole = change_with_every_part();
+  int refused = 0;
+  for (size_t at = 0; at < whole.size(); ++at) {
+    for (const int byte : {0, 1, 2, 3, 5, 6, 9, 0x80, 0xf1}) {
+      std::string change = whole;
+      change[at] = static_cast<char>(byte);
+      if (!is_stream_change(change)) {
+        ++refused;
+        continue;
+      }
+      const auto stream = Stream::create(kStreamSeed, {});
+      const std::string empty = stream_bytes(*stream);
+      std::string undo;
+      stream->change(change, &undo);
+      EXPECT_TRUE(are_stream_rows(stream_bytes(*stream)));
+      for (const StreamEntry& entry : stream->entries()) {
+        size_t bytes = 0;
+        entry.visit_words([&](std::string_view word) { bytes += 1 + word.size(); });
+        EXPECT_EQ(bytes, entry.packed.size());
+      }
+      stream->undo(undo);
+      EXPECT_EQ(stream_bytes(*stream), empty);
+    }
+  }
+  EXPECT_GT(refused, 300);
+}
+
+TEST(StreamValue, HasExactlyOneHead) {
+  std::string head, group, take;
+  append_stream_row(StreamHead(), head);
+  append_stream_row(StreamGroup{"g"}, group);
+  EXPECT_TRUE(are_stream_rows(head + group));
+  for (const std::string& rows : {std::string(), group, group + head, head + head}) {
+    EXPECT_FALSE(are_stream_rows(rows));
+  }
+  append_take_step(std::string(1, '\0'), take);
+  EXPECT_FALSE(is_stream_change(take));
+}
+
+}  // namespace
+}  // namespace kvorum::storage
