@@ -218,6 +218,14 @@ Dispatch::Again Dispatch::run_again(Session& session) {
   if (!error.empty()) return Again::kRefused;
   node_.clock().command_begins();
   node_.waits().try_again(session, [&] { run(session, command, arguments); });
+  // Its first run has counted as the call; this one only adds its time, and its error.
+  --session.commands_processed;
+  if (session.remote != nullptr) {
+    --node_.statistics().commands_for_other_nodes;
+  } else {
+    --node_.statistics().commands[&command].calls;
+    --node_.statistics().commands_processed;
+  }
   return Again::kDone;
 }
 

@@ -151,6 +151,7 @@ TEST_F(StreamCommands, AnEntryGoesToEveryReaderAndTheFirstConsumerOnceItIsDurabl
   EXPECT_EQ(take(second), "");
   say("XADD s 2 f v");
   EXPECT_THAT(take(second), HasSubstr("2-0"));
+  EXPECT_THAT(say("INFO commandstats"), HasSubstr("cmdstat_xreadgroup:calls=2,"));
 }
 
 TEST_F(StreamCommands, WhatIsTooLongForARecordOrAReplyDeliversNothing) {
