@@ -83,6 +83,20 @@ TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
 }
 
+TEST_F(VersionTest, NoFieldGetsAnExpiryBeforeVersion5) {
+  builds = {{3, 4}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  EXPECT_EQ(say(follower(), {"HSET", "h", "f", "v"}), ":1\r\n");
+  const auto refused = HasSubstr("needs version 5");
+  for (const char* command : {"HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT"}) {
+    EXPECT_THAT(say(follower(), {command, "h", "9", "FIELDS", "1", "f"}), refused);
+  }
+  EXPECT_THAT(say(follower(), {"HGETEX", "h", "EX", "9", "FIELDS", "1", "f"}), refused);
+  EXPECT_THAT(say(follower(), {"HSETEX", "h", "EX", "9", "FIELDS", "1", "f", "v"}), refused);
+  EXPECT_EQ(say(follower(), {"HTTL", "h", "FIELDS", "1", "f"}), "*1\r\n:-1\r\n");
+}
+
 TEST_F(VersionTest, OneOldBuildAmongTheFoundersKeepsTheVersionDown) {
   builds = {{3, 1}};
   start(3);
