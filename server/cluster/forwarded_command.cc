@@ -3,6 +3,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/long_work.h"
 #include "server/engine/command.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
@@ -20,13 +21,20 @@ const Command* command_of(Node& node, const std::vector<std::string>& arguments)
 
 void queue(Node& node, Session& session, const peer::Forward& forward) {
   session.in_transaction = true;
+  base::LongLoop loop;
   for (const std::vector<std::string>& arguments : forward.commands) {
     const Command* command = command_of(node, arguments);
     if (command == nullptr || command->handler == nullptr) {
       session.transaction_broken = true;
       continue;
     }
-    session.queued.push_back({command, arguments});
+    session.queued.push_back({command, {}});
+    std::vector<std::string>& copies = session.queued.back().arguments;
+    copies.reserve(arguments.size());
+    for (const std::string& argument : arguments) {
+      copies.push_back(base::copy_of_long(argument));
+      loop.step_over(argument.size());
+    }
   }
 }
 

@@ -83,7 +83,11 @@ void Forwarder::take(Session& session, resp::Arguments arguments, const Traits& 
   } else {
     std::vector<std::string>& command = forward.commands.emplace_back();
     command.reserve(arguments.size());
-    for (const std::string_view each : arguments) command.push_back(base::copy_of_long(each));
+    base::LongLoop loop;
+    for (const std::string_view each : arguments) {
+      command.push_back(base::copy_of_long(each));
+      loop.step_over(each.size());
+    }
   }
   client.items.push_back(make_item(std::move(forward), traits));
   client.items.back().queued = std::move(queued_commands);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/long_work.h"
 #include "base/text.h"
 #include "server/cluster/peer_fields.h"
 #include "server/cluster/peer_words.h"
@@ -187,6 +188,7 @@ void decode_commands(FieldReader& fields, Forward& forward) {
     return;
   }
   forward.commands.reserve(commands);
+  base::LongLoop loop;
   for (uint64_t i = 0; i < commands; ++i) {
     const auto arguments = fields.number<uint64_t>("arguments");
     if (fields.failed()) return;
@@ -196,7 +198,10 @@ void decode_commands(FieldReader& fields, Forward& forward) {
     }
     std::vector<std::string>& command = forward.commands.emplace_back();
     command.reserve(arguments);
-    for (uint64_t j = 0; j < arguments; ++j) command.push_back(fields.copy("argument"));
+    for (uint64_t j = 0; j < arguments; ++j) {
+      command.push_back(fields.copy("argument"));
+      loop.step_over(command.back().size());
+    }
   }
 }
 

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cstdint>
 
+#include "base/long_work.h"
+
 namespace kvorum::server {
 
 namespace {
@@ -21,7 +23,9 @@ bool parse_length(std::string_view text, int64_t& length) {
 }  // namespace
 
 size_t reply_end(std::string_view bytes, size_t begin) {
+  base::LongLoop loop;
   for (size_t missing = 1; missing > 0; --missing) {
+    loop.step();
     const size_t line_end = bytes.find("\r\n", begin);
     if (line_end == kNowhere || line_end == begin) return kNowhere;
     const char type = bytes[begin];

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/long_work.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
@@ -54,8 +55,17 @@ std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments k
   blocked->on_timeout = [reply](Session& waiting) { reply_timeout(waiting, reply); };
   blocked->type = type;
   blocked->command = &context.command;
-  blocked->arguments.assign(context.arguments.begin(), context.arguments.end());
-  for (const std::string_view key : keys) blocked->keys.emplace_back(session.database, key);
+  blocked->arguments.reserve(context.arguments.size());
+  blocked->keys.reserve(keys.size());
+  base::LongLoop loop;
+  for (const std::string_view argument : context.arguments) {
+    blocked->arguments.push_back(base::copy_of_long(argument));
+    loop.step_over(argument.size());
+  }
+  for (const std::string_view key : keys) {
+    blocked->keys.emplace_back(session.database, base::copy_of_long(key));
+    loop.step_over(key.size());
+  }
   return blocked;
 }
 

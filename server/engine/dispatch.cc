@@ -430,7 +430,9 @@ void Dispatch::queue_in_transaction(Session& session, const Command& command,
   }
   QueuedCommand queued{&command, {}};
   queued.arguments.reserve(arguments.size());
+  base::LongLoop loop;
   for (const std::string_view each : arguments) {
+    loop.step_over(each.size());
     queued.arguments.push_back(base::copy_of_long(each));
   }
   session.queued.push_back(std::move(queued));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/long_work.h"
 #include "server/engine/session.h"
 
 namespace kvorum::server {
@@ -10,7 +11,9 @@ using storage::Effect;
 using storage::EffectKind;
 
 void KeyWaiters::add(Session& session, const std::vector<Key>& keys) {
+  base::LongLoop loop;
   for (const Key& key : keys) {
+    loop.step();
     std::vector<Session*>& sessions = waiting_[key];
     const auto place = std::partition_point(sessions.begin(), sessions.end(), [&](Session* other) {
       return other->waits_for->came_us <= session.waits_for->came_us;
@@ -21,7 +24,9 @@ void KeyWaiters::add(Session& session, const std::vector<Key>& keys) {
 }
 
 void KeyWaiters::forget(Session& session, const std::vector<Key>& keys) {
+  base::LongLoop loop;
   for (const Key& key : keys) {
+    loop.step();
     const auto row = waiting_.find(key);
     if (row == waiting_.end()) continue;
     std::erase(row->second, &session);

@@ -355,6 +355,7 @@ bool RecordLog::apply_some(size_t budget) {
     keyspace_->prefetch(records);
     for (const RecordView& record : records) apply(record);
     budget -= std::min(budget, records.size());
+    if (records.size() > 1) base::keep_alive();
     return budget > 0;
   });
   commit_hlc_ = std::max(commit_hlc_, applied_hlc_);
@@ -372,7 +373,7 @@ void RecordLog::apply_effects(const RecordView& record, storage::Inverse& invers
   const Position gate = header.lsn <= commit_.lsn ? Position{} : Position{header.term, header.lsn};
   std::string_view payload = record.payload;
   Effect effect;
-  while (!payload.empty()) {
+  for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
     CHECK(storage::decode_effect(payload, effect));
     events_.applying(effect, header.unix_ms(), gate);
     if (keyspace_->apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/long_work.h"
 #include "server/engine/session.h"
 
 namespace kvorum::server {
@@ -18,7 +19,9 @@ void Transactions::watch(Session& session, int database, std::string_view key) {
 }
 
 void Transactions::unwatch(Session& session) {
+  base::LongLoop loop;
   for (const WatchedKey& key : session.watched) {
+    loop.step();
     const auto row = watchers_.find(key);
     std::erase(row->second, &session);
     if (row->second.empty()) watchers_.erase(row);

@@ -329,7 +329,8 @@ void Keyspace::apply_flush(int database, Inverse& inverse) {
 
 void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inverse) {
   Effect effect;
-  for (base::LongLoop loop; !payload.empty(); loop.step()) {
+  // An effect counts as the elements that it may have.
+  for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
     CHECK(decode_effect(payload, effect)) << "a record that does not decode reached the keyspace";
     apply(effect, stamp, inverse);
   }
@@ -338,7 +339,9 @@ void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inve
 void Keyspace::undo(Inverse&& inverse) {
   // Even if the record changed nothing: a snapshot cut after it contains a record that is gone.
   if (observer_ != nullptr) observer_->undoing();
-  for (; !inverse.steps_.empty(); inverse.steps_.pop_back()) undo_step(inverse.steps_.back());
+  for (base::LongLoop loop; !inverse.steps_.empty(); inverse.steps_.pop_back(), loop.step()) {
+    undo_step(inverse.steps_.back());
+  }
   if (tombstones_ != nullptr) tombstones_->undo(inverse.marks_);
   inverse.memory_bytes_ = 0;
   inverse.marks_ = 0;

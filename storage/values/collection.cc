@@ -24,6 +24,7 @@ Order order_of(ValueType type) {
 }
 
 uint64_t hash_row(std::string_view row, uint64_t seed) {
+  if (row.size() > base::kStretchBytes) base::keep_alive();
   return XXH3_64bits_withSeed(row.data(), row.size(), seed);
 }
 
@@ -33,9 +34,10 @@ void for_each_row(std::string_view rows, RowTail tail, Visit visit) {
   const char* at = rows.data();
   const char* const end = at + rows.size();
   base::LongLoop loop;
-  for (Row row; at < end; loop.step()) {
+  for (Row row; at < end;) {
     const char* next = load_row(at, tail, row);
     visit(std::string_view(at, static_cast<size_t>(next - at)));
+    loop.step_over(static_cast<size_t>(next - at));
     at = next;
   }
 }
@@ -308,11 +310,12 @@ void Collection::change(std::string_view change, std::string* undo) {
 }
 
 void Collection::undo(std::string_view steps) {
-  while (!steps.empty()) {
+  for (base::LongLoop loop; !steps.empty();) {
     steps.remove_suffix(sizeof(uint32_t));
     const auto length = load_little_endian<uint32_t>(steps.data() + steps.size());
     change(steps.substr(steps.size() - length), nullptr);
     steps.remove_suffix(length);
+    loop.step_over(length);
   }
 }
 
@@ -359,8 +362,10 @@ RowsHash Collection::sum_from(uint64_t rank, uint64_t rows) const {
   RowsHash result;
   uint64_t factor = 1;
   base::LongLoop loop;
-  for (Place place = rows_.at_rank(rank); result.rows < rows; place.next(), loop.step()) {
-    add_to_sum(hash_row(place.bytes(), seed_), factor, result);
+  for (Place place = rows_.at_rank(rank); result.rows < rows; place.next()) {
+    const std::string_view row = place.bytes();
+    add_to_sum(hash_row(row, seed_), factor, result);
+    loop.step_over(row.size());
   }
   return result;
 }

@@ -1,9 +1,10 @@
 // Commands that change fields of a hash.
 #include <charconv>
 #include <cmath>
-#include <set>
 #include <string_view>
 
+#include "absl/container/flat_hash_set.h"
+#include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/hash/handlers.h"
 #include "server/engine/arguments.h"
@@ -24,9 +25,12 @@ int64_t set_fields(CommandContext& context, const Entry* entry) {
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
   const resp::Arguments pairs = context.arguments.subspan(2);
-  std::set<std::string_view> seen;
+  absl::flat_hash_set<std::string_view> seen;
+  if (pairs.size() > 2) seen.reserve(pairs.size() / 2);
   int64_t added = 0;
+  base::LongLoop loop;
   for (size_t i = 0; i < pairs.size(); i += 2) {
+    loop.step();
     const bool is_new =
         fields.find(pairs[i]).at_end() && (pairs.size() == 2 || seen.insert(pairs[i]).second);
     edit.put({.name = pairs[i], .value = pairs[i + 1]}, is_new);
@@ -132,8 +136,11 @@ void hdel_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
-  std::set<std::string_view> taken;
+  absl::flat_hash_set<std::string_view> taken;
+  taken.reserve(context.arguments.size() - 2);
+  base::LongLoop loop;
   for (const std::string_view field : context.arguments.subspan(2)) {
+    loop.step_over(field.size());
     if (!fields.find(field).at_end() && taken.insert(field).second) edit.take(field);
   }
   edit.make(CollectionEvent::kHashDelete);

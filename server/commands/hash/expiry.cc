@@ -1,9 +1,9 @@
 // Commands that set, read and remove the expiry of hash fields. Fields that are due are gone when
 // the key has been looked up (KeyAccess).
 #include <optional>
-#include <set>
 #include <string_view>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/hash/field_arguments.h"
@@ -39,7 +39,9 @@ class FieldExpiryEdit {
       : fields_(elements_by_name(context, entry, ValueType::kHash)),
         edit_(context, context.arguments[1], entry, ValueType::kHash),
         expiry_ms_(expiry_ms),
-        deletes_(expiry_ms != 0 && expiry_ms <= context.node.clock().now_ms()) {}
+        deletes_(expiry_ms != 0 && expiry_ms <= context.node.clock().now_ms()) {
+    changed_.reserve(context.arguments.size());
+  }
 
   [[nodiscard]] bool deletes() const { return deletes_; }
   // The field with the changes so far, as a command may name it twice.
@@ -68,7 +70,7 @@ class FieldExpiryEdit {
   CollectionEdit edit_;
   const ExpiryMs expiry_ms_;
   const bool deletes_;
-  std::set<std::string_view> changed_;
+  absl::flat_hash_set<std::string_view> changed_;
   base::LongLoop loop_;
 };
 
@@ -251,7 +253,8 @@ void hsetex_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
-  std::set<std::string_view> added;
+  absl::flat_hash_set<std::string_view> added;
+  added.reserve(options.fields.size() / 2);
   base::LongLoop loop;
   for (size_t i = 0; i < options.fields.size(); i += 2) {
     Row field{.name = options.fields[i],

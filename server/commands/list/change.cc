@@ -30,7 +30,9 @@ std::vector<ListRange> find_equal(const Elements& elements, int64_t count,
   const ListEnd from = count < 0 ? ListEnd::kRight : ListEnd::kLeft;
   auto left = static_cast<uint64_t>(count);
   if (count < 0) left = uint64_t{0} - left;
+  base::LongLoop loop;
   visit_range(elements, {0, elements.size()}, from, [&](uint64_t rank, std::string_view element) {
+    loop.step_over(wanted.size());
     if (element != wanted) return true;
     if (!found.empty() && found.back().end() == rank) {
       ++found.back().count;

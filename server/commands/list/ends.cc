@@ -107,7 +107,9 @@ bool read_list_end(CommandContext& context, std::string_view word, ListEnd& end)
 }  // namespace
 
 bool pop_elements(CommandContext& context, const ListPop& pop) {
+  base::LongLoop loop;
   for (const std::string_view key : pop.keys) {
+    loop.step();
     const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
     if (refuse_other_type(context, entry, ValueType::kList)) return true;
     if (entry == nullptr) continue;

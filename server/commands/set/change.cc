@@ -27,7 +27,7 @@ int64_t for_each_named_member(const Elements& members, resp::Arguments names, bo
   int64_t count = 0;
   base::LongLoop loop;
   for (const std::string_view name : names) {
-    loop.step();
+    loop.step_over(name.size());
     if (members.find(name).at_end() == present) continue;
     if (names.size() > 1 && !seen.insert(name).second) continue;
     visit(name);

@@ -1,11 +1,11 @@
 // Commands that add members to a sorted set, change scores or take members out.
 #include <cmath>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/sorted_set/handlers.h"
@@ -70,10 +70,12 @@ std::string_view error_in(const AddOptions& options, size_t words) {
 // What ZADD does to one sorted set.
 class Adder {
  public:
-  Adder(CommandContext& context, const Entry* entry, const AddOptions& options)
+  Adder(CommandContext& context, const Entry* entry, const AddOptions& options, size_t members)
       : options_(options),
         members_(elements_by_name(context, entry, ValueType::kSortedSet)),
-        edit_(context, context.arguments[1], entry, ValueType::kSortedSet) {}
+        edit_(context, context.arguments[1], entry, ValueType::kSortedSet) {
+    if (members > 1) scores_.reserve(members);
+  }
 
   // `others`: more members are added, perhaps this one again. False if the new score is no number.
   bool add(double score, std::string_view name, bool others) {
@@ -124,13 +126,13 @@ void add_members(CommandContext& context, AddOptions options) {
     return context.reply.error(error);
   }
   std::vector<double> scores(pairs.size() / 2);
-  for (size_t i = 0; i < scores.size(); ++i) {
+  base::LongLoop loop;
+  for (size_t i = 0; i < scores.size(); ++i, loop.step()) {
     if (!read_double(context, pairs[2 * i], scores[i])) return;
   }
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
-  Adder adder(context, entry, options);
-  base::LongLoop loop;
+  Adder adder(context, entry, options, scores.size());
   for (size_t i = 0; i < scores.size(); ++i, loop.step()) {
     if (!adder.add(scores[i], pairs[2 * i + 1], scores.size() > 1)) {
       return context.reply.error("ERR resulting score is not a number (NaN)");
@@ -174,8 +176,11 @@ void zrem_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
   const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
-  std::set<std::string_view> taken;
+  absl::flat_hash_set<std::string_view> taken;
+  taken.reserve(context.arguments.size() - 2);
+  base::LongLoop loop;
   for (const std::string_view name : context.arguments.subspan(2)) {
+    loop.step_over(name.size());
     if (!members.find(name).at_end() && taken.insert(name).second) edit.take(name);
   }
   edit.make(CollectionEvent::kSortedSetRemove);

@@ -80,7 +80,9 @@ bool read_pop_request(CommandContext& context, size_t first, PopRequest& request
 }
 
 bool pop_members(CommandContext& context, const PopRequest& request) {
+  base::LongLoop loop;
   for (const std::string_view key : request.keys) {
+    loop.step();
     const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
     if (refuse_other_type(context, entry, ValueType::kSortedSet)) return true;
     if (entry == nullptr) continue;

@@ -46,6 +46,7 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     CommandContext inner{context.node,  context.keys, context.session,
                          *each.command, arguments,    context.session.writer()};
     context.node.dispatch().call(inner);
+    base::keep_alive();  // many commands add up, even if none is long enough to call it
   }
   context.session.executes_transaction = false;
 }

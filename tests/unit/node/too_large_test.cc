@@ -110,6 +110,21 @@ TEST_F(TooLarge, RepliesThatRepeatValuesEndAtTheLimit) {
   EXPECT_GT(run({"SMEMBERS", "set"}).size(), 2 * element.size());
 }
 
+TEST_F(TooLarge, EntriesThatDoNotFitIntoTheReplyAreNotDelivered) {
+  run({"XADD", "stream", "1-1", "field", element});
+  run({"XGROUP", "CREATE", "stream", "group", "0"});
+  const auto ten_times = [](const Words& words, const char* first_id) {
+    return repeated(repeated(repeated(words, {"stream"}, 10), {first_id}, 1), {"0"}, 9);
+  };
+  expect_refused(ten_times({"XREAD", "STREAMS"}, "0"), "max-reply-bytes");
+  expect_refused(ten_times({"XREADGROUP", "GROUP", "group", "ann", "STREAMS"}, ">"),
+                 "max-reply-bytes");
+  run({"XREADGROUP", "GROUP", "group", "ann", "STREAMS", "stream", ">"});
+  expect_refused(repeated({"XCLAIM", "stream", "group", "bob", "0"}, {"1-1"}, 10),
+                 "max-reply-bytes");
+  expect_log_goes_on();
+}
+
 TEST_F(TooLarge, EarlierRepliesOfAPipelineDoNotCount) {
   for (int i = 0; i < 3; ++i) execute(*client, {"GET", "string"});
   EXPECT_TRUE(run({"MGET", "absent"}).ends_with("*1\r\n$-1\r\n"));
