@@ -91,7 +91,9 @@ bool CollectionEdit::outgrows() const {
 
 void CollectionEdit::make(storage::CollectionEvent event) {
   if (change_.empty()) return;
-  const uint64_t bytes = entry_ == nullptr ? 0 : entry_->value_bytes();
+  // A collection that is at the limit can still shrink.
+  const bool takes = change_.front() == static_cast<char>(storage::CollectionChange::kTake);
+  const uint64_t bytes = entry_ == nullptr || takes ? 0 : entry_->value_bytes();
   if (refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) return;
   context_.keys.change_collection({.kind = storage::EffectKind::kChange,
                                    .database = static_cast<uint8_t>(context_.session.database),
