@@ -21,8 +21,8 @@ namespace {
 
 // The size of an entry's block in a snapshot has 32 bits.
 constexpr uint64_t kMaxValueBytes = uint64_t{3} << 30;
-constexpr std::array<std::string_view, 5> kTypeNames = {"strings", "hashes", "sets", "lists",
-                                                        "sorted sets"};
+constexpr std::array<std::string_view, 6> kTypeNames = {"strings", "hashes",      "sets",
+                                                        "lists",   "sorted sets", "streams"};
 // Behind the founding record, which is the first of every cluster. With the same position as that
 // one, the other nodes would seem to have the snapshot already.
 constexpr storage::Position kCut = {storage::Term{1}, storage::Lsn{2}};
@@ -44,6 +44,11 @@ class Import {
 
  private:
   absl::Status add(storage::RdbKey& key);
+  bool has_expired(storage::ExpiryMs expiry_ms) const {
+    return expiry_ms != 0 && static_cast<uint64_t>(expiry_ms) <= options_.now_ms;
+  }
+  // The rows of a hash without the fields that have expired, or with them for good.
+  std::string settle_expired_fields(std::string_view rows);
   void note_unsupported(const std::string& what, const storage::RdbKey& key);
   absl::Status check_all_supported() const;
 
@@ -84,7 +89,8 @@ absl::Status Import::add(storage::RdbKey& key) {
   const bool is_string = key.value.type == storage::ValueType::kString;
   if (!is_string && key.value.bytes.empty()) return absl::OkStatus();  // Redis skips it, too
   ImportReport::Database& database = report_.databases[key.database];
-  if (key.expiry_ms != 0 && static_cast<uint64_t>(key.expiry_ms) <= options_.now_ms) {
+  if (key.value.fields_expire) key.value.bytes = settle_expired_fields(key.value.bytes);
+  if (has_expired(key.expiry_ms) || (key.value.fields_expire && key.value.bytes.empty())) {
     if (!options_.keep_expired) {
       ++database.expired;
       return absl::OkStatus();
@@ -98,20 +104,35 @@ absl::Status Import::add(storage::RdbKey& key) {
 
   const auto number = static_cast<uint8_t>(key.database);
   if (keyspace_.find(number, key.name) != nullptr) {
-    return absl::DataLossError(base::concat(options_.file, ": has the key ", quoted(key.name),
+    return absl::DataLossError(base::concat(options_.file, ": offset ", key.offset,
+                                            ": has the key ", quoted(key.name),
                                             " twice in database ", key.database));
   }
+  const bool has_two_encodings = !is_string && key.value.type != storage::ValueType::kList &&
+                                 key.value.type != storage::ValueType::kStream;
   storage::Inverse inverse;
-  keyspace_.apply(
-      {.kind = storage::EffectKind::kSet,
-       .database = number,
-       .type = key.value.type,
-       .raw = !is_string && !key.value.packed && key.value.type != storage::ValueType::kList,
-       .key = key.name,
-       .value = key.value.bytes,
-       .expiry_ms = key.expiry_ms},
-      stamp_, inverse);
+  keyspace_.apply({.kind = storage::EffectKind::kSet,
+                   .database = number,
+                   .type = key.value.type,
+                   .raw = has_two_encodings && !key.value.packed,
+                   .key = key.name,
+                   .value = key.value.bytes,
+                   .expiry_ms = key.expiry_ms},
+                  stamp_, inverse);
   return absl::OkStatus();
+}
+
+std::string Import::settle_expired_fields(std::string_view rows) {
+  std::string kept;
+  for (storage::Row field; storage::take_row(rows, storage::RowTail::kValue, field);) {
+    if (has_expired(field.expiry_ms)) {
+      ++(options_.keep_expired ? report_.kept_expired_fields : report_.expired_fields);
+      if (!options_.keep_expired) continue;
+      field.expiry_ms = 0;
+    }
+    storage::append_row(field, storage::RowTail::kValue, kept);
+  }
+  return kept;
 }
 
 void Import::note_unsupported(const std::string& what, const storage::RdbKey& key) {
@@ -178,6 +199,10 @@ std::string ImportReport::text() const {
   for (size_t i = 0; i < types.size(); ++i) {
     if (types[i] > 0) text += base::concat("\n  ", kTypeNames[i], ": ", types[i]);
   }
+  if (expired_fields > 0) text += base::concat("\nleft out: expired hash fields: ", expired_fields);
+  if (kept_expired_fields > 0) {
+    text += base::concat("\nkept: expired hash fields: ", kept_expired_fields);
+  }
   for (const auto& [what, found] : unsupported) {
     text += base::concat("\nnot supported: ", what, ": ", found.keys, " keys, the first is ",
                          found.first);
@@ -200,7 +225,8 @@ std::string ImportReport::json(const absl::Status& status) const {
   object.text("server", facts.server).number("format", facts.version.number);
   object.number("saved_s", facts.saved_s).flag("unchecked", facts.unchecked);
   object.flag("aof_base", facts.aof_base).number("keys", keys());
-  object.number("kept_expired", kept_expired);
+  object.number("kept_expired", kept_expired).number("expired_fields", expired_fields);
+  object.number("kept_expired_fields", kept_expired_fields);
   std::vector<std::string> list;
   for (const auto& [number, database] : databases) {
     list.push_back(JsonObject()

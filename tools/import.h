@@ -22,7 +22,7 @@ struct ImportOptions {
   std::string to;
   bool dry_run = false;           // reads and counts everything, and writes nothing
   bool skip_unsupported = false;  // imports the rest
-  // Keys that have expired stay, for good. Otherwise they are left out.
+  // Keys and hash fields that have expired stay, for good. Otherwise they are left out.
   bool keep_expired = false;
   uint64_t now_ms = 0;
   // Of the new cluster; random.
@@ -41,10 +41,12 @@ struct ImportReport {
   };
 
   storage::RdbFacts facts;
-  uint64_t kept_expired = 0;  // of all databases
+  uint64_t kept_expired = 0;    // of all databases
+  uint64_t expired_fields = 0;  // of hashes, left out
+  uint64_t kept_expired_fields = 0;
   std::map<uint64_t, Database> databases;
-  std::array<uint64_t, 5> types{};                 // by storage::ValueType
-  std::map<std::string, Unsupported> unsupported;  // "a stream"
+  std::array<uint64_t, 6> types{};                 // by storage::ValueType
+  std::map<std::string, Unsupported> unsupported;  // "an array"
   uint64_t snapshot_bytes = 0;                     // 0: nothing was written
 
   [[nodiscard]] uint64_t keys() const;

@@ -1,10 +1,11 @@
 """Values travel between the servers: what DUMP of one answers, RESTORE of the other takes.
 
-Each goes from redis-server to the subject and back, and has to be the same in the end.
+Each goes from redis-server to the subject and back, and has to be the same at each stop.
 """
 
 from typing import Callable, Dict, List, Optional
 
+from differential.contents import contents, difference
 from harness.connection import Connection
 from harness.player import Player
 from harness.report import Report
@@ -30,29 +31,42 @@ VALUES: Dict[str, List] = {
     "set-long": ["SADD", KEY, *many(20_000, lambda i: [f"member{i}"])],
     "hash": ["HSET", KEY, "field", "value", 5, -6, "", ""],
     "hash-long": ["HSET", KEY, *many(20_000, lambda i: [f"field{i}", i])],
+    "bitmap": ["SETBIT", KEY, 70_000, 1],
+    "hyperloglog": ["PFADD", KEY, "a", "b"],
+    "geo": ["GEOADD", KEY, 10.75, 59.91, "oslo"],
     "sorted-set": ["ZADD", KEY, 1, "a", -0.1, "b", "inf", "c", "-inf", 7, 1e300, "d"],
     "sorted-set-long": ["ZADD", KEY, *many(20_000, lambda i: [i / 3, f"member{i}"])],
 }
 
-READ = {
-    b"string": ["GET", KEY],
-    b"list": ["LRANGE", KEY, 0, -1],
-    b"set": ["SMEMBERS", KEY],
-    b"hash": ["HGETALL", KEY],
-    b"zset": ["ZRANGE", KEY, 0, -1, "WITHSCORES"],
+LAST = 2**64 - 1
+ENTRIES = [f"XADD {KEY} {i // 3 + 1}-{i % 3} f{i % 7 // 5} {(-3) ** (i % 45)}" for i in range(250)]
+GROUPS = [
+    f"XGROUP CREATE {KEY} busy 0",
+    f"XGROUP CREATE {KEY} ahead 999",
+    f"XGROUP CREATECONSUMER {KEY} busy idle",
+    f"XREADGROUP GROUP busy ann COUNT 5 STREAMS {KEY} >",
+    f"XREADGROUP GROUP busy bob STREAMS {KEY} >",
+    f"XCLAIM {KEY} busy bob 0 1-1 RETRYCOUNT 70000",
+    f"XACK {KEY} busy 1-2",
+]
+STREAMS = {
+    "stream": ENTRIES + GROUPS,
+    "stream-with-gaps": ENTRIES + GROUPS + [f"XTRIM {KEY} MAXLEN 140", f"XDEL {KEY} 50-1 84-0"],
+    "stream-empty": [f"XGROUP CREATE {KEY} group $ MKSTREAM"],
+    "stream-set-back": ENTRIES[:9] + GROUPS + [f"XDEL {KEY} 3-1 3-2", f"XSETID {KEY} 3-0"],
+    "stream-of-extreme-ids": [f"XADD {KEY} {at} f v f w" for at in (f"0-{LAST}", LAST, "*")],
+    "stream-of-long-values": [
+        f"XADD {KEY} * f {'x' * size}" for size in (63, 64, 125, 126, 4095, 4096, 16_378, 16_379)
+    ],
+    "stream-of-many-fields": [f"XADD {KEY} * " + "f v " * 33_000],
 }
+NAMES = [*VALUES, *STREAMS]
 
 
-def contents(connection: Connection) -> List:
-    """The type and what the key holds, in one order."""
-    kind = connection.command("TYPE", KEY).body
-    reply = connection.command(*READ[kind])
-    words = [child.body for child in reply.children()] or [reply.body]
-    if kind == b"set":
-        words.sort()
-    elif kind == b"hash":
-        words = sorted(zip(words[::2], words[1::2]))
-    return [kind, words]
+def create(connection: Connection, name: str) -> None:
+    for words in [VALUES[name]] if name in VALUES else map(str.split, STREAMS[name]):
+        reply = connection.command(*words)
+        assert not reply.is_error, reply.show()
 
 
 def carry(source: Connection, target: Connection) -> Optional[str]:
@@ -61,12 +75,12 @@ def carry(source: Connection, target: Connection) -> Optional[str]:
     return None if reply.body == b"OK" else f"RESTORE: {reply.show()}"
 
 
-def there_and_back(player: Player, value: List) -> Optional[str]:
+def there_and_back(player: Player, name: str) -> Optional[str]:
     player.start(2)
     reference, subject = (side.connection("a") for side in player.sides)
-    reference.command(*value)
-    before = contents(reference)
-    problem = carry(reference, subject)
+    create(reference, name)
+    before = contents(reference, KEY)
+    problem = carry(reference, subject) or difference(before, contents(subject, KEY))
     if problem:
         return f"to the subject: {problem}"
     for question in (["TYPE", KEY], ["OBJECT", "ENCODING", KEY]):
@@ -74,14 +88,27 @@ def there_and_back(player: Player, value: List) -> Optional[str]:
         if replies[0] != replies[1] and b"embstr" not in replies:
             return f"{question[0]}: {replies[1]!r}, not {replies[0]!r}"
     reference.command("DEL", KEY)
-    problem = carry(subject, reference)
-    if problem:
-        return f"back: {problem}"
-    return None if contents(reference) == before else "the value has changed"
+    problem = carry(subject, reference) or difference(before, contents(reference, KEY))
+    return problem and f"back: {problem}"
+
+
+def migrate(player: Player) -> Optional[str]:
+    """MIGRATE of redis-server sends RESTORE, or RESTORE-ASKING if it is part of a Redis Cluster."""
+    player.start(2)
+    reference, subject = (side.connection("a") for side in player.sides)
+    create(reference, "stream")
+    before = contents(reference, KEY)
+    subject.command("RESTORE-ASKING", "asked", 0, reference.command("DUMP", KEY).body)
+    target = player.subject.endpoint
+    password = ["AUTH", target.password] if target.password else []
+    reply = reference.command("MIGRATE", target.host, target.port, KEY, 0, 60_000, *password)
+    if reply.body != b"OK":
+        return f"MIGRATE: {reply.show()}"
+    moved, asked = (difference(before, contents(subject, key)) for key in (KEY, "asked"))
+    return moved or asked
 
 
 def run(report: Report, player: Player) -> None:
-    for name, value in VALUES.items():
-        report.run(
-            f"differential/exchange/{name}", lambda value=value: there_and_back(player, value)
-        )
+    for name in NAMES:
+        report.run(f"differential/exchange/{name}", lambda name=name: there_and_back(player, name))
+    report.run("differential/exchange/migrate", lambda: migrate(player))

@@ -7,14 +7,24 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import List, Optional
+from typing import Optional
 
-from differential.exchange_test import KEY, VALUES, carry, contents
+from differential.contents import READ, contents, difference
+from differential.exchange_test import KEY, NAMES, create
+from harness.connection import Connection
 from harness.report import Report
-from harness.servers import Endpoint, StartedServer
+from harness.servers import Endpoint, ServerFailure, StartedServer
 
+SAVED = Path(__file__).with_name("saved")  # by other versions, see `record` there
 LIVES_MS = 1_000_000
 EXPIRES_AFTER_S = 1.0  # the file is saved before that, and read later
+
+
+def save_file(connection: Connection) -> Path:
+    connection.command("SAVE")
+    names = ("dir", "dbfilename")
+    values = [connection.command("CONFIG", "GET", name).children()[1].body for name in names]
+    return Path(values[0].decode(), values[1].decode())
 
 
 def save(reference: Endpoint) -> Path:
@@ -22,22 +32,19 @@ def save(reference: Endpoint) -> Path:
     connection = reference.connect()
     connection.command("FLUSHALL")
     connection.command("SELECT", 1)
-    for name, value in VALUES.items():
-        connection.command(*value)
+    for name in NAMES:
+        create(connection, name)
         connection.command("RENAME", KEY, name)
     connection.command("SELECT", 0)
     connection.command("SET", "expires", "later", "PX", LIVES_MS)
     connection.command("SET", "expired", "x", "PX", int(EXPIRES_AFTER_S * 1000))
-    connection.command("SAVE")
-    names = ("dir", "dbfilename")
-    values = [connection.command("CONFIG", "GET", name).children()[1].body for name in names]
+    file = save_file(connection)
     connection.close()
     time.sleep(EXPIRES_AFTER_S)
-    return Path(values[0].decode(), values[1].decode())
+    return file
 
 
 def compare(reference: Endpoint, subject: Endpoint) -> Optional[str]:
-    """Takes every value back to redis-server, to look at it there."""
     ours, theirs = subject.connect(), reference.connect()
     left_ms = int(ours.command("PTTL", "expires").body)
     if not 0 < left_ms <= LIVES_MS:
@@ -46,37 +53,59 @@ def compare(reference: Endpoint, subject: Endpoint) -> Optional[str]:
         return "the expired key is there"
     ours.command("SELECT", 1)
     theirs.command("SELECT", 1)
-    for name in VALUES:
-        ours.command("RENAME", name, KEY)
-        theirs.command("RENAME", name, KEY)
-        expected = contents(theirs)
-        problem = carry(ours, theirs)
-        if problem or contents(theirs) != expected:
-            return f"{name}: {problem or 'the value has changed'}"
+    for name in NAMES:
+        if problem := difference(contents(theirs, name), contents(ours, name)):
+            return f"{name}: {problem}"
     return None
 
 
-def import_file(reference: Endpoint, server_command: str) -> Optional[str]:
-    file = save(reference)
+@contextlib.contextmanager
+def imported(file: Path, server_command: str, password: Optional[str], *options: str):
+    """What the import reports, and a server on its directory."""
     tool = Path(shlex.split(server_command)[0]).with_name("kvorum-wal")
-    with contextlib.ExitStack() as cleanup:
-        directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory())) / "data"
-        command: List[str] = [str(tool), "--json", "import", str(file), str(directory)]
+    with tempfile.TemporaryDirectory() as parent:
+        directory = f"{parent}/data"
+        command = [str(tool), "--json", "import", str(file), directory, *options]
         result = subprocess.run(command, capture_output=True, text=True, check=False)
         if result.returncode != 0:
-            return f"kvorum-wal import: exit code {result.returncode}\n{result.stderr}"
-        found = json.loads(result.stdout)
+            raise ServerFailure(f"kvorum-wal import: {result.stdout}{result.stderr}")
+        server = StartedServer("imported", server_command.replace("{dir}", directory), password)
+        try:
+            yield json.loads(result.stdout), server.endpoint
+        finally:
+            server.stop()
+
+
+def import_file(reference: Endpoint, server_command: str) -> Optional[str]:
+    with imported(save(reference), server_command, reference.password) as (found, subject):
         expected = [
             {"database": 0, "keys": 1, "expired": 1},
-            {"database": 1, "keys": len(VALUES), "expired": 0},
+            {"database": 1, "keys": len(NAMES), "expired": 0},
         ]
         if found["databases"] != expected:
-            return f"kvorum-wal import: {result.stdout}"
-        command_line = server_command.replace("{dir}", str(directory))
-        server = StartedServer("imported", command_line, reference.password)
-        cleanup.callback(server.stop)
-        return compare(reference, server.endpoint)
+            return f"kvorum-wal import: {found}"
+        return compare(reference, subject)
+
+
+def import_saved(file: Path, server_command: str, password: Optional[str]) -> Optional[str]:
+    recorded = json.loads(file.with_suffix(".json").read_text())
+    keys = [key for key in recorded if recorded[key]["type"].encode() in (*READ, b"stream")]
+    with imported(file, server_command, password, "--skip-unsupported") as (found, subject):
+        skipped = sum(each["keys"] for each in found["unsupported"])
+        if (found["keys"], skipped) != (len(keys), len(recorded) - len(keys)):
+            return f"kvorum-wal import: {found}"
+        ours = subject.connect()
+        for key in keys:
+            ours.command("RESTORE", "copy", 0, ours.command("DUMP", key).body, "REPLACE")
+            for facts in (contents(ours, key), contents(ours, "copy")):
+                known = {name: facts.get(name) for name in recorded[key]}  # older ones say less
+                if problem := difference(recorded[key], known):
+                    return f"{key}: {problem}"
+    return None
 
 
 def run(report: Report, reference: Endpoint, server_command: str) -> None:
     report.run("differential/import-file", lambda: import_file(reference, server_command))
+    for file in sorted(SAVED.glob("*.rdb")):
+        name = f"differential/import-file/{file.stem}"
+        report.run(name, lambda file=file: import_saved(file, server_command, reference.password))

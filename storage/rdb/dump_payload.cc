@@ -4,36 +4,46 @@
 #include "storage/disk/byte_order.h"
 #include "storage/rdb/crc64.h"
 #include "storage/rdb/rdb_input.h"
+#include "storage/rdb/rdb_output.h"
+#include "storage/rdb/rdb_stream.h"
 
 namespace kvorum::storage {
 namespace {
 
-// Redis and Valkey refuse what is newer than they are; all since Redis 5.0 know this one.
-constexpr uint16_t kWrittenVersion = 9;
 constexpr size_t kVersionBytes = sizeof(uint16_t);
 constexpr size_t kChecksumBytes = sizeof(uint64_t);
 
-void append_footer(std::string& payload) {
-  char footer[kVersionBytes + kChecksumBytes];
-  store_little_endian(footer, kWrittenVersion);
-  payload.append(footer, kVersionBytes);
-  store_little_endian(footer, crc64(payload));
-  payload.append(footer, kChecksumBytes);
+// Redis and Valkey refuse what is newer than they are, so this is the oldest that has the type.
+uint16_t oldest_version_with(RdbType type) {
+  if (type == RdbType::kHashWithExpiry) return 12;  // Redis 7.4
+  return type == RdbType::kStream2 ? 10 : 9;        // Redis 7.0, 5.0
 }
 
 }  // namespace
 
+void append_dump_footer(std::string& payload) {
+  append_rdb_number(oldest_version_with(static_cast<RdbType>(payload[0])), payload, kVersionBytes);
+  append_rdb_number(crc64(payload), payload, kChecksumBytes);
+}
+
 std::string dump_string(std::string_view text) {
   std::string payload;
   append_string_value(text, payload);
-  append_footer(payload);
+  append_dump_footer(payload);
   return payload;
 }
 
 std::string dump_collection(ValueType type, const Elements& elements) {
   std::string payload;
   append_collection_value(type, elements, payload);
-  append_footer(payload);
+  append_dump_footer(payload);
+  return payload;
+}
+
+std::string dump_stream(const Stream& stream) {
+  std::string payload;
+  append_stream_value(stream, payload);
+  append_dump_footer(payload);
   return payload;
 }
 
@@ -43,8 +53,9 @@ absl::Status load_dump(std::string_view payload, uint64_t max_bytes, RdbValue& v
   const std::string_view checked = payload.substr(0, payload.size() - kChecksumBytes);
   const std::string_view body = checked.substr(0, checked.size() - kVersionBytes);
   const auto version = load_little_endian<uint16_t>(body.data() + body.size());
-  const RdbDialect dialect = version == kValkeyVersion ? RdbDialect::kValkey : RdbDialect::kRedis;
-  if ((dialect == RdbDialect::kRedis && version > kNewestRedisVersion) ||
+  const bool valkey = version >= kFirstValkeyVersion;
+  const RdbDialect dialect = valkey ? RdbDialect::kValkey : RdbDialect::kRedis;
+  if (version > (valkey ? kNewestValkeyVersion : kNewestRedisVersion) ||
       load_little_endian<uint64_t>(checked.data() + checked.size()) != crc64(checked)) {
     return foreign;
   }

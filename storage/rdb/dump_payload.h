@@ -17,9 +17,14 @@
 
 namespace kvorum::storage {
 
+class Stream;
+
 [[nodiscard]] std::string dump_string(std::string_view text);
 // REQUIRES: as append_collection_value.
 [[nodiscard]] std::string dump_collection(ValueType type, const Elements& elements);
+[[nodiscard]] std::string dump_stream(const Stream& stream);
+// Appends version and checksum to a type and its value.
+void append_dump_footer(std::string& payload);
 
 // kInvalidArgument: the checksum is wrong, or the version is not known. kDataLoss: the value is
 // damaged, larger than `max_bytes`, or a collection without elements. kUnimplemented: it can only

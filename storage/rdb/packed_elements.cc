@@ -126,11 +126,10 @@ bool take_from_listpack(std::string_view& from, Element& element) {
 }
 
 // Behind each element of a listpack is its length, for those who read backwards: seven bits a byte.
-size_t bytes_of_length_behind(size_t length) {
-  if (length < 128) return 1;
-  if (length < 16'383) return 2;
-  if (length < 2'097'151) return 3;
-  return length < 268'435'455 ? 4 : 5;
+// Older servers put a zero in front of 2^14 - 1, 2^21 - 1 and 2^28 - 1, newer ones do not.
+bool take_length_behind(std::string_view& from, size_t length) {
+  std::string_view ignored;
+  return take_bytes(from, varint_size(from.starts_with('\0') ? length + 1 : length), ignored);
 }
 
 bool take_zipmap_length(std::string_view& from, uint32_t& size) {
@@ -172,7 +171,6 @@ bool visit_listpack(std::string_view bytes, VisitElement visit) {
     return false;
   }
   Element element;
-  std::string_view length_behind;
   for (uint64_t count = 0;; ++count) {
     if (bytes.empty()) return false;
     if (static_cast<uint8_t>(bytes.front()) == kEnd) {
@@ -180,8 +178,7 @@ bool visit_listpack(std::string_view bytes, VisitElement visit) {
     }
     const size_t before = bytes.size();
     if (!take_from_listpack(bytes, element)) return false;
-    if (!take_bytes(bytes, bytes_of_length_behind(before - bytes.size()), length_behind) ||
-        !visit(element.text())) {
+    if (!take_length_behind(bytes, before - bytes.size()) || !visit(element.text())) {
       return false;
     }
   }

@@ -14,9 +14,10 @@ struct RdbVersion {
   uint32_t number = 0;
 };
 
-// Redis 7.4 to 8.4, and Valkey 9.0 and 9.1. Valkey before that wrote what Redis 7.2 writes.
-inline constexpr uint32_t kNewestRedisVersion = 12;
-inline constexpr uint32_t kValkeyVersion = 80;
+// Of Redis 8.10, Valkey 9.0 and Valkey 9.2. Valkey before 9.0 wrote what Redis 7.2 writes.
+inline constexpr uint32_t kNewestRedisVersion = 15;
+inline constexpr uint32_t kFirstValkeyVersion = 80;
+inline constexpr uint32_t kNewestValkeyVersion = 81;
 
 enum class RdbType : uint8_t {
   kString = 0,
@@ -45,10 +46,21 @@ enum class RdbType : uint8_t {
   kHashListpackCandidate = 23,
   kHashWithExpiry = 24,
   kHashListpackWithExpiry = 25,
+  kStream4 = 26,
+  kStream5 = 27,
+  kArray = 28,
+  // Hashes whose field names come before the values, or are those of a RdbMark::kFieldNames.
+  kHashNamesThenListpack = 29,
+  kHashListpackOfValues = 30,
+  kHashNamesThenValues = 31,
+  kHashOfValues = 32,
   kValkeyHashWithExpiry = 22,
+  kValkeyPathHash = 23,
 };
 
 enum class RdbMark : uint8_t {
+  kFieldNames = 242,     // that many hashes share. In Valkey: a command, on its way to a replica
+  kKeyMetadata = 243,    // of modules, for the next key. In Valkey: slots that are being moved
   kSlot = 244,           // of Redis: how many keys follow of a cluster's slot
   kFunction = 245,       // a library
   kOldFunction = 246,    // the same, of candidates of Redis 7.0

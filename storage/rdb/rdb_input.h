@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "base/long_work.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/file_system.h"
 
@@ -52,6 +53,16 @@ class RdbInput {
   // Numbers that were written as such come as text, compressed strings as they were.
   [[nodiscard]] bool take_string(std::string_view& text);
   [[nodiscard]] bool skip_string();
+  // A count, then so many items. `take_item` takes one, of at least one byte.
+  template <typename TakeItem>
+  [[nodiscard]] bool take_counted(TakeItem take_item) {
+    uint64_t count = 0;
+    if (!take_length(count)) return false;
+    for (; count > 0; --count, loop_.step()) {
+      if (!take_item()) return false;
+    }
+    return true;
+  }
 
   // Says why what was taken last is refused. False, for the caller to return.
   bool refuse(std::string_view why);
@@ -84,6 +95,7 @@ class RdbInput {
   std::array<char, 12> digits_{};
   std::unique_ptr<char[]> unpacked_;
   size_t unpacked_capacity_ = 0;
+  base::LongLoop loop_;
   absl::Status status_;
 };
 

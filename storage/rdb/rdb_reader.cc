@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::string_view kRedisMagic = "REDIS";
 constexpr std::string_view kValkeyMagic = "VALKEY";
-constexpr size_t kHeaderBytes = 9;  // the magic and digits
+constexpr std::string_view kCompressedMagic = "VCS";  // Valkey 9.2
+constexpr size_t kHeaderBytes = 9;                    // the magic and digits
 constexpr uint32_t kFirstVersionWithChecksum = 5;
 constexpr uint8_t kFirstMark = 240;
 constexpr size_t kMaxShownBytes = 100;  // of a key
@@ -47,6 +48,10 @@ absl::Status RdbReader::error(std::string_view where) const {
 absl::Status RdbReader::read_version() {
   std::string_view header;
   if (input_.remaining() >= kHeaderBytes && !input_.take(kHeaderBytes, header)) return error();
+  if (header.starts_with(kCompressedMagic)) {
+    return absl::FailedPreconditionError(base::concat(
+        path_, ": compressed as a whole; save it again after CONFIG SET rdbcompression yes"));
+  }
   const bool valkey = header.starts_with(kValkeyMagic);
   if (!valkey && !header.starts_with(kRedisMagic)) {
     return absl::FailedPreconditionError(
@@ -59,7 +64,7 @@ absl::Status RdbReader::read_version() {
   }
   facts_.version = {valkey ? RdbDialect::kValkey : RdbDialect::kRedis, *number};
   facts_.server = valkey ? "Valkey" : "Redis";
-  const uint32_t newest = valkey ? kValkeyVersion : kNewestRedisVersion;
+  const uint32_t newest = valkey ? kNewestValkeyVersion : kNewestRedisVersion;
   if (*number <= newest) return absl::OkStatus();
   return absl::FailedPreconditionError(base::concat(path_, ": of a newer ", facts_.server,
                                                     " (format ", *number,
@@ -76,11 +81,13 @@ absl::StatusOr<bool> RdbReader::next(uint64_t max_value_bytes, RdbKey& key) {
       if (mark == RdbMark::kEnd) return false;
       continue;
     }
+    key.offset = input_.offset();
     std::string_view name;
     if (!input_.take_string(name)) break;
     key.name = name;
     key.database = database_;
-    if (take_value(input_, type, facts_.version.dialect, max_value_bytes, key.value)) return true;
+    if (take_value(input_, type, facts_.version.dialect, max_value_bytes, key.value, field_names_))
+      return true;
     return error(base::concat(", in the value of the key \"",
                               absl::CHexEscape(key.name.substr(0, kMaxShownBytes)), "\""));
   }
@@ -89,7 +96,16 @@ absl::StatusOr<bool> RdbReader::next(uint64_t max_value_bytes, RdbKey& key) {
 
 bool RdbReader::take_mark(RdbMark mark, RdbKey& key) {
   uint64_t ignored = 0;
+  const bool valkey = facts_.version.dialect == RdbDialect::kValkey;
   switch (mark) {
+    case RdbMark::kFieldNames:
+      if (valkey) return input_.refuse("commands between the keys; use a file that SAVE has made");
+      return take_field_names(input_, field_names_);
+    case RdbMark::kKeyMetadata:
+      // Some keys would be half of a copy of what another node owns.
+      if (valkey) return input_.refuse("saved while slots were being moved; save it again");
+      ++facts_.module_parts;
+      return skip_key_metadata(input_);
     case RdbMark::kSlot:
       return input_.take_length(ignored) && input_.take_length(ignored) &&
              input_.take_length(ignored);

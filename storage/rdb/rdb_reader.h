@@ -31,6 +31,7 @@ struct RdbFacts {
 };
 
 struct RdbKey {
+  uint64_t offset = 0;  // of its name
   uint64_t database = 0;
   std::string name;
   ExpiryMs expiry_ms = 0;  // 0: none
@@ -63,6 +64,7 @@ class RdbReader {
   const std::string path_;
   RdbInput input_;
   RdbFacts facts_;
+  RdbFieldNames field_names_;
   uint64_t database_ = 0;
 };
 

@@ -7,41 +7,12 @@
 namespace kvorum::storage {
 namespace {
 
-constexpr uint64_t kStreamIdBytes = 16;
-constexpr uint64_t kTimeBytes = 8;
-
 bool skip_lengths(RdbInput& input, int count) {
   uint64_t ignored = 0;
   for (int i = 0; i < count; ++i) {
     if (!input.take_length(ignored)) return false;
   }
   return true;
-}
-
-// Calls skip() as often as the number in front of the items says.
-template <typename Skip>
-bool skip_counted(RdbInput& input, Skip skip) {
-  uint64_t count = 0;
-  if (!input.take_length(count)) return false;
-  base::LongLoop loop;
-  for (uint64_t i = 0; i < count; ++i, loop.step()) {
-    if (!skip()) return false;
-  }
-  return true;
-}
-
-// Entries that were delivered and not acknowledged, then the consumers, each with its own of them.
-bool skip_group(RdbInput& input, RdbType type) {
-  const auto pending = [&input] {
-    return input.skip(kStreamIdBytes + kTimeBytes) && skip_lengths(input, 1);
-  };
-  const auto consumer = [&] {
-    return input.skip_string() &&
-           input.skip(type == RdbType::kStream3 ? 2 * kTimeBytes : kTimeBytes) &&
-           skip_counted(input, [&input] { return input.skip(kStreamIdBytes); });
-  };
-  return input.skip_string() && skip_lengths(input, type == RdbType::kStream ? 2 : 3) &&
-         skip_counted(input, pending) && skip_counted(input, consumer);
 }
 
 // Nine characters of six bits, and ten bits of version.
@@ -85,11 +56,38 @@ bool skip_module_parts(RdbInput& input) {
 
 }  // namespace
 
-bool skip_stream(RdbInput& input, RdbType type) {
-  // Nodes of entries; then the length and IDs; then the groups.
-  return skip_counted(input, [&input] { return input.skip_string() && input.skip_string(); }) &&
-         skip_lengths(input, type == RdbType::kStream ? 3 : 8) &&
-         skip_counted(input, [&] { return skip_group(input, type); });
+bool skip_stream_producers(RdbInput& input) {
+  const auto entry = [&input] { return input.skip_string() && skip_lengths(input, 2); };
+  const auto producer = [&] { return input.skip_string() && input.take_counted(entry); };
+  // Between two limits and two counters.
+  return skip_lengths(input, 2) && input.take_counted(producer) && skip_lengths(input, 2);
+}
+
+bool skip_array(RdbInput& input) {
+  enum Kind : uint8_t { kLongText, kInteger, kReal, kShortText };
+  uint64_t count = 0;
+  uint64_t has_cursor = 0;
+  if (!input.take_length(count) || !input.take_length(has_cursor)) return false;
+  if (has_cursor != 0 && !skip_lengths(input, 1)) return false;
+  for (base::LongLoop loop; count > 0; --count, loop.step()) {
+    uint64_t index = 0;
+    uint64_t kind = 0;
+    if (!input.take_length(index) || !input.take_length(kind)) return false;
+    if (kind > kShortText) return input.refuse("an array's element of no known kind");
+    const bool is_number = kind == kInteger || kind == kReal;
+    if (!(is_number ? input.skip(sizeof(uint64_t)) : input.skip_string())) return false;
+  }
+  return true;
+}
+
+bool skip_path_hash(RdbInput& input) {
+  const auto field = [&input] { return input.skip_string() && input.skip_string(); };
+  return input.take_counted([&] { return input.skip_string() && input.take_counted(field); });
+}
+
+bool skip_key_metadata(RdbInput& input) {
+  constexpr uint64_t kClassBytes = 4;
+  return input.take_counted([&] { return input.skip(kClassBytes) && skip_module_parts(input); });
 }
 
 bool skip_module_value(RdbInput& input, std::string& type) {

@@ -10,7 +10,12 @@
 
 namespace kvorum::storage {
 
-[[nodiscard]] bool skip_stream(RdbInput& input, RdbType type);
+// By which Redis 8.6 recognizes an XADD that is repeated.
+[[nodiscard]] bool skip_stream_producers(RdbInput& input);
+[[nodiscard]] bool skip_array(RdbInput& input);      // Redis 8.8
+[[nodiscard]] bool skip_path_hash(RdbInput& input);  // Valkey 9.2
+// What modules have attached to a key.
+[[nodiscard]] bool skip_key_metadata(RdbInput& input);
 // `type`: the name that the module gives to such values.
 [[nodiscard]] bool skip_module_value(RdbInput& input, std::string& type);
 // What a module has saved besides its values.

@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <bit>
 #include <cstddef>
+#include <utility>
 
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
-#include "storage/disk/byte_order.h"
 #include "storage/rdb/packed_elements.h"
+#include "storage/rdb/rdb_output.h"
 #include "storage/rdb/rdb_skip.h"
+#include "storage/rdb/rdb_stream.h"
 #include "storage/rdb/row_builder.h"
 
 namespace kvorum::storage {
@@ -52,9 +54,15 @@ class CollectionReader {
   // `relative`: expiries are counted from the first of them, and 1 stands for that.
   bool read_hash_with_expiry(bool relative);
   bool read_hash_listpack_with_expiry(bool has_first_expiry);
+  // Hashes of which only the values follow, as strings or `packed` in a listpack. `names`: rows.
+  bool read_values(std::string_view names, bool packed);
+  bool read_values_for_shared_names(const RdbFieldNames& shared, bool packed);
 
  private:
   bool finish();
+  bool add_value(std::string_view& names, std::string_view value);
+  template <typename NamesOf>
+  bool read_packed_values(NamesOf names_of);
   bool unpack(VisitPacked visit);
   template <typename Read>
   bool read_counted(Read read);
@@ -70,19 +78,13 @@ bool CollectionReader::finish() {
   if (!rows_.finish()) return input_.refuse(rows_.wrong());
   value_.type = type_;
   value_.bytes = rows_.take_rows();
-  if (rows_.any_expiry()) value_.unsupported = "a hash with fields that expire";
+  value_.fields_expire = rows_.any_expiry();
   return true;
 }
 
 template <typename Read>
 bool CollectionReader::read_counted(Read read) {
-  uint64_t count = 0;
-  if (!input_.take_length(count)) return false;
-  base::LongLoop loop;
-  for (uint64_t i = 0; i < count; ++i, loop.step()) {
-    if (!read()) return input_.refuse(rows_.wrong());
-  }
-  return true;
+  return input_.take_counted(read) || input_.refuse(rows_.wrong());
 }
 
 bool CollectionReader::read_plain() {
@@ -191,17 +193,70 @@ bool CollectionReader::read_hash_listpack_with_expiry(bool has_first_expiry) {
   return unpack(visit_listpack) && finish();
 }
 
+bool CollectionReader::add_value(std::string_view& names, std::string_view value) {
+  Row field;
+  if (!take_row(names, RowTail::kNothing, field)) return input_.refuse("a value without a field");
+  field.value = value;
+  return rows_.add_row(field) || input_.refuse(rows_.wrong());
+}
+
+// The listpack begins with the number of the names; `names_of` gives them.
+template <typename NamesOf>
+bool CollectionReader::read_packed_values(NamesOf names_of) {
+  std::string_view packed;
+  if (!input_.take_string(packed)) return false;
+  std::string_view names;
+  bool first = true;
+  base::LongLoop loop;
+  const bool sound = visit_listpack(packed, [&](std::string_view element) {
+    loop.step();
+    if (!std::exchange(first, false)) return add_value(names, element);
+    names = names_of(base::parse_integer<uint64_t>(element).value_or(UINT64_MAX));
+    return !names.empty();
+  });
+  value_.packed = true;
+  return sound && !first && names.empty() ? finish() : input_.refuse("a damaged collection");
+}
+
+bool CollectionReader::read_values(std::string_view names, bool packed) {
+  if (names.empty()) return input_.refuse("a hash without field names");
+  if (packed) return read_packed_values([names](uint64_t) { return names; });
+  std::string_view text;
+  for (base::LongLoop loop; !names.empty(); loop.step()) {
+    if (!input_.take_string(text) || !add_value(names, text)) return false;
+  }
+  return finish();
+}
+
+bool CollectionReader::read_values_for_shared_names(const RdbFieldNames& shared, bool packed) {
+  const auto names_of = [&shared](uint64_t number) {
+    const auto found = shared.find(number);
+    return found == shared.end() ? std::string_view() : std::string_view(found->second);
+  };
+  if (packed) return read_packed_values(names_of);
+  uint64_t number = 0;
+  return input_.take_length(number) && read_values(names_of(number), packed);
+}
+
+bool take_names_then_values(RdbInput& input, RdbType type, uint64_t max_bytes, RdbValue& value) {
+  constexpr uint64_t kInListpack = 0;
+  constexpr uint64_t kOneByOne = 1;
+  uint64_t form = 0;
+  if (!input.take_length(form)) return false;
+  if (form > kOneByOne) return input.refuse("field names in no known form");
+  RdbValue names;
+  CollectionReader reader(input, ValueType::kSet, max_bytes, names);
+  return (form == kInListpack ? reader.read_packed(visit_listpack) : reader.read_plain()) &&
+         CollectionReader(input, ValueType::kHash, max_bytes, value)
+             .read_values(names.bytes, type == RdbType::kHashNamesThenListpack);
+}
+
 bool take_string_value(RdbInput& input, uint64_t max_bytes, RdbValue& value) {
   std::string_view text;
   if (!input.take_string(text)) return false;
   if (text.size() > max_bytes) return input.refuse("too large");
   value.bytes = base::copy_of_long(text);
   return true;
-}
-
-bool take_stream(RdbInput& input, RdbType type, RdbValue& value) {
-  value.unsupported = "a stream";
-  return skip_stream(input, type);
 }
 
 bool take_module_value(RdbInput& input, RdbValue& value) {
@@ -211,31 +266,28 @@ bool take_module_value(RdbInput& input, RdbValue& value) {
   return true;
 }
 
-void append_length(uint64_t length, std::string& out) {
-  char bytes[9];
-  size_t size = 0;
-  if (length < 0x40) {
-    bytes[0] = static_cast<char>(length);
-    size = 1;
-  } else if (length < 0x4000) {
-    bytes[0] = static_cast<char>(0x40 | length >> 8);
-    bytes[1] = static_cast<char>(length);
-    size = 2;
-  } else if (length <= UINT32_MAX) {
-    bytes[0] = static_cast<char>(0x80);
-    store_little_endian(bytes + 1, __builtin_bswap32(static_cast<uint32_t>(length)));
-    size = 5;
-  } else {
-    bytes[0] = static_cast<char>(0x81);
-    store_little_endian(bytes + 1, __builtin_bswap64(length));
-    size = 9;
+bool take_valkey_value(RdbInput& input, RdbType type, uint64_t max_bytes, RdbValue& value) {
+  if (type == RdbType::kValkeyHashWithExpiry) {
+    return CollectionReader(input, ValueType::kHash, max_bytes, value, /*with_expiry=*/true)
+        .read_valkey_hash_with_expiry();
   }
-  out.append(bytes, size);
+  if (type == RdbType::kValkeyPathHash) {
+    value.unsupported = "a path hash";
+    return skip_path_hash(input);
+  }
+  return input.refuse(
+      base::concat("a value of Valkey's type ", static_cast<int>(type), ", which is not known"));
 }
 
-void append_text(std::string_view text, std::string& out) {
-  append_length(text.size(), out);
-  base::append_long(out, text);
+// 0: no field expires.
+ExpiryMs earliest_field_expiry(const Elements& fields) {
+  ExpiryMs earliest_ms = 0;
+  base::LongLoop loop;
+  for (Elements::Place place = fields.begin(); !place.at_end(); place.next(), loop.step()) {
+    const ExpiryMs expiry_ms = place.row().expiry_ms;
+    if (expiry_ms != 0 && (earliest_ms == 0 || expiry_ms < earliest_ms)) earliest_ms = expiry_ms;
+  }
+  return earliest_ms;
 }
 
 RdbType plain_type(ValueType type) {
@@ -259,8 +311,18 @@ RdbType plain_type(ValueType type) {
 
 }  // namespace
 
+bool take_field_names(RdbInput& input, RdbFieldNames& names) {
+  uint64_t number = 0;
+  if (!input.take_length(number)) return false;
+  if (names.contains(number)) return input.refuse("two lists of field names with one number");
+  RdbValue set;
+  if (!CollectionReader(input, ValueType::kSet, UINT32_MAX, set).read_plain()) return false;
+  names[number] = std::move(set.bytes);
+  return true;
+}
+
 bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
-                RdbValue& value) {
+                RdbValue& value, const RdbFieldNames& names) {
   value = RdbValue();
   const auto read = [&](ValueType of) { return CollectionReader(input, of, max_bytes, value); };
   const auto read_with_expiry = [&] {
@@ -268,10 +330,7 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
   };
   const auto rdb_type = static_cast<RdbType>(type);
   if (dialect == RdbDialect::kValkey && rdb_type > RdbType::kStream3) {
-    if (rdb_type == RdbType::kValkeyHashWithExpiry) {
-      return read_with_expiry().read_valkey_hash_with_expiry();
-    }
-    return input.refuse(base::concat("a value of Valkey's type ", type, ", which is not known"));
+    return take_valkey_value(input, rdb_type, max_bytes, value);
   }
   for (const PackedType& packed : kPackedTypes) {
     if (packed.type == rdb_type) return read(packed.value).read_packed(packed.visit);
@@ -298,7 +357,13 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
     case RdbType::kStream:
     case RdbType::kStream2:
     case RdbType::kStream3:
-      return take_stream(input, rdb_type, value);
+    case RdbType::kStream4:
+    case RdbType::kStream5:
+      value.type = ValueType::kStream;
+      return take_stream(input, rdb_type, max_bytes, value.bytes);
+    case RdbType::kArray:
+      value.unsupported = "an array";
+      return skip_array(input);
     case RdbType::kHashCandidate:
       return read_with_expiry().read_hash_with_expiry(/*relative=*/false);
     case RdbType::kHashListpackCandidate:
@@ -307,6 +372,13 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
       return read_with_expiry().read_hash_with_expiry(/*relative=*/true);
     case RdbType::kHashListpackWithExpiry:
       return read_with_expiry().read_hash_listpack_with_expiry(/*has_first_expiry=*/true);
+    case RdbType::kHashNamesThenListpack:
+    case RdbType::kHashNamesThenValues:
+      return take_names_then_values(input, rdb_type, max_bytes, value);
+    case RdbType::kHashListpackOfValues:
+      return read(ValueType::kHash).read_values_for_shared_names(names, /*packed=*/true);
+    case RdbType::kHashOfValues:
+      return read(ValueType::kHash).read_values_for_shared_names(names, /*packed=*/false);
     default:
       return input.refuse(base::concat("a value of type ", type, ", which is not known"));
   }
@@ -314,17 +386,23 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
 
 void append_string_value(std::string_view text, std::string& out) {
   out += static_cast<char>(RdbType::kString);
-  append_text(text, out);
+  append_rdb_string(text, out);
 }
 
 void append_collection_value(ValueType type, const Elements& elements, std::string& out) {
-  out += static_cast<char>(plain_type(type));
-  append_length(elements.size(), out);
+  const ExpiryMs earliest_ms = type == ValueType::kHash ? earliest_field_expiry(elements) : 0;
+  out += static_cast<char>(earliest_ms == 0 ? plain_type(type) : RdbType::kHashWithExpiry);
+  if (earliest_ms != 0) append_rdb_number(static_cast<uint64_t>(earliest_ms), out);
+  append_rdb_length(elements.size(), out);
   base::LongLoop loop;
   for (Elements::Place place = elements.begin(); !place.at_end(); place.next(), loop.step()) {
     const Row row = place.row();
-    append_text(row.name, out);
-    if (type == ValueType::kHash) append_text(row.value, out);
+    if (earliest_ms != 0) {
+      const ExpiryMs relative = row.expiry_ms == 0 ? 0 : row.expiry_ms - earliest_ms + 1;
+      append_rdb_length(static_cast<uint64_t>(relative), out);
+    }
+    append_rdb_string(row.name, out);
+    if (type == ValueType::kHash) append_rdb_string(row.value, out);
     if (type == ValueType::kSortedSet) {
       out.append(reinterpret_cast<const char*>(&row.score), sizeof(row.score));
     }

@@ -1,9 +1,10 @@
 // Reads and writes the value of a key in Redis's format: what is in its files, and in what DUMP
-// answers. Every form of Redis 2.x to 8.4 and Valkey 7.2 to 9.1 is read; the oldest forms, which
-// all of them know, are written. Pure but for the input, any thread.
+// answers. Every form of Redis 2.x to 8.10 and Valkey 7.2 to 9.2 is read; the oldest form that
+// loses nothing is written. Pure but for the input, any thread.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -17,23 +18,29 @@ namespace kvorum::storage {
 struct RdbValue {
   ValueType type = ValueType::kString;
   // The string, or the collection's rows (row.h), which may be none: such a key is as good as
-  // absent. Those of a sorted set are in no order.
+  // absent. Those of a sorted set are in no order. For a stream see stream_rows.h.
   std::string bytes;
   // Redis 7.0 would hold the collection in one piece, as it does with small ones (OBJECT ENCODING).
   bool packed = false;
-  // Not empty: what it is, and why it cannot be had here: "a stream". It was only skipped.
+  bool fields_expire = false;
+  // Not empty: what it is, and why it cannot be had here: "an array". It was only skipped.
   std::string unsupported;
 };
+
+// Lists of field names that the hashes of a file refer to by number; each as the rows of a set.
+using RdbFieldNames = std::map<uint64_t, std::string>;
+// Takes what is behind RdbMark::kFieldNames.
+[[nodiscard]] bool take_field_names(RdbInput& input, RdbFieldNames& names);
 
 // Takes the value that is behind a type. False: damaged, or larger than `max_bytes`, or of a type
 // that nobody knew when this was written and that therefore cannot even be skipped; the input's
 // status says which.
 [[nodiscard]] bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
-                              RdbValue& value);
+                              RdbValue& value, const RdbFieldNames& names = {});
 
 // Append a type and a value of it.
 void append_string_value(std::string_view text, std::string& out);
-// REQUIRES: there are elements, and none has an expiry.
+// REQUIRES: there are elements.
 void append_collection_value(ValueType type, const Elements& elements, std::string& out);
 
 }  // namespace kvorum::storage

@@ -53,6 +53,8 @@ bool RowBuilder::add_row(const Row& row) {
   if (row.name.size() + row.value.size() > max_bytes_ - rows_.size()) return refuse("too large");
   Row added = row;
   if (added.score == 0) added.score = 0;  // there is no -0
+  // Only Valkey allows more than the year 10889. Redis would refuse the DUMP of such a field.
+  added.expiry_ms = std::min(added.expiry_ms, (ExpiryMs{1} << 48) - 1);
   append_row(added, tail_, rows_);
   if (rows_.size() > max_bytes_) return refuse("too large");
   any_expiry_ = any_expiry_ || row.expiry_ms != 0;

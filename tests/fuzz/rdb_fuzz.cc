@@ -15,8 +15,10 @@
 #include "base/text.h"
 #include "storage/disk/file_system.h"
 #include "storage/rdb/rdb_reader.h"
+#include "storage/rdb/rdb_stream.h"
 #include "storage/rdb/rdb_value.h"
 #include "storage/values/collection.h"
+#include "storage/values/stream.h"
 
 namespace kvorum {
 namespace {
@@ -44,18 +46,47 @@ class FileInMemory final : public storage::File {
   const std::string_view bytes_;
 };
 
-bool take(std::string_view bytes, storage::RdbDialect dialect, storage::RdbValue& value) {
+bool take(std::string_view bytes, storage::RdbDialect dialect, storage::RdbValue& value,
+          uint64_t max_bytes = kMaxValueBytes) {
   storage::RdbInput input(bytes);
   uint8_t type = 0;
   const bool taken =
-      input.take_number(type) && storage::take_value(input, type, dialect, kMaxValueBytes, value);
+      input.take_number(type) && storage::take_value(input, type, dialect, max_bytes, value);
   CHECK(taken == input.status().ok());
   return taken;
+}
+
+// All of a stream but the numbers of its nodes, which count deleted entries too.
+std::string contents_of(const storage::Stream& stream) {
+  storage::StreamHead head = stream.head();
+  head.open_node = {};
+  std::string text = std::to_string(stream.nodes().size());
+  append_stream_row(head, text);
+  stream.visit_encoded([&text](std::string_view rows) {
+    for (storage::Row row; take_row(rows, storage::RowTail::kValue, row);) {
+      const storage::StreamPart part = storage::part_of(row.name);
+      if (part == storage::StreamPart::kHead || part == storage::StreamPart::kNode) continue;
+      append_row(row, storage::RowTail::kValue, text);
+    }
+  });
+  return text;
+}
+
+void check_stream(std::string_view rows) {
+  CHECK(storage::are_stream_rows(rows));
+  const auto stream = storage::Stream::create(/*seed=*/1, rows);
+  CHECK(stream->encoded_bytes() == rows.size()) << "a row is there twice";
+  std::string written;
+  append_stream_value(*stream, written);
+  storage::RdbValue again;
+  CHECK(take(written, storage::RdbDialect::kRedis, again, 2 * kMaxValueBytes));
+  CHECK(contents_of(*storage::Stream::create(/*seed=*/1, again.bytes)) == contents_of(*stream));
 }
 
 void check_value(std::string_view bytes, storage::RdbDialect dialect) {
   storage::RdbValue value;
   if (!take(bytes, dialect, value) || !value.unsupported.empty()) return;
+  if (value.type == storage::ValueType::kStream) return check_stream(value.bytes);
   std::string written;
   if (value.type == storage::ValueType::kString) {
     storage::append_string_value(value.bytes, written);

@@ -69,6 +69,11 @@ bool read_restore_expiry(CommandContext& context, bool absolute, ExpiryMs& expir
   return true;
 }
 
+uint32_t version_that_holds(const RdbValue& value) {
+  if (value.type == ValueType::kStream || value.fields_expire) return storage::kStreamsVersion;
+  return value.type == ValueType::kString ? 0 : storage::kCollectionsVersion;
+}
+
 bool read_payload(CommandContext& context, RdbValue& value) {
   const absl::Status status =
       storage::load_dump(context.arguments[3], context.keys.room_in_record(), value);
@@ -78,10 +83,10 @@ bool read_payload(CommandContext& context, RdbValue& value) {
     context.reply.error(base::concat("ERR not supported: ", status.message()));
   } else if (!status.ok()) {
     context.reply.error("ERR Bad data format");
-  } else if (value.type != ValueType::kString &&
-             context.node.cluster_status().version < storage::kCollectionsVersion) {
-    context.reply.error(base::concat("ERR 'restore' of a collection needs version ",
-                                     storage::kCollectionsVersion, " of the cluster"));
+  } else if (context.node.cluster_status().version < version_that_holds(value)) {
+    context.reply.error(
+        base::concat("ERR 'restore' of this value needs version ", version_that_holds(value),
+                     " of the cluster: ", context.node.cluster_interface().how_to_upgrade()));
   } else {
     return true;
   }
@@ -100,7 +105,7 @@ void restore_expired(CommandContext& context, bool present) {
 
 // Whether Redis would choose its encoding for larger collections.
 bool outgrows(const CommandContext& context, const RdbValue& value) {
-  if (value.type == ValueType::kString) return false;
+  if (value.type == ValueType::kString || value.type == ValueType::kStream) return false;
   const storage::RowTail tail = storage::row_tail(value.type);
   EncodingLimits limits;
   uint64_t size = 0;
@@ -141,7 +146,7 @@ void dump_command(CommandContext& context) {
   } else if (entry->type() == ValueType::kString) {
     context.reply.bulk(storage::dump_string(entry->string()));
   } else if (entry->type() == ValueType::kStream) {
-    context.reply.error("ERR not supported: DUMP of a stream");
+    context.reply.bulk(storage::dump_stream(entry->stream()));
   } else {
     const ValueType type = entry->type();
     context.reply.bulk(storage::dump_collection(type, elements_of(context, entry, type)));

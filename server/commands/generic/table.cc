@@ -69,6 +69,11 @@ constexpr Command kCommands[] = {
      "key ttl<integer> serialized-value REPLACE? ABSTTL? seconds<integer>=IDLETIME? "
      "frequency<integer>=FREQ?",
      "Create a key from what DUMP returned", "", "keyspace dangerous"},
+    {"restore-asking", -4, kWrite | kDenyOom, one_key("OW update"), restore_command, "server",
+     "3.0.0",
+     "key ttl<integer> serialized-value REPLACE? ABSTTL? seconds<integer>=IDLETIME? "
+     "frequency<integer>=FREQ?",
+     "RESTORE, as MIGRATE of a Redis Cluster sends it", "", "keyspace dangerous"},
     {"scan", -2, kReadOnly | kKeyspaceWide, kNoKeys, scan_command, "generic", "2.8.0",
      "cursor<integer> pattern<pattern>=MATCH? count<integer>=COUNT? type<string>=TYPE?",
      "Walk through the keys, some at a time", "nondeterministic_output request_policy:special"},

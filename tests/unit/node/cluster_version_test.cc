@@ -3,6 +3,7 @@
 
 #include "server/cluster/version_keeper.h"
 #include "storage/log/identity.h"
+#include "storage/rdb/dump_payload.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -95,6 +96,26 @@ TEST_F(VersionTest, NoFieldGetsAnExpiryBeforeVersion5) {
   EXPECT_THAT(say(follower(), {"HGETEX", "h", "EX", "9", "FIELDS", "1", "f"}), refused);
   EXPECT_THAT(say(follower(), {"HSETEX", "h", "EX", "9", "FIELDS", "1", "f", "v"}), refused);
   EXPECT_EQ(say(follower(), {"HTTL", "h", "FIELDS", "1", "f"}), "*1\r\n:-1\r\n");
+}
+
+TEST_F(VersionTest, RestoreTakesOnlyWhatTheVersionCanHold) {
+  using namespace std::string_literals;
+  builds = {{3, 4}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled() && all_have(4); }));
+  const auto restore = [&](std::string payload) {
+    storage::append_dump_footer(payload);
+    return say(*leader(), {"RESTORE", "k", "0", payload, "REPLACE"});
+  };
+  const std::string stream = "\x0f\0\0\0\0\0"s;
+  const std::string expiring = "\x18\0\0\0\0\0\x10\0\0\x01\x01\x01g\x01v"s;
+  EXPECT_EQ(restore("\x04\x01\x01g\x01v"), kOk);
+  EXPECT_THAT(restore(stream), HasSubstr("needs version 5"));
+  EXPECT_THAT(restore(expiring), HasSubstr("needs version 5"));
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members.back(), storage::newest_version()));
+  ASSERT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), kOk);
+  EXPECT_EQ(restore(stream), kOk);
+  EXPECT_EQ(restore(expiring), kOk);
 }
 
 TEST_F(VersionTest, OneOldBuildAmongTheFoundersKeepsTheVersionDown) {

@@ -88,6 +88,23 @@ TEST_F(RdbReaderTest, WhatIsNoKeyIsCountedAndSkipped) {
   EXPECT_EQ(facts_.module_parts, 1u);
 }
 
+TEST_F(RdbReaderTest, HashesMayShareTheirFieldNames) {
+  const std::string names = "REDIS0015\xf2\x05\x01\x01g";
+  EXPECT_EQ(read(complete(names + "\x20\x01k\x05\x01v")), "0 k=\x01g\x01v\n");
+  EXPECT_EQ(read(complete(names + "\x1e\x01k\x0c\x0c\0\0\0\x02\0\x05\x01\x81v\x02\xff"s)),
+            "0 k=\x01g\x01v\n");
+  EXPECT_THAT(read(complete(names + "\x20\x01k\x06\x01v")), HasSubstr("without field names"));
+  EXPECT_THAT(read(complete(names + "\xf2\x05\x01\x01h")), HasSubstr("with one number"));
+}
+
+TEST_F(RdbReaderTest, MarksMeanOtherThingsInValkey) {
+  const std::string metadata = "\xf3\x01name\x02\x05\0"s;
+  EXPECT_EQ(read(complete(base::concat("REDIS0013", metadata, kOneKey))), "0 k=v\n");
+  EXPECT_EQ(facts_.module_parts, 1u);
+  EXPECT_THAT(read(complete("VALKEY080" + metadata)), HasSubstr("slots were being moved"));
+  EXPECT_THAT(read(complete("VALKEY081\xf2")), HasSubstr("commands between the keys"));
+}
+
 TEST_F(RdbReaderTest, TheFileSaysWhoSavedItAndWhen) {
   read(
       complete("REDIS0011\xfa\x09redis-ver\x05"
@@ -128,18 +145,19 @@ TEST_F(RdbReaderTest, EveryTruncationIsAnErrorWithItsOffset) {
 TEST_F(RdbReaderTest, OtherFilesAndNewerOnesAreRefusedAtOnce) {
   EXPECT_EQ(read("*1\r\n$4\r\nPING\r\n"), "dump.rdb: not a file that Redis or Valkey has saved");
   EXPECT_EQ(read("REDIS"), "dump.rdb: not a file that Redis or Valkey has saved");
-  EXPECT_EQ(read("REDIS0013"),
-            "dump.rdb: of a newer Redis (format 13, this program knows up to 12)");
-  EXPECT_EQ(read("VALKEY081"),
-            "dump.rdb: of a newer Valkey (format 81, this program knows up to 80)");
+  EXPECT_EQ(read("REDIS0016"),
+            "dump.rdb: of a newer Redis (format 16, this program knows up to 15)");
+  EXPECT_EQ(read("VALKEY082"),
+            "dump.rdb: of a newer Valkey (format 82, this program knows up to 81)");
+  EXPECT_THAT(read("VCS and more"), HasSubstr("compressed as a whole"));
 }
 
 TEST_F(RdbReaderTest, UnknownTypesAndMarksAreNamed) {
   EXPECT_EQ(
-      read(complete("REDIS0012\x1c\x01kx"sv)),
-      "dump.rdb: offset 11: a value of type 28, which is not known, in the value of the key \"k\"");
-  EXPECT_EQ(read(complete("REDIS0012\xf3"sv)),
-            "dump.rdb: offset 9: a mark 243, which is not known");
+      read(complete("REDIS0012\x63\x01kx"sv)),
+      "dump.rdb: offset 11: a value of type 99, which is not known, in the value of the key \"k\"");
+  EXPECT_EQ(read(complete("REDIS0012\xf0"sv)),
+            "dump.rdb: offset 9: a mark 240, which is not known");
 }
 
 TEST_F(RdbReaderTest, TheCommandsBehindARdbPreambleAreNotPassedOver) {

@@ -174,7 +174,7 @@ std::string take_of(std::string_view body, RdbDialect dialect = RdbDialect::kRed
 
 // As the sources of Redis 7.4 and of Valkey 9.0 describe them.
 TEST(RdbValue, NewerFormsAreRead) {
-  const std::string_view kExpires = "a hash with fields that expire: hash f=v g=w@1005";
+  const std::string_view kExpires = "hash f=v g=w@1005";
   EXPECT_EQ(take_of(from_hex("140d0d0000000200816102816202ff")), "set a b");
   EXPECT_EQ(take_of("\x18\xe8\x03\0\0\0\0\0\0\x02\0\x01"
                     "f\x01v\x06\x01g\x01w"sv),
@@ -191,16 +191,34 @@ TEST(RdbValue, NewerFormsAreRead) {
             kExpires);
 }
 
+TEST(RdbValue, FieldNamesMayComeBeforeAllValues) {
+  const std::string names = "\x01\x02\x01g\x01h";
+  const std::string packed_names = from_hex("000d0d0000000200816702816802ff");
+  const std::string packed_values = from_hex("0e0e000000030005018176020701ff");
+  EXPECT_EQ(take_of("\x1d" + packed_names + packed_values), "hash g=v h=7");
+  EXPECT_EQ(take_of("\x1f" + names + "\x01v\x01w"), "hash g=v h=w");
+  EXPECT_THAT(take_of("\x1d\x01\x01\x01g" + packed_values), HasSubstr("a value without a field"));
+  EXPECT_THAT(take_of("\x1d\x01\x03\x01g\x01h\x01i" + packed_values), HasSubstr("damaged"));
+  EXPECT_THAT(take_of("\x1f\x01\x02\x01g\x01g\x01v\x01w"), HasSubstr("the same name twice"));
+}
+
+TEST(DumpPayload, AHashWithFieldsThatExpireHasTheFormOfRedis74) {
+  std::string rows;
+  append_row({.name = "g", .value = "v", .expiry_ms = 1005}, RowTail::kValue, rows);
+  append_row({.name = "h", .value = "v"}, RowTail::kValue, rows);
+  append_row({.name = "i", .value = "v", .expiry_ms = 1000}, RowTail::kValue, rows);
+  EXPECT_EQ(dump_collection(ValueType::kHash, inline_elements(ValueType::kHash, 1, rows)),
+            sealed("\x18\xe8\x03\0\0\0\0\0\0\x03\x06\x01g\x01v\0\x01h\x01v\x01\x01i\x01v"sv, 12));
+}
+
 TEST(RdbValue, WhatIsNotSupportedIsNamedAndSkipped) {
   RdbValue value;
-  const absl::Status stream = load_dump(
-      from_hex("130110000000000000000100000000000000011d1d0000000a000101000101018166020001020100"
-               "0100018176020401ff01010101010000010101670101010100000000000000010000000000000001"
-               "a4da659ea201000001010163a4da659ea201000001000000000000000100000000000000010a0064"
-               "bd1036bf52b642"),
-      kRoomBytes, value);
-  EXPECT_TRUE(absl::IsUnimplemented(stream)) << stream;
-  EXPECT_EQ(std::string(stream.message()), "a stream");
+  // Of Redis 8.8.
+  const absl::Status array =
+      load_dump(from_hex("1c010100000301780e00f69bc55ec0048815"), kRoomBytes, value);
+  EXPECT_TRUE(absl::IsUnimplemented(array)) << array;
+  EXPECT_EQ(std::string(array.message()), "an array");
+  EXPECT_EQ(take_of("\x17\x01\x01p\x01\x01g\x01v", RdbDialect::kValkey), "a path hash: string ");
   EXPECT_EQ(take_of(from_hex("078145e25238df912c03020505017804000000000000f03f00")),
             "a value of the module type ReJSON-RL: string ");
 }
@@ -295,10 +313,10 @@ TEST(DumpPayload, EveryTruncationAndEveryFlippedBitIsRefused) {
 }
 
 TEST(DumpPayload, WhatOnlyLaterVersionsWriteIsRefused) {
-  EXPECT_EQ(load_body("\0\x01x"sv, 12), "string x");
+  EXPECT_EQ(load_body("\0\x01x"sv, 15), "string x");
   EXPECT_EQ(load_body("\0\x01x"sv, 80), "string x");
-  EXPECT_EQ(load_body("\0\x01x"sv, 13), "version or checksum are wrong");
-  EXPECT_EQ(load_body("\0\x01x"sv, 81), "version or checksum are wrong");
+  EXPECT_EQ(load_body("\0\x01x"sv, 16), "version or checksum are wrong");
+  EXPECT_EQ(load_body("\0\x01x"sv, 82), "version or checksum are wrong");
 }
 
 TEST(DumpPayload, AValueWithoutElementsOrWithMoreBehindItIsRefused) {

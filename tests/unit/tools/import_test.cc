@@ -29,9 +29,7 @@ constexpr std::string_view kKeys =
     "\xfe\0\0\x01s\x01v\xfc\x01\0\0\0\0\0\0\0\0\x01x\x01v"
     "\x10\x01h\x0d\x0d\0\0\0\x02\0\x81\x66\x02\x81v\x02\xff\x04\x01H\x01\x01\x66\x01v"
     "\xfe\x02\x02\x01t\x01\x01m"sv;
-constexpr std::string_view kStream =
-    "\x0f\x06"
-    "events\0\0\0\0\0"sv;
+constexpr std::string_view kOfModule = "\x07\x04json\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\0"sv;
 constexpr std::string_view kEnd = "\xff\0\0\0\0\0\0\0\0"sv;
 
 class ImportTest : public testing::Test {
@@ -109,14 +107,38 @@ TEST_F(ImportTest, KeysThatHaveExpiredAreLeftOutOrStayForGood) {
   EXPECT_EQ(report_.kept_expired, 1u);
 }
 
+// In the hash h, the field x expired in 1970 and y never does. The hash i has only x.
+constexpr std::string_view kExpiredFields =
+    "\x16\x01h\x02\x05\x01x\x01v\0\x01y\x01v\x16\x01i\x01\x05\x01x\x01v"sv;
+
+TEST_F(ImportTest, ExpiredFieldsAreLeftOutAndTheHashWithTheLast) {
+  ASSERT_TRUE(import(kExpiredFields).ok());
+  EXPECT_THAT(report_.text(), HasSubstr("left out: expired hash fields: 2"));
+  EXPECT_EQ(report_.databases[0].expired, 1u);
+  storage::Keyspace keyspace(5);
+  load(keyspace);
+  ASSERT_EQ(keyspace.size(0), 1u);
+  EXPECT_EQ(keyspace.find(0, "h")->elements(5).size(), 1u);
+}
+
+TEST_F(ImportTest, ExpiredFieldsStayForGoodIfAskedFor) {
+  options_.keep_expired = true;
+  ASSERT_TRUE(import(kExpiredFields).ok());
+  EXPECT_EQ(report_.kept_expired_fields, 2u);
+  storage::Keyspace keyspace(5);
+  load(keyspace);
+  ASSERT_EQ(keyspace.size(0), 2u);
+  EXPECT_EQ(keyspace.find(0, "i")->elements(5).begin().row().expiry_ms, 0);
+}
+
 TEST_F(ImportTest, WhatIsNotSupportedIsLeftOutOnlyIfAskedFor) {
-  const std::string contents = base::concat(kKeys, kStream);
+  const std::string contents = base::concat(kKeys, kOfModule);
   const absl::Status status = import(contents);
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   EXPECT_THAT(std::string(status.message()),
               HasSubstr("not supported: 1 keys; --skip-unsupported imports the rest"));
   EXPECT_THAT(report_.text(),
-              HasSubstr("not supported: a stream: 1 keys, the first is db 2 \"events\""));
+              HasSubstr("module type ReJSON-RL: 1 keys, the first is db 2 \"json\""));
   expect_nothing_is_left();
   options_.skip_unsupported = true;
   EXPECT_TRUE(import(contents).ok());
@@ -129,7 +151,7 @@ TEST_F(ImportTest, ADamagedFileLeavesNothingBehind) {
   EXPECT_THAT(std::string(status.message()), HasSubstr("dump.rdb: offset "));
   expect_nothing_is_left();
   EXPECT_THAT(std::string(import(base::concat(kKeys, kKeys)).message()),
-              HasSubstr("has the key \"s\" twice in database 0"));
+              HasSubstr("offset 66: has the key \"s\" twice in database 0"));
 }
 
 TEST_F(ImportTest, ADryRunWritesNothing) {

@@ -1,0 +1,47 @@
+// Streams in Redis's format. In brackets, what later types have added:
+//
+//   stream   = nodes, length, last ID, [19: first ID, highest deleted ID, entries ever added],
+//              groups, [26: what recognizes repeated XADDs]
+//   node     = its ID, and a listpack: how many entries live, how many are deleted, field names, 0,
+//              entries
+//   entry    = flags, its ID minus the node's, values for the node's names or names and values,
+//              how many elements these were
+//   group    = name, last delivered ID, [19: entries read], pending entries, consumers,
+//              [27: IDs of pending entries that were given back]
+//   consumer = name, when it was seen, [21: when it last got something], IDs of its pending entries
+//
+// Pure but for the input, any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "storage/rdb/rdb_format.h"
+#include "storage/rdb/rdb_input.h"
+#include "storage/values/stream_rows.h"
+
+namespace kvorum::storage {
+
+class Stream;
+
+// Flags of an entry.
+inline constexpr uint64_t kRdbEntryDeleted = 1;
+inline constexpr uint64_t kRdbEntryHasNamesOfNode = 2;
+
+// Makes the rows (stream_rows.h) of the stream behind `type`. False, with the reason in the input's
+// status, if they would have more than `max_bytes` or would not agree with each other.
+[[nodiscard]] bool take_stream(RdbInput& input, RdbType type, uint64_t max_bytes,
+                               std::string& rows);
+
+// Appends a type and the stream: 15 if Redis derives from that what 19 would say, else 19.
+void append_stream_value(const Stream& stream, std::string& out);
+
+// Type 15 does not say how many entries a group has read. This is what Redis assumes.
+[[nodiscard]] inline uint64_t assumed_entries_read(StreamId delivered, uint64_t length,
+                                                   StreamId first_entry, StreamId last_id) {
+  if (length == 0 || delivered == last_id) return length;
+  if (delivered > first_entry) return kUnknownEntriesRead;
+  return delivered == first_entry ? 1 : 0;
+}
+
+}  // namespace kvorum::storage
