@@ -13,8 +13,8 @@
 #include "server/engine/command.h"
 #include "server/engine/options.h"
 #include "storage/keyspace/effect.h"
-#include "storage/rdb/dump_payload.h"
 #include "tests/fuzz/edit.h"
+#include "tests/fuzz/values.h"
 
 namespace kvorum::fuzz {
 namespace {
@@ -25,7 +25,8 @@ using Words = std::vector<std::string>;
 
 constexpr std::string_view kKeys[] = {"a", "b", "c", "", "another key"};
 constexpr std::string_view kPatterns[] = {"*", "a*", "[a-c]", "?", "[", "\\", "*a*b*", "[^a]"};
-constexpr std::string_view kValues[] = {"", "value", "0", "41", "1.5", "a b", "\r\n", "*3"};
+constexpr std::string_view kValues[] = {"",    "value", "0", "41", "1.5", "a b", "\r\n", "*3",
+                                        "1-0", "2-*",   "-", "+",  ">",   "$",   "(1",   "1"};
 constexpr std::string_view kNumbers[] = {"0",
                                          "1",
                                          "-1",
@@ -55,7 +56,7 @@ std::string text(Input& input) {
     case 1:
       return std::string(input.pick(server::OptionTable::options()).name);
     case 2:
-      return storage::dump_string(input.bytes(input.below(16)));
+      return sample_dump(input);
     case 3:
       return std::string(input.below(20'000), 'v');
     default:
@@ -101,6 +102,9 @@ const std::vector<ArgumentDocumentation>& arguments_of(const Command& command) {
 
 // Any command except those that end the process or make every client wait.
 Words command_words(Input& input) {
+  if (input.one_in(8)) {  // so that other commands find values of every type
+    return {"RESTORE", std::string(input.pick(kKeys)), "0", sample_dump(input), "REPLACE"};
+  }
   const Command* command = input.pick(server::all_commands());
   if (command->name == "shutdown") return {"PING"};
   Words words = {std::string(command->name)};

@@ -18,6 +18,7 @@
 #include "tests/fuzz/checksums.h"
 #include "tests/fuzz/edit.h"
 #include "tests/fuzz/input.h"
+#include "tests/fuzz/values.h"
 #include "tests/support/simulated_disk.h"
 
 namespace kvorum::storage {
@@ -30,7 +31,6 @@ constexpr uint64_t kNowMs = 1'700'000'000'000;
 
 // Returns the hlc of the last change.
 Hlc fill(Input& input, Keyspace& keyspace) {
-  const std::string text(9000, 'v');
   keyspace.keep_tombstones(input.one_in(2), Hlc{0});
   Hlc hlc{0};
   for (size_t left = input.below(16); left > 0; --left) {
@@ -39,7 +39,9 @@ Hlc fill(Input& input, Keyspace& keyspace) {
     effect.kind = input.one_in(4) ? EffectKind::kDelete : EffectKind::kSet;
     effect.database = static_cast<uint8_t>(input.below(2));
     effect.key = key;
-    effect.value = std::string_view(text).substr(0, input.below(text.size()));
+    effect.type = fuzz::any_type(input);
+    const std::string value = fuzz::sample_value(effect.type, 1 + input.below(256));
+    effect.value = value;
     effect.expiry_ms = input.one_in(4) ? static_cast<ExpiryMs>(kNowMs) : 0;
     Inverse inverse;
     keyspace.apply(effect, Stamp{++hlc, NodeId{1}}, inverse);

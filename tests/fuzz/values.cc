@@ -1,0 +1,76 @@
+#include "tests/fuzz/values.h"
+
+#include "storage/rdb/dump_payload.h"
+#include "storage/rdb/rdb_stream.h"
+#include "storage/values/collection.h"
+#include "storage/values/stream.h"
+#include "storage/values/stream_node.h"
+#include "tests/fuzz/edit.h"
+
+namespace kvorum::fuzz {
+
+using storage::ValueType;
+
+namespace {
+
+constexpr uint64_t kSampleTimeMs = 1'700'000'000'000;
+
+std::string sample_stream(size_t entries) {
+  constexpr std::string_view kWords[] = {"field", "41"};
+  storage::StreamHead head = {.last_id = {entries, 0}, .entries_added = entries};
+  std::string rows;
+  append_stream_row(storage::StreamGroup{"value", head.last_id}, rows);
+  append_stream_row(storage::StreamConsumer{"value", "value", kSampleTimeMs}, rows);
+  for (uint64_t ms = 1; ms <= entries; ++ms) {
+    const storage::NewStreamEntry entry = {{ms, 0}, kWords};
+    if (is_full(head.open_node, entry, {.entries = 4})) {
+      append_stream_row(head.open_node, rows);
+      head.open_node = {};
+    }
+    add_to_node(entry, head.open_node);
+    append_stream_row(entry, rows);
+    append_stream_row(storage::StreamPending{"value", entry.id, "value", kSampleTimeMs, 1}, rows);
+  }
+  std::string value;
+  append_stream_row(head, value);
+  return value + rows;
+}
+
+}  // namespace
+
+ValueType any_type(Input& input) {
+  return static_cast<ValueType>(input.below(static_cast<size_t>(ValueType::kStream) + 1));
+}
+
+std::string sample_value(ValueType type, size_t elements) {
+  if (type == ValueType::kString) return std::string(35 * elements, 'v');
+  if (type == ValueType::kStream) return sample_stream(elements);
+  std::string rows;
+  for (size_t i = 0; i < elements; ++i) {
+    const std::string name = std::to_string(i);
+    storage::Row row = {.name = name, .value = "value", .score = static_cast<double>(i)};
+    if (type == ValueType::kHash && i % 2 == 1) {
+      row.expiry_ms = static_cast<storage::ExpiryMs>(kSampleTimeMs + 100 * i);
+    }
+    append_row(row, row_tail(type), rows);
+  }
+  return rows;
+}
+
+std::string sample_dump(Input& input) {
+  const ValueType type = any_type(input);
+  const std::string value = sample_value(type, 1 + input.below(256));
+  std::string payload;
+  if (type == ValueType::kString) {
+    storage::append_string_value(value, payload);
+  } else if (type == ValueType::kStream) {
+    append_stream_value(*storage::Stream::create(/*seed=*/1, value), payload);
+  } else {
+    append_collection_value(type, inline_elements(type, /*seed=*/1, value), payload);
+  }
+  while (input.one_in(3)) edit(input, payload);
+  storage::append_dump_footer(payload);
+  return payload;
+}
+
+}  // namespace kvorum::fuzz
