@@ -18,7 +18,7 @@ constexpr uint8_t kEffects = 1, kMembership = 3, kLastKind = 4;
 constexpr uint8_t kVersionedForm = 3;   // of a membership
 constexpr uint32_t kNone = UINT32_MAX;  // no known build does
 constexpr uint8_t kExpiryFlag = 2, kAllFlags = 3;
-constexpr uint8_t kLastType = 4;  // since version 4
+constexpr uint8_t kHashType = 1, kStreamType = 5;
 constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 
 // What follows an effect's kind and database. s: a string; v: a varint; d: a database; 8, 2: so
@@ -43,21 +43,44 @@ bool take_byte(std::string_view& bytes, uint8_t& byte) {
   return skip(bytes, 1);
 }
 
+// Version 5 has brought streams, two more kinds of changes, and rows with an expiry. Builds of
+// version 4 would read such a row, and keep it for ever.
+uint32_t version_of_collection(uint8_t kind, uint8_t type, std::string_view value) {
+  constexpr uint8_t kPut = 1, kExchange = 3, kTakeDue = 5, kLongName = 0xf0;
+  if (type == kStreamType) return 5;
+  uint8_t change = kPut;
+  if (kind == kChange && (!take_byte(value, change) || change > kTakeDue)) return kNone;
+  if (change > kExchange) return 5;
+  if (type != kHashType || change != kPut) return 4;
+  for (uint8_t first = 0; take_byte(value, first);) {
+    if (first > kLongName) return 5;
+    uint64_t length = first;
+    if (first == kLongName && !storage::take_varint(value, length)) return kNone;
+    if (!skip(value, length) || !storage::take_varint(value, length) || !skip(value, length)) {
+      return kNone;
+    }
+  }
+  return 4;
+}
+
 // Raises `version` to that which brought the effect in.
 bool take_effect(std::string_view& bytes, uint32_t& version) {
   uint8_t kind = 0, database = 0;
   if (!take_byte(bytes, kind) || !take_byte(bytes, database)) return false;
   if (kind == 0 || kind >= kEffectFields.size()) return false;
   if (database >= kDatabases && !(kind == kFlush && database == kEveryDatabase)) return false;
-  if (kind == kChange) version = 4;
+  uint8_t type = 0;
+  std::string_view value;  // the last string
   bool expiry_follows = false;
   for (const char field : kEffectFields[kind]) {
     uint64_t number = 0;
-    uint8_t type = 0, byte = 0;
+    uint8_t byte = 0;
     bool good = false;
     switch (field) {
       case 's':
-        good = storage::take_varint(bytes, number) && skip(bytes, number);
+        good = storage::take_varint(bytes, number);
+        value = bytes.substr(0, number);
+        good = good && skip(bytes, number);
         if (expiry_follows) good = good && skip(bytes, 8);
         expiry_follows = false;
         break;
@@ -68,9 +91,8 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
         good = take_byte(bytes, byte) && byte < kDatabases;
         break;
       case 't':
-        good = take_byte(bytes, type) && type <= kLastType && take_byte(bytes, byte) &&
+        good = take_byte(bytes, type) && type <= kStreamType && take_byte(bytes, byte) &&
                (type != 0 || byte <= kAllFlags);
-        if (type != 0) version = 4;
         expiry_follows = (byte & kExpiryFlag) != 0;
         break;
       default:
@@ -78,6 +100,8 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
     }
     if (!good) return false;
   }
+  if (type != 0 || kind == kChange)
+    version = std::max(version, version_of_collection(kind, type, value));
   return true;
 }
 
