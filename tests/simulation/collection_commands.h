@@ -1,54 +1,54 @@
-// The commands for hashes, lists, sets and sorted sets that clients use, and a plain model of what
-// they do.
+// The commands that clients use on all keys but plain strings: how they are drawn, and how their
+// answers are read. What they have to do is in the models (command_model.h).
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "resp/reply_reader.h"
-#include "storage/values/value_type.h"
+#include "tests/simulation/command_model.h"
 #include "tests/support/random.h"
 
 namespace kvorum::simulation {
 
-inline constexpr std::array kCollectionTypes = {storage::ValueType::kHash, storage::ValueType::kSet,
-                                                storage::ValueType::kList,
-                                                storage::ValueType::kSortedSet};
+inline constexpr std::array kCollectionKinds = {
+    &kHashModel,        &kSetModel,           &kListModel,  &kSortedSetModel,
+    &kQueueModel,       &kPriorityQueueModel, &kGeoModel,   &kBitmapModel,
+    &kHyperLogLogModel, &kExpiringHashModel,  &kStreamModel};
+
+// Each kind has two keys in a database.
+inline constexpr std::string_view kCollectionKeyPrefix = "type:";
+using TwoKeys = std::array<std::string, 2>;
+TwoKeys keys_of(const KindModel& kind, bool swapped = false);
 
 struct CollectionCommand {
-  storage::ValueType type = storage::ValueType::kHash;
-  // Without the keys, which follow the first word: "HSET", "field", "value".
-  std::vector<std::string> words;
+  const KindModel* kind = nullptr;
+  const CommandModel* model = nullptr;
+  TwoKeys keys;                         // its own, and the one that LMOVE moves to
+  std::vector<std::string> words = {};  // as they are sent
+  int64_t timeout_us = 0;               // how long it waits for an element; 0: it does not
 
-  bool reads_only() const;
-  bool has_two_keys() const { return words.front().ends_with("LMOVE"); }
-  // How long it waits for an element; 0: it does not.
-  int64_t timeout_us() const;
-  // As it is sent.
-  std::vector<std::string> request(std::string_view key, std::string_view other_key) const;
+  bool reads_only() const { return model->access == Access::kReads; }
 };
 
-// `unique`: a number that no other command gets; elements of lists contain it. `long_bytes`: how
-// long some elements are.
-CollectionCommand draw_collection_command(Random& random, storage::ValueType type, uint64_t unique,
-                                          size_t long_bytes);
+// What a client knows when it draws a command.
+struct DrawFacts {
+  uint64_t unique = 0;    // a number that no other command gets; new elements contain it
+  size_t long_bytes = 0;  // how long some elements are
+  int64_t now_ms = 0;     // Unix time
+  // What the key holds, as CommittedModel has it: IDs of a stream cannot be guessed.
+  std::string_view held = {};
+};
+CollectionCommand draw_collection_command(Random& random, const KindModel& kind, TwoKeys keys,
+                                          const DrawFacts& facts);
 
-// What the command's key holds, and a second one, of the same type, to which LMOVE moves: rows as
-// storage::print_rows() writes them. Empty: there is no such key.
-using TwoCollections = std::array<std::string_view, 2>;
-
-// What the command answers when it makes `after` of `before`, as text_of_answer() has it; nullopt:
-// it does not.
-std::optional<std::string> answer_between(const CollectionCommand& command,
-                                          const TwoCollections& before,
-                                          const TwoCollections& after);
-
-// What order the elements of hashes and sets come in does not matter.
+// Whether an error tells what the key holds, as NOGROUP does. Then it is an answer like any other.
+bool is_answer(const resp::Reply& error);
+// All words of the reply, however they are nested; sorted, where Redis promises no order.
 std::string text_of_answer(const CollectionCommand& command, const resp::Reply& reply);
 
 }  // namespace kvorum::simulation

@@ -2,35 +2,20 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "base/text.h"
 
 namespace kvorum::simulation {
 
-using storage::ValueType;
-
 namespace {
 
 constexpr size_t kFree = SIZE_MAX;
 
-std::string key_of(ValueType type, bool second) {
-  return base::concat("type", static_cast<int>(type), second ? "b" : "a");
-}
-
-// Whether the command, executed between the two records, may have been answered so.
-bool fits(const CommittedModel& model, const AskedCollection& asked, uint64_t before,
-          uint64_t after) {
-  const auto at = [&](uint64_t lsn) {
-    return TwoCollections{model.value_at(asked.key, lsn), model.value_at(asked.other_key, lsn)};
-  };
-  const auto answer = answer_between(asked.command, at(before), at(after));
-  return answer.has_value() && (asked.outcome != Outcome::kOk || *answer == asked.answer);
-}
-
-std::vector<uint64_t> changes_of(const CommittedModel& model, const AskedCollection& asked) {
-  const std::vector<uint64_t> one = model.changes_of(asked.key);
-  const std::vector<uint64_t> other = model.changes_of(asked.other_key);
+std::vector<uint64_t> changes_of(const CommittedModel& model, const TwoKeys& keys, uint64_t after) {
+  const std::vector<uint64_t> one = model.changes_of(keys[0], after);
+  const std::vector<uint64_t> other = model.changes_of(keys[1], after);
   std::vector<uint64_t> both;
   std::set_union(one.begin(), one.end(), other.begin(), other.end(), std::back_inserter(both));
   return both;
@@ -72,30 +57,67 @@ class Partners {
 
 }  // namespace
 
-AskedCollection& CollectionHistory::ask(CollectionCommand command, bool second_key,
-                                        uint64_t committed) {
+AskedCollection& CollectionHistory::ask(CollectionCommand command, uint64_t committed) {
   AskedCollection asked;
-  asked.key = key_of(command.type, second_key);
-  asked.other_key = key_of(command.type, !second_key);
   asked.asked_at = committed;
   asked.command = std::move(command);
   return asked_.emplace_back(std::move(asked));
 }
 
+Execution CollectionHistory::between(const CommittedModel& model, const TwoKeys& keys,
+                                     uint64_t before, uint64_t after) const {
+  Execution execution{.before = {model.value_at(keys[0], before), model.value_at(keys[1], before)},
+                      .after = {model.value_at(keys[0], after), model.value_at(keys[1], after)}};
+  if (before == after) return execution;
+  // The stamp is exact, but as wrong as the leader's time is. The true time is only rough.
+  execution.latest_ms =
+      std::min(model.stamp_ms(after), after < latest_ms_.size() ? latest_ms_[after] : INT64_MAX);
+  return execution;
+}
+
+bool CollectionHistory::fits(const CommittedModel& model, const AskedCollection& asked,
+                             uint64_t before, uint64_t after) const {
+  if (asked.command.reads_only() && before != after) return false;
+  Execution execution = between(model, asked.command.keys, before, after);
+  execution.words = asked.command.words;
+  execution.earliest_ms = asked.earliest_ms;
+  execution.latest_ms = std::min(execution.latest_ms, asked.latest_ms);
+  execution.leaderless = asked.leaderless;
+  if (asked.outcome == Outcome::kOk) execution.answer = &asked.answer;
+  return asked.command.model->accepts(execution);
+}
+
 std::optional<uint64_t> CollectionHistory::find(const CommittedModel& model,
-                                                const AskedCollection& asked, uint64_t lowest) {
+                                                const AskedCollection& asked,
+                                                uint64_t lowest) const {
   if (fits(model, asked, lowest, lowest)) return lowest;
-  for (const uint64_t lsn : changes_of(model, asked)) {
-    if (lsn > lowest && (fits(model, asked, lsn - 1, lsn) || fits(model, asked, lsn, lsn))) {
-      return lsn;
-    }
+  for (const uint64_t lsn : changes_of(model, asked.command.keys, lowest)) {
+    if (fits(model, asked, lsn - 1, lsn) || fits(model, asked, lsn, lsn)) return lsn;
   }
   return std::nullopt;
 }
 
+bool CollectionHistory::needs_no_command(const CommittedModel& model, const KindModel& kind,
+                                         uint64_t lsn) const {
+  if (model.is_merge(lsn)) return true;  // made of a state that is lost: MergeChecker judges it
+  return kind.accepts_unasked != nullptr &&
+         (kind.accepts_unasked(between(model, keys_of(kind), lsn - 1, lsn)) ||
+          kind.accepts_unasked(between(model, keys_of(kind, /*swapped=*/true), lsn - 1, lsn)));
+}
+
+// Whether the command may have found nothing to do.
+bool CollectionHistory::needs_no_record(const CommittedModel& model,
+                                        const AskedCollection& asked) const {
+  if (fits(model, asked, asked.asked_at, asked.asked_at)) return true;
+  const std::vector<uint64_t> changes = changes_of(model, asked.command.keys, asked.asked_at);
+  return std::any_of(changes.begin(), changes.end(), [&](uint64_t lsn) {
+    return may_be_in_force(asked, lsn) && fits(model, asked, lsn, lsn);
+  });
+}
+
 std::string CollectionHistory::judge(const CommittedModel& model) const {
-  for (const ValueType type : kCollectionTypes) {
-    std::string error = judge_keys(model, type);
+  for (const KindModel* kind : kCollectionKinds) {
+    std::string error = judge_keys(model, *kind);
     if (!error.empty()) return error;
   }
   return {};
@@ -103,25 +125,28 @@ std::string CollectionHistory::judge(const CommittedModel& model) const {
 
 // If every record can have a command and every command a record, then both are possible at once
 // (Mendelsohn and Dulmage).
-std::string CollectionHistory::judge_keys(const CommittedModel& model, ValueType type) const {
+std::string CollectionHistory::judge_keys(const CommittedModel& model,
+                                          const KindModel& kind) const {
   std::vector<const AskedCollection*> writes;  // the newest first, which mostly are the right ones
   for (auto asked = asked_.rbegin(); asked != asked_.rend(); ++asked) {
     const bool executed = asked->outcome != Outcome::kRefused && !asked->command.reads_only();
-    if (executed && asked->command.type == type) writes.push_back(&*asked);
+    if (executed && asked->command.kind == &kind) writes.push_back(&*asked);
   }
-  AskedCollection any;
-  any.key = key_of(type, false);
-  any.other_key = key_of(type, true);
-  const std::vector<uint64_t> changes = changes_of(model, any);
+  const TwoKeys keys = keys_of(kind);
+  const std::vector<uint64_t> changes = changes_of(model, keys, 0);
+  std::map<std::pair<size_t, size_t>, bool> known;  // the models are slow, and pairs come up again
   const auto made = [&](size_t change, size_t write) {
     const uint64_t lsn = changes[change];
-    return may_be_in_force(*writes[write], lsn) && fits(model, *writes[write], lsn - 1, lsn);
+    if (!may_be_in_force(*writes[write], lsn)) return false;
+    const auto [pair, is_new] = known.try_emplace({change, write});
+    if (is_new) pair->second = fits(model, *writes[write], lsn - 1, lsn);
+    return pair->second;
   };
 
   Partners makers(writes.size(), made);
   for (size_t change = 0; change < changes.size(); ++change) {
-    if (makers.find_one(change)) continue;
-    return base::concat("lsn ", changes[change], " changes ", any.key, " or ", any.other_key,
+    if (needs_no_command(model, kind, changes[change]) || makers.find_one(change)) continue;
+    return base::concat("lsn ", changes[change], " changes ", keys[0], " or ", keys[1],
                         " as no client has asked for, or as one has asked once");
   }
   Partners records(changes.size(),
@@ -129,19 +154,14 @@ std::string CollectionHistory::judge_keys(const CommittedModel& model, ValueType
   for (size_t write = 0; write < writes.size(); ++write) {
     const AskedCollection& asked = *writes[write];
     if (asked.outcome != Outcome::kOk) continue;
-    bool had_nothing_to_do = fits(model, asked, asked.asked_at, asked.asked_at);
-    for (const uint64_t lsn : changes) {
-      if (may_be_in_force(asked, lsn)) had_nothing_to_do |= fits(model, asked, lsn, lsn);
-    }
-    if (had_nothing_to_do || records.find_one(write)) continue;
+    if (needs_no_record(model, asked) || records.find_one(write)) continue;
     return base::concat("no record of its own for ", describe(asked));
   }
   return {};
 }
 
 std::string describe(const AskedCollection& asked) {
-  std::string text =
-      base::concat("the command asked after lsn ", asked.asked_at, ", ", asked.key, ":");
+  std::string text = base::concat("the command asked after lsn ", asked.asked_at, ":");
   for (const std::string& word : asked.command.words) text += " " + word.substr(0, 40);
   return text.substr(0, 300) + " -> " + asked.answer.substr(0, 300);
 }

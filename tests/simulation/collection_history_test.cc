@@ -28,21 +28,24 @@ class CollectionHistoryTest : public testing::Test {
     storage::Effect effect;
     effect.kind = storage::EffectKind::kChange;
     effect.type = ValueType::kSet;
-    effect.key = "type2a";
+    effect.key = "type:set:a";
     effect.value = change;
     std::string payload;
     storage::encode_effect(effect, payload);
     ASSERT_EQ(model_.apply(payload), "");
   }
   void ask(std::vector<std::string> words) {
-    asked_ = &history_.ask({ValueType::kSet, std::move(words)}, false, model_.last());
+    const CommandModel* model = kSetModel.commands.data();
+    while (!model->pattern.starts_with(words[0])) ++model;
+    words.insert(words.begin() + 1, "type:set:a");
+    asked_ = &history_.ask({&kSetModel, model, keys_of(kSetModel), words}, model_.last());
   }
   // Whether the answer fits the log.
   bool answer(const std::string& text) {
     asked_->outcome = Outcome::kOk;
     asked_->answer = text;
     asked_->answered_at = model_.last();
-    return CollectionHistory::find(model_, *asked_, asked_->asked_at).has_value();
+    return history_.find(model_, *asked_, asked_->asked_at).has_value();
   }
   std::string verdict() const { return history_.judge(model_); }
 

@@ -28,11 +28,12 @@ bool is_of_clients(EffectKind kind) {
 }  // namespace
 
 std::string CommittedModel::apply(std::string_view payload, storage::Stamp stamp) {
-  ++last_;
+  records_.push_back({static_cast<int64_t>(stamp.hlc.value() >> 16)});
   Effect effect;
   while (!payload.empty()) {
     if (!storage::decode_effect(payload, effect)) return "a payload that does not decode";
     storage::apply_to_model(effect, stamp, contents_);
+    records_.back().merge |= effect.kind == EffectKind::kMerge;
     if (effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones) continue;
     if (effect.database != 0) continue;  // other_databases.h
     if (!is_of_clients(effect.kind)) {
@@ -45,14 +46,14 @@ std::string CommittedModel::apply(std::string_view payload, storage::Stamp stamp
 }
 
 void CommittedModel::remember(std::string_view key) {
-  Version version{last_, std::nullopt};
+  Version version{last(), std::nullopt};
   const auto found = contents_[0].find(std::string(key));
   if (found != contents_[0].end()) {
-    version = {last_, found->second.value, found->second.expiry_ms != 0};
+    version = {last(), found->second.value, found->second.expiry_ms != 0};
   }
   auto& versions = keys_[std::string(key)];
   // A record is all or nothing: no read sees a state between its effects.
-  if (!versions.empty() && versions.back().lsn == last_) versions.pop_back();
+  if (!versions.empty() && versions.back().lsn == last()) versions.pop_back();
   versions.push_back(std::move(version));
 }
 
@@ -105,11 +106,13 @@ std::string_view CommittedModel::value_at(std::string_view key, uint64_t lsn) co
   return *(later - 1)->value;
 }
 
-std::vector<uint64_t> CommittedModel::changes_of(std::string_view key) const {
+std::vector<uint64_t> CommittedModel::changes_of(std::string_view key, uint64_t after) const {
   std::vector<uint64_t> lsns;
   const auto found = keys_.find(key);
   if (found == keys_.end()) return lsns;
-  for (const Version& version : found->second) lsns.push_back(version.lsn);
+  for (const Version& version : found->second) {
+    if (version.lsn > after) lsns.push_back(version.lsn);
+  }
   return lsns;
 }
 

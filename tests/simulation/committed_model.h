@@ -22,7 +22,7 @@ class CommittedModel {
   // Applies the next record; `payload` of effects, or empty. Returns the text of an error if the
   // simulation's clients cannot have caused it.
   std::string apply(std::string_view payload, storage::Stamp stamp = {});
-  uint64_t last() const { return last_; }
+  uint64_t last() const { return records_.size(); }
   // All databases, as they are now.
   const storage::ModelContents& contents() const { return contents_; }
 
@@ -43,10 +43,18 @@ class CommittedModel {
                                      const PresenceOf& presence) const;
   // The value after that record; empty: there was none. Valid until the next record.
   std::string_view value_at(std::string_view key, uint64_t lsn) const;
-  // The records that have changed the key.
-  std::vector<uint64_t> changes_of(std::string_view key) const;
+  // The records after that one that have changed the key.
+  std::vector<uint64_t> changes_of(std::string_view key, uint64_t after) const;
+  // The Unix time in a record's stamp: its leader's time of day was not later.
+  int64_t stamp_ms(uint64_t lsn) const { return records_[lsn - 1].stamp_ms; }
+  // Whether the record brings back what a deposed leader had to drop.
+  bool is_merge(uint64_t lsn) const { return records_[lsn - 1].merge; }
 
  private:
+  struct RecordFacts {
+    int64_t stamp_ms = 0;
+    bool merge = false;
+  };
   struct Version {
     uint64_t lsn = 0;
     std::optional<std::string> value;
@@ -58,7 +66,7 @@ class CommittedModel {
 
   storage::ModelContents contents_;
   std::map<std::string, std::vector<Version>, std::less<>> keys_;  // of database 0
-  uint64_t last_ = 0;
+  std::vector<RecordFacts> records_;
 };
 
 }  // namespace kvorum::simulation

@@ -61,6 +61,7 @@ enum class Fault : uint8_t {
   kVersionRaised,
   kOldBuildRefused,  // by a directory of a newer version
   kVersionMissing,   // a command was refused that needs a newer one
+  kWaiterServed,     // at a follower, after half of its time or more
   kCount,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
@@ -117,6 +118,7 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "version raised",
     "old build refused",
     "command refused that needs a newer version",
+    "waiter served at a follower",
 };
 
 struct FaultCounters {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "replication/membership.h"
 #include "storage/keyspace/effect.h"
+#include "tests/simulation/collection_commands.h"
 
 namespace kvorum::simulation {
 
@@ -185,6 +186,7 @@ bool LogChecker::on_a_majority(const Known& known, uint64_t membership_lsn) cons
 void LogChecker::remember_tokens(uint64_t lsn, Term term, std::string_view payload) {
   storage::Effect effect;
   while (!payload.empty() && storage::decode_effect(payload, effect)) {
+    if (effect.key.starts_with(kCollectionKeyPrefix)) continue;  // any bytes may be in these
     std::string_view value = effect.value;
     // The text of the newest APPEND comes last.
     const size_t mark = value.rfind('#');

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "base/text.h"
 #include "tests/simulation/collection_commands.h"
 
 namespace kvorum::simulation {
@@ -65,15 +64,13 @@ CommandWords draw_write(Random& random, const std::string& database) {
 }
 
 // Keys mostly have one type each, or many commands would be refused.
-CommandWords draw_of_collection(Random& random) {
+CommandWords draw_of_collection(Random& random, std::span<const KindModel* const> kinds,
+                                int64_t now_ms) {
   constexpr size_t kLongElement = 300;
-  const auto draw_type = [&] { return static_cast<int>(random.pick(kCollectionTypes)); };
-  const auto draw_key_of = [&](int type) {
-    return base::concat("type", type, ".", random.below(2));
-  };
-  const int type = draw_type();
-  const std::string key = draw_key_of(type);
-  const std::string other_key = draw_key_of(random.one_in(10) ? draw_type() : type);
+  const KindModel& kind = *random.pick(kinds);
+  const KindModel& other_kind = random.one_in(10) ? *random.pick(kinds) : kind;
+  const std::string key = random.pick(keys_of(kind));
+  const std::string other_key = random.pick(keys_of(other_kind));
   switch (random.below(24)) {
     case 0:
     case 1:
@@ -85,9 +82,9 @@ CommandWords draw_of_collection(Random& random) {
     case 4:
       return {"PEXPIRE", key, std::to_string(random.between(-10, 2000))};
     default:
-      return draw_collection_command(random, static_cast<storage::ValueType>(type),
-                                     random.below(100), kLongElement)
-          .request(key, other_key);
+      return draw_collection_command(random, kind, {key, other_key},
+                                     {random.below(100), kLongElement, now_ms})
+          .words;
   }
 }
 
@@ -114,14 +111,16 @@ CommandWords draw_read(Random& random) {
 
 }  // namespace
 
-std::vector<CommandWords> draw_other_commands(Random& random, int database, bool collections) {
+std::vector<CommandWords> draw_other_commands(Random& random, int database,
+                                              std::span<const KindModel* const> collections,
+                                              int64_t now_ms) {
   const std::string here = std::to_string(database);
   std::vector<CommandWords> commands;
   const bool transaction = random.one_in(3);
   if (transaction) commands.push_back({"MULTI"});
   for (size_t count = 1 + random.below(kLongestPipeline); count > 0; --count) {
-    if (collections && random.one_in(2)) {
-      commands.push_back(draw_of_collection(random));
+    if (!collections.empty() && random.one_in(2)) {
+      commands.push_back(draw_of_collection(random, collections, now_ms));
     } else {
       commands.push_back(random.one_in(4) ? draw_read(random) : draw_write(random, here));
     }

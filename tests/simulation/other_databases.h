@@ -3,9 +3,12 @@
 // have to be the same on every node, and an undo has to leave no trace of them.
 #pragma once
 
+#include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "tests/simulation/command_model.h"
 #include "tests/support/random.h"
 
 namespace kvorum::simulation {
@@ -13,8 +16,10 @@ namespace kvorum::simulation {
 using CommandWords = std::vector<std::string>;
 
 // A pipeline for a connection that has selected this database, and has it selected afterwards too.
-// `collections`: other keys than strings, too.
-std::vector<CommandWords> draw_other_commands(Random& random, int database, bool collections);
+// `collections`: the kinds of keys besides strings. `now_ms`: Unix time.
+std::vector<CommandWords> draw_other_commands(Random& random, int database,
+                                              std::span<const KindModel* const> collections,
+                                              int64_t now_ms);
 
 inline constexpr int kFirstOtherDatabase = 1, kLastOtherDatabase = 3;
 

@@ -1,5 +1,7 @@
 #include "tests/simulation/parameters.h"
 
+#include "tests/simulation/collection_commands.h"
+
 namespace kvorum::simulation {
 
 namespace {
@@ -30,7 +32,20 @@ void draw_outages(Parameters& p, Random& random) {
   if (random.one_in(4)) {
     const int64_t newest = storage::newest_version();
     p.first_build = static_cast<uint32_t>(random.between(storage::kOldestVersion, newest - 1));
+    if (p.seed % 2 == 0) p.first_build = storage::newest_version() - 1;  // the usual upgrade
   }
+}
+
+// With a generator of its own: that of the other parameters gives neighbouring seeds the same
+// numbers, one place apart, and they would often use the same kinds.
+void draw_collections(Parameters& p) {
+  Random random(p.seed ^ 0x7479706573u);
+  if (random.one_in(2)) return;
+  // These have the most to do with failover and with time: each world has one of them.
+  constexpr std::array kHardest = {&kQueueModel, &kStreamModel, &kExpiringHashModel};
+  p.collections = {random.pick(kHardest), random.pick(kCollectionKinds),
+                   random.pick(kCollectionKinds)};
+  if (p.disk_bytes != UINT64_MAX) p.disk_bytes += 4 << 20;
 }
 
 }  // namespace
@@ -96,8 +111,7 @@ Parameters Parameters::draw(uint64_t seed) {
   p.lonely_leaders = p.nodes > 3 && random.one_in(2);
   draw_small_disk(p, random);
   draw_outages(p, random);
-  p.collections = random.one_in(2);
-  if (p.collections && p.disk_bytes != UINT64_MAX) p.disk_bytes += 4 << 20;
+  draw_collections(p);
   return p;
 }
 

@@ -6,12 +6,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "storage/disk/cluster_version.h"
 #include "tests/simulation/faults.h"
 #include "tests/support/random.h"
 
 namespace kvorum::simulation {
+
+struct KindModel;
+
+// How much earlier or later than it should a key may expire: differences between right clocks, and
+// the time that messages take.
+inline constexpr int64_t kExpiryToleranceUs = 2'000'000;
 
 struct Parameters {
   uint64_t seed = 1;
@@ -52,7 +59,8 @@ struct Parameters {
   bool own_quorums = true;       // CLIENT QUORUM
   bool own_levels = true;        // CLIENT CONSISTENCY, CLIENT TOKEN
   bool other_databases = false;  // other_databases.h
-  bool collections = false;      // hashes, lists, sets and sorted sets
+  // The kinds of keys that they use besides strings. Few, so that their commands meet.
+  std::vector<const KindModel*> collections;
 
   // Mean time between two faults; 0: none. The weight of each kind; 0: it never strikes.
   int64_t fault_interval_us = 500'000;

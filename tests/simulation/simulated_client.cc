@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "resp/request.h"
 #include "tests/simulation/other_databases.h"
-#include "tests/simulation/virtual_clock.h"
 
 namespace kvorum::simulation {
 
@@ -17,9 +16,6 @@ namespace {
 
 constexpr int64_t kConnectTimeoutUs = 1'500'000;
 constexpr size_t kLongestClientPipeline = 5;
-// How much earlier or later than it should a key may expire: differences between right clocks, and
-// the time that messages take.
-constexpr int64_t kExpiryToleranceUs = 2'000'000;
 
 }  // namespace
 
@@ -206,7 +202,7 @@ void SimulatedClient::send_operation(const Operation& operation) {
       return send({"SET", key, operation.value});
     case OperationKind::kSetVolatile:
       if (random_.one_in(3)) {
-        const int64_t now_ms = (VirtualClock::kEpochUs + world_.now_us()) / 1000;
+        const int64_t now_ms = world_.unix_ms();
         return send(
             {"SET", key, operation.value, "PXAT", std::to_string(now_ms + operation.ttl_ms)});
       }
@@ -235,14 +231,18 @@ void SimulatedClient::ask_collection() {
   constexpr size_t kLongElement = 1200;
   const size_t long_bytes = std::min(world_.parameters.value_bytes, kLongElement);
   CollectionHistory& history = records_.collections;
-  const storage::ValueType type = random_.pick(kCollectionTypes);
+  const KindModel& kind = *random_.pick(world_.parameters.collections);
+  const TwoKeys keys = keys_of(kind, /*swapped=*/random_.one_in(4));
+  const DrawFacts facts{history.size(), long_bytes, world_.unix_ms(),
+                        logs_.model().value_at(keys[0], logs_.committed())};
   AskedCollection& asked =
-      history.ask(draw_collection_command(random_, type, history.size(), long_bytes),
-                  /*second_key=*/random_.one_in(3), logs_.committed());
-  send_words(asked.command.request(asked.key, asked.other_key));
+      history.ask(draw_collection_command(random_, kind, keys, facts), logs_.committed());
+  if (world_.parameters.judges_expiry())
+    asked.earliest_ms = facts.now_ms - kExpiryToleranceUs / 1000;
+  send_words(asked.command.words);
   expect(Step::kCollection);
   pending_.back().collection = &asked;
-  const int64_t timeout_us = asked.command.timeout_us();
+  const int64_t timeout_us = asked.command.timeout_us;
   if (timeout_us == 0) return;
   world_.queue.after(timeout_us / 2, [this, &asked] { asked.waited_at = logs_.committed(); });
 }
@@ -287,7 +287,7 @@ void SimulatedClient::next() {
 void SimulatedClient::issue_plain() {
   const size_t count = random_.one_in(3) ? 1 + random_.below(kLongestClientPipeline) : 1;
   for (size_t i = 0; i < count; ++i) {
-    if (world_.parameters.collections && random_.one_in(3)) {
+    if (!world_.parameters.collections.empty() && random_.one_in(3)) {
       ask_collection();
       continue;
     }
@@ -334,8 +334,8 @@ void SimulatedClient::issue_other() {
 }
 
 void SimulatedClient::go_on_elsewhere() {
-  const bool collections = world_.parameters.collections;
-  for (const CommandWords& words : draw_other_commands(random_, database_, collections)) {
+  for (const CommandWords& words :
+       draw_other_commands(random_, database_, world_.parameters.collections, world_.unix_ms())) {
     send_words(words);
     expect(Step::kOther);
   }

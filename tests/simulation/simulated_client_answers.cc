@@ -43,7 +43,8 @@ Outcome SimulatedClient::outcome_of(const Reply& reply) {
 
 void SimulatedClient::judge_other(const Reply& reply) {
   const bool of_the_command =
-      is_error(reply) && (reply.text.starts_with("ERR ") || reply.text.starts_with("WRONGTYPE "));
+      is_error(reply) && (reply.text.starts_with("ERR ") || reply.text.starts_with("WRONGTYPE ") ||
+                          reply.text.starts_with("INVALIDOBJ ") || is_answer(reply));
   if (!of_the_command) outcome_of(reply);
 }
 
@@ -217,7 +218,7 @@ void SimulatedClient::take_reply(Operation& operation, const Reply& reply) {
 
 void SimulatedClient::finish_collection(AskedCollection& asked, const Reply& reply,
                                         const ReplyFacts& facts) {
-  asked.outcome = outcome_of(reply);
+  asked.outcome = is_error(reply) && is_answer(reply) ? Outcome::kOk : outcome_of(reply);
   if (asked.outcome != Outcome::kOk || world_.parameters.nodes == 1) return;
   const bool reads = asked.command.reads_only();
   if (!reads && is_asynchronous()) {
@@ -226,14 +227,28 @@ void SimulatedClient::finish_collection(AskedCollection& asked, const Reply& rep
   }
   asked.answer = text_of_answer(asked.command, reply);
   asked.answered_at = logs_.committed();
+  asked.leaderless = reads && facts.leaderless;
+  if (reads && !facts.knows_time) {
+    asked.earliest_ms = 0;
+  } else if (world_.parameters.judges_expiry()) {
+    asked.latest_ms = world_.unix_ms() + kExpiryToleranceUs / 1000;
+  }
+  const bool waits = asked.command.timeout_us != 0;
+  // The node may have lost its leadership while the command waited.
   const bool linearizable = !reads || level_ == Consistency::kLinearizable ||
-                            (level_ == Consistency::kSession && facts.leading);
+                            (level_ == Consistency::kSession && facts.leading && !waits);
   uint64_t lowest = linearizable ? asked.asked_at : 0;
-  if (asked.command.timeout_us() != 0 && reply.type == Reply::Type::kNull) {
-    lowest = std::max(lowest, asked.waited_at);
+  if (waits && reply.type == Reply::Type::kNull) {
+    if (!asked.waited_at.has_value()) {
+      return world_.fail("node ", node_, " has not let client ", endpoint_,
+                         " wait: ", describe(asked));
+    }
+    if (linearizable) lowest = *asked.waited_at;
+  } else if (asked.waited_at.has_value() && !is_error(reply) && !facts.leading) {
+    world_.faults.count(Fault::kWaiterServed);
   }
   if (level_ != Consistency::kPrefix) lowest = std::max(lowest, floor_);
-  const auto found = CollectionHistory::find(logs_.model(), asked, lowest);
+  const auto found = records_.collections.find(logs_.model(), asked, lowest);
   if (!found.has_value()) {
     world_.fail("no committed record from lsn ", lowest, " on explains what node ", node_,
                 " has answered client ", endpoint_, " to ", describe(asked));

@@ -75,7 +75,11 @@ void SimulatedConnection::execute_buffered() {
     }
     if (from_client()) {
       const bool knows_time = node.loaded() && node.cluster().replica().time().known();
-      facts_.push_back({.leading = node.log().leading(), .knows_time = knows_time});
+      const bool leading = node.log().leading();
+      const bool leaderless =
+          node.loaded() && !leading &&
+          (node.cluster().outage() || node.cluster().leader() == storage::NodeId{0});
+      facts_.push_back({.leading = leading, .knows_time = knows_time, .leaderless = leaderless});
     }
     if (!peer_limits_ && session_->peer != storage::NodeId{0}) {
       peer_limits_ = true;

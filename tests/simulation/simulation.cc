@@ -104,6 +104,10 @@ void Simulation::turn_ended(SimulatedNode& machine) {
   const uint64_t elections = world_.faults.of(Fault::kElection);
   observer_.turn_ended(machine);
   versions_.turn_ended(machine);
+  if (world_.parameters.judges_expiry()) {
+    records_.collections.made_before(logs().committed(),
+                                     world_.unix_ms() + kExpiryToleranceUs / 1000);
+  }
   if (world_.faults.of(Fault::kElection) > elections) nemesis_.elected(machine);
   if (machine.needs_repair && machine.loaded()) {
     server::Node& node = *machine.node();

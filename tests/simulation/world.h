@@ -14,6 +14,7 @@
 #include "tests/simulation/parameters.h"
 #include "tests/simulation/simulated_network.h"
 #include "tests/simulation/trace.h"
+#include "tests/simulation/virtual_clock.h"
 #include "tests/support/random.h"
 
 namespace kvorum::simulation {
@@ -24,6 +25,7 @@ class SimulatedNode;
 struct ReplyFacts {
   bool leading = false;     // executed by a node that believed to lead
   bool knows_time = false;  // which knew the cluster's time of day
+  bool leaderless = false;  // by a follower that had no leader to ask
 };
 
 // Is told of events after they have happened.
@@ -71,6 +73,8 @@ struct World {
   Observer* observer = nullptr;
   Members members;
 
+  // The true time of day.
+  int64_t unix_ms() const { return (VirtualClock::kEpochUs + now_us()) / 1000; }
   int64_t now_us() const { return queue.now_us(); }
   template <class... Parts>
   void print(const Parts&... parts) {
