@@ -38,36 +38,39 @@ void prefetch_node(const TreeNode* node) {
   }
 }
 
-// Goes past `rows` rows, or up to `end`. Returns how many it has passed.
-uint64_t skip_rows(const char*& from, const char* end, RowTail tail, uint64_t rows) {
-  const char* at = from;
-  uint64_t left = rows;
-  // Names often have one length, such as that of an id. As long as they do, the processor need not
-  // wait for each length to know where the next row is.
-  if (at < end && tail != RowTail::kValue && static_cast<uint8_t>(*at) < row_format::kLong) {
-    const char length = *at;
-    Row row;
-    const ptrdiff_t stride = load_row(at, tail, row) - at;
-    for (; left > 0 && at < end && *at == length; --left) at += stride;
+// The first row for which is_wanted(name, score) holds; `end` if there is none.
+template <typename Test>
+const char* find_row(const char* at, const char* end, RowTail tail, Test is_wanted) {
+  if (at == end) return at;
+  Row row;
+  const ptrdiff_t stride = load_row(at, tail, row) - at;
+  // Rows often have one shape, such as an id with a number. As long as their lengths are those of
+  // the first, the processor need not wait for each length to know where the next row is.
+  if (static_cast<uint8_t>(*at) < row_format::kLong && row.value.size() < 0x80) {
+    const size_t size = row.name.size();
+    const size_t last_length_at = tail == RowTail::kValue ? 1 + size : 0;
+    const char first_length = *at;
+    const char last_length = at[last_length_at];
+    for (; at < end && *at == first_length && at[last_length_at] == last_length; at += stride) {
+      if (tail == RowTail::kScore) std::memcpy(&row.score, at + 1 + size, sizeof(row.score));
+      if (is_wanted(std::string_view(at + 1, size), row.score)) return at;
+    }
   }
-  for (Row row; left > 0 && at < end; --left) at = load_row(at, tail, row);
-  from = at;
-  return rows - left;
-}
-
-uint64_t count_rows(const char* begin, const char* end, RowTail tail) {
-  return skip_rows(begin, end, tail, UINT64_MAX);
-}
-
-// `end` if there is none.
-template <typename Property>
-const char* first_row_with(const char* at, const char* end, RowTail tail, Property has) {
-  for (Row row; at < end;) {
+  while (at < end) {
     const char* next = load_row(at, tail, row);
-    if (has(row)) break;
+    if (is_wanted(row.name, row.score)) break;
     at = next;
   }
   return at;
+}
+
+uint64_t count_rows(const char* begin, const char* end, RowTail tail) {
+  uint64_t rows = 0;
+  find_row(begin, end, tail, [&rows](std::string_view, double) {
+    ++rows;
+    return false;
+  });
+  return rows;
 }
 
 // Compares both ends first: that tells nearly all names apart, without a call.
@@ -171,7 +174,8 @@ Elements::Place Elements::at_rank(uint64_t rank) const {
       return place;
     }
   }
-  skip_rows(place.at_, place.end_, tail_, rank);
+  place.at_ = find_row(place.at_, place.end_, tail_,
+                       [rank](std::string_view, double) mutable { return rank-- == 0; });
   return place;
 }
 
@@ -240,15 +244,16 @@ Elements::Place Elements::leaf_for(uint64_t key, std::string_view name) const {
 
 Elements::Place Elements::find(std::string_view name) const {
   Place place = root_ == nullptr ? start() : leaf_for(hash_key(name, seed_), name);
-  place.at_ = first_row_with(place.at_, place.end_, tail_,
-                             [name](const Row& row) { return same_name(row.name, name); });
+  place.at_ = find_row(place.at_, place.end_, tail_,
+                       [name](std::string_view own, double) { return same_name(own, name); });
   return place;
 }
 
 Elements::Place Elements::sorted_place(uint64_t key, std::string_view name) const {
   Place place = leaf_for(key, name);
-  place.at_ = first_row_with(place.at_, place.end_, tail_,
-                             [&](const Row& row) { return !is_before(row, key, name); });
+  place.at_ = find_row(place.at_, place.end_, tail_, [&](std::string_view own, double score) {
+    return !is_before({.name = own, .score = score}, key, name);
+  });
   return place;
 }
 
