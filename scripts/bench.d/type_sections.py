@@ -90,8 +90,8 @@ def default_tests(bench):
 
 def collection_rows(bench, servers, command, size):
     for pipeline, goal in RATE_GOALS.items():
-        row, targets = rate(bench, servers, "collections", f"{command.split()[0]} of {size:,}", goal,
-                            command=command.replace("SIZE", str(size)), pipeline=pipeline,
+        row, targets = rate(bench, servers, "collections", f"{command.split()[0]} of {size:,}",
+                            goal, command=command.replace("SIZE", str(size)), pipeline=pipeline,
                             keys=size - RANGE + 1, slice_ms=100)
         if any(target["nils"] for target in targets):
             raise BenchError(f"{command} did not find what was written")

@@ -61,6 +61,12 @@ inline bool is_word(std::string_view argument, std::string_view word) {
 [[nodiscard]] bool read_timeout_ms(CommandContext& context, std::string_view text,
                                    int64_t& timeout_ms);
 
+// Replies with the error and returns false, as the functions above do.
+inline bool fail_with(CommandContext& context, std::string_view error) {
+  context.reply.error(error);
+  return false;
+}
+
 // "ERR invalid expire time in 'set' command"
 void reply_invalid_expiry(CommandContext& context);
 // "ERR wrong number of arguments for 'mset' command"

@@ -319,7 +319,7 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
     error = kNoMember;
   } else if (session.in_transaction && (command.flags & kNoMulti)) {
     error = "ERR Command not allowed inside a transaction";
-  } else if (leads && cluster.version < storage::kStreamsVersion &&
+  } else if (leads && cluster.version < kNewestNeededVersion &&
              cluster.version < needed_version(session, command)) {
     error = base::concat("ERR '", command.name, "' needs version ",
                          needed_version(session, command), " of the cluster, which has ",

@@ -11,9 +11,9 @@ const storage::Entry* HiddenFields::hide(const storage::Keyspace& keyspace,
                                          const storage::Entry& hash, storage::ExpiryMs until_ms) {
   Copy& copy = copies_[keyspace.entry_digest(hash)];
   if (copy.entry == nullptr) {
-    copy.entry = keyspace.without_due_fields(hash, until_ms);
+    copy.entry = keyspace.copy_without_due_fields(hash, until_ms);
   } else if (copy.entry->has_due_fields(until_ms)) {
-    copy.entry = keyspace.without_due_fields(*copy.entry, until_ms);
+    copy.entry = keyspace.copy_without_due_fields(*copy.entry, until_ms);
   }
   copy.used = true;
   return copy.entry.get();

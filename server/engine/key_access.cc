@@ -134,7 +134,8 @@ bool KeyAccess::expire_some() {
       ++expired_keys;
     }
   }
-  // A slice of a hash would end what told_expired_ knows about its other fields.
+  // A slice changes the hash's digest, by which told_expired_ remembers hidden fields. So those go
+  // first.
   const bool fields_remain = !told_remain && expire_some_fields();
   if (log_.record_open()) publications_.publish(log_.seal());
   return expired_keys == kExpiredPerTurn || fields_remain;

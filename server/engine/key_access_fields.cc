@@ -40,7 +40,7 @@ const Entry* KeyAccess::expire_fields(int database, const Entry& hash, DueFields
                      .type = storage::ValueType::kHash,
                      .event = storage::CollectionEvent::kHashExpired,
                      .key = key,
-                     .value = take_due_change(due)});
+                     .value = encode_due_fields(due)});
   return keyspace_->find(database, key);
 }
 

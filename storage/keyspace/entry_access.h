@@ -22,7 +22,8 @@ class EntryAccess {
     Stamp stamp;
   };
 
-  // A string. It is inline or large by its length alone, so equal contents have one representation.
+  // A string, or the rows of an inline collection. A string is inline or large by its length alone,
+  // so equal contents have one representation.
   static EntryPtr make(const Fields& fields, std::string_view value);
   // What a collection's rows make, or a string. `encoded`: as snapshots have it.
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
@@ -64,6 +65,7 @@ class EntryAccess {
   // The large value, cloned first if anybody else holds it.
   static LargeValue& writable_large(Entry& entry);
   // Call it when the large value has been changed in place.
+  // After a change of the large value: also notes whether fields expire now.
   static void restamp(Entry& entry, Stamp stamp, bool raw);
 
   static EntryTraits traits(const Entry& entry) {

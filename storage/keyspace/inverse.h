@@ -48,7 +48,7 @@ class Inverse {
     Stamp stamp;
     bool raw = false;
     LargeString::Undo splice;
-    std::string change;  // Collection::undo()
+    std::string change;  // CompoundValue::undo()
     std::shared_ptr<Table> table;
   };
   struct Step {

@@ -226,7 +226,8 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
     return true;
   }
   if (known && EntryAccess::is_large(*entry)) {
-    return change_in_place(effect, prefix, *entry, stamp, inverse);
+    change_in_place(effect, prefix, *entry, stamp, inverse);
+    return shrink(effect, prefix, *entry, stamp, inverse);
   }
   const bool raw = effect.raw || (known && entry->raw());
   const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
@@ -241,7 +242,7 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   return false;
 }
 
-bool Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
+void Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
                                Inverse& inverse) {
   Table& table = database_table(effect.database);
   if (observer_ != nullptr) observer_->entry_changes(table, prefix, entry);
@@ -249,12 +250,18 @@ bool Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& e
   aside->stamp = entry.stamp();
   aside->raw = entry.raw();
   table.begin_change(prefix, entry);
-  auto& collection = static_cast<Collection&>(EntryAccess::writable_large(entry));
-  collection.change(effect.value, &aside->change);
+  auto& value = static_cast<CompoundValue&>(EntryAccess::writable_large(entry));
+  value.change(effect.value, &aside->change);
   EntryAccess::restamp(entry, stamp, entry.raw() || effect.raw);
   entry.touch(now_seconds_);
   table.end_change(prefix, entry);
   inverse.add_change(effect.database, prefix, &entry, std::move(aside));
+}
+
+// A large collection that has become small moves into its entry. True: it was empty, and is gone.
+bool Keyspace::shrink(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
+                      Inverse& inverse) {
+  const auto& collection = static_cast<const Collection&>(*EntryAccess::large(entry));
   if (collection.size() == 0) {
     take(effect.database, prefix, effect.key, nullptr, inverse);
     return true;
@@ -279,8 +286,7 @@ void Keyspace::apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inve
 
 void Keyspace::apply_stream_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
   const HashPrefix prefix = hash_prefix(effect.key);
-  Table& table = database_table(effect.database);
-  Entry* entry = table.find(prefix, effect.key);
+  Entry* entry = database_table(effect.database).find(prefix, effect.key);
   if (entry == nullptr || entry->type() != ValueType::kStream) {
     EntryPtr made = EntryAccess::make_of_type({effect.key, effect.type, effect.raw, 0, stamp}, {},
                                               hash_seed_, dropped_);
@@ -288,16 +294,7 @@ void Keyspace::apply_stream_change(const Effect& effect, Stamp stamp, Inverse& i
     put(effect.database, prefix, std::move(made), false, inverse);
     return;
   }
-  if (observer_ != nullptr) observer_->entry_changes(table, prefix, *entry);
-  auto aside = std::make_unique<Inverse::Aside>();
-  aside->stamp = entry->stamp();
-  aside->raw = entry->raw();
-  table.begin_change(prefix, *entry);
-  static_cast<Stream&>(EntryAccess::writable_large(*entry)).change(effect.value, &aside->change);
-  EntryAccess::restamp(*entry, stamp, entry->raw() || effect.raw);
-  entry->touch(now_seconds_);
-  table.end_change(prefix, *entry);
-  inverse.add_change(effect.database, prefix, entry, std::move(aside));
+  change_in_place(effect, prefix, *entry, stamp, inverse);
 }
 
 // Puts the new key in before taking the old one out. Undo goes in reverse order: the old entry gets
@@ -380,11 +377,8 @@ void Keyspace::undo_step(Inverse::Step& step) {
     }
     case Inverse::StepKind::kChange:
       table.begin_change(step.prefix, *step.entry);
-      if (step.entry->type() == ValueType::kStream) {
-        static_cast<Stream&>(EntryAccess::writable_large(*step.entry)).undo(step.aside->change);
-      } else {
-        static_cast<Collection&>(EntryAccess::writable_large(*step.entry)).undo(step.aside->change);
-      }
+      static_cast<CompoundValue&>(EntryAccess::writable_large(*step.entry))
+          .undo(step.aside->change);
       EntryAccess::restamp(*step.entry, step.aside->stamp, step.aside->raw);
       table.end_change(step.prefix, *step.entry);
       return;

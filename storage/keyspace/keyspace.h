@@ -99,7 +99,7 @@ class Keyspace {
   size_t hashes_with_expiring_fields(int database) const;
   const Entry* next_with_expiring_field(int database) const;
   // A copy that belongs to no database. REQUIRES: some of its fields are not due.
-  EntryPtr without_due_fields(const Entry& hash, ExpiryMs until_ms) const;
+  EntryPtr copy_without_due_fields(const Entry& hash, ExpiryMs until_ms) const;
 
   // Frees dropped tables and trees a slice at a time. True while there is more.
   bool reclaim(size_t max_entries);
@@ -127,7 +127,8 @@ class Keyspace {
   std::shared_ptr<Table> make_table();
   void apply_splice(const Effect& effect, Stamp stamp, Inverse& inverse);
   bool apply_change(const Effect& effect, Stamp stamp, Inverse& inverse);
-  bool change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
+  bool shrink(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp, Inverse& inverse);
+  void change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
                        Inverse& inverse);
   static bool takes_all_as_due(const Entry& hash, std::string_view change);
   void apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inverse);

@@ -11,13 +11,13 @@ uint64_t Keyspace::entry_digest(const Entry& entry) const {
   return EntryAccess::hash(entry, hash_seed_);
 }
 
-EntryPtr Keyspace::without_due_fields(const Entry& hash, ExpiryMs until_ms) const {
+EntryPtr Keyspace::copy_without_due_fields(const Entry& hash, ExpiryMs until_ms) const {
   Collection::Reference rest =
       EntryAccess::is_large(hash)
           ? Collection::Reference(
                 static_cast<Collection*>(EntryAccess::large(hash)->clone().release()))
           : Collection::create(hash.type(), hash_seed_, EntryAccess::inline_value(hash));
-  rest->change(take_due_change({until_ms}), nullptr);
+  rest->change(encode_due_fields({until_ms}), nullptr);
   EntryPtr copy = EntryAccess::make_collection(
       {hash.key(), hash.type(), hash.raw(), hash.expiry_ms(), hash.stamp()}, std::move(rest));
   copy->touch(now_seconds_ - hash.idle_seconds(now_seconds_));
@@ -28,7 +28,7 @@ bool Keyspace::takes_all_as_due(const Entry& hash, std::string_view change) {
   if (static_cast<CollectionChange>(change.front()) != CollectionChange::kTakeDue) return false;
   change.remove_prefix(1);
   DueFields due;
-  return take_due_fields(change, due) && hash.all_fields_due(due);
+  return parse_due_fields(change, due) && hash.all_fields_due(due);
 }
 
 }  // namespace kvorum::storage

@@ -58,14 +58,6 @@ RowsHash sum_of_run(std::string_view rows, uint64_t seed) {
   return result;
 }
 
-// What takes a change back is itself changes, each with its length behind it: they are played
-// backwards.
-void end_step(size_t begin, std::string& undo) {
-  char length[sizeof(uint32_t)];
-  store_little_endian(length, static_cast<uint32_t>(undo.size() - begin));
-  undo.append(length, sizeof(length));
-}
-
 }  // namespace
 
 // --- Changes.
@@ -105,7 +97,7 @@ bool is_change(ValueType type, std::string_view change) {
   change.remove_prefix(1);
   if (kind == CollectionChange::kTakeDue) {
     DueFields due;
-    return type == ValueType::kHash && take_due_fields(change, due) && change.empty();
+    return type == ValueType::kHash && parse_due_fields(change, due) && change.empty();
   }
   if (kind == CollectionChange::kExpire) {
     ExpiryMs expiry_ms = 0;
@@ -309,16 +301,6 @@ void Collection::change(std::string_view change, std::string* undo) {
   CHECK(false) << "change of a collection: " << static_cast<int>(kind);
 }
 
-void Collection::undo(std::string_view steps) {
-  for (base::LongLoop loop; !steps.empty();) {
-    steps.remove_suffix(sizeof(uint32_t));
-    const auto length = load_little_endian<uint32_t>(steps.data() + steps.size());
-    change(steps.substr(steps.size() - length), nullptr);
-    steps.remove_suffix(length);
-    loop.step_over(length);
-  }
-}
-
 // --- Fields that expire.
 
 void Collection::expire(std::string_view change, std::string* undo) {
@@ -347,7 +329,7 @@ void Collection::expire(std::string_view change, std::string* undo) {
 
 void Collection::take_due(std::string_view change, std::string* undo) {
   DueFields due;
-  CHECK(take_due_fields(change, due));
+  CHECK(parse_due_fields(change, due));
   base::LongLoop loop;
   for (uint64_t left = expiry_tree::count_due(index_, due); left > 0; --left) {
     const uint64_t bytes = row_bytes_;

@@ -11,9 +11,9 @@
 #include <string>
 #include <string_view>
 
+#include "storage/values/compound_value.h"
 #include "storage/values/dropped_trees.h"
 #include "storage/values/field_expiry.h"
-#include "storage/values/large_value.h"
 #include "storage/values/tree.h"
 #include "storage/values/value_type.h"
 
@@ -62,7 +62,7 @@ struct RowsHash {
 };
 [[nodiscard]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows);
 
-class Collection final : public LargeValue {
+class Collection final : public CompoundValue {
  public:
   using Reference = std::unique_ptr<Collection, Release>;
 
@@ -95,10 +95,7 @@ class Collection final : public LargeValue {
   // All rows in one run, if they are so few; else empty.
   [[nodiscard]] std::string_view only_run() const { return rows_.only_leaf(); }
 
-  // Appends to `undo`, unless null, what takes the change back. REQUIRES: !shared(), is_change().
-  void change(std::string_view change, std::string* undo);
-  // REQUIRES: `steps` are what change() appended, and nothing has changed since.
-  void undo(std::string_view steps);
+  void change(std::string_view change, std::string* undo) override;
 
  private:
   Collection(ValueType type, uint64_t seed, Dropped dropped);

@@ -25,7 +25,7 @@ void begin_expire(ExpiryMs expiry_ms, std::string& change) {
   append_eight_bytes(static_cast<uint64_t>(expiry_ms), change);
 }
 
-std::string take_due_change(const DueFields& due) {
+std::string encode_due_fields(const DueFields& due) {
   std::string change(1, static_cast<char>(CollectionChange::kTakeDue));
   append_eight_bytes(static_cast<uint64_t>(due.until_ms), change);
   char most[kMaxVarintBytes];
@@ -40,7 +40,7 @@ bool take_field_expiry(std::string_view& change, ExpiryMs& expiry_ms) {
   return true;
 }
 
-bool take_due_fields(std::string_view& change, DueFields& due) {
+bool parse_due_fields(std::string_view& change, DueFields& due) {
   return take_field_expiry(change, due.until_ms) && take_varint(change, due.most);
 }
 

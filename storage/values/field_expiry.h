@@ -26,10 +26,10 @@ struct DueFields {
 // Begins a CollectionChange::kExpire; names are appended behind it. 0 removes their expiry.
 void begin_expire(ExpiryMs expiry_ms, std::string& change);
 // A whole CollectionChange::kTakeDue.
-[[nodiscard]] std::string take_due_change(const DueFields& due);
+[[nodiscard]] std::string encode_due_fields(const DueFields& due);
 // These read what the two above write behind the kind. False if it is not there.
 [[nodiscard]] bool take_field_expiry(std::string_view& change, ExpiryMs& expiry_ms);
-[[nodiscard]] bool take_due_fields(std::string_view& change, DueFields& due);
+[[nodiscard]] bool parse_due_fields(std::string_view& change, DueFields& due);
 
 // `row`: its bytes.
 [[nodiscard]] inline bool row_expires(std::string_view row) {

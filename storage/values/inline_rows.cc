@@ -75,7 +75,7 @@ bool InlineRows::expire(std::string_view change) {
 
 void InlineRows::take_due(std::string_view change) {
   DueFields due;
-  CHECK(take_due_fields(change, due));
+  CHECK(parse_due_fields(change, due));
   for (uint64_t left = count_due(rows(), due); left > 0; --left) take(first_to_expire(rows()).name);
 }
 

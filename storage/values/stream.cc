@@ -15,13 +15,6 @@ namespace {
 
 Tree tree_by_name() { return {Elements::Order::kName, RowTail::kValue, 0}; }
 
-// Steps that undo are played backwards, so each has its length behind it.
-void end_stream_undo_step(size_t begin, std::string& undo) {
-  char length[sizeof(uint32_t)];
-  store_little_endian(length, static_cast<uint32_t>(undo.size() - begin));
-  undo.append(length, sizeof(length));
-}
-
 // The least name above all that begin with `prefix`. REQUIRES: there is one.
 std::string name_after_prefix(std::string prefix) {
   while (prefix.back() == '\xff') prefix.pop_back();
@@ -174,15 +167,6 @@ void Stream::change(std::string_view change, std::string* undo) {
   }
 }
 
-void Stream::undo(std::string_view steps) {
-  for (base::LongLoop loop; !steps.empty(); loop.step()) {
-    steps.remove_suffix(sizeof(uint32_t));
-    const auto length = load_little_endian<uint32_t>(steps.data() + steps.size());
-    change(steps.substr(steps.size() - length), nullptr);
-    steps.remove_suffix(length);
-  }
-}
-
 void Stream::put(const Row& row, std::string_view bytes, std::string* undo) {
   const StreamPart part = part_of(row.name);
   if (part == StreamPart::kHead) {
@@ -209,7 +193,7 @@ void Stream::put(const Row& row, std::string_view bytes, std::string* undo) {
   if (undo == nullptr) return;
   const size_t step = undo->size();
   append_take_step(row.name, *undo);
-  end_stream_undo_step(step, *undo);
+  end_step(step, *undo);
 }
 
 void Stream::take(std::string_view first, std::string_view last, std::string* undo) {
@@ -245,7 +229,7 @@ void Stream::row_removed(std::string_view bytes, std::string* undo) {
     const size_t step = undo->size();
     *undo += static_cast<char>(StreamStep::Kind::kPut);
     base::append_long(*undo, bytes);
-    end_stream_undo_step(step, *undo);
+    end_step(step, *undo);
   }
   Row row;
   load_row(bytes.data(), RowTail::kValue, row);

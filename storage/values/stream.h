@@ -14,15 +14,15 @@
 #include <string>
 #include <string_view>
 
+#include "storage/values/compound_value.h"
 #include "storage/values/dropped_trees.h"
-#include "storage/values/large_value.h"
 #include "storage/values/stream_range.h"
 #include "storage/values/stream_rows.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::storage {
 
-class Stream final : public LargeValue {
+class Stream final : public CompoundValue {
  public:
   using Reference = std::unique_ptr<Stream, Release>;
 
@@ -63,11 +63,7 @@ class Stream final : public LargeValue {
   [[nodiscard]] std::optional<StreamPending> find_pending(std::string_view group,
                                                           StreamId id) const;
 
-  // Appends to `undo`, unless null, what takes the change back.
-  // REQUIRES: !shared(), is_stream_change().
-  void change(std::string_view change, std::string* undo);
-  // REQUIRES: `steps` are what change() appended, and nothing has changed since.
-  void undo(std::string_view steps);
+  void change(std::string_view change, std::string* undo) override;
 
  private:
   Stream(uint64_t seed, std::shared_ptr<DroppedTrees> dropped);

@@ -82,7 +82,7 @@ void expire_in_model(ModelCollection& model, std::string_view change) {
 
 void take_due_in_model(ModelCollection& model, std::string_view change) {
   DueFields due;
-  CHECK(take_due_fields(change, due));
+  CHECK(parse_due_fields(change, due));
   std::sort(model.begin(), model.end(), [](const ModelElement& a, const ModelElement& b) {
     return a.expiry_ms != b.expiry_ms ? a.expiry_ms < b.expiry_ms : a.name < b.name;
   });

@@ -48,10 +48,6 @@ class GeoQueryReader {
     take(1);
     return true;
   }
-  bool refuse(std::string_view error) {
-    context_.reply.error(error);
-    return false;
-  }
 
   CommandContext& context_;
   const GeoSyntax syntax_;
@@ -107,7 +103,7 @@ bool GeoQueryReader::read_option() {
       return true;
     }
   }
-  return refuse(kSyntaxError);
+  return fail_with(context_, kSyntaxError);
 }
 
 bool GeoQueryReader::read_center() {
@@ -119,7 +115,8 @@ bool GeoQueryReader::read_member() {
   has_member_ = true;
   const auto point = point_of_member(context_, source_, take(1)[0]);
   if (point) query_.shape.center = *point;
-  return point || source_ == nullptr || refuse("ERR could not decode requested zset member");
+  return point || source_ == nullptr ||
+         fail_with(context_, "ERR could not decode requested zset member");
 }
 
 bool GeoQueryReader::read_radius() {
@@ -127,7 +124,7 @@ bool GeoQueryReader::read_radius() {
   const resp::Arguments words = take(2);
   double radius = 0;
   if (!read_double(context_, words[0], radius, "ERR need numeric radius")) return false;
-  if (radius < 0) return refuse("ERR radius cannot be negative");
+  if (radius < 0) return fail_with(context_, "ERR radius cannot be negative");
   query_.shape.half_width = query_.shape.half_height = radius;
   return read_distance_unit(context_, words[1], query_.shape.unit_m);
 }
@@ -140,7 +137,7 @@ bool GeoQueryReader::read_box() {
       !read_double(context_, words[1], height, "ERR need numeric height")) {
     return false;
   }
-  if (width < 0 || height < 0) return refuse("ERR height or width cannot be negative");
+  if (width < 0 || height < 0) return fail_with(context_, "ERR height or width cannot be negative");
   query_.shape.box = true;
   query_.shape.half_width = width / 2;
   query_.shape.half_height = height / 2;
@@ -151,28 +148,32 @@ bool GeoQueryReader::read_count() {
   int64_t count = 0;
   if (!read_integer(context_, take(1)[0], count)) return false;
   query_.count = static_cast<uint64_t>(count);
-  return count > 0 || refuse("ERR COUNT must be > 0");
+  return count > 0 || fail_with(context_, "ERR COUNT must be > 0");
 }
 
 bool GeoQueryReader::check_combination() {
   const std::string_view name = context_.arguments[0];
   if (query_.destination && query_.details() > 0) {
-    return refuse(base::concat("ERR ", is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS",
+    return fail_with(
+        context_, base::concat("ERR ", is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS",
                                " is not compatible with WITHDIST, WITHHASH and WITHCOORD options"));
   }
   if (is_search() && !has_center_ && !has_member_) {
-    return refuse(
+    return fail_with(
+        context_,
         base::concat("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ", name));
   }
   if (is_search() && !has_radius_ && !query_.shape.box) {
-    return refuse(
+    return fail_with(
+        context_,
         base::concat("ERR exactly one of BYRADIUS and BYBOX can be specified for ", name));
   }
   const bool counted = query_.count != UINT64_MAX;
   if (counted && !query_.any && query_.order == GeoQuery::Order::kAsFound) {
     query_.order = GeoQuery::Order::kNearestFirst;
   }
-  return counted || !query_.any || refuse("ERR the ANY argument requires COUNT argument");
+  return counted || !query_.any ||
+         fail_with(context_, "ERR the ANY argument requires COUNT argument");
 }
 
 }  // namespace

@@ -154,7 +154,7 @@ void follow_with_field_expiry(CommandContext& context, ExpiryMs expiry_ms) {
   const bool past = expiry_ms <= context.node.clock().now_ms();
   std::string change;
   if (past) {
-    change = storage::take_due_change({expiry_ms});
+    change = storage::encode_due_fields({expiry_ms});
   } else {
     storage::begin_expire(expiry_ms, change);
   }

@@ -14,14 +14,9 @@ constexpr storage::ExpiryMs kLatestFieldExpiryMs = (int64_t{1} << 46) - 1;  // a
 constexpr std::string_view kFieldsTwice = "ERR FIELDS keyword specified multiple times";
 constexpr std::string_view kFieldsMissing = "ERR missing FIELDS argument";
 
-bool refuse_fields(CommandContext& context, std::string_view error) {
-  context.reply.error(error);
-  return false;
-}
-
 bool refuse_field_option(CommandContext& context, std::string_view word) {
   const size_t shown = std::min<size_t>(word.find('\0'), 1024);
-  return refuse_fields(context, base::concat("ERR unknown argument: ", word.substr(0, shown)));
+  return fail_with(context, base::concat("ERR unknown argument: ", word.substr(0, shown)));
 }
 
 // The result is never 0, which would mean no expiry: 1 is as much in the past.
@@ -29,7 +24,7 @@ bool read_field_expiry(CommandContext& context, std::string_view text, ExpiryFor
                        storage::ExpiryMs& expiry_ms) {
   int64_t time = 0;
   if (!read_integer(context, text, time)) return false;
-  if (time < 0) return refuse_fields(context, "ERR invalid expire time, must be >= 0");
+  if (time < 0) return fail_with(context, "ERR invalid expire time, must be >= 0");
   const bool seconds = form == ExpiryForm::kSeconds || form == ExpiryForm::kUnixSeconds;
   const bool from_now = form == ExpiryForm::kSeconds || form == ExpiryForm::kMilliseconds;
   const int64_t unit_ms = seconds ? kMillisecondsPerSecond : 1;
@@ -56,7 +51,7 @@ bool take_counted_fields(CommandContext& context, resp::Arguments& rest, size_t 
     return false;
   }
   const size_t size = static_cast<size_t>(count) * width;
-  if (size > rest.size()) return refuse_fields(context, "ERR wrong number of arguments");
+  if (size > rest.size()) return fail_with(context, "ERR wrong number of arguments");
   fields = rest.first(size);
   rest = rest.subspan(size);
   return true;
@@ -75,7 +70,7 @@ bool take_field_option(CommandContext& context, bool sets, resp::Arguments& rest
                        FieldOptions& options) {
   const std::string_view word = take_field_word(rest);
   if (is_word(word, "FIELDS")) {
-    if (!options.fields.empty()) return refuse_fields(context, kFieldsTwice);
+    if (!options.fields.empty()) return fail_with(context, kFieldsTwice);
     if (rest.empty()) {
       reply_wrong_arity(context);
       return false;
@@ -85,7 +80,7 @@ bool take_field_option(CommandContext& context, bool sets, resp::Arguments& rest
   }
   if (sets && (is_word(word, "FXX") || is_word(word, "FNX"))) {
     if (options.must_exist.has_value()) {
-      return refuse_fields(context, "ERR Only one of FXX or FNX arguments can be specified");
+      return fail_with(context, "ERR Only one of FXX or FNX arguments can be specified");
     }
     options.must_exist = is_word(word, "FXX");
     return true;
@@ -96,14 +91,14 @@ bool take_field_option(CommandContext& context, bool sets, resp::Arguments& rest
     return refuse_field_option(context, word);
   }
   if (options.expiry_ms.has_value() || options.persist || options.keep_expiry) {
-    return refuse_fields(context, base::concat("ERR Only one of EX, PX, EXAT, PXAT or ", timeless,
-                                               " arguments can be specified"));
+    return fail_with(context, base::concat("ERR Only one of EX, PX, EXAT, PXAT or ", timeless,
+                                           " arguments can be specified"));
   }
   if (form == ExpiryForm::kNone) {
     (sets ? options.keep_expiry : options.persist) = true;
     return true;
   }
-  if (rest.empty()) return refuse_fields(context, "ERR missing expire time");
+  if (rest.empty()) return fail_with(context, "ERR missing expire time");
   return read_field_expiry(context, take_field_word(rest), form, options.expiry_ms.emplace());
 }
 
@@ -111,8 +106,8 @@ bool take_field_option(CommandContext& context, bool sets, resp::Arguments& rest
 
 bool read_field_names(CommandContext& context, resp::Arguments& names) {
   if (!is_word(context.arguments[2], "FIELDS")) {
-    return refuse_fields(context,
-                         "ERR Mandatory argument FIELDS is missing or not at the right position");
+    return fail_with(context,
+                     "ERR Mandatory argument FIELDS is missing or not at the right position");
   }
   int64_t count = 0;
   if (!read_integer_between(context, context.arguments[3], 1, INT64_MAX, count,
@@ -121,7 +116,7 @@ bool read_field_names(CommandContext& context, resp::Arguments& names) {
   }
   names = context.arguments.subspan(4);
   return count == std::ssize(names) ||
-         refuse_fields(context, "ERR The `numfields` parameter must match the number of arguments");
+         fail_with(context, "ERR The `numfields` parameter must match the number of arguments");
 }
 
 bool read_field_expire_arguments(CommandContext& context, ExpiryForm form,
@@ -136,25 +131,24 @@ bool read_field_expire_arguments(CommandContext& context, ExpiryForm form,
       continue;
     }
     if (!is_word(word, "FIELDS")) return refuse_field_option(context, word);
-    if (!result.names.empty()) return refuse_fields(context, kFieldsTwice);
+    if (!result.names.empty()) return fail_with(context, kFieldsTwice);
     if (rest.size() < 2) {
-      return refuse_fields(context,
-                           "ERR FIELDS requires at least numfields and one field argument");
+      return fail_with(context, "ERR FIELDS requires at least numfields and one field argument");
     }
     if (!take_counted_fields(context, rest, 1, "ERR Parameter `numFields` should be greater than 0",
                              result.names)) {
       return false;
     }
   }
-  if (result.names.empty()) return refuse_fields(context, kFieldsMissing);
-  return !conflict || refuse_fields(context, "ERR Multiple condition flags specified");
+  if (result.names.empty()) return fail_with(context, kFieldsMissing);
+  return !conflict || fail_with(context, "ERR Multiple condition flags specified");
 }
 
 bool read_field_options(CommandContext& context, bool sets, FieldOptions& options) {
   for (resp::Arguments rest = context.arguments.subspan(2); !rest.empty();) {
     if (!take_field_option(context, sets, rest, options)) return false;
   }
-  return !options.fields.empty() || refuse_fields(context, kFieldsMissing);
+  return !options.fields.empty() || fail_with(context, kFieldsMissing);
 }
 
 }  // namespace kvorum::server

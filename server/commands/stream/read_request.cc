@@ -12,17 +12,12 @@ namespace kvorum::server {
 
 namespace {
 
-bool refuse_stream_read(CommandContext& context, std::string_view error) {
-  context.reply.error(error);
-  return false;
-}
-
 bool allow_group_option(CommandContext& context, const StreamReadRequest& request,
                         std::string_view option) {
   return request.grouped ||
-         refuse_stream_read(context, base::concat("ERR The ", option,
-                                                  " option is only supported by XREADGROUP. You "
-                                                  "called XREAD instead."));
+         fail_with(context, base::concat("ERR The ", option,
+                                         " option is only supported by XREADGROUP. You "
+                                         "called XREAD instead."));
 }
 
 // Takes one option other than STREAMS from the front of `rest`.
@@ -47,7 +42,7 @@ bool take_stream_read_option(CommandContext& context, resp::Arguments& rest,
     request.consumer = words[2];
     return allow_group_option(context, request, "GROUP");
   }
-  if (!takes("NOACK", 1)) return refuse_stream_read(context, kSyntaxError);
+  if (!takes("NOACK", 1)) return fail_with(context, kSyntaxError);
   request.acknowledges = false;
   return allow_group_option(context, request, "NOACK");
 }
@@ -57,18 +52,18 @@ bool check_read_stream(CommandContext& context, const StreamReadRequest& request
   if (!request.woken) {
     if (!find_stream(context, key, Lookup::kRead, stream)) return false;
     if (!request.grouped || (stream != nullptr && stream->find_group(request.group))) return true;
-    return refuse_stream_read(
-        context, base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
-                              quoted_name(request.group), " in XREADGROUP with GROUP option"));
+    return fail_with(context,
+                     base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
+                                  quoted_name(request.group), " in XREADGROUP with GROUP option"));
   }
   if (!request.grouped) return true;  // XREAD goes on waiting, whatever has become of the key
   stream = stream_of(context.keys.lookup(key, Lookup::kPeek));
   if (stream == nullptr) {
-    return refuse_stream_read(context, "UNBLOCKED the stream key no longer exists");
+    return fail_with(context, "UNBLOCKED the stream key no longer exists");
   }
   return stream->find_group(request.group) ||
-         refuse_stream_read(
-             context, "NOGROUP the consumer group this client was blocked on no longer exists");
+         fail_with(context,
+                   "NOGROUP the consumer group this client was blocked on no longer exists");
 }
 
 StreamId last_id_of(const Stream* stream) {
@@ -80,7 +75,7 @@ bool read_id_to_follow(CommandContext& context, bool grouped, std::string_view t
   if (text != "$" && text != ">") return read_stream_id(context, text, id);
   id = grouped ? storage::kMaxStreamId : last_id_of(stream);
   if (grouped == (text == ">")) return true;
-  return refuse_stream_read(
+  return fail_with(
       context,
       grouped ? "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the "
                 "history of this consumer by specifying a proper ID, or use the > ID to get new "
@@ -124,12 +119,12 @@ bool read_stream_request(CommandContext& context, bool grouped, StreamReadReques
   }
   rest = rest.subspan(1);
   if (rest.size() % 2 != 0) {
-    return refuse_stream_read(context,
-                              "ERR Unbalanced XREAD list of streams: for each stream key an ID or "
-                              "'$' must be specified.");
+    return fail_with(context,
+                     "ERR Unbalanced XREAD list of streams: for each stream key an ID or "
+                     "'$' must be specified.");
   }
   if (grouped && !request.has_group) {
-    return refuse_stream_read(context, "ERR Missing GROUP option for XREADGROUP");
+    return fail_with(context, "ERR Missing GROUP option for XREADGROUP");
   }
   constexpr uint64_t kCountAfterWaiting = 1000;
   if (request.woken && request.count == UINT64_MAX) request.count = kCountAfterWaiting;

@@ -35,7 +35,7 @@ class RandomFieldsTest : public testing::TestWithParam<uint64_t> {
 
   std::string any_change() {
     const uint64_t dice = below(8);
-    if (dice == 0) return take_due_change({any_expiry(), below(2) == 0 ? UINT64_MAX : below(9)});
+    if (dice == 0) return encode_due_fields({any_expiry(), below(2) == 0 ? UINT64_MAX : below(9)});
     std::string change;
     if (dice == 1) begin_take(change);
     if (dice == 2 || dice == 3) begin_expire(any_expiry(), change);
@@ -85,9 +85,9 @@ class RandomFieldsTest : public testing::TestWithParam<uint64_t> {
     EXPECT_EQ(hash.count_due_fields({now_ms}), due);
     EXPECT_EQ(hash.all_fields_due({now_ms}), due == fields.size());
     if (due < fields.size()) {
-      const EntryPtr rest = keyspace.without_due_fields(hash, now_ms);
+      const EntryPtr rest = keyspace.copy_without_due_fields(hash, now_ms);
       EXPECT_EQ(model_rows(ValueType::kHash, rest->elements(keyspace.hash_seed())),
-                change_rows(ValueType::kHash, rows, take_due_change({now_ms})));
+                change_rows(ValueType::kHash, rows, encode_due_fields({now_ms})));
     }
     return *expiries.begin();
   }
@@ -151,7 +151,7 @@ TEST(FieldChangeTest, BytesAreThoseOfTheFormatAndOthersAreRefused) {
   std::string expire;
   begin_expire(0x0102, expire);
   append_row({.name = "f"}, RowTail::kNothing, expire);
-  const std::string due = take_due_change({0x0102, 300});
+  const std::string due = encode_due_fields({0x0102, 300});
   EXPECT_EQ(expire, std::string("\4\2\1\0\0\0\0\0\0\1f", 11));
   EXPECT_EQ(due, std::string("\5\2\1\0\0\0\0\0\0\xac\2", 11));
   for (size_t size = 0; size <= 12; ++size) {
@@ -175,9 +175,9 @@ TEST(FieldChangeTest, ManyFieldsGoWithSignsOfLifeAndAWholeHashAtOnce) {
   ASSERT_EQ(keyspace.hashes_with_expiring_fields(0), 1u);
   int beats = 0;
   const base::KeepAlive alive([&] { ++beats; });
-  EXPECT_FALSE(keyspace.apply(change_of_hash(take_due_change({1})), stamp_at(2), inverse));
+  EXPECT_FALSE(keyspace.apply(change_of_hash(encode_due_fields({1})), stamp_at(2), inverse));
   EXPECT_GE(std::exchange(beats, 0), 4);
-  EXPECT_TRUE(keyspace.apply(change_of_hash(take_due_change({2})), stamp_at(3), inverse));
+  EXPECT_TRUE(keyspace.apply(change_of_hash(encode_due_fields({2})), stamp_at(3), inverse));
   EXPECT_EQ(beats, 0);
 }
 
