@@ -78,8 +78,10 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
   const auto is_due = [&](int at) {
     return due(keyspace.find(database, arguments[static_cast<size_t>(at)]));
   };
-  // KEYS, SORT_RO and similar ones leave out expired keys, if the time is known.
-  if ((command.flags & kKeyspaceWide) != 0 && !knows_time(node.cluster())) return true;
+  // KEYS and similar ones leave out expired keys, if the time is known. The patterns of SORT_RO may
+  // name any key.
+  const bool has_patterns = (command.flags & kMovableKeys) != 0;
+  if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(node.cluster()))) return true;
   const int last = std::min(keys.last < 0 ? count + keys.last : keys.last, count - 1);
   for (int i = keys.first; i != 0 && i <= last; i += keys.step) {
     if (is_due(i)) return true;

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,12 +27,14 @@ class ToldExpired {
   // The fields of this hash that are due at `until_ms` were hidden. `digest`: of its entry. So this
   // ends with the change that removes them, and counts again if that is undone.
   void add_fields(int database, std::string_view name, uint64_t digest, int64_t until_ms) {
-    if (fields_until_ms_.insert_or_assign(digest, until_ms).second) add(database, name);
+    Fields& hidden = fields_[digest];
+    hidden.until_ms = until_ms;
+    if (hidden.databases.insert(database).second) add(database, name);
   }
-  bool any_fields() const { return !fields_until_ms_.empty(); }
+  bool any_fields() const { return !fields_.empty(); }
   int64_t fields_until(uint64_t digest) const {  // 0: none were hidden
-    const auto found = fields_until_ms_.find(digest);
-    return found == fields_until_ms_.end() ? 0 : found->second;
+    const auto found = fields_.find(digest);
+    return found == fields_.end() ? 0 : found->second.until_ms;
   }
   // The next one to be deleted, unless it has been, or has a new value; null: none is left.
   // `record`: the one that deletes it. Valid until the next call.
@@ -45,13 +48,18 @@ class ToldExpired {
   void committed(storage::Lsn commit) {
     if (keys_.empty() || next_ < keys_.size() || commit < deleted_by_) return;
     keys_ = {};
-    fields_until_ms_.clear();
+    fields_.clear();
     next_ = 0;
   }
 
  private:
+  struct Fields {
+    int64_t until_ms = 0;
+    std::set<int> databases;  // a copy in another one may have the same digest
+  };
+
   std::vector<Key> keys_;
-  std::map<uint64_t, int64_t> fields_until_ms_;
+  std::map<uint64_t, Fields> fields_;
   size_t next_ = 0;
   storage::Lsn deleted_by_{0};  // newest record that next() was told
 };

@@ -36,8 +36,18 @@ CollectionEvent StreamEdit::see_consumer(std::string_view group, std::string_vie
   return known ? CollectionEvent::kNone : CollectionEvent::kStreamCreateConsumer;
 }
 
+// Both names are part of every pending entry's row, and are copied for each one that is looked up.
+void StreamEdit::limit_name(std::string_view name) {
+  constexpr size_t kMaxNameBytes = 4096;
+  if (name.size() <= kMaxNameBytes) return;
+  context_.keys.refuse("ERR the name of a group or consumer is longer than 4096 bytes");
+}
+
 bool StreamEdit::fits() const {
-  const uint64_t bytes = grows_ && stream_ != nullptr ? stream_->encoded_bytes() : 0;
+  // Groups have to be able to work off a stream that takes no more entries.
+  constexpr uint64_t kMoreForGroups = uint64_t{512} << 20;
+  uint64_t bytes = grows_ && stream_ != nullptr ? stream_->encoded_bytes() : 0;
+  if (!adds_entry_) bytes -= std::min(bytes, kMoreForGroups);
   return !refuse_too_large(context_, bytes + change_.size(), change_.size());
 }
 

@@ -45,6 +45,11 @@ class StreamEdit {
     if (change_.empty()) change_.reserve(kUsualBytes);
     storage::append_put_step(part, change_);
     grows_ |= !std::is_same_v<Part, storage::StreamHead>;
+    adds_entry_ |= std::is_same_v<Part, storage::NewStreamEntry>;
+    if constexpr (std::is_same_v<Part, StreamGroup> ||
+                  std::is_same_v<Part, storage::StreamConsumer>) {
+      limit_name(part.name);
+    }
   }
   void take(std::string_view name) { storage::append_take_step(name, change_); }
   void take_range(std::string_view first, std::string_view last) {
@@ -60,11 +65,14 @@ class StreamEdit {
   void make(storage::CollectionEvent event);
 
  private:
+  void limit_name(std::string_view name);
+
   CommandContext& context_;
   const std::string_view key_;
   const Stream* const stream_;
   std::string change_;
   bool grows_ = false;  // a stream at its limit can still be trimmed
+  bool adds_entry_ = false;
 };
 
 [[nodiscard]] uint64_t stream_time_ms(const CommandContext& context);

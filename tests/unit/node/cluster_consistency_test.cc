@@ -327,5 +327,17 @@ TEST_F(ConsistencyTest, AFollowerWithNothingButAnExpiredKeyHasNoRandomKey) {
   EXPECT_EQ(ask(reader, {"RANDOMKEY"}), "$-1\r\n");
 }
 
+TEST_F(ConsistencyTest, AFollowerLeavesSortToTheLeaderIfAPatternMayMeetAnExpiredKey) {
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  TestClient& client = connect(*leader());
+  ask(client, {"RPUSH", "l", "1"});
+  ask(client, {"SET", "k1", "v", "PX", "100"});
+  ask(client, {"CLIENT", "PAUSE", "5000", "WRITE"});  // nothing expires in the background
+  run_ms(1500);
+  EXPECT_EQ(ask(connect(follower()), {"SORT_RO", "l", "GET", "k*"}), "*1\r\n$-1\r\n");
+  EXPECT_EQ(leader()->node->statistics().commands_for_other_nodes, 1u);
+}
+
 }  // namespace
 }  // namespace kvorum::server

@@ -40,6 +40,25 @@ class HashExpiryTest : public NodeFixture {
   }
 };
 
+// Without a limit, five keys of 500 MB would make a record that no leader survives.
+TEST_F(HashExpiryTest, ARecordThatRemovesFieldsEndsAtItsLimit) {
+  set_option("max-record-bytes", "1mb");
+  for (char name = 'a'; name < 'f'; ++name) set_expiring(std::string(400'000, name), 1);
+  advance_ms(100);
+  node->keys().expire_some();
+  EXPECT_EQ(node->keyspace().size(0), 2u);
+}
+
+TEST_F(HashExpiryTest, ASliceRemovesFewerFieldsIfTheyAreLong) {
+  run({"HSET", "h", "stays", "v"});
+  for (int i = 0; i < 20; ++i) {
+    run({"HSETEX", "h", "PX", "100", "FIELDS", "1", std::to_string(i), std::string(200'000, 'v')});
+  }
+  advance_ms(100);
+  EXPECT_TRUE(node->keys().expire_some());
+  EXPECT_GT(stored_fields("h"), 10u);
+}
+
 // HLEN counted them in Dragonfly (issue 3598).
 TEST_F(HashExpiryTest, EveryCommandAnswersAsIfDueFieldsHadNeverBeenThere) {
   const std::vector<Words> commands = {{"HLEN", "h"},

@@ -133,6 +133,28 @@ TEST_F(LoneClockTest, FieldsHiddenOnAFullDiskStayGoneAndAreRemovedWhenThereIsRoo
   EXPECT_EQ(number({"HLEN", "unread"}), 3);
 }
 
+TEST_F(LoneClockTest, FieldsHiddenInEqualHashesOfTwoDatabasesStayGone) {
+  run({"MULTI"});
+  run({"HSETEX", "h", "EX", "3000", "FIELDS", "1", "f", "v"});
+  run({"COPY", "h", "h", "DB", "1"});
+  run({"EXEC"});
+  const auto expect_gone = [this] {
+    for (const char* database : {"0", "1"}) {
+      run({"SELECT", database});
+      EXPECT_EQ(number({"HLEN", "h"}), 0) << database;
+    }
+  };
+  fill_disk();
+  shift_clock(kHourMs);
+  expect_gone();
+  shift_clock(-kHourMs);
+  make_room();
+  tick();
+  settle();
+  restart();
+  expect_gone();
+}
+
 TEST_F(LoneClockTest, IdleTimeDoesNotFollowTheWallClock) {
   run({"SET", "saved", "v"});
   save();

@@ -41,6 +41,16 @@ TEST_F(StreamCommands, IdsRiseAndIdleTimesStayPositiveWhenTheClockGoesBack) {
   EXPECT_THAT(say("XPENDING s g - + 1"), EndsWith(":0\r\n:1\r\n"));
 }
 
+TEST_F(StreamCommands, OverlongNamesAreRefusedWithNothingDone) {
+  fill(1);
+  const std::string name(4097, 'n');
+  const auto digest = node->keyspace().digest();
+  EXPECT_THAT(say("XGROUP CREATE new " + name + " 0 MKSTREAM"), StartsWith("-ERR the name"));
+  EXPECT_THAT(say("XREADGROUP GROUP g " + name + " STREAMS s >"), StartsWith("-ERR the name"));
+  EXPECT_EQ(node->keyspace().digest(), digest);
+  EXPECT_EQ(say("XGROUP CREATECONSUMER s g " + name.substr(1)), ":1\r\n");
+}
+
 TEST_F(StreamCommands, AnEntryIsClaimedOnlyAfterItsIdleTime) {
   fill(1);
   say("XREADGROUP GROUP g c STREAMS s >");
