@@ -56,6 +56,14 @@ std::string unknown_subcommand(const Command& container, std::string_view name) 
                       base::upper(container.name), " HELP.");
 }
 
+// A key whose waiter could not be served stays among the filled ones.
+bool may_find_something(Node& node, const Blocked& wait) {
+  return node.waits().key_waiters().any_filled() &&
+         std::any_of(wait.keys.begin(), wait.keys.end(), [&](const KeyWaiters::Key& key) {
+           return node.keyspace().find(key.first, key.second) != nullptr;
+         });
+}
+
 // Another node authenticates with the cluster's secret, not with the password.
 bool is_peer_hello(const Command& command, resp::Arguments arguments) {
   return (command.flags & command_flag::kFromPeers) && arguments.size() >= 2 &&
@@ -204,7 +212,7 @@ void Dispatch::serve_key_waiters() {
 void Dispatch::end_expired_waits() {
   for (Session* session : node_.waits().expired_on_keys()) {
     if (!session->awaits_key_here() || session->closing()) continue;
-    if (run_again(*session) == Again::kRefused) node_.waits().unblock(*session, false);
+    run_again(*session);
   }
 }
 
@@ -215,7 +223,12 @@ Dispatch::Again Dispatch::run_again(Session& session) {
   if (must_come_again(session, command, arguments)) return Again::kNobody;
   std::string error;
   find_refusal(session, command, arguments, error);
-  if (!error.empty()) return Again::kRefused;
+  if (!error.empty() && serving_) return Again::kRefused;
+  // Its time is over. Nil would say that there is nothing to take; if that is so, it only reads.
+  if (!error.empty() && may_find_something(node_, wait)) {
+    node_.waits().try_again(session, [&] { refuse(session, &command, error); });
+    return Again::kDone;
+  }
   node_.clock().command_begins();
   node_.waits().try_again(session, [&] { run(session, command, arguments); });
   // Its first run has counted as the call; this one only adds its time, and its error.

@@ -49,5 +49,21 @@ TEST_F(ScenarioWaitingTest, ClientsGoOnWaitingAtTheNextLeader) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioWaitingTest, AWaiterThatMayNotWriteIsNotToldThatTheListIsEmpty) {
+  ScenarioClient filled = story_.client(story_.leader()), idle = story_.client(story_.leader());
+  for (ScenarioClient client : {filled, idle}) {
+    ASSERT_EQ(client.ask({"CLIENT", "QUORUM", "all"}), "OK");
+  }
+  ASSERT_EQ(filled.ask({"BLPOP", "list", "3"}, 50), "silence");
+  ASSERT_EQ(idle.ask({"BLPOP", "empty", "2"}, 50), "silence");
+  story_.crash(story_.follower());
+  story_.run_ms(1000);
+  EXPECT_EQ(push("a"), "1");
+  EXPECT_EQ(idle.answer(), "nil");
+  EXPECT_EQ(filled.answer(), "-NOREPLICAS Not enough good replicas to write.");
+  EXPECT_EQ(filled.ask({"LLEN", "list"}), "1");
+  story_.expect_recovery();
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
