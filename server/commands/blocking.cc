@@ -13,13 +13,7 @@ namespace kvorum::server {
 
 namespace {
 
-void reply_timeout(Session& session, TimeoutReply reply) {
-  if (reply == TimeoutReply::kNull) {
-    session.writer().null();
-  } else {
-    session.writer().null_array();
-  }
-}
+void reply_timeout(Session& session) { session.writer().null_array(); }
 
 }  // namespace
 
@@ -43,16 +37,20 @@ bool read_deadline(CommandContext& context, std::string_view text, int64_t& dead
 
 std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments keys,
                                       storage::ValueType type, int64_t deadline_us,
-                                      TimeoutReply reply) {
+                                      NilInMulti reply) {
   Session& session = context.session;
   if (session.executes_transaction || context.node.waits().gives_up(session) ||
       context.keys.refused()) {
-    reply_timeout(session, reply);
+    if (session.executes_transaction && reply == NilInMulti::kNull) {
+      context.reply.null();
+    } else {
+      reply_timeout(session);
+    }
     return nullptr;
   }
   auto blocked = std::make_unique<Blocked>();
   blocked->deadline_us = deadline_us;
-  blocked->on_timeout = [reply](Session& waiting) { reply_timeout(waiting, reply); };
+  blocked->on_timeout = reply_timeout;
   blocked->type = type;
   blocked->command = &context.command;
   blocked->arguments.reserve(context.arguments.size());
@@ -70,7 +68,7 @@ std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments k
 }
 
 void wait_for_keys(CommandContext& context, resp::Arguments keys, storage::ValueType type,
-                   int64_t deadline_us, TimeoutReply reply) {
+                   int64_t deadline_us, NilInMulti reply) {
   std::unique_ptr<Blocked> blocked = prepare_wait(context, keys, type, deadline_us, reply);
   if (blocked != nullptr) context.node.waits().block(context.session, std::move(blocked));
 }

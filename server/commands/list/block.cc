@@ -14,7 +14,7 @@ namespace {
 void pop_or_wait_for_list(CommandContext& context, const ListPop& pop, std::string_view timeout) {
   int64_t deadline_us = 0;
   if (!read_deadline(context, timeout, deadline_us) || pop_elements(context, pop)) return;
-  wait_for_keys(context, pop.keys, ValueType::kList, deadline_us, TimeoutReply::kNullArray);
+  wait_for_keys(context, pop.keys, ValueType::kList, deadline_us, NilInMulti::kNullArray);
 }
 
 void pop_end_or_wait(CommandContext& context, ListEnd end) {
@@ -29,7 +29,7 @@ void move_or_wait(CommandContext& context, const ListMove& move) {
   if (!read_deadline(context, context.arguments.back(), deadline_us)) return;
   if (move_element(context, move)) return;
   wait_for_keys(context, context.arguments.subspan(1, 1), ValueType::kList, deadline_us,
-                TimeoutReply::kNull);
+                NilInMulti::kNull);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ void pop_or_wait(CommandContext& context, const PopRequest& request, std::string
   int64_t deadline_us = 0;
   if (!read_deadline(context, timeout, deadline_us) || pop_members(context, request)) return;
   wait_for_keys(context, request.keys, storage::ValueType::kSortedSet, deadline_us,
-                TimeoutReply::kNullArray);
+                NilInMulti::kNullArray);
 }
 
 void bzpop(CommandContext& context, bool highest) {

@@ -147,7 +147,7 @@ void wait_for_entries(CommandContext& context, const StreamReadRequest& request)
   const bool ends = request.timeout_ms != 0 && request.timeout_ms < (INT64_MAX - now_us) / 1000;
   std::unique_ptr<Blocked> wait =
       prepare_wait(context, request.keys, storage::ValueType::kStream,
-                   ends ? now_us + 1000 * request.timeout_ms : 0, TimeoutReply::kNullArray);
+                   ends ? now_us + 1000 * request.timeout_ms : 0, NilInMulti::kNullArray);
   if (wait == nullptr) return;
   wait->needs_keys = request.grouped;
   fix_last_ids(context, request, *wait);

@@ -77,6 +77,15 @@ TEST_F(KeyWaitTest, ACommandThatAPauseHasPostponedTimesOut) {
   EXPECT_EQ(take(during), "*-1\r\n");
 }
 
+TEST_F(KeyWaitTest, BlmoveAnswersANullArrayOnlyIfItHasWaited) {
+  Session& session = waiter({"BLMOVE", "a", "b", "LEFT", "LEFT", "0.001"});
+  pass_ms(1);
+  EXPECT_EQ(take(session), "*-1\r\n");
+  run({"MULTI"});
+  run({"BLMOVE", "a", "b", "LEFT", "LEFT", "0"});
+  EXPECT_EQ(run({"EXEC"}), "*1\r\n$-1\r\n");
+}
+
 TEST_F(KeyWaitTest, AWaiterForSeveralKeysIsServedOnce) {
   Session& session = waiter({"BLPOP", "a", "b", "a", "0"});
   run({"MULTI"});
