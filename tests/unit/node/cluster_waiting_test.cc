@@ -199,6 +199,24 @@ TEST_F(ClusterWaitingTest, WorkersOfAllNodesKeepTheirOrderOverManyElections) {
   for (size_t i = 0; i < workers.size(); ++i) EXPECT_EQ(workers[i]->take(), job(std::to_string(i)));
 }
 
+// The consumers are new, so XREADGROUP makes a record before it waits.
+TEST_F(ClusterWaitingTest, ReadersOfAStreamOutliveTheLeader) {
+  start_three();
+  say({"XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"});
+  const auto consumer = [&](Member& at, const char* name) -> TestClient& {
+    return begin(at, {{"XREADGROUP", "GROUP", "g", name, "BLOCK", "9000", "STREAMS", "s", ">"}});
+  };
+  TestClient& first = consumer(*asked_, "first");
+  TestClient& second = consumer(*third_, "second");
+  TestClient& reader = begin(*asked_, {{"XREAD", "BLOCK", "0", "STREAMS", "s", "$"}});
+  kill_leader();
+  for (const char* id : {"1-1", "2-2"}) say({"XADD", "s", id, "field", "value"});
+  run_ms(20);
+  EXPECT_THAT(first.take(), HasSubstr("1-1"));
+  EXPECT_THAT(second.take(), HasSubstr("2-2"));
+  EXPECT_THAT(reader.take(), HasSubstr("1-1"));
+}
+
 TEST_F(ClusterWaitingTest, WorkersWhosePopIsUndoneGoOnWaiting) {
   start_three();
   TestClient& local = begin(*old_, {{"BLPOP", "q", "0"}, {"PING"}});
