@@ -1,16 +1,16 @@
 # A rolling upgrade from the build before to this one. The server of the build before is built from
 # the repository's history when its tests run. Where that is missing, the server of today takes its
-# place, as one that knows one version less (storage/disk/cluster_version.h).
+# place, as one that knows only its version (storage/disk/cluster_version.h).
 add_compile_options(-O1)
 
-# The last commit whose server does not know the newest version.
-set(earlier_commit a409c19)
+# The last commit whose server holds only strings: it knows version 3.
+set(earlier_commit 823f0a1)
 set(earlier_directory ${CMAKE_BINARY_DIR}/earlier-server)
 
 if(TARGET kvorum-server)
   add_executable(kvorum_server_before ${CMAKE_SOURCE_DIR}/server/shell/main.cc
                                          ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-  target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-1)
+  target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-2)
   target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
 endif()
 add_test(NAME upgrade_test.build_earlier_server

@@ -1,5 +1,5 @@
-// Clocks that were wrong while the build before is among the nodes: it does not know records that
-// say the time of day.
+// Clocks that were wrong while the build before is among the nodes: it has to read the records
+// that say the time of day, also those of commands that it has forwarded.
 #include <chrono>
 #include <memory>
 #include <string>

@@ -60,6 +60,18 @@ const std::vector<Arguments>& every_change() {
   return commands;
 }
 
+// One for each type that the build before does not have. Its key is the name of the type.
+const std::vector<Arguments>& new_types() {
+  static const std::vector<Arguments> commands = {
+      {"HSET", "hash", "field", "value"},
+      {"RPUSH", "list", "element"},
+      {"SADD", "set", "member"},
+      {"ZADD", "zset", "1", "member"},
+      {"XADD", "stream", "*", "field", "value"},
+  };
+  return commands;
+}
+
 // The names and bytes of all files.
 std::map<std::string, std::string> contents(const std::string& directory) {
   std::map<std::string, std::string> files;
@@ -88,6 +100,24 @@ class RollingUpgradeTest : public UpgradeFixture {
         ASSERT_NO_FATAL_FAILURE(change_everything(through));
       }
       ASSERT_NO_FATAL_FAILURE(expect_progress());
+    }
+  }
+
+  void expect_new_types_refused(int node, const std::string& advice) {
+    for (const Arguments& command : new_types()) {
+      EXPECT_THAT(cluster_->ask(node, command),
+                  testing::AllOf(HasSubstr("' needs version "), testing::EndsWith(advice)));
+    }
+  }
+  void write_new_types(int node) {
+    for (const Arguments& command : new_types()) {
+      EXPECT_EQ(cluster_->ask(node, {"EXISTS", command[1]}), "0") << command[1];
+      EXPECT_THAT(cluster_->ask(node, command), Not(StartsWith("-")));
+    }
+  }
+  void expect_new_types(int node) {
+    for (const Arguments& command : new_types()) {
+      EXPECT_EQ(cluster_->ask(node, {"TYPE", command[1]}), command[1]) << "at node " << node;
     }
   }
 
@@ -140,6 +170,7 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
     ASSERT_NO_FATAL_FAILURE(make_leader(1));
     EXPECT_THAT(cluster_->ask(1, {"MEMBER", "UPGRADE"}),
                 HasSubstr("is held back by node 3 (its build knows version "));
+    expect_new_types_refused(2, "held back by node 3 (its build knows version 3)");
     ASSERT_NO_FATAL_FAILURE(replace(1, KVORUM_EARLIER_SERVER));
     ASSERT_NO_FATAL_FAILURE(replace(2, KVORUM_EARLIER_SERVER));
   } while (std::chrono::steady_clock::now() < end);
@@ -150,11 +181,14 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   const std::string before = cluster_->info(1, "quorum", "cluster_version");
   EXPECT_NE(before, newest);
   EXPECT_TRUE(all_have(before)) << cluster_->logs();
+  expect_new_types_refused(2, "say MEMBER UPGRADE");
   EXPECT_EQ(cluster_->ask(2, {"MEMBER", "UPGRADE"}), "OK") << cluster_->logs();
   EXPECT_TRUE(all_have(newest)) << cluster_->logs();
+  write_new_types(2);
   ASSERT_NO_FATAL_FAILURE(let_everybody_lead());
   for (int node = 1; node <= 3; ++node) {
     ASSERT_NO_FATAL_FAILURE(replace(node, KVORUM_SERVER));
+    expect_new_types(node);
   }
   EXPECT_TRUE(all_have(newest)) << cluster_->logs();
   EXPECT_EQ(load_->errors(), "");
