@@ -47,6 +47,8 @@ TEST(ScenarioUnansweredTest, AWorkerWhoseAnswerIsLostIsNotServedTwice) {
   network_of(story).block(old, asked);
   EXPECT_EQ(story.client(old).ask({"RPUSH", "jobs", "a", "b"}), "2");
   story.power_cut(old);
+  network_of(story).slow_down(asked,
+                              20'000);  // it learns the new term some ticks before the record
   EXPECT_THAT(worker.answer(), StartsWith("-TIMEOUT"));
   EXPECT_EQ(worker.ask({"LRANGE", "jobs", "0", "-1"}), "[b]");
   story.expect_recovery();
