@@ -173,14 +173,14 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   CHECK(session.remote == nullptr) << "never forwarded twice";
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
-  forwarder.take(
-      session, arguments,
-      {.command = &command,
-       .writes = writes(session, command) || has_flag(session, command, command_flag::kPubSub),
-       .unlogged = acts_beside_keys(session, command),
-       .timeout = timeout_form(command, arguments),
-       .watches = (command.flags & command_flag::kWatches) != 0,
-       .silent = session.must_drop_reply()});
+  forwarder.take(session, arguments,
+                 {.command = &command,
+                  .at_most_once =
+                      writes(session, command) || has_flag(session, command, command_flag::kPubSub),
+                  .unlogged = acts_beside_keys(session, command),
+                  .timeout = timeout_form(command, arguments),
+                  .watches = (command.flags & command_flag::kWatches) != 0,
+                  .silent = session.must_drop_reply()});
   return {Placement::Kind::kForwarded};
 }
 

@@ -103,14 +103,14 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
   const std::vector<std::string_view> arguments(forward.commands[0].begin(),
                                                 forward.commands[0].end());
   const Traits traits{
-      .writes = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
+      .at_most_once = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
       .timeout = on_keys ? timeout_form(*wait.command, arguments) : TimeoutForm::kMilliseconds,
       .silent = silent};
   client.items.push_front(make_item(std::move(forward), traits));
   Item& item = client.items.front();
   item.waits_since_us = wait.since_us;
   item.taken_us = item.came_us = wait.came_us;
-  item.again = true;
+  item.keeps_its_place = true;
   added(client, item);
 }
 
@@ -238,7 +238,8 @@ void Forwarder::send_waiting(Client& client) {
     forward.client = client.stream;
     forward.sequence = ++client.sequence;
     forward.term = client.term;
-    if (item.traits.writes && !shows_in_log(item)) client.trace.maybe_executed = client.sequence;
+    if (item.traits.at_most_once && !shows_in_log(item))
+      client.trace.in_doubt_through = client.sequence;
     item.state = State::kSent;
     move_deadline(item);
     ++client.sent;
@@ -248,7 +249,7 @@ void Forwarder::send_waiting(Client& client) {
 
 void Forwarder::send_again(Client& client, Item& item) {
   item.state = State::kWaiting;
-  item.again = true;
+  item.keeps_its_place = true;
   --client.sent;
   move_deadline(item);
 }
@@ -283,7 +284,7 @@ void Forwarder::begin_wait(Item& item) const {
 
 // With this the next leader restores the order in which the waiters of all nodes came.
 uint64_t Forwarder::waited_us(const Item& item) const {
-  if (!item.again || !waits_for_key(item)) return 0;
+  if (!item.keeps_its_place || !waits_for_key(item)) return 0;
   return static_cast<uint64_t>(node_.clock().monotonic_us() - item.came_us);
 }
 
@@ -406,7 +407,7 @@ void Forwarder::receive(NodeId from, const peer::Relay& relay) {
     if (item.forward().sequence > relay.sequence) break;
     const size_t end = reply_end(relay.bytes, begin);
     if (end == std::string_view::npos) {
-      give_up(client);
+      settle_unanswered(client);
       break;
     }
     item.answer.assign(relay.bytes, begin, end - begin);

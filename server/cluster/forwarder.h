@@ -44,7 +44,7 @@ class Forwarder {
   // What to know of a command besides its arguments.
   struct Traits {
     const Command* command = nullptr;          // null: the statistics have counted it already
-    bool writes = false;                       // it must not take effect twice
+    bool at_most_once = false;                 // it must not take effect twice
     bool unlogged = false;                     // it may take effect without a record that names it
     TimeoutForm timeout = TimeoutForm::kNone;  // of one that waits: it runs from the start
     bool watches = false;
@@ -55,8 +55,8 @@ class Forwarder {
   // Takes the command over (EXEC: with what MULTI queued): its reply will be the session's next
   // one.
   void take(Session& session, resp::Arguments arguments, const Traits& traits);
-  // The same for a command that waited here (WAIT, BLPOP) when it stopped being the leader. It goes
-  // before everything that the session has sent since.
+  // The same for a command that waited here and needs the leader now: WAIT or BLPOP at a former
+  // leader, XREAD BLOCK at a follower. It goes before everything that the session has sent since.
   void take_wait(Session& session, Blocked wait, bool silent);
   // Ends the wait of its oldest command as soon as no leader has it. REQUIRES: it is one that
   // waits.
@@ -97,9 +97,9 @@ class Forwarder {
     int64_t taken_us = 0;
     int64_t deadline_us = 0;  // of being sent, in TurnClock::patience_us(); never while at a leader
     int64_t left_us = 0;      // meanwhile: how long it may wait for the next leader
-    int64_t waits_since_us = 0;  // WAIT: the timeout in the message counts from then
-    int64_t came_us = 0;         // when the commands before it were done
-    bool again = false;          // it has been at a leader
+    int64_t waits_since_us = 0;    // WAIT: the timeout in the message counts from then
+    int64_t came_us = 0;           // when the commands before it were done
+    bool keeps_its_place = false;  // among the waiters: it has been at a leader
     State state = State::kWaiting;
     Traits traits;
     std::vector<const Command*> queued;  // what MULTI has collected
@@ -109,7 +109,7 @@ class Forwarder {
   // What the log tells about the commands of a stream.
   struct Trace {
     // Commands up to this one have a record, or would not show in the log, or precede such a one.
-    uint64_t maybe_executed = 0;
+    uint64_t in_doubt_through = 0;
     storage::Position end;  // the stream has no record after it
     bool lost = false;      // no more answers are taken: the log has to tell
     int64_t ask_us = 0;     // when to ask the leader for an earlier `end`
@@ -174,9 +174,9 @@ class Forwarder {
   // All records of the stream that will ever be committed have been seen.
   bool trace_complete(const Client& client) const;
   // The commands that were sent and not answered never will be.
-  void lose(Client& client);
+  void stop_taking_answers(Client& client);
   // Answers those that may have been executed, and lets the others wait for a leader again.
-  void give_up(Client& client);
+  void settle_unanswered(Client& client);
   void look_at_unanswered(Client& client);
   void ask_for_end(Client& client);
   // Asks the leader for the client's oldest command. False: its build cannot give it back.

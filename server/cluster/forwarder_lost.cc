@@ -32,11 +32,11 @@ void Forwarder::source_applied(storage::RecordSource source) {
   const auto row = streams_.find(source.stream);
   if (row == streams_.end()) return;
   Trace& trace = row->second->trace;
-  trace.maybe_executed = std::max(trace.maybe_executed, source.sequence);
+  trace.in_doubt_through = std::max(trace.in_doubt_through, source.sequence);
 }
 
 void Forwarder::records_skipped() {
-  for (const auto& [id, client] : clients_) client->trace.maybe_executed = client->sequence;
+  for (const auto& [id, client] : clients_) client->trace.in_doubt_through = client->sequence;
   recall_waiters();
 }
 
@@ -68,7 +68,7 @@ void Forwarder::recall_waiters() {
   for (const auto& [id, client] : clients_) {
     if (client->sent == 0) continue;
     const Item& item = client->items.front();
-    if (item.traits.writes && waits_for_key(item) && shows_in_log(item)) recall(*client);
+    if (item.traits.at_most_once && waits_for_key(item) && shows_in_log(item)) recall(*client);
   }
 }
 
@@ -88,27 +88,28 @@ void Forwarder::ask_for_end(Client& client) {
 void Forwarder::connection_lost(storage::NodeId peer) {
   for (const auto& [id, client] : clients_) {
     if (client->stream == 0 || client->leader != peer || client->trace.lost) continue;
-    lose(*client);
+    stop_taking_answers(*client);
     deliver(*client);
   }
 }
 
-void Forwarder::lose(Client& client) {
+void Forwarder::stop_taking_answers(Client& client) {
   const bool log_will_tell = std::any_of(client.items.begin(), client.items.end(), [&](Item& item) {
-    return item.state == State::kSent && item.traits.writes &&
-           item.forward().sequence > client.trace.maybe_executed;
+    return item.state == State::kSent && item.traits.at_most_once &&
+           item.forward().sequence > client.trace.in_doubt_through;
   });
-  if (!log_will_tell) return give_up(client);
+  if (!log_will_tell) return settle_unanswered(client);
   client.closed = client.trace.lost = true;
   client.give_up_us = deadline_us();
 }
 
-void Forwarder::give_up(Client& client) {
-  const uint64_t in_doubt = trace_complete(client) ? client.trace.maybe_executed : client.sequence;
+void Forwarder::settle_unanswered(Client& client) {
+  const uint64_t in_doubt =
+      trace_complete(client) ? client.trace.in_doubt_through : client.sequence;
   bool before_write = false;
   for (auto item = client.items.rbegin(); item != client.items.rend(); ++item) {
     if (item->state != State::kSent) continue;
-    if (item->traits.writes && item->forward().sequence <= in_doubt) {
+    if (item->traits.at_most_once && item->forward().sequence <= in_doubt) {
       before_write = true;
       answer(client, *item, kLeaderLost);
     } else if (before_write) {
@@ -129,18 +130,20 @@ void Forwarder::look_at_unanswered(Client& client) {
   const int64_t now_us = node_.clock().patience_us();
   const bool overdue = now_us >= client.give_up_us;
   if (client.trace.lost) {
-    if (trace_complete(client) || overdue || node_.cluster().outage()) return give_up(client);
+    if (trace_complete(client) || overdue || node_.cluster().outage()) {
+      return settle_unanswered(client);
+    }
     return ask_for_end(client);
   }
   Item& oldest = client.items.front();
   const bool unrecorded =
-      oldest.traits.writes && oldest.forward().sequence > client.trace.maybe_executed;
+      oldest.traits.at_most_once && oldest.forward().sequence > client.trace.in_doubt_through;
   if (current(client)) {
     client.give_up_us = kNever;
   } else if (unrecorded && trace_complete(client)) {
-    give_up(client);  // nothing has taken effect, so no answer is worth waiting for
+    settle_unanswered(client);  // nothing has taken effect, so no answer is worth waiting for
   } else if (overdue) {
-    lose(client);
+    stop_taking_answers(client);
   } else if (client.give_up_us == kNever) {
     client.give_up_us = now_us + int64_t{1000} * node_.cluster().membership().election_timeout_ms;
   }

@@ -42,7 +42,7 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
   for (const QueuedCommand& each : queued) {
     if (context.keys.refused() || !reply.make_room()) break;
     arguments.assign(each.arguments.begin(), each.arguments.end());
-    // HELLO cannot be queued, so the protocol stays; RESP version is read anew all the same.
+    // A new writer for each: a queued HELLO may have changed the protocol.
     CommandContext inner{context.node,  context.keys, context.session,
                          *each.command, arguments,    context.session.writer()};
     context.node.dispatch().call(inner);
