@@ -165,6 +165,7 @@ void Connection::read_finished(ssize_t bytes) {
     // there is input: most clients send nothing while they wait, and to stop and start reading
     // costs more system calls than the command itself.
     stop_reading();
+    close_if_waiter_left();
     return;
   }
   if (bytes == UV_ENOBUFS) {
@@ -216,7 +217,18 @@ void Connection::close_when_answered() {
   flush();
 }
 
+// While nothing is read, the end of the input is not seen either. An element must not go to a
+// client that has left.
+void Connection::close_if_waiter_left() {
+  if (reading_ || session_->closing() || !session_->awaits_key()) return;
+  pollfd socket = {session_->file_descriptor, POLLRDHUP, 0};
+  if (::poll(&socket, 1, 0) <= 0) return;
+  session_->close_when_sent();  // the replies of earlier commands
+  session_->make_ready();
+}
+
 void Connection::look_after_input() {
+  close_if_waiter_left();
   if (!input_ended_) return;
   pollfd socket = {session_->file_descriptor, 0, 0};
   // There was an error, or both sides are closed.
@@ -297,6 +309,8 @@ void Connection::handle_ready() {
     close_when_answered();
   } else if (!deferred_ && !command_waits_ && !session_->closing()) {
     start_reading();
+  } else {
+    close_if_waiter_left();
   }
 }
 

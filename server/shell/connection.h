@@ -64,6 +64,7 @@ class Connection {
   void read_finished(ssize_t bytes);
   void end_input();
   void close_when_answered();
+  void close_if_waiter_left();
   void execute_buffered();
   void look_ahead();
   bool is_http(resp::Arguments arguments);

@@ -62,6 +62,14 @@ TEST_F(HalfCloseTest, AFollowerAnswersWhatTheLeaderExecutes) {
             "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n:2\r\n");
 }
 
+TEST_F(HalfCloseTest, AFollowerNoticesThatAWaiterWithAPipelineHasLeft) {
+  ASSERT_NO_FATAL_FAILURE(start_cluster(3, kSteady));
+  const int port = cluster_->port(cluster_->a_follower());
+  ASSERT_EQ(send_all_and_read(port, "BLPOP q 0\r\nPING\r\n"), "");
+  ASSERT_EQ(send_all_and_read(port, "SET a 1\r\nBLPOP q 0\r\nPING\r\n"), "+OK\r\n");
+  EXPECT_EQ(send_all_and_read(port, "RPUSH q a\r\nLLEN q\r\n"), ":1\r\n:1\r\n");
+}
+
 TEST_F(HalfCloseTest, ABlockedClientThatDisconnectsIsForgotten) {
   ServerProcess server;
   const std::string path = server.root() + "/socket";
