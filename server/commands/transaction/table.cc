@@ -34,7 +34,21 @@ void discard(CommandContext& context) {
   context.reply.ok();
 }
 
+// The arguments of the commands that add data.
+uint64_t bytes_to_store(const std::vector<QueuedCommand>& queued) {
+  uint64_t bytes = 0;
+  base::LongLoop loop;
+  for (const QueuedCommand& each : queued) {
+    loop.step();
+    if (!(each.command->flags & command_flag::kDenyOom)) continue;
+    for (size_t i = 1; i < each.arguments.size(); ++i) bytes += each.arguments[i].size();
+  }
+  return bytes;
+}
+
 void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queued) {
+  const int database = context.session.database;
+  const resp::Protocol protocol = context.session.protocol;
   context.reply.array(queued.size());
   context.session.executes_transaction = true;
   std::vector<std::string_view> arguments;
@@ -49,6 +63,10 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     base::keep_alive();  // many commands add up, even if none is long enough to call it
   }
   context.session.executes_transaction = false;
+  if (context.keys.refused()) {
+    context.session.database = database;
+    context.session.protocol = protocol;
+  }
 }
 
 // A key that was there when it was watched and has expired since has changed too, and so has a hash
@@ -77,6 +95,9 @@ void exec(CommandContext& context) {
     context.reply.error("EXECABORT Transaction discarded because of previous errors.");
   } else if (touched) {
     context.reply.null_array();
+  } else if (bytes_to_store(queued) > context.keys.room_in_record()) {
+    // Before the first change: to take one back would abort a running snapshot.
+    context.keys.refuse(kRecordTooLong);
   } else {
     run_queued(context, queued);
   }
