@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "server/cluster/admission.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/forwarded_command.h"
 #include "server/cluster/forwarding.h"
 #include "server/cluster/route.h"
 #include "server/engine/cluster_interface.h"
@@ -173,10 +174,18 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   CHECK(session.remote == nullptr) << "never forwarded twice";
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
+  for (const QueuedCommand& queued : session.queued) {
+    if (!needs_own_connection(*queued.command)) continue;
+    if (session.forwarded != 0) return {Placement::Kind::kRetryLater};  // replies keep their order
+    return {Placement::Kind::kRefused,
+            base::concat("ERR '", queued.command->name,
+                         "' is not allowed in a transaction that goes to the leader")};
+  }
+  const bool acts = has_flag(session, command, command_flag::kPubSub) ||
+                    any_queued_has(session, command_flag::kAdmin);
   forwarder.take(session, arguments,
                  {.command = &command,
-                  .at_most_once =
-                      writes(session, command) || has_flag(session, command, command_flag::kPubSub),
+                  .at_most_once = writes(session, command) || acts,
                   .unlogged = acts_beside_keys(session, command),
                   .timeout = timeout_form(command, arguments),
                   .watches = (command.flags & command_flag::kWatches) != 0,

@@ -24,7 +24,8 @@ void queue(Node& node, Session& session, const peer::Forward& forward) {
   base::LongLoop loop;
   for (const std::vector<std::string>& arguments : forward.commands) {
     const Command* command = command_of(node, arguments);
-    if (command == nullptr || command->handler == nullptr) {
+    if (command == nullptr || command->handler == nullptr ||
+        (session.remote != nullptr && needs_own_connection(*command))) {  // from an older build
       session.transaction_broken = true;
       continue;
     }
@@ -39,6 +40,15 @@ void queue(Node& node, Session& session, const peer::Forward& forward) {
 }
 
 }  // namespace
+
+bool needs_own_connection(const Command& command) {
+  using namespace command_flag;
+  const bool subscribes = ((command.flags & kPubSub) && (command.flags & kWhileSubscribed)) ||
+                          command.name == "monitor";
+  // AUTH, HELLO and CLIENT, but for its subcommands that are about other clients.
+  return subscribes ||
+         (command.group == "connection" && (command.flags & (kNoScript | kAdmin)) == kNoScript);
+}
 
 Execution execute_forwarded(Node& node, Session& session, const peer::Forward& forward) {
   if (forward.transaction) {

@@ -11,4 +11,8 @@ namespace kvorum::server {
 // inside MULTI.
 Execution execute_forwarded(Node& node, Session& session, const peer::Forward& forward);
 
+// The command reads or changes the client's connection, which the leader does not have: a
+// transaction with it cannot be forwarded.
+bool needs_own_connection(const Command& command);
+
 }  // namespace kvorum::server

@@ -27,6 +27,24 @@ size_t bytes_of(const peer::Forward& forward) {
   return bytes;
 }
 
+// By the last SELECT that will succeed.
+std::optional<int> database_selected(const std::vector<QueuedCommand>& transaction) {
+  std::optional<int> selected;
+  for (const QueuedCommand& queued : transaction) {
+    int64_t database = 0;
+    if ((queued.command->flags & command_flag::kSelects) &&
+        parse_integer(queued.arguments[1], database) && database >= 0 &&
+        database < storage::kDatabaseCount) {
+      selected = static_cast<int>(database);
+    }
+  }
+  return selected;
+}
+
+bool exec_has_run(std::string_view answer) {
+  return (answer.starts_with('*') && !answer.starts_with("*-1")) || answer == kTooLongToRelay;
+}
+
 }  // namespace
 
 // Messages of an earlier run of this node may still be on their way, so stream ids begin at a
@@ -45,8 +63,10 @@ Forwarder::Client& Forwarder::client_of(Session& session) {
 
 bool Forwarder::has_room(const Session& session) const {
   const auto row = clients_.find(session.id);
-  return row == clients_.end() ||
-         (row->second->items.size() < kMaxCommands && row->second->bytes < kMaxBytes);
+  if (row == clients_.end() || row->second->items.empty()) return true;
+  const Client& client = *row->second;
+  return client.items.size() < kMaxCommands && client.bytes < kMaxBytes &&
+         !client.items.back().selects.has_value();
 }
 
 peer::Forward Forwarder::forward_of(const Session& session) const {
@@ -74,6 +94,7 @@ void Forwarder::take(Session& session, resp::Arguments arguments, const Traits& 
   peer::Forward forward = forward_of(session);
   forward.transaction = session.in_transaction;
   std::vector<const Command*> queued_commands;
+  const std::optional<int> selects = database_selected(session.queued);
   if (forward.transaction) {
     for (QueuedCommand& queued : session.queued) {
       queued_commands.push_back(queued.command);
@@ -91,6 +112,7 @@ void Forwarder::take(Session& session, resp::Arguments arguments, const Traits& 
   }
   client.items.push_back(make_item(std::move(forward), traits));
   client.items.back().queued = std::move(queued_commands);
+  client.items.back().selects = selects;
   added(client, client.items.back());
 }
 
@@ -249,6 +271,7 @@ void Forwarder::send_waiting(Client& client) {
 
 void Forwarder::send_again(Client& client, Item& item) {
   item.state = State::kWaiting;
+  item.to_recall = false;
   item.keeps_its_place = true;
   --client.sent;
   move_deadline(item);
@@ -333,6 +356,7 @@ void Forwarder::answered(Client& client, Item& item) {
     // EXEC ends WATCH, whatever its result is.
     client.watch_stream = 0;
     client.session.watch_touched = false;
+    if (item.selects && exec_has_run(item.answer)) client.session.database = *item.selects;
   }
 }
 
@@ -345,8 +369,7 @@ void Forwarder::count(Client& client, const Item& item) {
                                                       failed);
   if (failed) statistics.count_error(item.answer);
   // EXEC's time includes that of its commands.
-  const bool executed = item.answer.starts_with('*') && !item.answer.starts_with("*-1");
-  const size_t queued = executed ? item.queued.size() : 0;
+  const size_t queued = exec_has_run(item.answer) ? item.queued.size() : 0;
   for (size_t i = 0; i < queued; ++i) statistics.commands[item.queued[i]].count_call(0, false);
   client.session.commands_processed += 1 + queued;
   statistics.commands_processed += 1 + queued;
@@ -416,6 +439,7 @@ void Forwarder::receive(NodeId from, const peer::Relay& relay) {
     answered(client, item);
   }
   deliver(client);
+  recall_if_due(client);
 }
 
 void Forwarder::watch_answered(Client& client) {

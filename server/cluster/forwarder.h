@@ -14,6 +14,7 @@
 #include <deque>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -36,6 +37,8 @@ class Forwarder {
   // What one session may have under way.
   static constexpr size_t kMaxCommands = 1024;
   static constexpr size_t kMaxBytes = size_t{1} << 20;
+  // A command that is lost this often is not sent again: it may be what kills the leaders.
+  static constexpr int kMaxLosses = 3;
 
   explicit Forwarder(Node& node);
   ~Forwarder();
@@ -50,7 +53,7 @@ class Forwarder {
     bool watches = false;
     bool silent = false;  // CLIENT REPLY: its reply is dropped
   };
-  // The session has no more under way than it may.
+  // The session has no more under way than it may, and nothing that may change its database.
   bool has_room(const Session& session) const;
   // Takes the command over (EXEC: with what MULTI queued): its reply will be the session's next
   // one.
@@ -100,6 +103,9 @@ class Forwarder {
     int64_t waits_since_us = 0;    // WAIT: the timeout in the message counts from then
     int64_t came_us = 0;           // when the commands before it were done
     bool keeps_its_place = false;  // among the waiters: it has been at a leader
+    bool to_recall = false;        // as soon as it is the oldest
+    int losses = 0;                // how often it was sent and neither answered nor refused
+    std::optional<int> selects;    // EXEC: the session's database once it is executed
     State state = State::kWaiting;
     Traits traits;
     std::vector<const Command*> queued;  // what MULTI has collected
@@ -182,6 +188,8 @@ class Forwarder {
   // Asks the leader for the client's oldest command. False: its build cannot give it back.
   bool recall(Client& client);
   void recall_waiters();
+  void recall_if_due(Client& client);
+  static void count_loss(Client& client);
   void look_at_version();
 
   Node& node_;

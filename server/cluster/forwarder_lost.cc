@@ -2,6 +2,7 @@
 // docs/replication.md, Commands without an answer.
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 #include "server/cluster/cluster.h"
 #include "server/cluster/forwarder.h"
@@ -16,6 +17,8 @@ constexpr std::string_view kLeaderLost =
     "TIMEOUT The leader was lost; the outcome of the command is unknown.";
 constexpr std::string_view kAskAgain =
     "TRYAGAIN The leader was lost before it answered. Ask again.";
+constexpr std::string_view kLostTooOften =
+    "CLUSTERDOWN The leader was lost each time this command was sent; it has had no effect";
 
 }  // namespace
 
@@ -66,10 +69,16 @@ bool Forwarder::recall(Client& client) {
 // at the next failover. Once they have come back and were sent again, it can.
 void Forwarder::recall_waiters() {
   for (const auto& [id, client] : clients_) {
-    if (client->sent == 0) continue;
-    const Item& item = client->items.front();
-    if (item.traits.at_most_once && waits_for_key(item) && shows_in_log(item)) recall(*client);
+    for (Item& item : client->items) {
+      item.to_recall = item.state == State::kSent && item.traits.at_most_once &&
+                       waits_for_key(item) && shows_in_log(item);
+    }
+    recall_if_due(*client);
   }
+}
+
+void Forwarder::recall_if_due(Client& client) {
+  if (client.sent > 0 && std::exchange(client.items.front().to_recall, false)) recall(client);
 }
 
 // If only a connection was lost, no new term ends the stream. The leader has to.
@@ -103,7 +112,16 @@ void Forwarder::stop_taking_answers(Client& client) {
   client.give_up_us = deadline_us();
 }
 
+// A command that waits outlives any number of leaders, and those behind it have not begun.
+void Forwarder::count_loss(Client& client) {
+  for (Item& item : client.items) {
+    if (item.traits.timeout != TimeoutForm::kNone) break;
+    if (item.state == State::kSent) ++item.losses;
+  }
+}
+
 void Forwarder::settle_unanswered(Client& client) {
+  count_loss(client);
   const uint64_t in_doubt =
       trace_complete(client) ? client.trace.in_doubt_through : client.sequence;
   bool before_write = false;
@@ -115,6 +133,8 @@ void Forwarder::settle_unanswered(Client& client) {
     } else if (before_write) {
       // A read that is executed only now might see what the client wrote after it.
       answer(client, *item, kAskAgain);
+    } else if (item->losses >= kMaxLosses) {
+      answer(client, *item, kLostTooOften);
     } else {
       send_again(client, *item);
     }

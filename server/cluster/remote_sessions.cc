@@ -108,11 +108,20 @@ void RemoteSessions::end_where(const Predicate& over) {
 
 void RemoteSessions::link_ready(NodeId follower) {
   for (const auto& [key, client] : clients_) {
-    if (key.first == follower) schedule(*client);
+    if (key.first != follower) continue;
+    if (client->refused != 0) refuse(follower, client->stream, client->refused);
+    schedule(*client);
   }
 }
 
 void RemoteSessions::link_lost(NodeId follower) {
+  // The follower may have noticed the loss first, and begun streams since. It learns that those
+  // end, too, from the end of its own connection.
+  for (const auto& [key, client] : clients_) {
+    if (key.first != follower) continue;
+    const auto inbound = node_.sessions().find(client->link);
+    if (inbound != node_.sessions().end()) inbound->second->close_now();
+  }
   end_where([&](const RemoteClient& client) { return client.follower == follower; });
 }
 
@@ -169,13 +178,9 @@ void RemoteSessions::relay_output(RemoteClient& client) {
     schedule(client);
     return;
   }
-  size_t end = 0;
-  while (end < bytes.size()) {
-    const size_t next = reply_end(bytes, end);
-    if (next == std::string_view::npos) break;
-    end = next;
-    ++client.answered;
-  }
+  ReplyBatch batch = batch_replies(bytes, peer::kMaxMessageBytes - peer::kPartBytes);
+  client.answered += batch.replies;
+  if (batch.replies > 0 && batch.consumed < bytes.size()) schedule(client);
   peer::Relay relay;
   relay.client = client.stream;
   relay.sequence = client.answered;
@@ -183,8 +188,8 @@ void RemoteSessions::relay_output(RemoteClient& client) {
   // With a write quorum below a majority, writes are answered before they are committed. A former
   // leader names only what is committed.
   if (may_execute(client.term)) relay.reflects = std::max(relay.reflects, client.session.seen);
-  relay.bytes = bytes.substr(0, end);
-  output.sent(end);
+  relay.bytes = std::move(batch.bytes);
+  output.sent(batch.consumed);
   link->send_bulk(std::move(relay));
   node_.cluster().tell_commit();  // the client's next read may be that follower's
 }
@@ -206,7 +211,7 @@ void RemoteSessions::give_back_wait(RemoteClient& client) {
 
 void RemoteSessions::refuse(NodeId follower, uint64_t stream, uint64_t sequence) {
   PeerLink* link = node_.cluster().ready_link(follower);
-  if (link == nullptr) return;  // the follower gives up by itself
+  if (link == nullptr) return;  // link_ready() repeats it, or the follower gives up by itself
   peer::Relay relay;
   relay.client = stream;
   relay.sequence = sequence;
