@@ -82,8 +82,8 @@ EntryPtr EntryAccess::make_of_type(const Fields& fields, std::string_view encode
   if (fields.type == ValueType::kStream) {
     return make_large(fields, Stream::create(hash_seed, encoded, std::move(dropped)));
   }
-  return make_collection(
-      fields, Collection::create_checked(fields.type, hash_seed, encoded, std::move(dropped)));
+  return make_collection(fields, Collection::create_checked(fields.type, hash_seed, encoded,
+                                                            std::move(dropped), fields.raw));
 }
 
 EntryPtr EntryAccess::make_collection(const Fields& fields, Collection::Reference collection) {
@@ -107,7 +107,7 @@ EntryPtr EntryAccess::make_changed(const Fields& fields, const Entry* old, std::
     }
     return entry;
   }
-  auto collection = Collection::create(fields.type, hash_seed, rows, dropped);
+  auto collection = Collection::create(fields.type, hash_seed, rows, dropped, fields.raw);
   collection->change(change, nullptr);
   return collection->size() == 0 ? nullptr : make_collection(fields, std::move(collection));
 }

@@ -251,6 +251,8 @@ void Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& e
   aside->raw = entry.raw();
   table.begin_change(prefix, entry);
   auto& value = static_cast<CompoundValue&>(EntryAccess::writable_large(entry));
+  if (effect.raw && effect.type == ValueType::kHash)
+    static_cast<Collection&>(value).set_outgrown(true);
   value.change(effect.value, &aside->change);
   EntryAccess::restamp(entry, stamp, entry.raw() || effect.raw);
   entry.touch(now_seconds_);

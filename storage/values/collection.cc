@@ -169,19 +169,22 @@ Collection::~Collection() {
 }
 
 Collection::Reference Collection::create(ValueType type, uint64_t seed, std::string_view rows,
-                                         Dropped dropped) {
+                                         Dropped dropped, bool outgrown) {
   Reference collection(new Collection(type, seed, std::move(dropped)));
   Collection& result = *collection;
+  result.set_outgrown(outgrown);
   for_each_row(rows, row_tail(type), [&result](std::string_view row) { result.insert(row); });
   if (type == ValueType::kList) result.hash_ = sum_of_run(rows, seed).hash;
   return collection;
 }
 
 Collection::Reference Collection::create_checked(ValueType type, uint64_t seed,
-                                                 std::string_view rows, Dropped dropped) {
+                                                 std::string_view rows, Dropped dropped,
+                                                 bool outgrown) {
   if (type == ValueType::kList) return create(type, seed, rows, std::move(dropped));
   Reference collection(new Collection(type, seed, std::move(dropped)));
   Collection& result = *collection;
+  result.set_outgrown(outgrown);
   for_each_row(rows, row_tail(type), [&result](std::string_view row) { result.put(row, nullptr); });
   return collection;
 }

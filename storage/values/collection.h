@@ -70,11 +70,15 @@ class Collection final : public CompoundValue {
   // `dropped`: where its trees go at the end; null: they are destroyed at once.
   using Dropped = std::shared_ptr<DroppedTrees>;
   static Reference create(ValueType type, uint64_t seed, std::string_view rows,
-                          Dropped dropped = nullptr);
+                          Dropped dropped = nullptr, bool outgrown = true);
 
   // The same, if a name may be there twice: then the last one counts.
   static Reference create_checked(ValueType type, uint64_t seed, std::string_view rows,
-                                  Dropped dropped = nullptr);
+                                  Dropped dropped = nullptr, bool outgrown = true);
+
+  // Until a hash has outgrown Redis's encoding for small ones (Entry::raw), its fields stay in the
+  // order in which they were added: programs that were written for Redis count on that.
+  void set_outgrown(bool outgrown) { rows_.keep_one_leaf(type_ == ValueType::kHash && !outgrown); }
 
   [[nodiscard]] LargeValue::Reference clone() const override;
   [[nodiscard]] uint64_t hash() const override { return hash_; }

@@ -41,12 +41,15 @@ void Tree::drop(Node* node) {
   ::operator delete(node, sizeof(Node) + node->capacity);
 }
 
-Tree::Tree(const Tree& other) : Elements(other), memory_bytes_(other.memory_bytes_) {
+Tree::Tree(const Tree& other)
+    : Elements(other), memory_bytes_(other.memory_bytes_), keeps_one_leaf_(other.keeps_one_leaf_) {
   if (root_ != nullptr) root_->references.fetch_add(1, std::memory_order_relaxed);
 }
 
 Tree::Tree(Tree&& other) noexcept
-    : Elements(other), memory_bytes_(std::exchange(other.memory_bytes_, 0)) {
+    : Elements(other),
+      memory_bytes_(std::exchange(other.memory_bytes_, 0)),
+      keeps_one_leaf_(other.keeps_one_leaf_) {
   other.root_ = nullptr;
   other.rows_ = 0;
 }
@@ -54,6 +57,7 @@ Tree::Tree(Tree&& other) noexcept
 Tree& Tree::operator=(Tree&& other) noexcept {
   std::swap(static_cast<Elements&>(*this), static_cast<Elements&>(other));
   std::swap(memory_bytes_, other.memory_bytes_);
+  std::swap(keeps_one_leaf_, other.keeps_one_leaf_);
   return *this;
 }
 
@@ -136,7 +140,7 @@ void Tree::erase(uint64_t rank, uint64_t rows, absl::FunctionRef<void(std::strin
 bool Tree::put_beside(Place& place, std::string_view bytes) {
   Node* large = place.leaf();
   if (large->count != 1 || large->bytes < kLeafBytes / 2) return false;
-  if (large->bytes + bytes.size() <= kLeafBytes) return false;
+  if (large->bytes + bytes.size() <= leaf_limit()) return false;
   Row row;
   Row other;
   load_row(bytes.data(), tail_, row);
@@ -213,7 +217,7 @@ void Tree::splice(Place& place, size_t removed, std::string_view row, int change
   const Node& leaf = *place.leaf();
   if (leaf.count == 0) {
     remove_node(place, level);
-  } else if (leaf.bytes > kLeafBytes) {
+  } else if (leaf.bytes > leaf_limit()) {
     divide(place, side);
   } else if (leaf.bytes < kLeafBytes / 4 && change <= 0) {
     join_neighbour(place, level);
@@ -276,7 +280,7 @@ void Tree::count(const Place& place, int change) {
 
 void Tree::divide(Place& place, Side side) {
   if (place.leaf()->count < 2) return;
-  // Only where a row is larger than a leaf do halves remain too large.
+  // Halves remain too large where a row is larger than a leaf, or after keep_one_leaf().
   const bool again = place.leaf()->bytes > 2 * kLeafBytes;
   place.descend();
   const uint64_t rank = again ? rank_of(place) : 0;

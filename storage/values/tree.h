@@ -27,6 +27,10 @@ class Tree : public Elements {
   Tree& operator=(Tree&& other) noexcept;
   ~Tree();
 
+  // While this is on, the first leaf is not divided until it is far larger than usual. In order
+  // kHash its rows stay as they were inserted, at the price of a longer search.
+  void keep_one_leaf(bool keep) { keeps_one_leaf_ = keep; }
+
   // Of all nodes, the shared ones included.
   [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
   // All rows in one run. Empty if there is more than one leaf, or none.
@@ -57,13 +61,17 @@ class Tree : public Elements {
   // Where in the tree a row was put, which says how its leaf is best divided.
   enum class Side : uint8_t { kInside, kFirst, kLast };
 
-  static constexpr size_t kLeafBytes = 1008;  // with its header a size class of the allocator
+  static constexpr size_t kLeafBytes = 1008;        // with its header a size class of the allocator
+  static constexpr size_t kOneLeafBytes = 120'000;  // fewer rows than a node can count
   static constexpr size_t kMaxChildren = 42;
 
   static void drop(Node* node);
   Node* allocate(size_t bytes, uint16_t level);
   void free_node(Node* node);
 
+  [[nodiscard]] size_t leaf_limit() const {
+    return keeps_one_leaf_ && root_->level == 0 ? kOneLeafBytes : kLeafBytes;
+  }
   bool put_beside(Place& place, std::string_view row);
   [[nodiscard]] static Side side_of(const Place& place);
   // Puts `row` in the place of `removed` bytes; the leaf then has `change` rows more.
@@ -84,6 +92,7 @@ class Tree : public Elements {
   void lower_root();
 
   size_t memory_bytes_ = 0;
+  bool keeps_one_leaf_ = false;
 };
 
 }  // namespace kvorum::storage
