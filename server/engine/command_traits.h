@@ -16,7 +16,8 @@ bool runs_inside_multi(const Command& command);
 // True if any command that MULTI has queued has the flag.
 bool any_queued_has(const Session& session, uint32_t flag);
 // True if the command has the flag. EXEC has the flags of the commands that it runs, too.
-inline bool has_flag(const Session& session, const Command& command, uint32_t flag) {
+[[gnu::always_inline]] inline bool has_flag(const Session& session, const Command& command,
+                                            uint32_t flag) {
   return (command.flags & flag) ||
          ((command.flags & command_flag::kExec) && any_queued_has(session, flag));
 }

@@ -83,7 +83,10 @@ void ReplyGates::enforce_output_limit(Session& session) {
   const uint64_t limit = !session.authenticated ? kMaxUnauthenticatedOutputBytes
                          : pushed_to            ? options_.max_pubsub_output_bytes
                                                 : options_.max_output_bytes;
-  if (limit == 0 || session.output.size() <= limit) return;
+  if (limit != 0 && session.output.size() > limit) close_over_limit(session, limit);
+}
+
+void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
   if (session.state() == SessionState::kClosed) return;
   session.close_now();
   ++statistics_.output_limit_disconnections;

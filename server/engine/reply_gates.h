@@ -71,6 +71,7 @@ class ReplyGates {
 
  private:
   void enforce_output_limit(Session& session);
+  [[gnu::cold]] void close_over_limit(Session& session, uint64_t limit);
 
   Host& host_;
   const Options& options_;

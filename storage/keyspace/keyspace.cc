@@ -22,7 +22,7 @@ Keyspace::Keyspace(uint64_t hash_seed)
 
 Keyspace::~Keyspace() = default;
 
-inline Table& Keyspace::database_table(int database) const {
+[[gnu::always_inline]] inline Table& Keyspace::database_table(int database) const {
   CHECK(static_cast<unsigned>(database) < kDatabaseCount) << "database " << database;
   return *databases_[static_cast<unsigned>(database)];
 }
