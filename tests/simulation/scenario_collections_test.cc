@@ -89,6 +89,29 @@ TEST_F(ScenarioCollectionsTest, AChangeOfALargeCollectionLeavesItsCopyAlone) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioCollectionsTest, AListIsNotEmptyBeforeItsLastPopIsCommitted) {
+  ASSERT_EQ(ask({"RPUSH", "list", "a"}), "1");
+  ScenarioClient worker = story_.client(story_.leader()), reader = story_.client(story_.leader());
+  story_.cut_off(story_.leader());
+  ASSERT_EQ(worker.ask({"LPOP", "list"}, 5), "silence");
+  EXPECT_EQ(reader.ask({"LLEN", "list"}, 20), "silence");
+  story_.expect_recovery();
+}
+
+TEST_F(ScenarioCollectionsTest, AnEntryWakesAWholeGroupAndServesOneReader) {
+  ASSERT_EQ(ask({"XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"}), "OK");
+  ScenarioClient first = story_.client(story_.follower()), second = story_.client(story_.leader());
+  for (ScenarioClient reader : {first, second}) {
+    ASSERT_EQ(
+        reader.ask({"XREADGROUP", "GROUP", "g", "c", "BLOCK", "9000", "STREAMS", "s", ">"}, 50),
+        "silence");
+  }
+  for (const char* id : {"1-1", "1-2"}) ASSERT_EQ(ask({"XADD", "s", id, "f", "v"}), id);
+  EXPECT_EQ(first.answer(), "[[s [[1-1 [f v]]]]]");
+  EXPECT_EQ(second.answer(), "[[s [[1-2 [f v]]]]]");
+  story_.expect_recovery();
+}
+
 // A hash that has shrunk stays a tree for a while, but is loaded into its entry.
 TEST_F(ScenarioCollectionsTest, BothFormsOfAHashHaveOneDigest) {
   ASSERT_EQ(ask({"HSET", "hash", "a", long_, "b", long_, "c", "1"}), "3");
@@ -170,6 +193,14 @@ TEST(ScenarioCollectionsOfFiveTest, AReaderAtAFollowerMissesNoEntryInAFailover) 
   ASSERT_EQ(story.client(story.leader()).ask({"XADD", "s", "1-2", "f", "new"}), "1-2");
   story.reconnect();
   EXPECT_EQ(reader.answer(), "[[s [[1-2 [f new]]]]]");
+  story.expect_recovery();
+}
+
+TEST(ScenarioCollectionsVersionTest, Version3HasNoCollections) {
+  Scenario story(3);
+  story.node(3).install(storage::kCollectionsVersion - 1);
+  ASSERT_NO_FATAL_FAILURE(story.elect());
+  EXPECT_THAT(story.client(story.leader()).ask({"SADD", "set", "a"}), HasSubstr("version 4"));
   story.expect_recovery();
 }
 
