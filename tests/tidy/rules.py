@@ -325,6 +325,37 @@ def log_lines(files):
                     yield Violation(file.path, line, text)
 
 
+def hunks(patch):
+    """(line, path, text): what each hunk of the patch expects to find in which file."""
+    found, path = [], None
+    for number, line in enumerate(patch.lines, 1):
+        if line.startswith("+++ b/"):
+            path = line.split()[1][len("b/") :]
+        elif line.startswith("@@"):
+            found.append([number, path, "\n"])
+        elif found and line[:1] in ("", " ", "-") and not line.startswith("--- a/"):
+            found[-1][2] += line[1:] + "\n"
+    return found
+
+
+def planted_bugs(files):
+    """The patches of scripts/mutants still apply, with all of their context, and the scenarios that
+    they name exist."""
+    texts = {file.path: "\n" + file.text for file in files}
+    tests = "".join(file.text for file in cpp(files) if file.path.startswith("tests/simulation/"))
+    scenarios = set(re.findall(r"\bTEST(?:_F)?\((\w+),\s+(\w+)\)", tests))
+    for file in files:
+        if not file.path.startswith("tests/simulation/mutants/"):
+            continue
+        for number, path, expected in hunks(file):
+            if expected not in texts.get(path, ""):
+                yield Violation(file.path, number, f"does not apply to {path} any more")
+        for number, line in enumerate(file.lines, 1):
+            named = re.match(r"Caught by: scenario (\w+)\.(\w+)", line)
+            if named and named.groups() not in scenarios:
+                yield Violation(file.path, number, "there is no such scenario")
+
+
 def shell_syntax(files):
     for file in files:
         if file.is_shell():
@@ -364,6 +395,7 @@ RULES = {
         whitespace,
         links,
         log_lines,
+        planted_bugs,
         shell_syntax,
         formatting,
     )

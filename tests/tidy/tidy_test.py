@@ -222,6 +222,19 @@ class Tidy(unittest.TestCase):
                 expected = [(path, 3, rule)] if found else []
                 self.assertEqual(self.run_tidy(planted, [rule]), expected)
 
+    def test_planted_bugs_apply_and_name_a_scenario(self):
+        path, test = "tests/simulation/mutants/a.patch", "tests/simulation/a_test.cc"
+        tree = {
+            path: "Caught by: scenario A.B\n\n--- a/base/a.cc\n+++ b/base/a.cc\n"
+            "@@ -1,2 +1,2 @@\n int a;\n-int b;\n+int c;\n",
+            "base/a.cc": "int moved;\nint a;\nint b;\n",
+            test: "TEST(A, B) {}\n",
+        }
+        self.assertEqual(self.run_tidy(tree), [])
+        self.expect_found({**tree, "base/a.cc": "int a;\nint d;\n"}, path, 5, "planted_bugs")
+        self.expect_found({**tree, "base/a.cc": "uint a;\nint b;\n"}, path, 5, "planted_bugs")
+        self.expect_found({**tree, test: "TEST(A, C) {}\n"}, path, 1, "planted_bugs")
+
     def test_shell_scripts_parse(self):
         self.expect_found({"scripts/a": "#!/bin/sh\nif true\n"}, "scripts/a", 1, "shell_syntax")
 
