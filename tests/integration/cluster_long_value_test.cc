@@ -13,7 +13,8 @@ TEST_F(ClusterLongValueTest, AHundredMegabyteWriteThroughAFollowerCausesNoElecti
   ASSERT_NO_FATAL_FAILURE(start_cluster(3));
   const int leader = cluster_->wait_for_leader();
   ASSERT_NE(leader, 0) << cluster_->logs();
-  const uint64_t term = cluster_->info_number(leader, "replication", "term");
+  const uint64_t term = cluster_->info_number(leader, "quorum", "term");
+  ASSERT_NE(term, 0u);
   const std::unique_ptr<Client> client = cluster_->connect(cluster_->a_follower());
   ASSERT_NE(client, nullptr);
   std::string value(100'000'000, 'v');
@@ -21,7 +22,7 @@ TEST_F(ClusterLongValueTest, AHundredMegabyteWriteThroughAFollowerCausesNoElecti
   EXPECT_EQ(client->ask({"SET", "long", value}), "OK") << cluster_->logs();
   EXPECT_TRUE(client->ask({"GET", "long"}) == value) << "another value";
   for (int node = 1; node <= 3; ++node) {
-    EXPECT_EQ(cluster_->info_number(node, "replication", "term"), term) << cluster_->logs();
+    EXPECT_EQ(cluster_->info_number(node, "quorum", "term"), term) << cluster_->logs();
   }
 }
 
@@ -32,7 +33,8 @@ TEST_F(ClusterLongValueTest, AUnionOfAMillionMembersCausesNoElection) {
   ASSERT_NO_FATAL_FAILURE(start_cluster(3, {"--write-timeout-ms", std::to_string(kPatienceMs)}));
   const int leader = cluster_->wait_for_leader();
   ASSERT_NE(leader, 0) << cluster_->logs();
-  const uint64_t term = cluster_->info_number(leader, "replication", "term");
+  const uint64_t term = cluster_->info_number(leader, "quorum", "term");
+  ASSERT_NE(term, 0u);
   const std::unique_ptr<Client> client = cluster_->connect(leader);
   ASSERT_NE(client, nullptr);
   for (const std::string key : {"a", "b"}) {
@@ -43,7 +45,7 @@ TEST_F(ClusterLongValueTest, AUnionOfAMillionMembersCausesNoElection) {
   EXPECT_EQ(client->ask({"SUNIONSTORE", "all", "a", "b", "a", "b", "a", "b"}),
             std::to_string(kMembers));
   for (int node = 1; node <= 3; ++node) {
-    EXPECT_EQ(cluster_->info_number(node, "replication", "term"), term) << cluster_->logs();
+    EXPECT_EQ(cluster_->info_number(node, "quorum", "term"), term) << cluster_->logs();
   }
 }
 
