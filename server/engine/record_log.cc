@@ -174,6 +174,8 @@ void RecordLog::queue_long(const storage::RecordHeader& header, std::string reco
 }
 
 Lsn RecordLog::lsn_of(Hlc hlc) const {
+  // A busy key, such as a queue, was mostly changed by the newest record.
+  if (!uncommitted_.empty() && uncommitted_.back().hlc == hlc) return uncommitted_.back().lsn;
   const auto record =
       std::lower_bound(uncommitted_.begin(), uncommitted_.end(), hlc,
                        [](const Uncommitted& each, Hlc wanted) { return each.hlc < wanted; });

@@ -1,5 +1,7 @@
 #include "storage/log/record.h"
 
+#include <cstring>
+
 #include "base/check.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/crc32c.h"
@@ -22,10 +24,19 @@ static_assert(kFlagsAt + 1 == kRecordHeaderBytes);
 constexpr char kHasTimeFlag = 1, kHasSourceFlag = 2;
 constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
 
+// A node has one incarnation, and needs its checksum for every record.
+uint32_t incarnation_crc(const Incarnation& incarnation) {
+  thread_local Incarnation last{};
+  thread_local uint32_t crc = 0;  // 0: not computed
+  if (crc == 0 || std::memcmp(last.data(), incarnation.data(), last.size()) != 0) {
+    last = incarnation;
+    crc = crc32c({reinterpret_cast<const char*>(last.data()), last.size()});
+  }
+  return crc;
+}
+
 uint32_t record_crc(const Incarnation& incarnation, std::string_view record) {
-  const std::string_view seed(reinterpret_cast<const char*>(incarnation.data()),
-                              incarnation.size());
-  return crc32c(record.substr(kPayloadSizeAt), crc32c(seed));
+  return crc32c(record.substr(kPayloadSizeAt), incarnation_crc(incarnation));
 }
 
 // `from`: a record with a payload of this size.

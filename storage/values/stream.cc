@@ -97,9 +97,10 @@ StreamRange<Part> Stream::between(std::string_view first, std::string last) cons
 }
 
 StreamRange<StreamEntry> Stream::entries(StreamId first, StreamId last) const {
+  const Tree& rows = tree(StreamPart::kEntry);
+  if (first == StreamId() && last == kMaxStreamId) return StreamRange<StreamEntry>(rows);
   const std::string name = stream_name::entry(first);
   if (last != kMaxStreamId) return between<StreamEntry>(name, stream_name::entry(last));
-  const Tree& rows = tree(StreamPart::kEntry);
   return {rows, rows.lower_bound(name), rows.size()};
 }
 

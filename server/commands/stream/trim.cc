@@ -52,6 +52,15 @@ uint64_t trim_excess(const CommandContext& context, const Stream& stream, const 
   return std::min(excess, static_cast<uint64_t>(trim.limit < 0 ? usual : trim.limit));
 }
 
+// A quick answer for XADD with `~`, which mostly has nothing to trim: if the first node has lost no
+// entry, it says itself how many it has.
+bool first_node_exceeds(const Stream& stream, uint64_t excess) {
+  const auto nodes = stream.nodes();
+  const StreamNode node = nodes.empty() ? stream.head().open_node : nodes.front();
+  return excess < node.entries && stream.head().max_deleted_id < node.first &&
+         stream.length() > 0 && stream.entries().front().id == node.first;
+}
+
 // Takes the nodes that lie within the first `excess` entries. Returns how many entries they have.
 uint64_t trim_nodes(const Stream& stream, const StreamTrim& trim, uint64_t excess,
                     StreamEdit& edit) {
@@ -110,6 +119,7 @@ bool check_trim_options(CommandContext& context, const StreamTrim& trim) {
 uint64_t trim_stream(CommandContext& context, const Stream& stream, const StreamTrim& trim) {
   const uint64_t excess = trim_excess(context, stream, trim);
   if (excess == 0 && trim.by == StreamTrim::By::kLength) return 0;
+  if (trim.whole_nodes && first_node_exceeds(stream, excess)) return 0;
   StreamEdit edit(context, context.arguments[1], &stream);
   const uint64_t in_nodes = trim_nodes(stream, trim, excess, edit);
   const uint64_t gone = trim.whole_nodes ? in_nodes : excess;
