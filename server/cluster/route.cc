@@ -103,8 +103,9 @@ bool meets_due_key(Node& node, const Session& session, const Command& command,
   if (!(command.flags & kExec)) return names_due_key(node, database, command, arguments);
   for (const QueuedCommand& queued : session.queued) {
     if (queued.command->flags & kSelects) {
-      database = base::parse_integer<int>(queued.arguments[1]).value_or(-1);
-      if (database < 0 || database >= storage::kDatabaseCount) return false;  // as it will answer
+      // After a SELECT that fails, the transaction goes on in the database that it was in.
+      const int wanted = base::parse_integer<int>(queued.arguments[1]).value_or(-1);
+      if (wanted >= 0 && wanted < storage::kDatabaseCount) database = wanted;
     }
     if (names_due_key(node, database, *queued.command, queued.arguments)) return true;
   }

@@ -327,6 +327,21 @@ TEST_F(ConsistencyTest, AFollowerWithNothingButAnExpiredKeyHasNoRandomKey) {
   EXPECT_EQ(ask(reader, {"RANDOMKEY"}), "$-1\r\n");
 }
 
+TEST_F(ConsistencyTest, AFollowerSeesAnExpiredKeyBehindASelectThatFails) {
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  TestClient& client = connect(*leader());
+  ask(client, {"SET", "k", "v", "PX", "100"});
+  ask(client, {"CLIENT", "PAUSE", "5000", "WRITE"});  // nothing expires in the background
+  run_ms(1500);
+  TestClient& reader = connect(follower());
+  ask(reader, {"MULTI"});
+  ask(reader, {"SELECT", "99"});
+  ask(reader, {"GET", "k"});
+  EXPECT_THAT(ask(reader, {"EXEC"}), testing::EndsWith("$-1\r\n"));
+  EXPECT_GT(leader()->node->statistics().commands_for_other_nodes, 0u);
+}
+
 TEST_F(ConsistencyTest, AFollowerLeavesSortToTheLeaderIfAPatternMayMeetAnExpiredKey) {
   start(3);
   ASSERT_TRUE(wait_for([&] { return settled(); }));
