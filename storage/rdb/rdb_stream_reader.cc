@@ -226,6 +226,7 @@ bool RdbStreamReader::read_head() {
 
 bool RdbStreamReader::take_new_name(std::set<std::string>& names, std::string_view& name) {
   if (!input_.take_string(name)) return false;
+  if (name.size() > kMaxStreamNameBytes) return input_.refuse("a name of more than 4096 bytes");
   const auto [kept, added] = names.insert(base::copy_of_long(name));
   name = *kept;
   return added || input_.refuse("the same name twice");

@@ -59,6 +59,9 @@ struct NewStreamEntry {
 
 inline constexpr uint64_t kUnknownEntriesRead = UINT64_MAX;  // Redis's -1
 
+// Of a group or a consumer. Both names are part of every pending entry's row.
+inline constexpr size_t kMaxStreamNameBytes = 4096;
+
 struct StreamGroup {
   std::string_view name = {};
   StreamId last_id = {};  // delivered

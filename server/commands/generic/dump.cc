@@ -70,7 +70,8 @@ bool read_restore_expiry(CommandContext& context, bool absolute, ExpiryMs& expir
 }
 
 uint32_t version_that_holds(const RdbValue& value) {
-  if (value.type == ValueType::kStream || value.fields_expire) return storage::kStreamsVersion;
+  if (value.fields_expire) return storage::kFieldExpiryVersion;
+  if (value.type == ValueType::kStream) return storage::kStreamsVersion;
   return value.type == ValueType::kString ? 0 : storage::kCollectionsVersion;
 }
 

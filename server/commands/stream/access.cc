@@ -36,10 +36,8 @@ CollectionEvent StreamEdit::see_consumer(std::string_view group, std::string_vie
   return known ? CollectionEvent::kNone : CollectionEvent::kStreamCreateConsumer;
 }
 
-// Both names are part of every pending entry's row, and are copied for each one that is looked up.
 void StreamEdit::limit_name(std::string_view name) {
-  constexpr size_t kMaxNameBytes = 4096;
-  if (name.size() <= kMaxNameBytes) return;
+  if (name.size() <= storage::kMaxStreamNameBytes) return;
   context_.keys.refuse("ERR the name of a group or consumer is longer than 4096 bytes");
 }
 

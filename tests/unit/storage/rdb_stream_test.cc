@@ -143,6 +143,7 @@ TEST_F(RdbStreamTest, ForgedGroupsAreRefused) {
   refused(group({pending(5)}, {consumer('a', {id(5)}), consumer('b', {id(5)})}), "owned twice");
   refused(group({}, {consumer('a', {}), consumer('a', {})}), "the same name twice");
   expect_refused({.groups = counted({group({}, {}), group({}, {})})}, "the same name twice");
+  refused("\x50\x01" + std::string(4097, 'g'), "more than 4096 bytes");
 }
 
 TEST_F(RdbStreamTest, ANameThatEntriesShareCountsForEachOfThem) {
