@@ -31,7 +31,7 @@ bool any_queued_has(const Session& session, uint32_t flag) {
 uint32_t needed_version(const Session& session, const Command& command) {
   if (has_flag(session, command, kNeedsVersion5)) return storage::kStreamsVersion;
   if (has_flag(session, command, kCollections)) return storage::kCollectionsVersion;
-  return storage::kOldestVersion;
+  return 0;
 }
 
 bool changes_membership(const Command& command) {
