@@ -168,10 +168,11 @@ TEST_F(StreamCommands, WhatIsTooLongForARecordOrAReplyDeliversNothing) {
   fill(3);
   const std::string long_word(300'000, 'x');
   say("XADD s 4 f " + long_word);
+  for (int i = 5; i < 300; ++i) say(base::concat("XADD s ", i, " f v"));
   set_option("max-record-bytes", "1mb");
   set_option("max-reply-bytes", "1mb");
   const storage::Digest digest = node->keyspace().digest();
-  EXPECT_THAT(say("XREADGROUP GROUP g " + long_word + " COUNT 1 STREAMS s s s > > >"),
+  EXPECT_THAT(say("XREADGROUP GROUP g " + std::string(4000, 'c') + " COUNT 99 STREAMS s s s > > >"),
               HasSubstr("max-record-bytes"));
   for (const char* line :
        {"XREAD STREAMS s s s s s s 0 0 0 0 0 0", "XCLAIM s g c 0 4 4 4 4 4 4 FORCE",
