@@ -218,8 +218,8 @@ void Cluster::do_ready() {
     node_.log().wal().end_doubt(replica_->membership_lsn());
   }
   in_ready_ = false;
-  // A hand-over may have timed out, which makes nothing ready.
-  if (moved || transferring() != node_.cluster_status().transferring) update_status();
+  // Also if nothing was ready: a hand-over may have timed out, or an answer has settled the time.
+  if (moved || status() != node_.cluster_status()) update_status();
   if (moved) after_commit();
 }
 
