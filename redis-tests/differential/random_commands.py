@@ -53,7 +53,8 @@ class CommandMaker:
     def _damage(self, words: Words) -> Words:
         """Drops, doubles or replaces a word.
 
-        Never makes a time that could run out in the test, or SYNC out of FLUSHALL SYNC.
+        Never makes a time that could run out in the test, or SYNC out of FLUSHALL SYNC. Nor a
+        valid cursor: what that finds depends on the hash seed that each server draws at its start.
         """
         words = list(words)
         place = self.rng.randrange(len(words))
@@ -64,6 +65,8 @@ class CommandMaker:
             words.insert(place, words[place])
         else:
             words[place] = self.rng.choice([b"abc", b"NX", b"", b"9999999999999999999", b"GET"])
+            if place == 2 and words[0].upper().endswith(b"SCAN") and words[2].isdigit():
+                words[2] += b"99"  # too large for a cursor
         return words
 
     def _option(self, *options: bytes) -> bytes:
