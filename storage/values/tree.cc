@@ -258,7 +258,10 @@ void Tree::set_node(Place& place, size_t level, Node* node) {
 void Tree::reserve(Place& place, size_t level, size_t bytes) {
   Node* node = place.way_[level].node;
   const size_t size = allocation_bytes(sizeof(Node) + bytes);
-  if (bytes <= node->capacity && sizeof(Node) + node->capacity <= 2 * size) return;
+  // A leaf is larger than usual just before it is divided, and must not stay so.
+  const bool oversized = sizeof(Node) + node->capacity > 2 * size ||
+                         (bytes <= kLeafBytes && node->capacity > kLeafBytes);
+  if (bytes <= node->capacity && !oversized) return;
   Node* other = allocate(bytes, node->level);
   other->bytes = node->bytes;
   other->count = node->count;

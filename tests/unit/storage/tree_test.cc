@@ -249,6 +249,15 @@ TEST(TreeMemoryTest, AShortMemberTakesLessThanTwentyBytes) {
   EXPECT_LT(tree.memory_bytes(), 100'000u * 20);
 }
 
+TEST(TreeMemoryTest, AListThatGrowsAtAnEndWastesLittle) {
+  const std::string element = row(RowTail::kNothing, {.name = "fourteen bytes"});
+  for (const bool at_front : {false, true}) {
+    Tree tree(Elements::Order::kPlace, RowTail::kNothing, kSeed);
+    while (tree.size() < 50'000) tree.insert(tree.at_rank(at_front ? 0 : tree.size()), element);
+    EXPECT_LT(tree.memory_bytes(), tree.size() * element.size() * 11 / 10);
+  }
+}
+
 TEST(TreeMemoryTest, ALargeTreeIsReleasedInSlices) {
   Tree tree(Elements::Order::kPlace, RowTail::kNothing, kSeed);
   for (int i = 0; i < 50'000; ++i) {
