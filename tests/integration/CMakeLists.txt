@@ -43,9 +43,10 @@ if(NOT CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
 endif()
 add_executable(integration_test ${integration_tests})
 kvorum_build_together(integration_test ${integration_tests})
+string(COMPARE NOTEQUAL "${KVORUM_SANITIZE}" "" sanitized)
 target_compile_definitions(integration_test
                            PRIVATE KVORUM_RUN_SCRIPT="${CMAKE_SOURCE_DIR}/scripts/run"
-                                   KVORUM_SANITIZED=$<BOOL:${KVORUM_SANITIZE}>
+                                   KVORUM_SANITIZED=${sanitized}
                                    KVORUM_HOST_NAMES_LIBRARY="$<TARGET_FILE:kvorum_host_names>"
                                    KVORUM_QUOTA_LIBRARY="$<TARGET_FILE:kvorum_quota>")
 add_dependencies(integration_test kvorum_host_names kvorum_quota)
