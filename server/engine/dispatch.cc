@@ -499,9 +499,12 @@ std::optional<Gate> Dispatch::read_gate(const Session& session, int64_t begin_us
   const ReplyBasis& basis = node_.keys().basis();
   Gate gate;
   if (basis.dependency > node_.log().commit().lsn) gate.lsn = basis.dependency;
-  // With consistency `prefix` the reply may be old, so nothing has to be confirmed.
+  // With consistency `prefix` a read may be old, so nothing has to be confirmed. A write that has
+  // changed nothing, such as SETNX of a key that exists, must not have decided by old data.
+  constexpr uint32_t kMayWrite = command_flag::kWrite | command_flag::kExec;
   if (basis.reads && !node_.cluster_status().only_voter && !cluster.lease_covers(begin_us) &&
-      node_.consistency_of(session) != Consistency::kPrefix) {
+      (node_.consistency_of(session) != Consistency::kPrefix ||
+       (session.last_command->flags & kMayWrite))) {
     gate.read_us = cluster.confirm_leadership(begin_us);
   }
   if (gate.lsn == Lsn{0} && gate.read_us == INT64_MIN) return std::nullopt;

@@ -64,6 +64,21 @@ TEST_F(ScenarioConsistencyTest, ADeposedLeaderAnswersNoReadIndex) {
   story.expect_recovery();
 }
 
+// Seed 1226003390: SETNX was told that a key exists which the next leader had deleted.
+TEST_F(ScenarioConsistencyTest, AWriteThatChangesNothingIsConfirmedOnTheLevelPrefixToo) {
+  Scenario story(3, [](Parameters& parameters) { parameters.lease_based_reads = false; });
+  ASSERT_NO_FATAL_FAILURE(elect(story));
+  ScenarioClient client = story.client(leader_);
+  ASSERT_EQ(client.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");
+  ASSERT_EQ(client.ask({"SET", "k", "old"}), "OK");
+  cut_off(story, leader_, follower_);
+  cut_off(story, leader_, other_than(leader_, follower_));
+  EXPECT_EQ(client.ask({"GET", "k"}), "old");
+  EXPECT_THAT(client.ask({"SETNX", "k", "new"}), StartsWith("-TRYAGAIN"));
+  story.reconnect();
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioConsistencyTest, ALaterReadNeedsANewReadIndexRequest) {
   Scenario story(3, slow_elections);
   ASSERT_NO_FATAL_FAILURE(elect(story));
