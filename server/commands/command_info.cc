@@ -10,7 +10,7 @@ namespace kvorum::server {
 namespace {
 
 // In Redis' order.
-constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
+constexpr std::pair<uint64_t, std::string_view> kFlagNames[] = {
     {command_flag::kWrite, "write"},
     {command_flag::kReadOnly, "readonly"},
     {command_flag::kDenyOom, "denyoom"},
@@ -37,7 +37,7 @@ constexpr std::string_view kCategories[] = {
     "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
     "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"};
 
-constexpr std::pair<uint32_t, std::string_view> kFlagCategories[] = {
+constexpr std::pair<uint64_t, std::string_view> kFlagCategories[] = {
     {command_flag::kWrite, "write"},      {command_flag::kReadOnly, "read"},
     {command_flag::kAdmin, "admin"},      {command_flag::kAdmin, "dangerous"},
     {command_flag::kPubSub, "pubsub"},    {command_flag::kFast, "fast"},
@@ -51,7 +51,7 @@ std::string_view category_of_group(std::string_view group) {
   return group == "pubsub" ? "" : group;
 }
 
-void write_flags(resp::ReplyWriter& reply, uint32_t flags) {
+void write_flags(resp::ReplyWriter& reply, uint64_t flags) {
   reply.set(static_cast<size_t>(
       std::count_if(std::begin(kFlagNames), std::end(kFlagNames),
                     [flags](const auto& flag) { return (flags & flag.first) != 0; })));

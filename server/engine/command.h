@@ -30,40 +30,41 @@ using Handler = void (*)(CommandContext&);
 
 // Redis' names (COMMAND INFO shows them in Redis' order).
 namespace command_flag {
-inline constexpr uint32_t kWrite = 1u << 0;
-inline constexpr uint32_t kReadOnly = 1u << 1;
-inline constexpr uint32_t kDenyOom = 1u << 2;
-inline constexpr uint32_t kAdmin = 1u << 3;
-inline constexpr uint32_t kPubSub = 1u << 4;
-inline constexpr uint32_t kNoScript = 1u << 5;
-inline constexpr uint32_t kBlocking = 1u << 6;
-inline constexpr uint32_t kLoading = 1u << 7;  // allowed while loading
-inline constexpr uint32_t kStale = 1u << 8;
-inline constexpr uint32_t kSkipMonitor = 1u << 9;
-inline constexpr uint32_t kSkipSlowlog = 1u << 10;
-inline constexpr uint32_t kFast = 1u << 11;
-inline constexpr uint32_t kNoAuth = 1u << 12;  // allowed before AUTH
-inline constexpr uint32_t kMayReplicate = 1u << 13;
-inline constexpr uint32_t kNoMulti = 1u << 14;
-inline constexpr uint32_t kMovableKeys = 1u << 15;
-inline constexpr uint32_t kAllowBusy = 1u << 16;
-inline constexpr uint32_t kNoAsyncLoading = 1u << 17;
-inline constexpr uint32_t kNoMandatoryKeys = 1u << 18;
+inline constexpr uint64_t kWrite = 1ul << 0;
+inline constexpr uint64_t kReadOnly = 1ul << 1;
+inline constexpr uint64_t kDenyOom = 1ul << 2;
+inline constexpr uint64_t kAdmin = 1ul << 3;
+inline constexpr uint64_t kPubSub = 1ul << 4;
+inline constexpr uint64_t kNoScript = 1ul << 5;
+inline constexpr uint64_t kBlocking = 1ul << 6;
+inline constexpr uint64_t kLoading = 1ul << 7;  // allowed while loading
+inline constexpr uint64_t kStale = 1ul << 8;
+inline constexpr uint64_t kSkipMonitor = 1ul << 9;
+inline constexpr uint64_t kSkipSlowlog = 1ul << 10;
+inline constexpr uint64_t kFast = 1ul << 11;
+inline constexpr uint64_t kNoAuth = 1ul << 12;  // allowed before AUTH
+inline constexpr uint64_t kMayReplicate = 1ul << 13;
+inline constexpr uint64_t kNoMulti = 1ul << 14;
+inline constexpr uint64_t kMovableKeys = 1ul << 15;
+inline constexpr uint64_t kAllowBusy = 1ul << 16;
+inline constexpr uint64_t kNoAsyncLoading = 1ul << 17;
+inline constexpr uint64_t kNoMandatoryKeys = 1ul << 18;
 
 // kvorum's own flags. Code that treats some commands specially asks for a flag, never for a name.
-inline constexpr uint32_t kCollections = 1u << 19;        // needs version 4 of the cluster
-inline constexpr uint32_t kKeyspaceWide = 1u << 20;       // about all keys; waits for newest record
-inline constexpr uint32_t kRunsInMulti = 1u << 21;        // MULTI does not queue it
-inline constexpr uint32_t kExec = 1u << 22;               // runs what MULTI has queued
-inline constexpr uint32_t kWatches = 1u << 23;            // EXEC depends on what it saw
-inline constexpr uint32_t kSelects = 1u << 24;            // later ones use another database
-inline constexpr uint32_t kWhileSubscribed = 1u << 25;    // a subscribed RESP2 client may send it
-inline constexpr uint32_t kWhileStopping = 1u << 26;      // allowed while the node stops
-inline constexpr uint32_t kWaitsForFollowers = 1u << 27;  // only a leader can answer it
-inline constexpr uint32_t kOfMembers = 1u << 28;          // lists or changes the cluster's members
-inline constexpr uint32_t kRaisesVersion = 1u << 29;      // raises the cluster's version
-inline constexpr uint32_t kFromPeers = 1u << 30;          // what nodes tell each other
-inline constexpr uint32_t kNeedsVersion5 = 1u << 31;      // streams, hash fields that expire
+inline constexpr uint64_t kCollections = 1ul << 19;        // needs version 4 of the cluster
+inline constexpr uint64_t kKeyspaceWide = 1ul << 20;       // about all keys; waits for last record
+inline constexpr uint64_t kRunsInMulti = 1ul << 21;        // MULTI does not queue it
+inline constexpr uint64_t kExec = 1ul << 22;               // runs what MULTI has queued
+inline constexpr uint64_t kWatches = 1ul << 23;            // EXEC depends on what it saw
+inline constexpr uint64_t kSelects = 1ul << 24;            // later ones use another database
+inline constexpr uint64_t kWhileSubscribed = 1ul << 25;    // for subscribed RESP2 clients too
+inline constexpr uint64_t kWhileStopping = 1ul << 26;      // allowed while the node stops
+inline constexpr uint64_t kWaitsForFollowers = 1ul << 27;  // only a leader can answer it
+inline constexpr uint64_t kOfMembers = 1ul << 28;          // lists or changes the members
+inline constexpr uint64_t kRaisesVersion = 1ul << 29;      // raises the cluster's version
+inline constexpr uint64_t kFromPeers = 1ul << 30;          // what nodes tell each other
+inline constexpr uint64_t kNeedsVersion5 = 1ul << 31;      // streams, hash fields that expire
+inline constexpr uint64_t kNeedsVersion6 = 1ul << 32;      // changes the system database
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.
@@ -99,7 +100,7 @@ constexpr KeyRange key_and_counted_keys(std::string_view access) { return {1, 1,
 struct Command {
   std::string_view name = {};  // lower case; a subcommand's row has "client|list"
   int arity = 0;               // the name counts; negative: at least
-  uint32_t flags = 0;
+  uint64_t flags = 0;
   KeyRange keys = {};
   Handler handler = nullptr;        // null: a container whose subcommands have them
   std::string_view group = {};      // "string", "generic", …

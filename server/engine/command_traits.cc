@@ -23,12 +23,13 @@ bool reads(const Command& command) {
 
 bool runs_inside_multi(const Command& command) { return (command.flags & kRunsInMulti) != 0; }
 
-bool any_queued_has(const Session& session, uint32_t flag) {
+bool any_queued_has(const Session& session, uint64_t flag) {
   return std::any_of(session.queued.begin(), session.queued.end(),
                      [&](const QueuedCommand& each) { return each.command->flags & flag; });
 }
 
 uint32_t needed_version(const Session& session, const Command& command) {
+  if (has_flag(session, command, kNeedsVersion6)) return storage::kSystemDatabaseVersion;
   if (has_flag(session, command, kNeedsVersion5)) return storage::kStreamsVersion;
   if (has_flag(session, command, kCollections)) return storage::kCollectionsVersion;
   return 0;

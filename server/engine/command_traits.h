@@ -14,10 +14,10 @@ namespace kvorum::server {
 // EXEC, DISCARD and the others that MULTI does not queue.
 bool runs_inside_multi(const Command& command);
 // True if any command that MULTI has queued has the flag.
-bool any_queued_has(const Session& session, uint32_t flag);
+bool any_queued_has(const Session& session, uint64_t flag);
 // True if the command has the flag. EXEC has the flags of the commands that it runs, too.
 [[gnu::always_inline]] inline bool has_flag(const Session& session, const Command& command,
-                                            uint32_t flag) {
+                                            uint64_t flag) {
   return (command.flags & flag) ||
          ((command.flags & command_flag::kExec) && any_queued_has(session, flag));
 }
@@ -27,7 +27,7 @@ inline bool writes(const Session& session, const Command& command) {
 }
 // The oldest version of the cluster in which the command can run.
 uint32_t needed_version(const Session& session, const Command& command);
-inline constexpr uint32_t kNewestNeededVersion = 5;  // by any command
+inline constexpr uint32_t kNewestNeededVersion = 6;  // by any command
 // MEMBER ADD, PROMOTE, REMOVE: they change no keys, and their replies wait for a majority.
 bool changes_membership(const Command& command);
 // Reads or changes keys, or waits for what was written.

@@ -501,7 +501,7 @@ std::optional<Gate> Dispatch::read_gate(const Session& session, int64_t begin_us
   if (basis.dependency > node_.log().commit().lsn) gate.lsn = basis.dependency;
   // With consistency `prefix` a read may be old, so nothing has to be confirmed. A write that has
   // changed nothing, such as SETNX of a key that exists, must not have decided by old data.
-  constexpr uint32_t kMayWrite = command_flag::kWrite | command_flag::kExec;
+  constexpr uint64_t kMayWrite = command_flag::kWrite | command_flag::kExec;
   if (basis.reads && !node_.cluster_status().only_voter && !cluster.lease_covers(begin_us) &&
       (node_.consistency_of(session) != Consistency::kPrefix ||
        (session.last_command->flags & kMayWrite))) {

@@ -110,7 +110,7 @@ void KeyAccess::expire(int database, const Entry& entry) {
   // The entry moves into the inverse: its key stays readable until the record is committed.
   const std::string_view key = entry.key();
   change({.kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
-  ++statistics_.expired_keys;
+  if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
   notify('x', "expired", key, database);
 }
 
@@ -126,7 +126,7 @@ bool KeyAccess::expire_some() {
     if (entry != nullptr) without_expired(key->database, *entry);
   }
   const bool told_remain = expired_keys == kExpiredPerTurn;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (int database = 0; database < storage::kTableCount; ++database) {
     while (expired_keys < kExpiredPerTurn && room_in_record() > 0) {
       const Entry* entry = keyspace_->next_to_expire(database);
       if (entry == nullptr || !expired(*entry)) break;

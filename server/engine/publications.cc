@@ -4,12 +4,14 @@
 
 #include "base/text.h"
 #include "server/engine/keyspace_events.h"
+#include "storage/keyspace/effect.h"
 
 namespace kvorum::server {
 
 void Publications::notify(char event_class, std::string_view event, std::string_view key,
                           int database) {
   if (!keyspace_event_wanted(wanted_events_, event_class)) return;
+  if (database == storage::kSystemDatabase) return;
   if (wanted_events_ & kKeyspaceChannel) {
     pending_.push_back({Subscription::kChannel, base::concat("__keyspace@", database, "__:", key),
                         std::string(event)});

@@ -125,7 +125,7 @@ Position RecordLog::seal(storage::RecordSource source) {
 
 void RecordLog::abandon() {
   CHECK(open_);
-  keyspace_->undo(std::move(uncommitted_.back().inverse));
+  keyspace_->take_back(std::move(uncommitted_.back().inverse));
   uncommitted_.pop_back();
   open_ = open_removes_ = open_swaps_ = false;
   clear_scratch(record_);

@@ -12,6 +12,7 @@
 // | 3 | the time of day in records and answers to candidates |
 // | 4 | hashes, lists, sets and sorted sets |
 // | 5 | streams; hash fields that expire; records that name their forwarded command |
+// | 6 | the system database |
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,8 @@ inline constexpr uint32_t kStreamsVersion = 5;
 inline constexpr uint32_t kFieldExpiryVersion = 5;
 // Since when a record names the forwarded command that made it.
 inline constexpr uint32_t kRecordSourceVersion = 5;
+// Since when the log holds more than keys (kSystemDatabase).
+inline constexpr uint32_t kSystemDatabaseVersion = 6;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

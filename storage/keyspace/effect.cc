@@ -136,6 +136,13 @@ bool take_byte(std::string_view& bytes, uint8_t& byte) {
   return true;
 }
 
+bool may_name_database(EffectKind kind, uint8_t database) {
+  if (database < kDatabaseCount) return true;
+  if (kind == EffectKind::kFlush) return database == kAllDatabases;
+  return database == kSystemDatabase &&
+         (kind == EffectKind::kSet || kind == EffectKind::kDelete || kind == EffectKind::kChange);
+}
+
 bool take_database(std::string_view& bytes, uint8_t& database) {
   return take_byte(bytes, database) && database < kDatabaseCount;
 }
@@ -254,8 +261,7 @@ bool decode_effect(std::string_view& payload, Effect& effect) {
   uint8_t kind = 0;
   if (!take_byte(rest, kind) || !take_byte(rest, result.database)) return false;
   result.kind = static_cast<EffectKind>(kind);
-  const bool all = result.kind == EffectKind::kFlush && result.database == kAllDatabases;
-  if (result.database >= kDatabaseCount && !all) return false;
+  if (!may_name_database(result.kind, result.database)) return false;
   if (!take_body(rest, result)) return false;
   effect = result;
   payload = rest;

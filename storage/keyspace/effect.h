@@ -13,8 +13,12 @@
 
 namespace kvorum::storage {
 
-inline constexpr int kDatabaseCount = 16;
-inline constexpr uint8_t kAllDatabases = 0xff;  // for kFlush
+inline constexpr int kDatabaseCount = 16;       // of clients
+inline constexpr uint8_t kAllDatabases = 0xff;  // for kFlush: all of these
+// Holds what is replicated besides the clients' keys: scripts, functions, request ids. It is never
+// flushed or swapped, and no client can select it.
+inline constexpr uint8_t kSystemDatabase = kDatabaseCount;
+inline constexpr int kTableCount = kDatabaseCount + 1;
 
 enum class EffectKind : uint8_t {
   kSet = 1,     // database, key, type, value, expiry, raw, event

@@ -23,7 +23,7 @@ Keyspace::Keyspace(uint64_t hash_seed)
 Keyspace::~Keyspace() = default;
 
 [[gnu::always_inline]] inline Table& Keyspace::database_table(int database) const {
-  CHECK(static_cast<unsigned>(database) < kDatabaseCount) << "database " << database;
+  CHECK(static_cast<unsigned>(database) < kTableCount) << "database " << database;
   return *databases_[static_cast<unsigned>(database)];
 }
 
@@ -41,7 +41,7 @@ std::shared_ptr<Table> Keyspace::make_table() {
 }
 
 std::shared_ptr<const Table> Keyspace::table(int database) const {
-  CHECK(database >= 0 && database < kDatabaseCount) << "database " << database;
+  CHECK(database >= 0 && database < kTableCount) << "database " << database;
   return databases_[static_cast<size_t>(database)];
 }
 
@@ -338,35 +338,44 @@ void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inve
 void Keyspace::undo(Inverse&& inverse) {
   // Even if the record changed nothing: a snapshot cut after it contains a record that is gone.
   if (observer_ != nullptr) observer_->undoing();
+  take_back(std::move(inverse));
+}
+
+void Keyspace::take_back(Inverse&& inverse) {
   for (base::LongLoop loop; !inverse.steps_.empty(); inverse.steps_.pop_back(), loop.step()) {
-    undo_step(inverse.steps_.back());
+    Inverse::Step& step = inverse.steps_.back();
+    const Entry* restored = undo_step(step);
+    if (restored != nullptr && observer_ != nullptr) {
+      observer_->entry_returns(database_table(step.database), step.prefix, *restored);
+    }
   }
   if (tombstones_ != nullptr) tombstones_->undo(inverse.marks_);
   inverse.memory_bytes_ = 0;
   inverse.marks_ = 0;
 }
 
-void Keyspace::undo_step(Inverse::Step& step) {
+const Entry* Keyspace::undo_step(Inverse::Step& step) {
   Table& table = database_table(step.database);
   if (step.old_entry != nullptr && EntryAccess::is_large(*step.old_entry) &&
       EntryAccess::large(*step.old_entry) == nullptr) {
     EntryAccess::share_large(*step.old_entry, *step.entry);
   }
+  const Entry* old_entry = step.old_entry.get();
   switch (step.kind) {
     case Inverse::StepKind::kInsert: {
       const EntryPtr removed = table.remove(step.prefix, step.entry->key());
       CHECK(removed.get() == step.entry);
-      return;
+      break;
     }
     case Inverse::StepKind::kReplace: {
       const EntryPtr replaced = table.exchange(step.prefix, std::move(step.old_entry));
       CHECK(replaced.get() == step.entry);
-      return;
+      return old_entry;
     }
     case Inverse::StepKind::kRemove: {
       const bool inserted = table.insert(step.prefix, std::move(step.old_entry));
       CHECK(inserted);
-      return;
+      return old_entry;
     }
     case Inverse::StepKind::kSplice: {
       const LargeString::Undo& splice = step.aside->splice;
@@ -375,7 +384,7 @@ void Keyspace::undo_step(Inverse::Step& step) {
           .splice(splice.offset, splice.bytes, splice.length);
       EntryAccess::restamp(*step.entry, step.aside->stamp, step.aside->raw);
       table.end_change(step.prefix, *step.entry);
-      return;
+      return step.entry;
     }
     case Inverse::StepKind::kChange:
       table.begin_change(step.prefix, *step.entry);
@@ -383,15 +392,16 @@ void Keyspace::undo_step(Inverse::Step& step) {
           .undo(step.aside->change);
       EntryAccess::restamp(*step.entry, step.aside->stamp, step.aside->raw);
       table.end_change(step.prefix, *step.entry);
-      return;
+      return step.entry;
     case Inverse::StepKind::kSwap:
       databases_[step.database].swap(databases_[step.other_database]);
-      return;
+      break;
     case Inverse::StepKind::kFlush:
       CHECK_EQ(table.size(), 0u);
       databases_[step.database] = std::move(step.aside->table);
-      return;
+      break;
   }
+  return nullptr;
 }
 
 size_t Keyspace::size(int database) const { return database_table(database).size(); }
@@ -412,7 +422,7 @@ size_t Keyspace::memory_bytes() const {
 
 Digest Keyspace::digest() const {
   Digest digest = 0;
-  for (size_t database = 0; database < kDatabaseCount; ++database) {
+  for (size_t database = 0; database < kTableCount; ++database) {
     const Table& table = *databases_[database];
     digest += database_digest(database, table.digest(), table.size());
   }

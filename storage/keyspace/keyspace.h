@@ -30,6 +30,8 @@ class KeyspaceObserver {
   virtual ~KeyspaceObserver() = default;
   // `entry` of `table` leaves its table or is about to be changed in place.
   virtual void entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) = 0;
+  // `entry` is in `table` again, as it was before a change that is taken back.
+  virtual void entry_returns(const Table& table, HashPrefix prefix, const Entry& entry) = 0;
   // A record is about to be undone: a snapshot that was cut after it is void.
   virtual void undoing() = 0;
 };
@@ -67,6 +69,8 @@ class Keyspace {
   void apply_record(std::string_view payload, Stamp stamp, Inverse& inverse);
   // Restores exactly what was there, digest included.
   void undo(Inverse&& inverse);
+  // The same, but a snapshot goes on. REQUIRES: none was cut or has made a step since the changes.
+  void take_back(Inverse&& inverse);
 
   // Turns tombstones (tombstones.h) on or off. `horizon`: the newest record applied, for when they
   // are turned on.
@@ -146,12 +150,13 @@ class Keyspace {
   // Takes the key out, if present; if `large_holder` is set, its large value lives on there.
   void take(int database, HashPrefix prefix, std::string_view key, Entry* large_holder,
             Inverse& inverse);
-  void undo_step(Inverse::Step& step);
+  // Returns the entry that it has restored, if any.
+  const Entry* undo_step(Inverse::Step& step);
 
   const uint64_t hash_seed_;
   std::shared_ptr<Graveyard> graveyard_;
   std::shared_ptr<DroppedTrees> dropped_;
-  std::array<std::shared_ptr<Table>, kDatabaseCount> databases_;
+  std::array<std::shared_ptr<Table>, kTableCount> databases_;
   std::unique_ptr<Tombstones> tombstones_;
   KeyspaceObserver* observer_ = nullptr;
   uint64_t now_seconds_ = 0;

@@ -18,7 +18,7 @@ class Changed {
     Effect effect;
     while (!effects.empty()) {
       if (!decode_effect(effects, effect)) {
-        databases_.set();  // malformed: it may change anything
+        databases_.set().reset(kSystemDatabase);  // malformed: it may change anything
         return;
       }
       add(effect);
@@ -76,7 +76,7 @@ class Changed {
   }
 
   absl::flat_hash_set<Key> keys_;
-  std::bitset<kDatabaseCount> databases_;
+  std::bitset<kTableCount> databases_;
 };
 
 bool changes_nothing(std::string_view effects) {

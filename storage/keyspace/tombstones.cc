@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kHorizonBytes = 8;
 constexpr size_t kMarkHeaderBytes = 19;  // record, stamp (hlc, origin), flags
 constexpr uint8_t kWholeFlag = 0x80;
-constexpr uint8_t kDatabaseMask = 0x0f;
+constexpr uint8_t kDatabaseMask = 0x1f;
 
 }  // namespace
 
@@ -175,6 +175,7 @@ uint32_t Tombstones::load(std::string_view block, Hlc cut) {
     const auto flags = static_cast<uint8_t>(block[18]);
     if ((flags & ~(kWholeFlag | kDatabaseMask)) != 0 || mark.record > cut) return UINT32_MAX;
     mark.database = flags & kDatabaseMask;
+    if (mark.database >= kTableCount) return UINT32_MAX;
     mark.whole = (flags & kWholeFlag) != 0;
     block.remove_prefix(kMarkHeaderBytes);
     uint64_t key_bytes = 0;

@@ -99,7 +99,7 @@ class Tombstones {
   std::deque<Mark> journal_;  // in log order; the first has the number first_
   uint64_t first_ = 1;
   absl::flat_hash_map<Key, uint64_t> newest_;  // number of each key's newest mark
-  std::array<uint64_t, kDatabaseCount> newest_whole_{};
+  std::array<uint64_t, kTableCount> newest_whole_{};
   // Stamps of the newest record that merged a dropped one, and of the dropped one: its marks get
   // the latter.
   Stamp merging_, merged_;

@@ -25,7 +25,7 @@ absl::Status SnapshotChecker::check_tombstones(const SnapshotBlock& block, uint3
 
 absl::Status SnapshotChecker::finish(Digest digest) const {
   if (!footer_seen_) return absl::DataLossError(base::concat(path_, ": no footer"));
-  for (size_t database = 0; database < kDatabaseCount; ++database) {
+  for (size_t database = 0; database < kTableCount; ++database) {
     if (keys_in_[database] == info_.keys[database]) continue;
     return absl::DataLossError(base::concat(path_, ": ", keys_in_[database], " keys in database ",
                                             database, ", ", info_.keys[database], " expected"));

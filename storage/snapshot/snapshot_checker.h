@@ -41,7 +41,7 @@ class SnapshotChecker {
 
   const std::string path_;
   const SnapshotInfo info_;
-  std::array<uint64_t, kDatabaseCount> keys_in_{};
+  std::array<uint64_t, kTableCount> keys_in_{};
   uint64_t keys_ = 0;
   SnapshotFooter footer_;
   bool footer_seen_ = false;

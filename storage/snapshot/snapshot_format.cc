@@ -59,12 +59,13 @@ bool decode_block_header(std::string_view bytes, uint32_t seed, SnapshotBlockHea
   header.kind = static_cast<SnapshotBlockKind>(bytes[20]);
   header.database = static_cast<uint8_t>(bytes[21]);
   return header.kind >= SnapshotBlockKind::kInfo && header.kind <= SnapshotBlockKind::kTombstones &&
-         header.database < kDatabaseCount && bytes[22] == 0 && bytes[23] == 0;
+         header.database < kTableCount && bytes[22] == 0 && bytes[23] == 0;
 }
 
 std::string encode_snapshot_info(const SnapshotInfo& info) {
   std::string out;
-  append_integer(out, kSnapshotFormatVersion);
+  const bool system = info.keys[kSystemDatabase] != 0;
+  append_integer(out, system ? kSnapshotFormatWithSystemDatabase : kSnapshotFormatVersion);
   append_integer(out, static_cast<uint32_t>(kPartitionCount));
   out.append(reinterpret_cast<const char*>(info.incarnation.data()), info.incarnation.size());
   append_integer(out, info.node.value());
@@ -73,7 +74,8 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
   append_integer(out, info.position.lsn.value());
   append_integer(out, info.hlc.value());
   append_integer(out, info.wall_ms);
-  for (uint64_t keys : info.keys) append_integer(out, keys);
+  for (size_t i = 0; i < kDatabaseCount; ++i) append_integer(out, info.keys[i]);
+  if (system) append_integer(out, info.keys[kSystemDatabase]);
   out += info.membership;
   return out;
 }
@@ -81,7 +83,8 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
 SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& info) {
   uint32_t version = 0;
   if (!take_integer(payload, version)) return SnapshotInfoError::kMalformed;
-  if (version != kSnapshotFormatVersion) return SnapshotInfoError::kVersion;
+  const bool system = version == kSnapshotFormatWithSystemDatabase;
+  if (version != kSnapshotFormatVersion && !system) return SnapshotInfoError::kVersion;
   uint32_t partitions = 0;
   if (!take_integer(payload, partitions)) return SnapshotInfoError::kMalformed;
   if (partitions != kPartitionCount) return SnapshotInfoError::kPartitionCount;
@@ -95,7 +98,9 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
   bool taken = take_integer(payload, node) && take_integer(payload, info.hash_seed) &&
                take_integer(payload, term) && take_integer(payload, lsn) &&
                take_integer(payload, hlc) && take_integer(payload, info.wall_ms);
-  for (uint64_t& keys : info.keys) taken = taken && take_integer(payload, keys);
+  info.keys = {};
+  for (size_t i = 0; i < kDatabaseCount; ++i) taken = taken && take_integer(payload, info.keys[i]);
+  if (system) taken = taken && take_integer(payload, info.keys[kSystemDatabase]);
   if (!taken) return SnapshotInfoError::kMalformed;
   info.node = NodeId{node};
   info.position = {Term{term}, Lsn{lsn}};

@@ -16,6 +16,8 @@ namespace kvorum::storage {
 
 inline constexpr std::string_view kSnapshotMagic = "kvsnap\r\n";
 inline constexpr uint32_t kSnapshotFormatVersion = 1;
+// Written only if the system database has entries, so older builds can read every other snapshot.
+inline constexpr uint32_t kSnapshotFormatWithSystemDatabase = 2;
 inline constexpr size_t kSnapshotBlockHeaderBytes = 24;
 
 enum class SnapshotBlockKind : uint8_t {
@@ -41,11 +43,11 @@ struct SnapshotInfo {
   Incarnation incarnation{};
   NodeId node{0};  // that wrote it
   uint64_t hash_seed = 0;
-  Position position;                            // of the cut: the last record that is in it
-  Hlc hlc{0};                                   // of that record; no entry's stamp is above
-  uint64_t wall_ms = 0;                         // Unix time when it was begun
-  std::array<uint64_t, kDatabaseCount> keys{};  // in each database
-  std::string membership;  // in force at the cut, in the encoding of its record
+  Position position;                         // of the cut: the last record that is in it
+  Hlc hlc{0};                                // of that record; no entry's stamp is above
+  uint64_t wall_ms = 0;                      // Unix time when it was begun
+  std::array<uint64_t, kTableCount> keys{};  // in each database
+  std::string membership;                    // in force at the cut, in the encoding of its record
 
   [[nodiscard]] uint64_t total_keys() const;
   bool operator==(const SnapshotInfo&) const = default;

@@ -15,7 +15,7 @@ SnapshotLoader::SnapshotLoader(Keyspace& keyspace, const SnapshotReader& reader)
       total_bytes_(reader.file_bytes()),
       total_keys_(reader.info().total_keys()) {
   CHECK_EQ(keyspace.hash_seed(), reader.info().hash_seed);
-  for (int database = 0; database < kDatabaseCount; ++database) {
+  for (int database = 0; database < kTableCount; ++database) {
     CHECK_EQ(keyspace.size(database), 0u);
     // Even a count with a right checksum may be wrong: reserve no more than the file can hold.
     const uint64_t keys = reader.info().keys[static_cast<size_t>(database)];

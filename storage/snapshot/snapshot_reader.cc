@@ -59,8 +59,8 @@ absl::Status SnapshotReader::open_info() {
       return damaged(block.offset, "malformed first block");
     case SnapshotInfoError::kVersion:
       return absl::FailedPreconditionError(
-          base::concat(path_, ": a snapshot of another version; this program reads version ",
-                       kSnapshotFormatVersion));
+          base::concat(path_, ": a snapshot of another version; this program reads versions up to ",
+                       kSnapshotFormatWithSystemDatabase));
     case SnapshotInfoError::kPartitionCount:
       return absl::FailedPreconditionError(
           base::concat(path_, ": made with another number of partitions than ", kPartitionCount));

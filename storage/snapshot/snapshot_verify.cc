@@ -15,7 +15,7 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
   if (!reader.ok()) return reader.status();
   const SnapshotInfo& info = (*reader)->info();
   SnapshotChecker checker(path, info);
-  std::array<uint64_t, kDatabaseCount> sums{};
+  std::array<uint64_t, kTableCount> sums{};
   SnapshotReport report;
   for (SnapshotBlock block;;) {
     if (reach) reach(report.bytes, (*reader)->file_bytes());
@@ -36,7 +36,7 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
     report.bytes = block.end_offset;
   }
   Digest digest = 0;
-  for (size_t database = 0; database < kDatabaseCount; ++database) {
+  for (size_t database = 0; database < kTableCount; ++database) {
     digest += database_digest(database, sums[database], info.keys[database]);
   }
   if (absl::Status status = checker.finish(digest); !status.ok()) return status;

@@ -20,7 +20,7 @@ constexpr size_t kBytesPerBudgetUnit = 256;
 SnapshotWriter::SnapshotWriter(Keyspace& keyspace, SnapshotInfo info)
     : keyspace_(keyspace), info_(std::move(info)), digest_(keyspace.digest()) {
   info_.hash_seed = keyspace.hash_seed();
-  for (size_t database = 0; database < kDatabaseCount; ++database) {
+  for (size_t database = 0; database < kTableCount; ++database) {
     tables_[database] = keyspace.table(static_cast<int>(database));
     info_.keys[database] = tables_[database]->size();
   }
@@ -47,7 +47,7 @@ SnapshotWriter::~SnapshotWriter() { keyspace_.set_observer(nullptr); }
 bool SnapshotWriter::step(size_t budget) {
   size_t used = 0;
   while (!complete_ && !abandoned_ && used < budget) {
-    if (database_ == kDatabaseCount) {
+    if (database_ == kTableCount) {
       finish();
       break;
     }
@@ -74,13 +74,22 @@ bool SnapshotWriter::step(size_t budget) {
   return !complete_ && !abandoned_;
 }
 
-void SnapshotWriter::entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) {
-  if (complete_ || abandoned_ || entry.stamp().hlc > info_.hlc) return;
-  for (size_t database = database_; database < kDatabaseCount; ++database) {
+std::optional<size_t> SnapshotWriter::awaited_in(const Table& table, HashPrefix prefix,
+                                                 const Entry& entry) const {
+  if (complete_ || abandoned_ || entry.stamp().hlc > info_.hlc) return std::nullopt;
+  for (size_t database = database_; database < kTableCount; ++database) {
     if (tables_[database].get() != &table) continue;
-    if (database > database_ || prefix >= prefix_) add_entry(database, entry);
-    return;
+    if (database > database_ || prefix >= prefix_) return database;
   }
+  return std::nullopt;
+}
+
+void SnapshotWriter::entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) {
+  if (const auto database = awaited_in(table, prefix, entry)) add_entry(*database, entry);
+}
+
+void SnapshotWriter::entry_returns(const Table& table, HashPrefix prefix, const Entry& entry) {
+  if (awaited_in(table, prefix, entry).has_value()) returned_.insert(&entry);
 }
 
 void SnapshotWriter::undoing() {
@@ -90,6 +99,7 @@ void SnapshotWriter::undoing() {
 }
 
 void SnapshotWriter::add_entry(size_t database, const Entry& entry) {
+  if (!returned_.empty() && returned_.erase(&entry) != 0) return;
   OpenBlock& open = open_[database];
   if (open.bytes.capacity() < kBlockBytes) open.bytes.reserve(kBlockBytes + kReferenceBytes);
   const size_t before = open.bytes.size();
@@ -123,7 +133,7 @@ std::vector<UnwrittenBlock> SnapshotWriter::take_blocks() {
 }
 
 void SnapshotWriter::finish() {
-  for (size_t database = 0; database < kDatabaseCount; ++database) {
+  for (size_t database = 0; database < kTableCount; ++database) {
     if (open_[database].entries > 0) close_block(database, nullptr);
   }
   CHECK_EQ(keys_done_, info_.total_keys()) << "an entry of the cut was lost or written twice";

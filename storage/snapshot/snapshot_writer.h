@@ -10,9 +10,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/keyspace/table.h"
 #include "storage/snapshot/snapshot_format.h"
@@ -63,6 +65,7 @@ class SnapshotWriter final : public KeyspaceObserver {
 
   // KeyspaceObserver.
   void entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) override;
+  void entry_returns(const Table& table, HashPrefix prefix, const Entry& entry) override;
   void undoing() override;
 
  private:
@@ -72,6 +75,8 @@ class SnapshotWriter final : public KeyspaceObserver {
     uint32_t entries = 0;
   };
 
+  // The database of an entry of the cut whose turn is still to come; nullopt for any other.
+  std::optional<size_t> awaited_in(const Table& table, HashPrefix prefix, const Entry& entry) const;
   void add_entry(size_t database, const Entry& entry);
   void close_block(size_t database, LargeValue::Reference value);
   void queue(UnwrittenBlock block);
@@ -82,11 +87,13 @@ class SnapshotWriter final : public KeyspaceObserver {
   Keyspace& keyspace_;
   SnapshotInfo info_;
   Digest digest_ = 0;
-  std::array<std::shared_ptr<const Table>, kDatabaseCount> tables_;  // by database at the cut
+  std::array<std::shared_ptr<const Table>, kTableCount> tables_;  // by database at the cut
   // Everything before this place is serialised.
   size_t database_ = 0;
   uint64_t prefix_ = 0;
-  std::array<OpenBlock, kDatabaseCount> open_;
+  // So are these: they were written before a change, which was then taken back.
+  absl::flat_hash_set<const Entry*> returned_;
+  std::array<OpenBlock, kTableCount> open_;
   size_t open_bytes_ = 0;
   std::vector<UnwrittenBlock> queue_;
   size_t queued_bytes_ = 0;

@@ -68,7 +68,8 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
   uint8_t kind = 0, database = 0;
   if (!take_byte(bytes, kind) || !take_byte(bytes, database)) return false;
   if (kind == 0 || kind >= kEffectFields.size()) return false;
-  if (database >= kDatabases && !(kind == kFlush && database == kEveryDatabase)) return false;
+  if (database > kDatabases && !(kind == kFlush && database == kEveryDatabase)) return false;
+  if (database == kDatabases) version = std::max(version, 6u);  // the system database
   uint8_t type = 0;
   std::string_view value;  // the last string
   bool expiry_follows = false;

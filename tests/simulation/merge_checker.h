@@ -41,10 +41,10 @@ class MergeChecker {
   static std::vector<Key> keys_of(const storage::Effect& effect);
   static std::vector<uint8_t> databases_of(const storage::Effect& effect);
 
-  std::map<Key, storage::Stamp> last_;                           // of each key's last change
-  std::array<storage::Stamp, storage::kDatabaseCount> whole_{};  // of a flush or swap
-  std::set<storage::Stamp> merged_;                              // orphans in the log
-  std::set<std::string, std::less<>> touched_;                   // keys of database 0
+  std::map<Key, storage::Stamp> last_;                        // of each key's last change
+  std::array<storage::Stamp, storage::kTableCount> whole_{};  // of a flush or swap
+  std::set<storage::Stamp> merged_;                           // orphans in the log
+  std::set<std::string, std::less<>> touched_;                // keys of database 0
   // Since when the cluster merges. Removals before that are not known to its nodes, so that nothing
   // older is merged.
   storage::Stamp since_;

@@ -43,7 +43,7 @@ void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents) 
   const std::string key(effect.key);
   if (effect.kind == EffectKind::kFlush) {
     if (effect.database == kAllDatabases) {
-      for (ModelDatabase& database : contents) database.clear();
+      for (size_t database = 0; database < kDatabaseCount; ++database) contents[database].clear();
     } else {
       contents[effect.database].clear();
     }
@@ -105,7 +105,7 @@ void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents) 
 
 ModelContents contents_of(const Keyspace& keyspace) {
   ModelContents contents;
-  for (int database = 0; database < kDatabaseCount; ++database) {
+  for (int database = 0; database < kTableCount; ++database) {
     keyspace.for_each(database, [&](const Entry& entry) {
       std::string value = model_value(entry, keyspace.hash_seed());
       const ModelEntry model{std::move(value), entry.type(), entry.raw(), entry.expiry_ms(),

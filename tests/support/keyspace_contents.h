@@ -20,7 +20,7 @@ struct ModelEntry {
   bool operator==(const ModelEntry&) const = default;
 };
 using ModelDatabase = std::map<std::string, ModelEntry>;
-using ModelContents = std::array<ModelDatabase, kDatabaseCount>;
+using ModelContents = std::array<ModelDatabase, kTableCount>;
 
 // What the keyspace must do, as simply as possible.
 void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents);

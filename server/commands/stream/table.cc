@@ -8,7 +8,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr uint32_t kStreamWrite = kWrite | kNeedsVersion5;
+constexpr uint64_t kStreamWrite = kWrite | kNeedsVersion5;
 
 constexpr Command kXgroupCommands[] = {
     {"xgroup|create", -5, kStreamWrite | kDenyOom, keys_at(2, 2, 1, "RW insert"),

@@ -96,7 +96,7 @@ void exec(CommandContext& context) {
   } else if (touched) {
     context.reply.null_array();
   } else if (bytes_to_store(queued) > context.keys.room_in_record()) {
-    // Before the first change: to take one back would abort a running snapshot.
+    // Saves making up to a record's worth of changes only to take them back.
     context.keys.refuse(kRecordTooLong);
   } else {
     run_queued(context, queued);

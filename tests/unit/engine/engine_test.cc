@@ -31,7 +31,7 @@ void get(CommandContext& context) {
   }
 }
 
-Command command(std::string_view name, int arity, uint32_t flags, Handler handler) {
+Command command(std::string_view name, int arity, uint64_t flags, Handler handler) {
   Command row{};
   row.name = name;
   row.arity = arity;

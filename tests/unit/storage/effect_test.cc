@@ -136,7 +136,10 @@ TEST(EffectTest, UnknownKindsAreRefused) {
 }
 
 TEST(EffectTest, DatabasesOutOfRangeAreRefused) {
-  EXPECT_FALSE(decodes("\x04\x10\x01k"s));
+  EXPECT_TRUE(decodes("\x04\x10\x01k"s));
+  EXPECT_FALSE(decodes("\x04\x11\x01k"s));
+  EXPECT_FALSE(decodes("\x09\x10"s)) << "the system database is never flushed";
+  EXPECT_FALSE(decodes("\x08\x10\x00"s)) << "nor swapped";
   EXPECT_FALSE(decodes("\x04\xff\x01k"s)) << "all databases is for flush alone";
   EXPECT_FALSE(decodes("\x06\x00\x10\x01k"s));
   EXPECT_FALSE(decodes("\x08\x00\xff"s));

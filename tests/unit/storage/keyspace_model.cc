@@ -22,7 +22,7 @@ void expect_consistent(const Keyspace& keyspace) {
   // A second keyspace with the same contents, inserted in reverse order.
   Keyspace rebuilt(keyspace.hash_seed());
   const ModelContents contents = contents_of(keyspace);
-  for (int database = 0; database < kDatabaseCount; ++database) {
+  for (int database = 0; database < kTableCount; ++database) {
     const ModelDatabase& model = contents[static_cast<size_t>(database)];
     size_t expires = 0;
     std::pair<ExpiryMs, std::string> first;
@@ -142,6 +142,9 @@ OwnedEffect RandomEffects::next(const ModelContents& contents) {
     effect.fields.kind = EffectKind::kFlush;
     if (below(3) == 0) effect.fields.database = kAllDatabases;
   }
+  const bool plain =
+      effect.fields.kind == EffectKind::kSet || effect.fields.kind == EffectKind::kDelete;
+  if (plain && dice % 8 == 0) effect.fields.database = kSystemDatabase;
   return effect;
 }
 

@@ -42,7 +42,7 @@ TEST_F(SnapshotWriterTest, EmptyKeyspaceHasASnapshotToo) {
   expect_loads_as(all_blocks(writer), ModelContents());
 }
 
-TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesWhileItIsWritten) {
+TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesOrIsTakenBackWhileItIsWritten) {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     Keyspace keyspace(seed);
     ModelContents model;
@@ -63,6 +63,12 @@ TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesWhileItIsWritten) {
     std::vector<UnwrittenBlock> blocks;
     do {
       change(random.below(4));
+      Inverse inverse;
+      ++hlc;
+      for (const OwnedEffect& effect : random.next_record(model, 6)) {
+        keyspace.apply(effect.view(), stamp_at(hlc), inverse);
+      }
+      keyspace.take_back(std::move(inverse));
       while (keyspace.reclaim(10)) {
       }
       for (UnwrittenBlock& block : writer.take_blocks()) blocks.push_back(std::move(block));
@@ -73,6 +79,20 @@ TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesWhileItIsWritten) {
     expect_loads_as(blocks, cut);
     ASSERT_EQ(contents_of(keyspace), model);
   }
+}
+
+TEST_F(SnapshotWriterTest, OnlyTheSystemDatabaseNeedsTheNewFormat) {
+  const auto format = [&] {
+    return SnapshotWriter(keyspace_, test_info(hlc_)).take_blocks()[0].bytes[0];
+  };
+  set("k", "v");
+  EXPECT_EQ(format(), 1);
+  Inverse inverse;
+  keyspace_.apply({.database = kSystemDatabase, .key = "k"}, stamp_at(++hlc_), inverse);
+  keyspace_.apply({.kind = EffectKind::kFlush, .database = kAllDatabases}, stamp_at(++hlc_),
+                  inverse);
+  EXPECT_NE(keyspace_.digest(), 0u);
+  EXPECT_EQ(format(), 2);
 }
 
 TEST_F(SnapshotWriterTest, UndoAbandons) {
