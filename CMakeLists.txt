@@ -32,6 +32,7 @@ include(cmake/KvorumDependencies.cmake)
 
 # The arrows of docs/architecture.md: every folder is one library and links only what it may use.
 add_subdirectory(base)
+add_subdirectory(lua)
 add_subdirectory(resp)
 add_subdirectory(storage)
 add_subdirectory(replication)

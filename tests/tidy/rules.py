@@ -16,11 +16,12 @@ MAX_COLUMNS = 100
 
 # The arrows of docs/architecture.md: a file below the key may include headers below (or, with a
 # file's name, exactly) the values. The longest key that matches decides.
-BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
+BELOW_ENGINE = ["base/", "lua/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 NODE = ENGINE + ["server/cluster/", "server/commands/"]
 ARROWS = {
     "base/": ["base/"],
+    "lua/": ["base/", "lua/"],
     "resp/": ["base/", "resp/"],
     "storage/disk/": ["base/", "storage/disk/"],
     "storage/log/": ["base/", "storage/disk/", "storage/log/"],
@@ -55,6 +56,7 @@ ARROWS = {
     "tools/": ["base/", "storage/", "tools/"],
     "tests/support/": ["base/", "storage/", "server/engine/host.h", "tests/support/"],
     "tests/unit/base/": ["base/", "tests/unit/base/"],
+    "tests/unit/lua/": ["base/", "lua/", "tests/unit/lua/"],
     "tests/unit/resp/": ["base/", "resp/", "tests/unit/resp/"],
     "tests/unit/storage/": ["base/", "storage/", "tests/support/", "tests/unit/storage/"],
     "tests/unit/replication/": [
@@ -86,6 +88,7 @@ PACKAGES = [
     (r"jemalloc/", ["server/shell/"]),
     (r"isa-l", ["storage/"]),
     (r"xxhash", ["storage/"]),
+    (r"lua\.hpp$", ["lua/", "server/"]),
     (r"hiredis/", ["tests/", "redis-tests/"]),
     (r"(gtest|gmock|benchmark)/", ["tests/"]),
     (r"grpcpp/", ["tests/benchmarks/"]),
@@ -100,6 +103,7 @@ INPUT_OUTPUT = r"iostream|fstream|filesystem|unistd\.h|fcntl\.h|sys/(socket|stat
 # (folder, headers that it may not include, files below it that may, why)
 BANNED_HEADERS = [
     ("", r"cassert|assert\.h", [], "CHECK (base/check.h) stays on in release"),
+    ("lua/", f"{THREADS}|{CLOCKS}|{RANDOM}|{INPUT_OUTPUT}", [], "scripts run in the simulator too"),
     ("resp/", f"{THREADS}|{CLOCKS}|{RANDOM}|{INPUT_OUTPUT}", [], "resp is bytes in, commands out"),
     (
         "replication/",
@@ -129,7 +133,7 @@ BANNED_HEADERS = [
 ]
 
 SERVER = ["server/engine/", "server/cluster/", "server/commands/"]
-LIBRARIES = {"base/", "resp/", "storage/", "replication/", "server/shell/", *SERVER}
+LIBRARIES = {"base/", "lua/", "resp/", "storage/", "replication/", "server/shell/", *SERVER}
 PRINTERS = {"base/", "server/shell/"}  # a failed CHECK; --help, and what goes wrong before the log
 PRINTING = r"\b(printf|fprintf|puts|fputs|fopen)\s*\(|\bstd::(cout|cerr|clog)\b"
 SLEEPING = r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep)\s*\("

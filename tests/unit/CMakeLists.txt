@@ -2,6 +2,7 @@
 add_compile_options(-O0)
 
 add_subdirectory(base)
+add_subdirectory(lua)
 add_subdirectory(resp)
 add_subdirectory(storage)
 add_subdirectory(replication)

@@ -1,0 +1,217 @@
+// The global functions, and coroutines.
+#include <string_view>
+
+#include "lua/buffer.h"
+#include "lua/libraries.h"
+#include "lua/read_only.h"
+#include "lua/source.h"
+
+namespace kvorum::lua {
+namespace {
+
+// Replaces a view in the first argument by the real table.
+void check_readable(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TTABLE);
+  if (push_viewed_table(state, 1)) lua_replace(state, 1);
+}
+
+int base_rawget(lua_State* state) {
+  check_readable(state);
+  luaL_checkany(state, 2);
+  lua_settop(state, 2);
+  lua_rawget(state, 1);
+  return 1;
+}
+
+int base_next(lua_State* state) {
+  check_readable(state);
+  lua_settop(state, 2);
+  if (lua_next(state, 1)) return 2;
+  lua_pushnil(state);
+  return 1;
+}
+
+// The upvalue is LuaJIT's next(), for which loops have a faster instruction.
+int base_pairs(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TTABLE);
+  if (push_viewed_table(state, 1)) {
+    lua_pushcfunction(state, base_next);
+  } else {
+    lua_pushvalue(state, lua_upvalueindex(1));
+  }
+  lua_pushvalue(state, 1);
+  lua_pushnil(state);
+  return 3;
+}
+
+int base_rawset(lua_State* state) {
+  check_writable(state, 1);
+  luaL_checkany(state, 2);
+  luaL_checkany(state, 3);
+  lua_settop(state, 3);
+  lua_rawset(state, 1);
+  return 1;
+}
+
+int base_setmetatable(lua_State* state) {
+  check_writable(state, 1);
+  luaL_argcheck(state, lua_isnil(state, 2) || lua_istable(state, 2), 2, "nil or table expected");
+  if (luaL_getmetafield(state, 1, "__metatable"))
+    fail(state, "cannot change a protected metatable");
+  lua_settop(state, 2);
+  lua_setmetatable(state, 1);
+  return 1;
+}
+
+// LuaJIT's does not put the line before the message.
+int base_assert(lua_State* state) {
+  luaL_checkany(state, 1);
+  if (!lua_toboolean(state, 1)) fail(state, "%s", luaL_optstring(state, 2, "assertion failed!"));
+  return lua_gettop(state);
+}
+
+// With {__tostring = tostring} LuaJIT's loops for ever and calls no hook.
+int base_tostring(lua_State* state) {
+  luaL_checkany(state, 1);
+  lua_settop(state, 1);
+  if (lua_tostring(state, 1) != nullptr) return 1;
+  const Nesting nesting(state);
+  return luaL_callmeta(state, 1, "__tostring") ? 1 : call_wrapped(state);
+}
+
+bool call_catching_errors(lua_State* state, int arguments, int results) {
+  const Nesting nesting(state);
+  if (lua_pcall(state, arguments, results, 0) == 0) return true;
+  Supervisor::of(state).raise_if_stopped(state);
+  return false;
+}
+
+int base_pcall(lua_State* state) {
+  luaL_checkany(state, 1);
+  const bool succeeded = call_catching_errors(state, lua_gettop(state) - 1, LUA_MULTRET);
+  if (!succeeded && lua_istable(state, 1)) {
+    lua_pushliteral(state, "err");
+    lua_rawget(state, 1);
+    lua_remove(state, lua_isstring(state, 2) ? 1 : 2);
+  }
+  lua_pushboolean(state, succeeded);
+  lua_insert(state, 1);
+  return lua_gettop(state);
+}
+
+// The handler runs after the stack is unwound, which a script without `debug` cannot tell. LuaJIT
+// would run it inside the hook that raised a stop, where no hook interrupts it.
+int base_xpcall(lua_State* state) {
+  luaL_checkany(state, 2);
+  lua_settop(state, 2);
+  lua_pushvalue(state, 1);
+  const bool succeeded = call_catching_errors(state, 0, LUA_MULTRET);
+  if (succeeded) {
+    lua_remove(state, 2);
+  } else if (!call_catching_errors(state, 1, 1)) {
+    lua_pushliteral(state, "error in error handling");
+    lua_replace(state, 2);
+  }
+  lua_pushboolean(state, succeeded);
+  lua_replace(state, 1);
+  return lua_gettop(state);
+}
+
+int return_load_error(lua_State* state) {
+  Supervisor::of(state).raise_if_stopped(state);
+  lua_pushnil(state);
+  lua_insert(state, -2);
+  return 2;
+}
+
+int base_loadstring(lua_State* state) {
+  const std::string_view source = check_string(state, 1);
+  const char* const name = luaL_optstring(state, 2, source.data());
+  return load_source(state, source, name) == 0 ? 1 : return_load_error(state);
+}
+
+// Reads all pieces first, so that no script runs while the parser does.
+int base_load(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TFUNCTION);
+  const char* const name = luaL_optstring(state, 2, "=(load)");
+  Buffer source(state);
+  while (true) {
+    lua_pushvalue(state, 1);
+    if (!call_catching_errors(state, 0, 1)) return return_load_error(state);
+    if (lua_isnil(state, -1)) break;
+    if (!lua_isstring(state, -1)) {
+      lua_pushliteral(state, "reader function must return a string");
+      return return_load_error(state);
+    }
+    const std::string_view piece = check_string(state, -1);
+    if (piece.empty()) break;
+    source.add(piece);
+    lua_pop(state, 1);
+  }
+  return load_source(state, source.view(), name) == 0 ? 1 : return_load_error(state);
+}
+
+// The collector's settings are shared by all scripts, so changing them has no effect.
+int base_collectgarbage(lua_State* state) {
+  static constexpr const char* kOptions[] = {"collect", "step",     "count",      "stop",
+                                             "restart", "setpause", "setstepmul", nullptr};
+  const std::string_view option = kOptions[luaL_checkoption(state, 1, "collect", kOptions)];
+  Supervisor& supervisor = Supervisor::of(state);
+  if (option == "collect") {
+    lua_pushinteger(state, lua_gc(state, LUA_GCCOLLECT, 0));
+  } else if (option == "step") {
+    lua_pushboolean(state, lua_gc(state, LUA_GCSTEP, luaL_optint(state, 2, 0)));
+  } else if (option == "count") {
+    lua_pushnumber(state, static_cast<double>(supervisor.memory_used()) / 1024);
+  } else {
+    lua_pushinteger(state, option.starts_with("set") ? 200 : 0);
+  }
+  supervisor.count_work(state, supervisor.memory_used());
+  return 1;
+}
+
+int coroutine_create(lua_State* state) {
+  luaL_argcheck(state, lua_isfunction(state, 1) && !lua_iscfunction(state, 1), 1,
+                "Lua function expected");
+  return call_wrapped(state);
+}
+
+int coroutine_resume(lua_State* state) {
+  const Nesting nesting(state);
+  const int results = call_wrapped(state);
+  Supervisor::of(state).raise_if_stopped(state);
+  return results;
+}
+
+int coroutine_wrap(lua_State* state) {
+  coroutine_create(state);
+  lua_pushcclosure(state, coroutine_resume, 1);
+  return 1;
+}
+
+}  // namespace
+
+void adapt_base(lua_State* state) {
+  lua_getfield(state, -1, "next");
+  lua_pushcclosure(state, base_pairs, 1);
+  lua_setfield(state, -2, "pairs");
+  wrap_functions(state, {{"tostring", base_tostring}});
+  set_functions(state, {{"assert", base_assert},
+                        {"collectgarbage", base_collectgarbage},
+                        {"load", base_load},
+                        {"loadstring", base_loadstring},
+                        {"next", base_next},
+                        {"pcall", base_pcall},
+                        {"rawget", base_rawget},
+                        {"rawset", base_rawset},
+                        {"setmetatable", base_setmetatable},
+                        {"xpcall", base_xpcall}});
+}
+
+void adapt_coroutine(lua_State* state) {
+  wrap_functions(
+      state,
+      {{"create", coroutine_create}, {"resume", coroutine_resume}, {"wrap", coroutine_wrap}});
+}
+
+}  // namespace kvorum::lua

@@ -1,0 +1,108 @@
+// The functions of `table` that write or loop. They count each step, since a table with 31 elements
+// can have the length 2^30.
+#include <climits>
+
+#include "lua/buffer.h"
+#include "lua/libraries.h"
+#include "lua/read_only.h"
+#include "lua/supervisor.h"
+
+namespace kvorum::lua {
+namespace {
+
+int length_of_writable(lua_State* state) {
+  check_writable(state, 1);
+  const size_t length = lua_objlen(state, 1);
+  luaL_argcheck(state, length < INT_MAX / 2, 1, "array too big");
+  return static_cast<int>(length);
+}
+
+void move_element(lua_State* state, int from, int to) {
+  Supervisor::of(state).count_work(state);
+  lua_rawgeti(state, 1, from);
+  lua_rawseti(state, 1, to);
+}
+
+int table_insert(lua_State* state) {
+  const int end = length_of_writable(state) + 1;
+  const int arguments = lua_gettop(state);
+  if (arguments != 2 && arguments != 3) fail(state, "wrong number of arguments to 'insert'");
+  const int position = arguments == 2 ? end : luaL_checkint(state, 2);
+  for (int i = end; i > position; --i) move_element(state, i - 1, i);
+  lua_rawseti(state, 1, position);
+  return 0;
+}
+
+int table_remove(lua_State* state) {
+  const int last = length_of_writable(state);
+  const int position = luaL_optint(state, 2, last);
+  if (position < 1 || position > last) return 0;
+  lua_rawgeti(state, 1, position);
+  for (int i = position; i < last; ++i) move_element(state, i + 1, i);
+  lua_pushnil(state);
+  lua_rawseti(state, 1, last);
+  return 1;
+}
+
+// The upvalue is the script's order, or nil.
+int compare_and_count(lua_State* state) {
+  Supervisor::of(state).count_work(state);
+  if (lua_isnil(state, lua_upvalueindex(1))) {
+    lua_pushboolean(state, lua_lessthan(state, 1, 2));
+  } else {
+    lua_pushvalue(state, lua_upvalueindex(1));
+    lua_insert(state, 1);
+    lua_call(state, 2, 1);
+  }
+  return 1;
+}
+
+int table_sort(lua_State* state) {
+  length_of_writable(state);
+  lua_settop(state, 2);
+  if (!lua_isnil(state, 2)) luaL_checktype(state, 2, LUA_TFUNCTION);
+  // The hook interrupts only an order that is written in Lua.
+  if (lua_isnil(state, 2) || lua_iscfunction(state, 2))
+    lua_pushcclosure(state, compare_and_count, 1);
+  const Nesting nesting(state);
+  return call_wrapped(state);
+}
+
+int table_setn(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TTABLE);
+  fail(state, "'setn' is obsolete");
+}
+
+// LuaJIT's formats millions of numbers without a pause.
+int table_concat(lua_State* state) {
+  const std::string_view separator = lua_isnoneornil(state, 2) ? "" : check_string(state, 2);
+  luaL_checktype(state, 1, LUA_TTABLE);
+  const int first = luaL_optint(state, 3, 1);
+  const int last = luaL_optint(state, 4, static_cast<int>(lua_objlen(state, 1)));
+  Buffer out(state);
+  for (int i = first; i <= last; ++i) {
+    lua_rawgeti(state, 1, i);
+    if (!lua_isstring(state, -1)) {
+      fail(state, "invalid value (%s) at index %d in table for 'concat'", luaL_typename(state, -1),
+           i);
+    }
+    out.add(check_string(state, -1));
+    lua_pop(state, 1);
+    if (i == last) break;
+    out.add(separator);
+  }
+  out.push();
+  return 1;
+}
+
+}  // namespace
+
+void adapt_table(lua_State* state) {
+  set_functions(state, {{"concat", table_concat},
+                        {"insert", table_insert},
+                        {"remove", table_remove},
+                        {"setn", table_setn}});
+  wrap_functions(state, {{"sort", table_sort}});
+}
+
+}  // namespace kvorum::lua
