@@ -152,7 +152,10 @@ void Persistence::loaded(const absl::Status& status, Loader::Result result) {
 // What has to be done and noted after loading, before the log is written to.
 absl::Status Persistence::prepare_log(Loader::Result& result) {
   storage::FileSystem& files = node_.host().file_system();
-  const bool empty = result.log.segments.empty() && result.snapshots.empty();
+  // Segments behind damage still tell this node's vote and how far its log went. With them it is a
+  // doubtful voter; as a new instance it would be none, and might be missed for a majority.
+  const bool remembers = result.log.claim != storage::Position();
+  const bool empty = result.log.segments.empty() && result.snapshots.empty() && !remembers;
   newborn_ = empty && !directory_.identity.has_log;
   const std::string vanished =
       base::concat(directory_.path, " was used before and holds no log and no snapshot");

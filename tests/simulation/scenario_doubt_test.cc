@@ -49,6 +49,24 @@ TEST(ScenarioDoubtTest, AVoterThatLostAMembershipElectsACandidateThatHasIt) {
   story.expect_recovery();
 }
 
+// No record is left, but later segments still tell the node's vote and how far its log went. As a
+// new instance it would have no vote, and the other voter alone is no majority.
+TEST(ScenarioDoubtTest, OneOfTwoVotersStillVotesWhenTheStartOfItsLogIsDamaged) {
+  Scenario story(3);
+  story.elect();
+  const Endpoint damaged = story.leader();
+  ScenarioClient client = story.client(damaged);
+  ASSERT_EQ(client.ask({"MEMBER", "REMOVE", std::to_string(story.follower(1))}), "OK");
+  ASSERT_EQ(client.ask({"SET", "key", "value-1"}), "OK");
+  story.crash(damaged);
+  story.node(damaged).disk().flip_bit("data/segment-0000000001.wal", 0, 0);
+  note_damage(story, story.node(damaged));
+  story.start(damaged);
+  story.wait_for_leader();
+  EXPECT_EQ(story.client(damaged).ask({"GET", "key"}), "value-1");
+  story.expect_recovery();
+}
+
 // A wiped node was made a voter again, as another instance. Damage takes its log back to before
 // that: by what is left, this instance has no vote.
 TEST(ScenarioDoubtTest, AVoterThatLostTheRecordOfItsReadmissionStillVotes) {
