@@ -104,6 +104,25 @@ class StartedCluster:
         if code != 0:
             raise ServerFailure(f"node {node} ended with code {code}\n{self.log_tail()}")
 
+    def kill(self, node: int) -> None:
+        process = self._processes[node]
+        assert process is not None
+        process.kill()
+        process.wait()
+        self._processes[node] = None
+
+    def leader(self) -> int:
+        """Waits until there is one."""
+        leaders: List[int] = []
+
+        def found() -> bool:
+            roles = [self.ask(node, "INFO", "replication") or b"" for node in range(NODES)]
+            leaders[:] = [node for node in range(NODES) if b"role:master" in roles[node]]
+            return len(leaders) == 1
+
+        eventually(found, "there is no leader", START_TIMEOUT_S)
+        return leaders[0]
+
     def start(self, node: int) -> None:
         self._launch(node)
         self.wait_until_in_order(node)

@@ -183,13 +183,13 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   }
   const bool acts = has_flag(session, command, command_flag::kPubSub) ||
                     any_queued_has(session, command_flag::kAdmin);
-  forwarder.take(session, arguments,
-                 {.command = &command,
-                  .at_most_once = writes(session, command) || acts,
-                  .unlogged = acts_beside_keys(session, command),
-                  .timeout = timeout_form(command, arguments),
-                  .watches = (command.flags & command_flag::kWatches) != 0,
-                  .silent = session.must_drop_reply()});
+  Forwarder::Traits traits{.command = &command,
+                           .at_most_once = writes(session, command) || acts,
+                           .unlogged = acts_beside_keys(session, command),
+                           .watches = (command.flags & command_flag::kWatches) != 0,
+                           .silent = session.must_drop_reply()};
+  forwarder.find_timeout(session, command, arguments, traits);
+  forwarder.take(session, arguments, traits);
   return {Placement::Kind::kForwarded};
 }
 

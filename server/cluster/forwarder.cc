@@ -11,6 +11,7 @@
 #include "server/cluster/reply_span.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/request_ids.h"
 #include "server/engine/write_timeout.h"
 
 namespace kvorum::server {
@@ -18,6 +19,9 @@ namespace kvorum::server {
 using storage::NodeId;
 
 namespace {
+
+constexpr std::string_view kLeaderCannotRollBack =
+    "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
 
 size_t bytes_of(const peer::Forward& forward) {
   size_t bytes = sizeof(peer::Forward);
@@ -60,6 +64,14 @@ Forwarder::Client& Forwarder::client_of(Session& session) {
 }
 
 // --- For dispatch.
+
+void Forwarder::find_timeout(const Session& session, const Command& command,
+                             resp::Arguments arguments, Traits& traits) const {
+  const Invocation inner = without_request_id(node_, session, {command, arguments});
+  traits.timeout = timeout_form(inner.command, inner.arguments);
+  traits.timeout_index =
+      arguments.size() - inner.arguments.size() + timeout_index(traits.timeout, inner.arguments);
+}
 
 bool Forwarder::has_room(const Session& session) const {
   const auto row = clients_.find(session.id);
@@ -124,10 +136,11 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
   const bool on_keys = wait.command != nullptr;
   const std::vector<std::string_view> arguments(forward.commands[0].begin(),
                                                 forward.commands[0].end());
-  const Traits traits{
-      .at_most_once = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
-      .timeout = on_keys ? timeout_form(*wait.command, arguments) : TimeoutForm::kMilliseconds,
-      .silent = silent};
+  Traits traits{.at_most_once = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
+                .timeout = TimeoutForm::kMilliseconds,
+                .timeout_index = arguments.size() - 1,
+                .silent = silent};
+  if (on_keys) find_timeout(session, *wait.command, arguments, traits);
   client.items.push_front(make_item(std::move(forward), traits));
   Item& item = client.items.front();
   item.waits_since_us = wait.since_us;
@@ -253,6 +266,13 @@ void Forwarder::send_waiting(Client& client) {
       answer_nil(client, item);  // the leader that executed WATCH is gone
       continue;
     }
+    forward.rolls_back =
+        client.session.rolls_back && link->version() >= peer::Forward::kRollsBackSince;
+    if (forward.transaction && forward.rolls_back != client.session.rolls_back) {
+      answer(client, item, kLeaderCannotRollBack);
+      if (client.sent == 0) close_stream(client);  // ends its WATCH
+      continue;
+    }
     const bool oldest = &item == &client.items.front();
     if (oldest) shorten_wait(item);
     forward.waited_us =
@@ -281,11 +301,7 @@ void Forwarder::send_again(Client& client, Item& item) {
 void Forwarder::shorten_wait(Item& item) const {
   const TimeoutForm form = item.traits.timeout;
   if (form == TimeoutForm::kNone) return;
-  std::vector<std::string>& command = item.forward().commands.front();
-  std::string& timeout = form == TimeoutForm::kBlockOption
-                             ? command[find_stream_arguments(command).timeout]
-                         : form == TimeoutForm::kSecondsFirst ? command[1]
-                                                              : command.back();
+  std::string& timeout = item.forward().commands.front()[item.traits.timeout_index];
   const int64_t now_us = node_.clock().monotonic_us();
   const int64_t passed_ms = (now_us - item.waits_since_us) / 1000;
   long double left = 0;

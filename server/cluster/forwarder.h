@@ -50,9 +50,13 @@ class Forwarder {
     bool at_most_once = false;                 // it must not take effect twice
     bool unlogged = false;                     // it may take effect without a record that names it
     TimeoutForm timeout = TimeoutForm::kNone;  // of one that waits: it runs from the start
+    size_t timeout_index = 0;                  // which argument says how long
     bool watches = false;
     bool silent = false;  // CLIENT REPLY: its reply is dropped
   };
+  // Sets `timeout` and `timeout_index`.
+  void find_timeout(const Session& session, const Command& command, resp::Arguments arguments,
+                    Traits& traits) const;
   // The session has no more under way than it may, and nothing that may change its database.
   bool has_room(const Session& session) const;
   // Takes the command over (EXEC: with what MULTI queued): its reply will be the session's next

@@ -218,8 +218,9 @@ Message decode_forward(FieldReader& fields, const storage::Incarnation&) {
     fields.fail("protocol", "2 or 3", std::to_string(forward.protocol));
   }
   decode_commands(fields, forward);
-  if (!forward.transaction && fields.left() > 0) {
-    forward.waited_us = fields.number<uint64_t>("waited", INT64_MAX / 2);
+  if (fields.left() > (forward.transaction ? 1u : 0u)) {
+    forward.waited_us = fields.number<uint64_t>("waited", forward.transaction ? 0 : INT64_MAX / 2);
+    if (fields.left() > 0) forward.rolls_back = fields.flag("rollback");
   }
   return forward;
 }

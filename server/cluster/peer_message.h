@@ -99,6 +99,9 @@ struct Forward {
   // How long the command has waited for a key already. Sent unless it is 0.
   static constexpr uint32_t kWaitedSince = 5;
   uint64_t waited_us = 0;
+  // CLIENT ROLLBACK. Sent if it is set, and then `waited_us` is sent too.
+  static constexpr uint32_t kRollsBackSince = 6;
+  bool rolls_back = false;
 };
 
 // Replies to forwarded commands, from the leader: `bytes` answers everything up to `sequence`.

@@ -95,7 +95,8 @@ std::string encode_hello(const Hello& hello, bool with_secret) {
 }
 
 std::string encode_forward(const Forward& forward) {
-  size_t fields = (forward.waited_us == 0 ? 8 : 9) + forward.commands.size();
+  const size_t optional = forward.rolls_back ? 2 : forward.waited_us != 0 ? 1 : 0;
+  size_t fields = 8 + optional + forward.commands.size();
   for (const auto& command : forward.commands) fields += command.size();
   FieldWriter out(kForward, fields);
   out.number(forward.client)
@@ -110,7 +111,8 @@ std::string encode_forward(const Forward& forward) {
     out.number(command.size());
     for (const std::string& argument : command) out.bytes(argument);
   }
-  if (forward.waited_us != 0) out.number(forward.waited_us);
+  if (optional > 0) out.number(forward.waited_us);
+  if (optional > 1) out.flag(forward.rolls_back);
   return out.take();
 }
 

@@ -156,6 +156,7 @@ void RemoteSessions::serve(RemoteClient& client) {
     session.database = std::min<int>(next.database, storage::kDatabaseCount - 1);
     session.protocol = next.protocol == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2;
     session.write_quorum = replication::WriteQuorum(next.write_quorum);
+    session.rolls_back = next.rolls_back;
     // By the membership in force: the follower may know that it is committed before a new leader
     // does, and then relies on the name.
     if (node_.cluster().membership().version >= storage::kRecordSourceVersion) {

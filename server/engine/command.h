@@ -65,6 +65,7 @@ inline constexpr uint64_t kRaisesVersion = 1ul << 29;      // raises the cluster
 inline constexpr uint64_t kFromPeers = 1ul << 30;          // what nodes tell each other
 inline constexpr uint64_t kNeedsVersion5 = 1ul << 31;      // streams, hash fields that expire
 inline constexpr uint64_t kNeedsVersion6 = 1ul << 32;      // changes the system database
+inline constexpr uint64_t kGivesRequestId = 1ull << 39;    // ONCE
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

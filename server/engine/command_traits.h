@@ -66,6 +66,13 @@ StreamArguments find_stream_arguments(const Arguments& arguments) {
   }
   return {};
 }
+// Which argument is the timeout; 0: none.
+template <class Arguments>
+size_t timeout_index(TimeoutForm form, const Arguments& arguments) {
+  if (form == TimeoutForm::kNone) return 0;
+  if (form == TimeoutForm::kBlockOption) return find_stream_arguments(arguments).timeout;
+  return form == TimeoutForm::kSecondsFirst ? 1 : arguments.size() - 1;
+}
 // Names keys in its arguments.
 bool has_keys(const Command& command);
 // How many keys come behind the argument that counts them. 0 if there is no such argument, or what

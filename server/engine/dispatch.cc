@@ -11,6 +11,7 @@
 #include "server/engine/monitor.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence.h"
+#include "server/engine/request_ids.h"
 #include "server/engine/shut_down.h"
 
 namespace kvorum::server {
@@ -57,11 +58,18 @@ std::string unknown_subcommand(const Command& container, std::string_view name) 
 }
 
 // A key whose waiter could not be served stays among the filled ones.
-bool may_find_something(Node& node, const Blocked& wait) {
+bool may_write_at_timeout(Node& node, const Blocked& wait) {
+  if (wait.command->flags & command_flag::kGivesRequestId) return true;  // nil is stored, too
   return node.waits().key_waiters().any_filled() &&
          std::any_of(wait.keys.begin(), wait.keys.end(), [&](const KeyWaiters::Key& key) {
            return node.keyspace().find(key.first, key.second) != nullptr;
          });
+}
+
+// Request ids have a limit of their own, so ONCE id DEL key can make room.
+bool needs_memory(Node& node, const Session& session, const Invocation& invocation) {
+  const Command& command = without_request_id(node, session, invocation).command;
+  return has_flag(session, command, command_flag::kDenyOom) && !is_retry(node, session, invocation);
 }
 
 // Another node authenticates with the cluster's secret, not with the password.
@@ -158,7 +166,11 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // the disks of the write quorum, a read's when what it shows is certain.
   std::optional<Gate> gate;
   const Position written = recorded && writing ? record : basis.made_record;
-  if (written.lsn != Lsn{0}) {
+  if (written.lsn != Lsn{0} && !recorded && basis.repeated) {
+    session.last_write = std::max(session.last_write, written);
+    session.see(written);
+    gate = retry_gate(session, written);
+  } else if (written.lsn != Lsn{0}) {
     session.last_write = written;
     session.see(written);
     gate = Gate{.lsn = written.lsn, .term = written.term, .deadline_us = gates.deadline_us()};
@@ -177,7 +189,9 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   gates.seal(session, gate, written.lsn != Lsn{0} ? OutputKind::kWrite : OutputKind::kRead);
   if (revocable) session.output.make_revocable();
   gates.reply_ended(session);
-  if (node_.waits().key_waiters().any_filled()) serve_key_waiters();
+  // A waiter that is being tried again is still listed at its keys: the others come after it.
+  if (node_.waits().key_waiters().any_filled() && !node_.waits().tries_again(session))
+    serve_key_waiters();
 }
 
 // --- Commands that wait for keys.
@@ -196,7 +210,8 @@ void Dispatch::serve_key_waiters() {
       // An earlier one of this list may have ended its wait at another key.
       if (!session->awaits_key_here() || session->closing()) continue;
       const bool has_type = entry != nullptr && entry->type() == session->waits_for->type;
-      if (!has_type && !session->waits_for->needs_keys) continue;
+      const bool has_reply = entry != nullptr && key->first == storage::kSystemDatabase;  // ONCE
+      if (!has_type && !has_reply && !session->waits_for->needs_keys) continue;
       const Again again = run_again(*session);
       entry = node_.keyspace().find(key->first, key->second);
       may_write = again != Again::kNobody;
@@ -213,6 +228,7 @@ void Dispatch::end_expired_waits() {
   for (Session* session : node_.waits().expired_on_keys()) {
     if (!session->awaits_key_here() || session->closing()) continue;
     run_again(*session);
+    if (node_.waits().key_waiters().any_filled()) serve_key_waiters();
   }
 }
 
@@ -225,7 +241,7 @@ Dispatch::Again Dispatch::run_again(Session& session) {
   find_refusal(session, command, arguments, error);
   if (!error.empty() && serving_) return Again::kRefused;
   // Its time is over. Nil would say that there is nothing to take; if that is so, it only reads.
-  if (!error.empty() && may_find_something(node_, wait)) {
+  if (!error.empty() && may_write_at_timeout(node_, wait)) {
     node_.waits().try_again(session, [&] { refuse(session, &command, error); });
     return Again::kDone;
   }
@@ -315,9 +331,10 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
   const bool leads = node_.log().leading();
   const bool writing = writes(session, command);
   if (leads && options.maxmemory != 0 && node_.used_bytes() > options.maxmemory &&
-      has_flag(session, command, kDenyOom)) {
+      needs_memory(node_, session, {command, arguments})) {
     error = "OOM command not allowed when used memory > 'maxmemory'.";
-  } else if (leads && node_.log().disk_full() && writing) {
+  } else if (leads && node_.log().disk_full() && writing &&
+             !is_retry(node_, session, {command, arguments})) {
     error = kDiskFull;
   } else if (session.protocol == resp::Protocol::kResp2 && session.subscribed() &&
              !(command.flags & kWhileSubscribed)) {
@@ -490,6 +507,15 @@ void Dispatch::wait_for_voters(const Session& session, Gate& gate) const {
   gate.voters = setting;
   gate.committed = setting >= node_.cluster_status().voters / 2 + 1;
   if (gate.may_open_before_commit()) node_.gates().early_write(gate.lsn);
+}
+
+// A retry waits for the write quorum of its own connection, and as a read does for the commit.
+std::optional<Gate> Dispatch::retry_gate(const Session& session, Position record) const {
+  Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node_.gates().deadline_us()};
+  const size_t voters = node_.cluster_status().voters;
+  if (write_quorum_of(session).needed(voters) > voters / 2) wait_for_voters(session, gate);
+  if (node_.cluster_interface().gate_view().opens(gate)) return std::nullopt;
+  return gate;
 }
 
 // What a read's reply waits for at the leader: that the records it shows are committed, and that

@@ -29,6 +29,9 @@ class Dispatch {
 
   // The row of a command, null if there is none.
   const Command* find(std::string_view name) const { return find_command_(name); }
+  // The row of the command, or null; `error` says what is wrong with it or its number of arguments.
+  const Command* resolve(const Session& session, resp::Arguments arguments,
+                         std::string& error) const;
 
   // Executes one command; the arguments need only live through the call. REQUIRES: session.open(),
   // unless it is a command that was forwarded.
@@ -45,9 +48,6 @@ class Dispatch {
 
  private:
   Execution execute_now(Session& session, resp::Arguments arguments);
-  // The row of the command, or null; `error` says what is wrong with it or its number of arguments.
-  const Command* resolve(const Session& session, resp::Arguments arguments,
-                         std::string& error) const;
   // Sets `error` if the command must not run, and leaves it empty otherwise.
   void find_refusal(const Session& session, const Command& command, resp::Arguments arguments,
                     std::string& error) const;
@@ -71,6 +71,7 @@ class Dispatch {
   void count_call(Session& session, const Command& command, int64_t duration_us,
                   std::string_view reply);
   void wait_for_voters(const Session& session, Gate& gate) const;
+  std::optional<Gate> retry_gate(const Session& session, storage::Position record) const;
   std::optional<Gate> read_gate(const Session& session, int64_t begin_us) const;
   storage::Position shown() const;
   void answer_unlogged(Session& session) const;

@@ -109,6 +109,7 @@ std::string_view KeyAccess::take_back() {
 void KeyAccess::expire(int database, const Entry& entry) {
   // The entry moves into the inverse: its key stays readable until the record is committed.
   const std::string_view key = entry.key();
+  note_expiry(key);
   change({.kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
   if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
   notify('x', "expired", key, database);

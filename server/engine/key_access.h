@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,6 +36,7 @@ struct ReplyBasis {
   storage::Position made_record;  // made by it without effects (a membership)
   bool reads = false;             // it shows something of the keyspace
   bool expired_unlogged = false;  // it hides an expired key that no record deletes
+  bool repeated = false;  // it is that of an earlier write, which `made_record` is or follows
 };
 
 enum class Lookup : uint8_t {
@@ -108,6 +110,18 @@ class KeyAccess {
   // The running command has made this record, which has no effects: the reply waits until it is
   // committed.
   void made_record(storage::Position record) { basis_.made_record = record; }
+  // The running command answers for a write in this record or before it, and waits as a write does.
+  void repeats_write(storage::Position record) {
+    basis_.made_record = record;
+    basis_.repeated = true;
+  }
+
+  // --- For rollback.h.
+  void begin_attempt();
+  // Undoes all changes of the running command but the removal of what has expired, and drops their
+  // events. REQUIRES: an attempt has begun.
+  void roll_back();
+  void end_attempt();
 
   // --- For Dispatch.
   void command_begins(const Session& session) {
@@ -144,6 +158,7 @@ class KeyAccess {
   // Now, unless clients were told of a later time.
   storage::ExpiryMs fields_due_until(const storage::Entry& hash) const;
   bool expire_some_fields();
+  void note_expiry(std::string_view key);
 
   std::unique_ptr<storage::Keyspace> keyspace_;
   RecordLog& log_;
@@ -156,6 +171,7 @@ class KeyAccess {
   const Session* session_ = nullptr;  // of the running command
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
   std::string_view refusal_;
+  std::optional<std::vector<std::string>> expired_in_attempt_;  // keys, or fields of them
   ReplyBasis basis_;
   ToldExpired told_expired_;
   HiddenFields hidden_fields_;

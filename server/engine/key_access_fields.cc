@@ -33,6 +33,7 @@ const Entry* KeyAccess::without_due_fields(int database, const Entry& hash) {
 
 const Entry* KeyAccess::expire_fields(int database, const Entry& hash, DueFields due) {
   const std::string key = base::copy_of_long(hash.key());
+  note_expiry(key);
   due.most = hash.count_due_fields(due);
   statistics_.expired_fields += due.most;
   change_collection({.kind = storage::EffectKind::kChange,

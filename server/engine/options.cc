@@ -175,6 +175,12 @@ std::vector<Row> limits_rows() {
       {{"limits", "max-pubsub-output-bytes", "", kBytes, true, false, 0, kNoLimit, "",
         "The same for a client that subscribes or monitors."},
        &Options::max_pubsub_output_bytes},
+      {{"limits", "request-id-ttl", "", kSeconds, true, false, 1, 365 * 86400, "",
+        "Seconds for which a request id (ONCE) is kept with its reply."},
+       &Options::request_id_ttl_s},
+      {{"limits", "request-id-memory", "", kBytes, true, false, kMiB, kNoLimit, "",
+        "Most memory for request ids and their replies; beyond it, new ids are refused."},
+       &Options::request_id_memory},
       {{"limits", "max-record-bytes", "", kBytes, true, false, kMiB, 2047 * kMiB, "",
         "Most bytes that one command or transaction may log; one that needs more is taken back and "
         "refused."},

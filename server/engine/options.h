@@ -60,6 +60,8 @@ struct Options {
   uint64_t max_query_bytes = 1 << 30;   // client-query-buffer-limit
   uint64_t max_output_bytes = 0;        // client-output-buffer-limit normal, hard; 0: none
   uint64_t max_pubsub_output_bytes = 32 << 20;
+  int64_t request_id_ttl_s = 300;
+  uint64_t request_id_memory = 128 << 20;
   uint64_t max_record_bytes = 1 << 30;
   uint64_t max_reply_bytes = 1 << 30;
   // [log]

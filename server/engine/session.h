@@ -163,6 +163,7 @@ class Session {
   bool no_evict = false;
   bool no_touch = false;  // its reads leave the access time alone
   bool capability_redirect = false;
+  bool rolls_back = false;  // CLIENT ROLLBACK
   ReplyMode reply_mode = ReplyMode::kOn;
   int64_t created_us = 0;           // monotonic
   int64_t last_interaction_us = 0;  // monotonic

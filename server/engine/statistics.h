@@ -56,6 +56,9 @@ struct Statistics {
   uint64_t reads_processed = 0, writes_processed = 0;  // socket reads and writes
   uint64_t error_replies = 0;
   uint64_t protocol_errors = 0;
+  uint64_t rollbacks = 0;
+  uint64_t request_id_hits = 0;      // retries that got the first reply
+  uint64_t request_id_refusals = 0;  // for lack of room
   uint64_t denied_authentication = 0;
   int64_t denial_logged_us = 0;  // monotonic; a denied AUTH is logged once a second at most
   uint64_t output_limit_disconnections = 0;

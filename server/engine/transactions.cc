@@ -28,6 +28,7 @@ void Transactions::unwatch(Session& session) {
   }
   session.watched.clear();
   session.watch_touched = false;
+  if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
 }
 
 void Transactions::discard(Session& session) {
@@ -38,11 +39,20 @@ void Transactions::discard(Session& session) {
   unwatch(session);
 }
 
+void Transactions::mark(Session& session) {
+  if (std::exchange(session.watch_touched, true)) return;
+  if (touched_in_attempt_.has_value()) touched_in_attempt_->push_back(&session);
+}
+
+void Transactions::roll_back() {
+  for (Session* session : *touched_in_attempt_) session->watch_touched = false;
+}
+
 template <class Predicate>
 void Transactions::touch_where(const Predicate& changes) {
   for (const auto& [key, sessions] : watchers_) {
     if (!changes(key)) continue;
-    for (Session* session : sessions) session->watch_touched = true;
+    for (Session* session : sessions) mark(*session);
   }
 }
 
@@ -53,7 +63,7 @@ void Transactions::touch_all() {
 void Transactions::touch_key(int database, std::string_view key) {
   const auto row = watchers_.find(WatchedKey{database, std::string(key)});
   if (row == watchers_.end()) return;
-  for (Session* session : row->second) session->watch_touched = true;
+  for (Session* session : row->second) mark(*session);
 }
 
 void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,14 +36,21 @@ class Transactions {
     if (!watchers_.empty()) touch_watched(effect, keyspace);
   }
 
+  // Between these two, roll_back() removes the marks that touch() has made since the first.
+  void begin_attempt() { touched_in_attempt_.emplace(); }
+  void end_attempt() { touched_in_attempt_.reset(); }
+  void roll_back();
+
  private:
   using WatchedKey = std::pair<int, std::string>;  // database, key
   void touch_watched(const storage::Effect& effect, const storage::Keyspace& keyspace);
+  void mark(Session& session);
   void touch_key(int database, std::string_view key);
   template <class Predicate>
   void touch_where(const Predicate& changes);
 
   absl::flat_hash_map<WatchedKey, std::vector<Session*>> watchers_;
+  std::optional<std::vector<Session*>> touched_in_attempt_;
 };
 
 }  // namespace kvorum::server

@@ -115,6 +115,7 @@ std::string MergeChecker::judged(const storage::RecordView& orphan,
     if (effect.kind == EffectKind::kMerge) stamp = effect.stamp;
     if (effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones) continue;
     stays |= effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete;
+    stays |= effect.kind == EffectKind::kSet && effect.database == storage::kSystemDatabase;
     // A whole database is noted as its empty key, which no client of the simulation uses.
     for (const uint8_t database : databases_of(effect)) changed.emplace(database, "");
     for (const Key& key : keys_of(effect)) {

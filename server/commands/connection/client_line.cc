@@ -35,6 +35,7 @@ std::string own_fields(const Session& session) {
   std::string fields;
   if (session.consistency) fields += base::concat(" consistency=", text_of(*session.consistency));
   if (session.write_quorum) fields += base::concat(" quorum=", session.write_quorum->text());
+  if (session.rolls_back) fields += " rollback=on";
   return fields;
 }
 

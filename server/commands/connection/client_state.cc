@@ -154,6 +154,14 @@ void client_reply_command(CommandContext& context) {
   }
 }
 
+// CLIENT ROLLBACK ON|OFF
+void client_rollback_command(CommandContext& context) {
+  const auto on = read_switch(context, context.arguments[2]);
+  if (!on) return;
+  context.session.rolls_back = *on;
+  context.reply.ok();
+}
+
 // CLIENT SETINFO LIB-NAME|LIB-VER value
 void client_setinfo_command(CommandContext& context) {
   const std::string_view option = context.arguments[2], value = context.arguments[3];

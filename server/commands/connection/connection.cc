@@ -185,6 +185,7 @@ void reset_command(CommandContext& context) {
   session.reply_mode = ReplyMode::kOn;
   session.name.clear();
   session.no_evict = session.no_touch = session.capability_redirect = false;
+  session.rolls_back = false;
   session.write_quorum.reset();
   session.consistency.reset();
   session.authenticated = context.node.options().values().requirepass.empty();

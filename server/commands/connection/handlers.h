@@ -35,6 +35,7 @@ void client_no_touch_command(CommandContext& context);
 void client_pause_command(CommandContext& context);
 void client_quorum_command(CommandContext& context);
 void client_reply_command(CommandContext& context);
+void client_rollback_command(CommandContext& context);
 void client_setinfo_command(CommandContext& context);
 void client_setname_command(CommandContext& context);
 void client_tracking_command(CommandContext& context);

@@ -6,6 +6,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/command_traits.h"
+#include "server/engine/request_ids.h"
 
 namespace kvorum::server {
 namespace {
@@ -74,6 +75,11 @@ size_t find_optional_key(const KeySpec& spec, resp::Arguments arguments) {
 // The keys of a whole command. False if it has replied with an error.
 bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<FoundKey>& keys) {
   const Command* command = find_command(arguments[0]);
+  if (command != nullptr && (command->flags & command_flag::kGivesRequestId) &&
+      arguments.size() > kOnceWords) {
+    arguments = arguments.subspan(kOnceWords);
+    command = find_command(arguments[0]);
+  }
   if (command != nullptr && !command->subcommands.empty() && arguments.size() > 1) {
     command = find_subcommand(*command, arguments[1]);
   }

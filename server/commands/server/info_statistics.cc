@@ -9,6 +9,7 @@
 #include "server/engine/command.h"
 #include "server/engine/host.h"
 #include "server/engine/node.h"
+#include "server/engine/request_ids.h"
 
 namespace kvorum::server {
 namespace {
@@ -85,6 +86,11 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("commands_forwarded", statistics.commands_forwarded);
   lines.add("commands_for_other_nodes", statistics.commands_for_other_nodes);
   lines.add("usec_for_other_nodes", statistics.microseconds_for_other_nodes);
+  lines.add("rollbacks", statistics.rollbacks);
+  lines.add("request_ids", request_id_count(node.keyspace()));
+  lines.add("request_id_bytes", request_id_bytes(node.keyspace()));
+  lines.add("request_id_hits", statistics.request_id_hits);
+  lines.add("request_id_refusals", statistics.request_id_refusals);
 }
 
 void write_commandstats_section(Node& node, InfoLines& lines) {

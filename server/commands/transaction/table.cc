@@ -1,12 +1,16 @@
 // MULTI, EXEC, DISCARD, WATCH, UNWATCH. What EXEC runs becomes one record: all or nothing.
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/long_work.h"
+#include "base/text.h"
 #include "server/commands/long_reply.h"
+#include "server/commands/transaction/once.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command.h"
 #include "server/engine/node.h"
+#include "server/engine/rollback.h"
 #include "server/engine/session.h"
 
 namespace kvorum::server {
@@ -46,6 +50,15 @@ uint64_t bytes_to_store(const std::vector<QueuedCommand>& queued) {
   return bytes;
 }
 
+// Replaces the reply of EXEC so far. `error`: the reply of the command that has failed.
+void reply_rolled_back(CommandContext& context, size_t number, const Command& command,
+                       std::string_view error) {
+  const std::string text = base::concat("EXECABORT Transaction rolled back because command ",
+                                        number, " (", command.name, ") failed: ", error.substr(1));
+  context.session.output.drop_unsealed();
+  context.reply.error(text);
+}
+
 void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queued) {
   const int database = context.session.database;
   const resp::Protocol protocol = context.session.protocol;
@@ -53,17 +66,23 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
   context.session.executes_transaction = true;
   std::vector<std::string_view> arguments;
   LongReply reply(context);
-  for (const QueuedCommand& each : queued) {
+  bool failed = false;
+  for (size_t i = 0; i < queued.size() && !failed; ++i) {
     if (context.keys.refused() || !reply.make_room()) break;
+    const QueuedCommand& each = queued[i];
+    const size_t reply_begin = context.session.output.unsealed().size();
     arguments.assign(each.arguments.begin(), each.arguments.end());
     // A new writer for each: a queued HELLO may have changed the protocol.
     CommandContext inner{context.node,  context.keys, context.session,
                          *each.command, arguments,    context.session.writer()};
     context.node.dispatch().call(inner);
     base::keep_alive();  // many commands add up, even if none is long enough to call it
+    const std::string_view answer = context.session.output.unsealed().substr(reply_begin);
+    failed = context.session.rolls_back && answer.starts_with('-');
+    if (failed) reply_rolled_back(context, i + 1, *each.command, answer);
   }
   context.session.executes_transaction = false;
-  if (context.keys.refused()) {
+  if (failed || context.keys.refused()) {
     context.session.database = database;
     context.session.protocol = protocol;
   }
@@ -93,13 +112,22 @@ void exec(CommandContext& context) {
   context.node.cluster_interface().unwatch(session);
   if (broken) {
     context.reply.error("EXECABORT Transaction discarded because of previous errors.");
-  } else if (touched) {
+    return;
+  }
+  std::optional<IdentifiedRequest> request;
+  if (!identify_transaction(context, queued, request)) return;
+  // Before WATCH counts: the first attempt may be what has changed the key.
+  if (request.has_value() && request->answer_retry()) return;
+  const auto run = [&] { run_or_roll_back(context, [&] { run_queued(context, queued); }); };
+  if (touched) {
     context.reply.null_array();
   } else if (bytes_to_store(queued) > context.keys.room_in_record()) {
     // Saves making up to a record's worth of changes only to take them back.
     context.keys.refuse(kRecordTooLong);
+  } else if (request.has_value()) {
+    request->execute(run);
   } else {
-    run_queued(context, queued);
+    run();
   }
 }
 
@@ -142,6 +170,10 @@ constexpr Command kCommands[] = {
      "Make EXEC fail if one of these keys changes first"},
     {"unwatch", 1, kNoScript | kLoading | kStale | kFast | kAllowBusy, kNoKeys, unwatch,
      "transactions", "2.2.0", "", "Undo every WATCH of this connection"},
+    {"once", -2,
+     kWrite | kMayReplicate | kNoScript | kMovableKeys | kNeedsVersion6 | kGivesRequestId, kNoKeys,
+     once_command, "transactions", "7.0.0", "id request{command argument?*}?",
+     "Give a command or transaction an id: a retry gets the first reply"},
 };
 
 }  // namespace

@@ -145,6 +145,8 @@ std::vector<Golden> other_messages() {
                   .write_quorum = 65535,
                   .commands = {{"SET", "k", "v"}, {"GET", "k"}},
                   .transaction = true};
+  Forward rolled_back = forward;
+  rolled_back.rolls_back = true;
   Members members{Lsn{41}, {}};
   members.membership.members.push_back({.id = NodeId{3}, .address = "a:1", .instance = kInstance});
   return {
@@ -163,6 +165,7 @@ std::vector<Golden> other_messages() {
       {SnapshotAck{Term{7}, {Term{6}, Lsn{41}}, 69, true}, "REPLCONF SNAPSHOT-ACK 7 6 41 69 1"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},
       {forward, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k"},
+      {rolled_back, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k 0 1"},
       {Relay{8, 2, {Term{7}, Lsn{43}}, false, "+OK"}, "REPLCONF RELAY 8 2 7 43 0 +OK"},
       {Gone{8}, "REPLCONF GONE 8"},
       {Recall{8, 2}, "REPLCONF RECALL 8 2"},
@@ -361,7 +364,10 @@ TEST(PeerMessageTest, FewerOrMoreFieldsThanThereAreIsAnError) {
     std::vector<std::string_view> words(parsed.arguments().begin(), parsed.arguments().end());
     // The secret of version 1 is not in the answer.
     const auto* hello = std::get_if<Hello>(&one.message);
-    const size_t optional = hello != nullptr && hello->version == 1 ? words.size() - 1 : 0;
+    size_t optional = hello != nullptr && hello->version == 1 ? words.size() - 1 : 0;
+    // Without its last two fields it is the same message without rollback.
+    const auto* forward = std::get_if<Forward>(&one.message);
+    if (forward != nullptr && forward->rolls_back) optional = words.size() - 2;
     for (size_t count = 0; count < words.size(); ++count) {
       if (count == optional && count > 0) continue;
       EXPECT_FALSE(decode(kIncarnation, std::span(words).first(count)).ok()) << one.words;

@@ -1,0 +1,45 @@
+// The part of KeyAccess that takes back a transaction or script that has failed (rollback.h).
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/long_work.h"
+#include "server/engine/key_access.h"
+
+namespace kvorum::server {
+
+void KeyAccess::begin_attempt() {
+  expired_in_attempt_.emplace();
+  transactions_.begin_attempt();
+}
+
+void KeyAccess::end_attempt() {
+  expired_in_attempt_.reset();
+  transactions_.end_attempt();
+}
+
+void KeyAccess::note_expiry(std::string_view key) {
+  if (expired_in_attempt_.has_value()) expired_in_attempt_->push_back(base::copy_of_long(key));
+}
+
+void KeyAccess::roll_back() {
+  std::ignore = take_back();
+  transactions_.roll_back();
+  ++statistics_.rollbacks;
+
+  // The error may show that a key has expired, and the next leader's clock may be a little behind.
+  // So these keys are deleted again. In any database: a SWAPDB may have been taken back.
+  const std::vector<std::string> keys = *std::exchange(expired_in_attempt_, std::nullopt);
+  const std::pair counted(statistics_.expired_keys, statistics_.expired_fields);
+  base::LongLoop loop;
+  for (const std::string& key : keys) {
+    for (int database = 0; database < storage::kDatabaseCount; ++database) {
+      loop.step_over(key.size());
+      lookup_in(database, key, Lookup::kPeek);
+    }
+  }
+  std::tie(statistics_.expired_keys, statistics_.expired_fields) = counted;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,193 @@
+#include "server/engine/request_ids.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/engine/command_traits.h"
+#include "server/engine/node.h"
+#include "storage/disk/byte_order.h"
+#include "storage/keyspace/table.h"
+#include "storage/values/digest.h"
+
+namespace kvorum::server {
+
+using storage::kSystemDatabase;
+
+namespace {
+
+constexpr size_t kMaxRequestIdBytes = 256;
+constexpr std::string_view kRequestKeyPrefix = "request:";
+// A stored value: the fingerprint, the version of RESP, the reply.
+constexpr size_t kStoredProtocolAt = sizeof(uint64_t);
+constexpr size_t kStoredReplyAt = kStoredProtocolAt + 1;
+constexpr uint64_t kMaxStoredRequestBytes = 512 << 20;  // as any string
+
+// Empty if the id is not valid.
+std::string key_of_request(std::string_view id) {
+  if (id.empty() || id.size() > kMaxRequestIdBytes) return {};
+  return base::concat(kRequestKeyPrefix, id);
+}
+
+// Clients remove the cause of these errors, and then send the same request again.
+bool invites_retry(std::string_view reply) {
+  return reply.starts_with("-NOSCRIPT ") || reply.starts_with("-OOM ");
+}
+
+// That of the entry's record, or the commit if that is later.
+storage::Position position_with(Node& node, const storage::Entry& entry) {
+  const RecordLog& log = node.log();
+  if (entry.stamp().hlc <= log.commit_hlc()) return log.commit();
+  const storage::Lsn lsn = log.lsn_of(entry.stamp().hlc);
+  return {node.cluster_interface().term_at(lsn).value_or(log.last().term), lsn};
+}
+
+}  // namespace
+
+std::optional<Invocation> wrapped_command(Node& node, const Session& session,
+                                          resp::Arguments arguments, std::string& error) {
+  using namespace command_flag;
+  arguments = arguments.subspan(kOnceWords);
+  if (arguments.empty()) {
+    error = "ERR ONCE needs a command, unless it comes right after MULTI";
+    return std::nullopt;
+  }
+  const Command* command = node.dispatch().resolve(session, arguments, error);
+  if (!error.empty()) return std::nullopt;
+  if (!(command->flags & (kWrite | kMayReplicate)) ||
+      (command->flags & (kAdmin | kOfMembers | kGivesRequestId))) {
+    error = base::concat("ERR '", command->name, "' cannot have a request id");
+    return std::nullopt;
+  }
+  return Invocation{*command, arguments};
+}
+
+Invocation without_request_id(Node& node, const Session& session, const Invocation& invocation) {
+  if (!(invocation.command.flags & command_flag::kGivesRequestId)) return invocation;
+  std::string error;
+  return wrapped_command(node, session, invocation.arguments, error).value_or(invocation);
+}
+
+std::optional<std::string_view> request_id_of(std::span<const QueuedCommand> transaction) {
+  if (transaction.empty() || !(transaction[0].command->flags & command_flag::kGivesRequestId) ||
+      transaction[0].arguments.size() != kOnceWords) {
+    return std::nullopt;
+  }
+  return transaction[0].arguments[1];
+}
+
+bool is_retry(Node& node, const Session& session, const Invocation& invocation) {
+  const std::optional<std::string_view> id =
+      invocation.command.flags & command_flag::kGivesRequestId ? invocation.arguments[1]
+                                                               : request_id_of(session.queued);
+  return id.has_value() && node.keyspace().find(kSystemDatabase, key_of_request(*id)) != nullptr;
+}
+
+IdentifiedRequest::IdentifiedRequest(CommandContext& context, std::string_view id)
+    : context_(context),
+      key_(key_of_request(id)),
+      fingerprint_(static_cast<uint64_t>(context.session.database)) {}
+
+void IdentifiedRequest::hash(std::string_view bytes) {
+  constexpr size_t kPieceBytes = 1 << 20;
+  for (; bytes.size() > kPieceBytes; bytes.remove_prefix(kPieceBytes)) {
+    fingerprint_ = XXH3_64bits_withSeed(bytes.data(), kPieceBytes, fingerprint_);
+    base::keep_alive();
+  }
+  fingerprint_ = XXH3_64bits_withSeed(bytes.data(), bytes.size(), fingerprint_);
+}
+
+void IdentifiedRequest::add(const Invocation& invocation) {
+  const auto& [command, arguments] = invocation;
+  fingerprint_ += arguments.size();
+  hash(command.name);
+  // A follower shortens the timeout when it sends a command to the next leader.
+  const size_t timeout = timeout_index(timeout_form(command, arguments), arguments);
+  base::LongLoop loop;
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    if (i != timeout) hash(arguments[i]);
+    loop.step_over(arguments[i].size());
+  }
+}
+
+bool IdentifiedRequest::answer_retry() {
+  // An id is known until the record that deletes it, even if its time is over.
+  const storage::Entry* entry = context_.node.keyspace().find(kSystemDatabase, key_);
+  if (entry == nullptr) return false;
+  context_.keys.repeats_write(position_with(context_.node, *entry));
+  const std::string_view stored =
+      entry->type() == storage::ValueType::kString ? entry->string() : std::string_view();
+  if (stored.size() <= kStoredReplyAt ||
+      storage::load_little_endian<uint64_t>(stored.data()) != fingerprint_) {
+    context_.reply.error("USEDID Another request was executed with this id");
+  } else if (stored[kStoredProtocolAt] != static_cast<char>(context_.session.protocol)) {
+    context_.reply.error(
+        "USEDID The request was executed, and answered in another version of RESP");
+  } else {
+    ++context_.node.statistics().request_id_hits;
+    base::append_long(context_.session.output.buffer(), stored.substr(kStoredReplyAt));
+  }
+  return true;
+}
+
+void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
+  if (key_.empty()) return context_.keys.refuse("ERR a request id has 1 to 256 bytes");
+  if (!has_room(0)) return;
+  run();
+  Session& session = context_.session;
+  if (session.waits_for != nullptr) {
+    // An earlier attempt may still wait, on a connection that the client has given up. Whichever
+    // is served first wakes the other, which gets the same reply.
+    WaitingSessions& waits = context_.node.waits();
+    const KeyWaiters::Key& key = session.waits_for->keys.emplace_back(kSystemDatabase, key_);
+    if (!waits.tries_again(session)) waits.key_waiters().add(session, {key});
+    return;
+  }
+  const std::string_view reply = session.output.unsealed();
+  const bool acted = context_.node.log().record_open() || context_.node.publications().any();
+  if (context_.keys.refused() || (!acted && invites_retry(reply))) return;
+  if (has_room(reply.size())) store(reply);
+}
+
+bool IdentifiedRequest::has_room(size_t reply_bytes) {
+  const uint64_t limit = context_.node.options().values().request_id_memory;
+  const size_t bytes = key_.size() + kStoredReplyAt + reply_bytes;
+  if (bytes > std::min(limit, kMaxStoredRequestBytes)) {
+    context_.keys.refuse("ERR the reply would be too large to be kept with a request id");
+  } else if (request_id_bytes(context_.node.keyspace()) + bytes > limit) {
+    context_.keys.refuse("OOM no room for another request id within 'request-id-memory'.");
+  } else {
+    return true;
+  }
+  ++context_.node.statistics().request_id_refusals;
+  return false;
+}
+
+void IdentifiedRequest::store(std::string_view reply) {
+  std::string value(kStoredReplyAt, '\0');
+  storage::store_little_endian(value.data(), fingerprint_);
+  value[kStoredProtocolAt] = static_cast<char>(context_.session.protocol);
+  base::append_long(value, reply);
+  const int64_t ttl_ms = 1000 * context_.node.options().values().request_id_ttl_s;
+  context_.keys.change({.kind = storage::EffectKind::kSet,
+                        .database = kSystemDatabase,
+                        .key = key_,
+                        .value = value,
+                        .expiry_ms = context_.node.clock().now_ms() + ttl_ms});
+}
+
+// Nothing else in the system database expires.
+size_t request_id_count(const storage::Keyspace& keyspace) {
+  return keyspace.expires(kSystemDatabase);
+}
+
+size_t request_id_bytes(const storage::Keyspace& keyspace) {
+  if (request_id_count(keyspace) == 0) return 0;
+  size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
+  for (const std::string_view other : {"scripts", "functions"}) {
+    if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
+  }
+  return bytes;
+}
+
+}  // namespace kvorum::server
