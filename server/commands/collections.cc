@@ -172,10 +172,12 @@ void scan_elements(CommandContext& context, ValueType type) {
   }
   context.reply.array(2);
   context.reply.bulk(std::to_string(next));
-  context.reply.array(type == ValueType::kSet ? found.size() : 2 * found.size());
+  const bool names_only = type == ValueType::kSet || options.no_values;
+  context.reply.array(names_only ? found.size() : 2 * found.size());
   for (const Row& row : found) {
     loop.step();
     context.reply.bulk(row.name);
+    if (names_only) continue;
     if (type == ValueType::kHash) context.reply.bulk(row.value);
     if (type == ValueType::kSortedSet) reply_scanned_score(context, row.score, small);
   }

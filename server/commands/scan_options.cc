@@ -35,6 +35,10 @@ bool read_scan_options(CommandContext& context, size_t first, ScanOptions& optio
       options.type = arguments[i + 1];
       options.any_type = false;
       continue;
+    } else if (context.command.group == "hash" && is_word(arguments[i], "NOVALUES")) {
+      options.no_values = true;
+      --i;  // it has no value
+      continue;
     }
     context.reply.error(kSyntaxError);
     return false;

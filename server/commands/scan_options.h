@@ -14,6 +14,7 @@ struct ScanOptions {
   std::string_view pattern = "*";
   std::string_view type;  // SCAN only
   bool any_type = true;
+  bool no_values = false;  // HSCAN only
   int64_t count = 10;
 
   [[nodiscard]] bool matches(std::string_view name) const {
@@ -24,7 +25,8 @@ struct ScanOptions {
 // As Redis reads them, with strtoul: an empty one is 0, a sign is taken.
 [[nodiscard]] bool read_cursor(CommandContext& context, std::string_view argument,
                                uint64_t& cursor);
-// From the argument `first` on: [MATCH pattern] [COUNT count], for SCAN also [TYPE type].
+// From the argument `first` on: [MATCH pattern] [COUNT count], for SCAN also [TYPE type], for HSCAN
+// [NOVALUES].
 [[nodiscard]] bool read_scan_options(CommandContext& context, size_t first, ScanOptions& options);
 
 }  // namespace kvorum::server

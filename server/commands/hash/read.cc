@@ -109,7 +109,7 @@ void hstrlen_command(CommandContext& context) {
   context.reply.integer(field.at_end() ? 0 : static_cast<int64_t>(field.row().value.size()));
 }
 
-// HSCAN key cursor [MATCH pattern] [COUNT count]
+// HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES]
 void hscan_command(CommandContext& context) { scan_elements(context, ValueType::kHash); }
 
 // HRANDFIELD key [count [WITHVALUES]]

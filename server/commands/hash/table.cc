@@ -72,7 +72,7 @@ constexpr Command kCommands[] = {
     {"hrandfield", -2, kReadOnly, one_key("RO access"), hrandfield_command, "hash", "6.2.0",
      "key options{count<integer> WITHVALUES?}?", "Random fields", "nondeterministic_output"},
     {"hscan", -3, kReadOnly, one_key("RO access"), hscan_command, "hash", "2.8.0",
-     "key cursor<integer> pattern<pattern>=MATCH? count<integer>=COUNT?",
+     "key cursor<integer> pattern<pattern>=MATCH? count<integer>=COUNT? NOVALUES?",
      "Go through the fields, some at a time", "nondeterministic_output"},
     {"hset", -4, kWrite | kDenyOom | kFast | kCollections, one_key("RW update"), hset_command,
      "hash", "2.0.0", "key field_value{field value}*", "Write fields; the new ones are counted"},

@@ -34,5 +34,16 @@ TEST_F(HashOrder, IsThatOfInsertionWhileRedisWouldKeepAListpack) {
   EXPECT_EQ(run({"HKEYS", "copy"}), names);
 }
 
+class HashScan : public NodeFixture {};
+
+TEST_F(HashScan, NoValuesGivesTheFieldsAlone) {
+  run({"HSET", "h", "a", "1", "b", "2"});
+  EXPECT_EQ(run({"HSCAN", "h", "0", "NOVALUES"}), "*2\r\n$1\r\n0\r\n*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+  EXPECT_EQ(run({"HSCAN", "h", "0", "novalues", "MATCH", "b"}),
+            "*2\r\n$1\r\n0\r\n*1\r\n$1\r\nb\r\n");
+  run({"ZADD", "z", "1", "a"});
+  EXPECT_EQ(run({"ZSCAN", "z", "0", "NOVALUES"}), "-ERR syntax error\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
