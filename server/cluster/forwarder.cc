@@ -353,6 +353,8 @@ void Forwarder::run_here(Client& client) {
 void Forwarder::pump(Client& client) {
   if (client.session.waits_for != nullptr) return;
   end_unblocked(client);
+  const bool departed = client.input_ended || client.session.closing();
+  if (departed && client.session.awaits_key()) return end_wait_of_departed(client);
   if (node_.cluster().leads()) {
     run_here(client);
   } else {

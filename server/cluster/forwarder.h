@@ -68,6 +68,9 @@ class Forwarder {
   // Ends the wait of its oldest command as soon as no leader has it. REQUIRES: it is one that
   // waits.
   void unblock(Session& session, bool with_error);
+  // The client sends nothing more, and may be gone. A command of it that finds something to take is
+  // still answered; one that has to wait for a key closes the session.
+  void input_ended(Session& session);
   // The session watches keys at a leader.
   bool watches(const Session& session) const;
   void unwatch(Session& session);
@@ -104,12 +107,13 @@ class Forwarder {
     int64_t taken_us = 0;
     int64_t deadline_us = 0;  // of being sent, in TurnClock::patience_us(); never while at a leader
     int64_t left_us = 0;      // meanwhile: how long it may wait for the next leader
-    int64_t waits_since_us = 0;    // WAIT: the timeout in the message counts from then
-    int64_t came_us = 0;           // when the commands before it were done
-    bool keeps_its_place = false;  // among the waiters: it has been at a leader
-    bool to_recall = false;        // as soon as it is the oldest
-    int losses = 0;                // how often it was sent and neither answered nor refused
-    std::optional<int> selects;    // EXEC: the session's database once it is executed
+    int64_t waits_since_us = 0;      // WAIT: the timeout in the message counts from then
+    int64_t came_us = 0;             // when the commands before it were done
+    bool keeps_its_place = false;    // among the waiters: it has been at a leader
+    bool to_recall = false;          // as soon as it is the oldest
+    bool recalled_for_good = false;  // as its client may be gone
+    int losses = 0;                  // how often it was sent and neither answered nor refused
+    std::optional<int> selects;      // EXEC: the session's database once it is executed
     State state = State::kWaiting;
     Traits traits;
     std::vector<const Command*> queued;  // what MULTI has collected
@@ -142,6 +146,7 @@ class Forwarder {
     int64_t give_up_us = kNever;  // on unanswered commands, in TurnClock::patience_us()
     uint64_t watch_stream = 0;    // in which WATCH was executed; 0: nothing is watched
     bool scheduled = false;
+    bool input_ended = false;
     Trace trace;
   };
 
@@ -164,6 +169,7 @@ class Forwarder {
   void begin_wait(Item& item) const;
   void note_oldest(Client& client);
   void end_unblocked(Client& client);
+  void end_wait_of_departed(Client& client);
   void send_waiting(Client& client);
   void run_here(Client& client);
   void pump(Client& client);

@@ -81,6 +81,27 @@ void Forwarder::recall_if_due(Client& client) {
   if (client.sent > 0 && std::exchange(client.items.front().to_recall, false)) recall(client);
 }
 
+void Forwarder::input_ended(Session& session) {
+  Client& client = client_of(session);
+  client.input_ended = true;
+  schedule(client);
+}
+
+// Only the leader knows whether the command waits or has taken an element. So the connection stays
+// open until the leader has answered it or given it back.
+void Forwarder::end_wait_of_departed(Client& client) {
+  Item& item = client.items.front();
+  if (client.session.closing()) return;
+  if (!item.keeps_its_place && !node_.cluster().leads()) send_waiting(client);
+  if (item.state == State::kAnswered) return deliver(client);
+  if (item.state == State::kSent) {
+    if (std::exchange(item.recalled_for_good, true) || recall(client)) return;
+  }
+  close_stream(client);
+  client.session.close_when_sent();  // the replies of earlier commands
+  client.session.make_ready();
+}
+
 // If only a connection was lost, no new term ends the stream. The leader has to.
 void Forwarder::ask_for_end(Client& client) {
   const int64_t now_us = node_.clock().patience_us();

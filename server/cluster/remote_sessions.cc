@@ -63,12 +63,20 @@ void RemoteSessions::receive(const Session& from, const peer::Recall& recall) {
     return;
   }
   RemoteClient& client = *row->second;
+  client.recalled = recall.sequence;
+  // A command that has arrived in the same turn gets its chance to find an element first.
+  if (recall.sequence > client.received - client.waiting.size()) return schedule(client);
+  give_back_recalled(client);
+}
+
+void RemoteSessions::give_back_recalled(RemoteClient& client) {
+  const uint64_t sequence = std::exchange(client.recalled, 0);
   if (client.refused != 0) return;
   const uint64_t executed = client.received - client.waiting.size();
   const Blocked* wait = client.session.waits_for.get();
-  if (recall.sequence > executed) {
+  if (sequence > executed) {
     refuse_unexecuted(client);
-  } else if (recall.sequence == executed && wait != nullptr && wait->unblockable) {
+  } else if (sequence == executed && wait != nullptr && wait->unblockable) {
     node_.waits().cancel(client.session);
     give_back_wait(client);
   }
@@ -166,6 +174,7 @@ void RemoteSessions::serve(RemoteClient& client) {
     client.waiting.pop_front();
   }
   if (session.closing() || !may_execute(client.term)) refuse_unexecuted(client);
+  if (client.recalled != 0) give_back_recalled(client);
   relay_output(client);
 }
 

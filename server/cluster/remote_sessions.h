@@ -33,6 +33,7 @@ struct RemoteClient {
   uint64_t answered = 0;              // newest sequence whose reply was relayed
   std::deque<peer::Forward> waiting;  // not executed, oldest first
   uint64_t refused = 0;               // everything from this sequence on; 0: nothing is
+  uint64_t recalled = 0;              // this sequence is given back once it has been tried; 0: none
   bool scheduled = false;
 };
 
@@ -70,6 +71,7 @@ class RemoteSessions final : public SessionOwner {
   bool may_execute(storage::Term term) const;
   void schedule(RemoteClient& client);
   void serve(RemoteClient& client);
+  void give_back_recalled(RemoteClient& client);
   void relay_output(RemoteClient& client);
   void refuse_unexecuted(RemoteClient& client);
   void refuse(storage::NodeId follower, uint64_t stream, uint64_t sequence);

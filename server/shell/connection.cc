@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/forwarding.h"
 #include "server/shell/address.h"
 #include "server/shell/dead_peer.h"
 #include "server/shell/server.h"
@@ -207,7 +208,7 @@ void Connection::end_input() {
 }
 
 void Connection::close_when_answered() {
-  if (session_->awaits_key()) session_->close_now();
+  if (session_->awaits_key()) end_wait_for_key();
   // A ready session may have commands that waited and are executed only now.
   if (closing_ || deferred_ || command_waits_ || session_->ready() || session_->waits() ||
       session_->forwarded != 0) {
@@ -222,7 +223,14 @@ void Connection::close_when_answered() {
 void Connection::close_if_waiter_left() {
   if (reading_ || session_->closing() || !session_->awaits_key()) return;
   pollfd socket = {session_->file_descriptor, POLLRDHUP, 0};
-  if (::poll(&socket, 1, 0) <= 0) return;
+  if (::poll(&socket, 1, 0) > 0) end_wait_for_key();
+}
+
+void Connection::end_wait_for_key() {
+  if (session_->closing()) return;
+  if (!session_->awaits_key_here()) {
+    return server_.node().forwarding().forwarder().input_ended(*session_);
+  }
   session_->close_when_sent();  // the replies of earlier commands
   session_->make_ready();
 }

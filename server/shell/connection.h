@@ -65,6 +65,7 @@ class Connection {
   void end_input();
   void close_when_answered();
   void close_if_waiter_left();
+  void end_wait_for_key();
   void execute_buffered();
   void look_ahead();
   bool is_http(resp::Arguments arguments);

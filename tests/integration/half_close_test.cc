@@ -70,6 +70,17 @@ TEST_F(HalfCloseTest, AFollowerNoticesThatAWaiterWithAPipelineHasLeft) {
   EXPECT_EQ(send_all_and_read(port, "RPUSH q a\r\nLLEN q\r\n"), ":1\r\n:1\r\n");
 }
 
+TEST_F(HalfCloseTest, AFollowerDeliversWhatABlockingPopFindsAtOnce) {
+  ASSERT_NO_FATAL_FAILURE(start_cluster(3, kSteady));
+  const int port = cluster_->port(cluster_->a_follower());
+  const std::string popped = "*2\r\n$1\r\nq\r\n$1\r\na\r\n";
+  ASSERT_EQ(send_all_and_read(port, "RPUSH q a a a a\r\n"), ":4\r\n");
+  EXPECT_EQ(send_all_and_read(port, "BLPOP q 0\r\n"), popped);
+  EXPECT_EQ(send_all_and_read(port, "BLPOP q 0\r\nPING\r\n"), popped + "+PONG\r\n");
+  EXPECT_EQ(send_all_and_read(port, repeated("BLPOP q 0\r\n", 4)), repeated(popped, 2));
+  EXPECT_EQ(send_all_and_read(port, "RPUSH q a\r\nLLEN q\r\n"), ":1\r\n:1\r\n");
+}
+
 TEST_F(HalfCloseTest, ABlockedClientThatDisconnectsIsForgotten) {
   ServerProcess server;
   const std::string path = server.root() + "/socket";
