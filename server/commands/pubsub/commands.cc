@@ -1,4 +1,5 @@
 // SUBSCRIBE and the like, and PUBLISH.
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,13 +29,27 @@ int64_t count_of(const Session& session, Subscription kind) {
                                   : session.channels.size() + session.patterns.size());
 }
 
+void confirm(CommandContext& context, Subscription kind, std::optional<std::string_view> name) {
+  Session& session = context.session;
+  const size_t begin = session.output.buffer().size();
+  context.reply.push(3);
+  context.reply.bulk(context.command.name);
+  if (name.has_value()) {
+    context.reply.bulk(*name);
+  } else {
+    context.reply.null();
+  }
+  context.reply.integer(count_of(session, kind));
+  // CLIENT REPLY drops the reply, but a confirmation is sent like a message, whatever it says.
+  if (session.reply_mode == ReplyMode::kOff || session.reply_mode == ReplyMode::kSkip) {
+    context.node.gates().push(session, session.output.buffer().substr(begin), {});
+  }
+}
+
 void subscribe(CommandContext& context, Subscription kind) {
   for (const std::string_view name : context.arguments.subspan(1)) {
     context.node.pubsub().subscribe(context.session, kind, name);
-    context.reply.push(3);
-    context.reply.bulk(context.command.name);
-    context.reply.bulk(name);
-    context.reply.integer(count_of(context.session, kind));
+    confirm(context, kind, name);
   }
 }
 
@@ -48,16 +63,9 @@ void unsubscribe(CommandContext& context, Subscription kind) {
   }
   for (const std::string_view name : names) {
     context.node.pubsub().unsubscribe(context.session, kind, name);
-    context.reply.push(3);
-    context.reply.bulk(context.command.name);
-    context.reply.bulk(name);
-    context.reply.integer(count_of(context.session, kind));
+    confirm(context, kind, name);
   }
-  if (!names.empty()) return;
-  context.reply.push(3);
-  context.reply.bulk(context.command.name);
-  context.reply.null();
-  context.reply.integer(count_of(context.session, kind));
+  if (names.empty()) confirm(context, kind, std::nullopt);
 }
 
 // The message is sent when what its publisher wrote before it, or in the same transaction, is

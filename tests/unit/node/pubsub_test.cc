@@ -93,5 +93,16 @@ TEST_F(PubSubCommands, AListenerInResp3MayPublishToItself) {
             ">3\r\n$7\r\nmessage\r\n$1\r\na\r\n$1\r\n1\r\n:1\r\n");
 }
 
+class SilencedSubscriber : public NodeFixture {};
+
+TEST_F(SilencedSubscriber, GetsEachConfirmationOnce) {
+  EXPECT_EQ(run({"CLIENT", "REPLY", "SKIP"}), "");
+  EXPECT_EQ(run({"UNSUBSCRIBE"}), "*3\r\n$11\r\nunsubscribe\r\n$-1\r\n:0\r\n");
+  EXPECT_EQ(run({"PING"}), "+PONG\r\n");
+  EXPECT_EQ(run({"CLIENT", "REPLY", "OFF"}), "");
+  EXPECT_EQ(run({"SUBSCRIBE", "a"}), "*3\r\n$9\r\nsubscribe\r\n$1\r\na\r\n:1\r\n");
+  EXPECT_EQ(run({"PING"}), "");
+}
+
 }  // namespace
 }  // namespace kvorum::server
