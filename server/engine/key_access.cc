@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "server/engine/command.h"
 #include "server/engine/keyspace_events.h"
 
 namespace kvorum::server {
@@ -41,10 +42,21 @@ std::unique_ptr<storage::Keyspace> KeyAccess::replace(std::unique_ptr<storage::K
   return keyspace;
 }
 
+// If not, the key only looks deleted. During CLIENT PAUSE a read changes nothing, unless another
+// node could become the leader and, with a clock that is behind, show the key again.
+bool KeyAccess::may_delete_expired() const {
+  if (!log_.leading() || log_.disk_full()) return false;
+  if (pause_ == nullptr || pause_->mode(clock_.monotonic_us()) == ClientPause::Mode::kNone) {
+    return true;
+  }
+  const bool reads =
+      session_ != nullptr && (session_->last_command->flags & command_flag::kReadOnly);
+  return !reads || !alone_();
+}
+
 inline const Entry* KeyAccess::without_expired(int database, const Entry& entry) {
   if (!expired(entry)) return entry.fields_expire() ? without_due_fields(database, entry) : &entry;
-  // A follower, or a full disk, makes no record: then the key only looks deleted.
-  if (log_.leading() && !log_.disk_full()) {
+  if (may_delete_expired()) {
     expire(database, entry);
   } else if (log_.leading()) {
     basis_.expired_unlogged = true;

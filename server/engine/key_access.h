@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/client_pause.h"
 #include "server/engine/hidden_fields.h"
 #include "server/engine/key_waiters.h"
 #include "server/engine/publications.h"
@@ -59,6 +60,8 @@ class KeyAccess {
   // Begins with an empty keyspace that has the data directory's hash seed. REQUIRES: nothing is
   // loaded yet.
   void reset(uint64_t hash_seed);
+  // `pause` outlives this.
+  void heed(const ClientPause& pause) { pause_ = &pause; }
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
@@ -150,6 +153,7 @@ class KeyAccess {
  private:
   bool apply(const storage::Effect& effect);
   void expire(int database, const storage::Entry& entry);
+  bool may_delete_expired() const;
   // These three return what commands see of the entry afterwards; null: nothing.
   const storage::Entry* without_expired(int database, const storage::Entry& entry);
   const storage::Entry* without_due_fields(int database, const storage::Entry& hash);
@@ -167,6 +171,7 @@ class KeyAccess {
   KeyWaiters& waiters_;
   Publications& publications_;
   Statistics& statistics_;
+  const ClientPause* pause_ = nullptr;
   const Alone alone_;
   const Session* session_ = nullptr;  // of the running command
   uint64_t max_record_bytes_ = kMaxTransactionBytes;

@@ -20,7 +20,7 @@ ExpiryMs KeyAccess::fields_due_until(const Entry& hash) const {
 const Entry* KeyAccess::without_due_fields(int database, const Entry& hash) {
   const ExpiryMs until_ms = fields_due_until(hash);
   if (!hash.has_due_fields(until_ms)) return &hash;
-  if (log_.leading() && !log_.disk_full()) return expire_fields(database, hash, {until_ms});
+  if (may_delete_expired()) return expire_fields(database, hash, {until_ms});
   if (log_.leading()) {
     basis_.expired_unlogged = true;
     if (alone_()) {

@@ -126,6 +126,7 @@ class Node {
   storage::Keyspace& keyspace() { return keys_.keyspace(); }
   const storage::Keyspace& keyspace() const { return keys_.keyspace(); }
   WaitingSessions& waits() { return waits_; }
+  const WaitingSessions& waits() const { return waits_; }
   Monitors& monitors() { return monitors_; }
   SlowLog& slow_log() { return slow_log_; }
   LatencyMonitor& latency() { return latency_; }

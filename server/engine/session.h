@@ -221,7 +221,6 @@ class Session {
   }
   bool awaits_key_here() const { return waits_for && !waits_for->keys.empty(); }
   LeaderWait leader_wait;
-  // As CLIENT LIST and INFO show it.
   bool blocked_anywhere() const {
     return state_ == SessionState::kBlocked || leader_wait.kind != LeaderWait::Kind::kNone;
   }

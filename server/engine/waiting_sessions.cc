@@ -150,6 +150,12 @@ void WaitingSessions::postpone(Session& session) {
   postponed_.push_back(&session);
 }
 
+bool WaitingSessions::counts_as_blocked(const Session& session) const {
+  return session.blocked_anywhere() ||
+         (session.state() == SessionState::kPostponed &&
+          pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone);
+}
+
 void WaitingSessions::wake(Session& session) {
   if (session.state() != SessionState::kPostponed) return;
   std::erase(postponed_, &session);

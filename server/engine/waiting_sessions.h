@@ -66,6 +66,8 @@ class WaitingSessions {
 
   // The session's next command was not executed. It is tried again when the session is woken.
   void postpone(Session& session);
+  // For CLIENT LIST and INFO: its command waits, or CLIENT PAUSE holds it back.
+  bool counts_as_blocked(const Session& session) const;
   void wake(Session& session);
   // All of them, unless CLIENT PAUSE holds them.
   void wake_all();

@@ -9,13 +9,13 @@
 namespace kvorum::server {
 namespace {
 
-std::string flags_of(const Session& session) {
+std::string flags_of(const Node& node, const Session& session) {
   std::string flags;
   if (session.monitor) flags += 'O';
   if (session.peer != storage::NodeId{0}) flags += 'S';
   if (session.subscribed()) flags += 'P';
   if (session.in_transaction) flags += 'x';
-  if (session.blocked_anywhere()) flags += 'b';
+  if (node.waits().counts_as_blocked(session)) flags += 'b';
   if (session.watch_touched) flags += 'd';
   if (session.state() == SessionState::kClosing) flags += 'c';
   if (session.state() == SessionState::kClosed) flags += 'A';
@@ -56,8 +56,9 @@ std::string client_line(const Node& node, const Session& session) {
       "id=", session.id, " addr=", session.address, " laddr=", session.local_address,
       " fd=", session.file_descriptor, " name=", session.name,
       " age=", seconds_since(node, session.created_us),
-      " idle=", seconds_since(node, session.last_interaction_us), " flags=", flags_of(session),
-      " db=", session.database, " sub=", session.channels.size(), " psub=", session.patterns.size(),
+      " idle=", seconds_since(node, session.last_interaction_us),
+      " flags=", flags_of(node, session), " db=", session.database,
+      " sub=", session.channels.size(), " psub=", session.patterns.size(),
       " ssub=", session.shard_channels.size(), " multi=", multi,
       " qbuf=", session.query_buffer_bytes, " qbuf-free=", session.query_buffer_free_bytes,
       " argv-mem=", session.argument_bytes, " multi-mem=", session.queued_bytes,

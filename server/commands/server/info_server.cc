@@ -85,7 +85,7 @@ void write_clients_section(Node& node, InfoLines& lines) {
     ++(session->peer == storage::NodeId{0} ? clients : peers);
     largest_input = std::max(largest_input, session->query_buffer_bytes);
     largest_output = std::max(largest_output, session->output.size());
-    if (session->blocked_anywhere()) ++waiting;
+    if (node.waits().counts_as_blocked(*session)) ++waiting;
     const Blocked* blocked = session->waits_for.get();
     if (blocked != nullptr && blocked->deadline_us != 0) ++with_deadline;
   }

@@ -201,5 +201,37 @@ TEST_F(ClientCommands, QuorumOfALoneNodeIsOne) {
             "-ERR the quorum must be a number from 1, MAJORITY or ALL\r\n");
 }
 
+class PausedWrites : public NodeFixture {};
+
+TEST_F(PausedWrites, CountAsBlockedClients) {
+  run({"CLIENT", "PAUSE", "1000", "WRITE"});
+  EXPECT_EQ(execute(connect(), {"SET", "a", "1"}), Execution::kComeAgain);
+  EXPECT_THAT(run({"INFO", "clients"}), testing::HasSubstr("blocked_clients:1\r\n"));
+  run({"CLIENT", "UNPAUSE"});
+  EXPECT_THAT(run({"INFO", "clients"}), testing::HasSubstr("blocked_clients:0\r\n"));
+}
+
+TEST_F(PausedWrites, AReadHidesAnExpiredKeyAndWritesNothing) {
+  run({"SET", "a", "1", "PX", "10"});
+  run({"CLIENT", "PAUSE", "1000", "WRITE"});
+  advance_ms(20);
+  EXPECT_EQ(run({"GET", "a"}), "$-1\r\n");
+  EXPECT_EQ(node->keyspace().size(0), 1u);
+  run({"CLIENT", "UNPAUSE"});
+  tick();
+  EXPECT_EQ(node->keyspace().size(0), 0u);
+}
+
+TEST_F(PausedWrites, TheTransactionThatPausesStillReplacesAnExpiredKey) {
+  run({"RPUSH", "a", "old"});
+  run({"PEXPIRE", "a", "10"});
+  advance_ms(20);
+  run({"MULTI"});
+  run({"CLIENT", "PAUSE", "1000", "WRITE"});
+  run({"RPUSH", "a", "new"});
+  run({"EXEC"});
+  EXPECT_EQ(run({"LRANGE", "a", "0", "-1"}), "*1\r\n$3\r\nnew\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
