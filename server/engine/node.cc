@@ -239,7 +239,7 @@ bool Node::tick() {
   cluster_interface_->tick();
   bool more = use_spare_time();
   keys_.tick();
-  more |= may_expire() && keys_.expire_some();
+  more |= may_expire() && expire_some();
   dispatch_.serve_key_waiters();
   dispatch_.end_expired_waits();
   waits_.check();
@@ -264,6 +264,15 @@ bool Node::may_expire() const {
          client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
 }
 
+bool Node::expire_some() {
+  if (options_.values().latency_monitor_threshold_ms == 0) return keys_.expire_some();
+  const int64_t begin_us = host_.stopwatch_us();
+  const bool more = keys_.expire_some();
+  latency_.sample("expire-cycle", (host_.stopwatch_us() - begin_us) / 1000,
+                  clock_.now_us() / 1'000'000);
+  return more;
+}
+
 // True: more of it is due.
 bool Node::use_spare_time() {
   const uint64_t commands = std::exchange(seen_commands_, statistics_.commands_processed);
@@ -273,8 +282,10 @@ bool Node::use_spare_time() {
                          persistence_->writes_wait());
   // True: there is more.
   const auto free_flushed = [this] {
+    const size_t before = keyspace().unreclaimed();
     bool more = keyspace().reclaim(0);
     while (more && spare_time_.left()) more = keyspace().reclaim(kReclaimedAtATime);
+    statistics_.lazily_freed += before - std::min(before, keyspace().unreclaimed());
     return more;
   };
   // The first of the two may need the whole slice. So they take turns at being the first.

@@ -168,6 +168,7 @@ class Node {
   void on_fatal(const absl::Status& reason);
   bool may_expire() const;
   bool use_spare_time();
+  bool expire_some();
   void close_dismissed();
   void sample_rates();
 

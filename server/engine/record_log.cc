@@ -173,6 +173,12 @@ void RecordLog::queue_long(const storage::RecordHeader& header, std::string reco
   if (keep_recent_ || !leading_) recent_.append(header, shared);
 }
 
+void RecordLog::release_idle_buffers() {
+  if (!started() || open_ || std::exchange(idle_at_, last_.lsn) != last_.lsn) return;
+  record_.shrink_to_fit();
+  wal_->release_buffers();
+}
+
 Lsn RecordLog::lsn_of(Hlc hlc) const {
   // A busy key, such as a queue, was mostly changed by the newest record.
   if (!uncommitted_.empty() && uncommitted_.back().hlc == hlc) return uncommitted_.back().lsn;

@@ -160,6 +160,9 @@ class RecordLog {
   RecentRecords& recent() { return recent_; }
   const RecentRecords& recent() const { return recent_; }
 
+  // Call it now and then. If no record has come since the last call, frees the buffers, which are
+  // as large as the largest records were.
+  void release_idle_buffers();
   // Starts the next WAL job if none is out and something is queued or due.
   void start_write();
   // Nothing queued and nothing out, and everything in the log is committed.
@@ -234,6 +237,7 @@ class RecordLog {
   storage::Lsn newest_removal_{0}, newest_swap_{0};
   RecentRecords recent_;
   bool keep_recent_ = false;
+  storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
   bool leading_ = false;
   bool tell_effects_ = false;
   storage::Lsn told_effects_{0};  // newest record whose effects were told, or made here as leader

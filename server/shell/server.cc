@@ -258,6 +258,7 @@ void Server::tick() {
   if (now_us - last_idle_check_us_ >= kIdleCheckIntervalUs) {
     last_idle_check_us_ = now_us;
     look_at_idle_clients(now_us);
+    node_->log().release_idle_buffers();
   }
 }
 

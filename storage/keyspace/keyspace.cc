@@ -483,6 +483,12 @@ const Entry* Keyspace::next_with_expiring_field(int database) const {
   return database_table(database).field_expiries().first();
 }
 
+size_t Keyspace::unreclaimed() const {
+  size_t count = dropped_->size();
+  for (const auto& table : graveyard_->tables) count += table->size();
+  return count;
+}
+
 bool Keyspace::reclaim(size_t max_entries) {
   auto& tables = graveyard_->tables;
   size_t freed = 0;

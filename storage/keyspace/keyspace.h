@@ -107,6 +107,8 @@ class Keyspace {
 
   // Frees dropped tables and trees a slice at a time. True while there is more.
   bool reclaim(size_t max_entries);
+  // How many keys of dropped tables, and how many trees, wait for that.
+  size_t unreclaimed() const;
 
   // For snapshots (snapshot_writer.h, snapshot_loader.h). At most one observer at a time; null:
   // none.

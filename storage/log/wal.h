@@ -90,6 +90,8 @@ class Wal {
   void append(const RecordHeader& header, std::string_view record);
   // The same, without a copy: for a long one.
   void append(const RecordHeader& header, std::shared_ptr<const std::string> record);
+  // Frees the buffers that are kept for later appends.
+  void release_buffers() { free_buffers_.clear(); }
   // Drops everything after `kept`, whose hlc is `kept_hlc`: last() is `kept` at once, and appends
   // go on after it. What was written is void once the next job has begun a segment that says so
   // (and synced it, before anything else of that job); until then take_job() has a job to give,

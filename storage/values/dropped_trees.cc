@@ -6,8 +6,8 @@ namespace kvorum::storage {
 
 namespace {
 
-// To free so much takes some microseconds.
-constexpr size_t kFreedAtOnceBytes = size_t{64} << 10;
+// A few nodes: to queue them would cost as much as to free them.
+constexpr size_t kFreedAtOnceBytes = size_t{8} << 10;
 
 }  // namespace
 
@@ -35,6 +35,11 @@ bool DroppedTrees::free(size_t max) {
 size_t DroppedTrees::memory_bytes() const {
   const std::lock_guard lock(mutex_);
   return bytes_;
+}
+
+size_t DroppedTrees::size() const {
+  const std::lock_guard lock(mutex_);
+  return trees_.size();
 }
 
 }  // namespace kvorum::storage

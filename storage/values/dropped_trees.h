@@ -17,6 +17,7 @@ class DroppedTrees {
   // Frees up to `max` nodes. True: there are more.
   bool free(size_t max);
   [[nodiscard]] size_t memory_bytes() const;
+  [[nodiscard]] size_t size() const;
 
  private:
   mutable std::mutex mutex_;

@@ -148,8 +148,8 @@ void write_memory_section(Node& node, InfoLines& lines) {
   lines.add("mem_aof_buffer", node.log().uncommitted_bytes());
   lines.add("mem_allocator", process.allocator);
   lines.add("active_defrag_running", 0);
-  lines.add("lazyfree_pending_objects", 0);
-  lines.add("lazyfreed_objects", 0);
+  lines.add("lazyfree_pending_objects", node.keyspace().unreclaimed());
+  lines.add("lazyfreed_objects", node.statistics().lazily_freed);
 }
 
 void write_persistence_section(Node& node, InfoLines& lines) {

@@ -114,5 +114,25 @@ TEST(HumanBytes, RoundAsRedisDoes) {
   EXPECT_EQ(human_bytes(uint64_t{25276502016}), "23.54G");
 }
 
+class InfoOfFreeing : public NodeFixture {};
+
+TEST_F(InfoOfFreeing, CountsLargeValuesAndFlushedKeys) {
+  const auto expect = [&](const std::string& pending, const std::string& freed) {
+    EXPECT_THAT(run({"INFO", "memory"}),
+                testing::HasSubstr("lazyfree_pending_objects:" + pending +
+                                   "\r\nlazyfreed_objects:" + freed + "\r\n"));
+  };
+  std::vector<std::string> push = {"RPUSH", "list"};
+  push.resize(200, std::string(100, 'x'));
+  run(push);
+  run({"MSET", "a", "1", "b", "2", "c", "3"});
+  run({"UNLINK", "list", "a"});
+  expect("1", "0");
+  run({"FLUSHALL"});
+  expect("3", "0");
+  for (int i = 0; i < 10; ++i) tick();
+  expect("0", "3");
+}
+
 }  // namespace
 }  // namespace kvorum::server
