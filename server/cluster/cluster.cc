@@ -25,8 +25,6 @@ namespace {
 
 // Records applied in one turn of a follower's loop.
 constexpr size_t kAppliedPerTurn = 2000;
-// Newest records kept in memory for followers, besides what is not on disk yet.
-constexpr size_t kRecentBytes = 16 << 20;
 // How often the nodes compare their keyspaces.
 constexpr int64_t kDigestIntervalUs = 1'000'000;
 // Published messages wait for their gate. Beyond this limit further ones are not sent to the other
@@ -187,7 +185,7 @@ void Cluster::end_turn() {
   log.apply_some(kAppliedPerTurn);
   read_index_.end_turn();
   send_fan_outs();
-  log.recent().trim(kRecentBytes + snapshots_.wanted_record_bytes(),
+  log.recent().trim(node_.options().values().backlog_size + snapshots_.wanted_record_bytes(),
                     std::min({log.commit().lsn, log.applied().lsn, log.wal().written().lsn}));
   log.start_write();
 }

@@ -18,6 +18,8 @@
 
 namespace kvorum::server {
 
+struct Options;
+
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 
 // The two background threads. Each runs its jobs one at a time, in order.
@@ -79,6 +81,11 @@ class Host : public SessionOwner {
   virtual ProcessFigures process_figures() = 0;
   // An option was changed by CONFIG SET: the host re-reads those it cares about.
   virtual void options_changed() = 0;
+  // Listens on the TCP port of these options in place of the present one. Connections stay open.
+  // After an error nothing has changed.
+  virtual absl::Status listen_on_port(const Options&) {
+    return absl::UnimplementedError("this host has no sockets");
+  }
   // Writes the options in force to the configuration file (CONFIG REWRITE).
   virtual absl::Status rewrite_configuration() = 0;
   // The node has stopped, cleanly (SHUTDOWN, SIGTERM) or because it cannot go on: ends the process

@@ -36,8 +36,9 @@ std::vector<Row> node_rows() {
       {{"node", "bind", "", kStringList, false, false, 0, 0, "",
         "Addresses to listen on; one that begins with - may be missing, * and ::* mean all."},
        &Options::bind},
-      {{"node", "port", "", kInteger, false, false, 0, 65535, "",
-        "TCP port of clients and nodes; 0 listens on no TCP port."},
+      {{"node", "port", "", kInteger, true, false, 0, 65535, "",
+        "TCP port of clients and nodes; 0 listens on no TCP port. Only a node alone can change it "
+        "while running."},
        &Options::port},
       {{"node", "unix-socket", "unixsocket", kString, false, false, 0, 0, "",
         "Path of a Unix socket to listen on; empty: none."},
@@ -120,6 +121,9 @@ std::vector<Row> cluster_rows() {
         "that "
         "wait, as is needed on machines that may be suspended."},
        &Options::lease_based_reads},
+      {{"cluster", "backlog-size", "repl-backlog-size", kBytes, true, false, kMiB, kNoLimit, "",
+        "Bytes of the newest records kept in memory for followers; older ones are read from disk."},
+       &Options::backlog_size},
   };
 }
 
@@ -154,9 +158,11 @@ std::vector<Row> snapshot_rows() {
         "nodes take theirs at once; 0: only for its room."},
        &Options::snapshot_wal_size},
       {{"snapshot", "snapshot-interval", "", kSeconds, true, false, 0, kNoLimit, "",
-        "A snapshot is taken when the last one is older than this and anything changed; 0: never "
-        "for its age."},
+        "A snapshot is taken when the last one is older than this; 0: never for its age."},
        &Options::snapshot_interval_s},
+      {{"snapshot", "snapshot-changes", "", kInteger, true, false, 0, kNoLimit, "",
+        "Records since the last snapshot below which none is taken for its age."},
+       &Options::snapshot_changes},
   };
 }
 
@@ -181,6 +187,9 @@ std::vector<Row> limits_rows() {
       {{"limits", "request-id-memory", "", kBytes, true, false, kMiB, kNoLimit, "",
         "Most memory for request ids and their replies; beyond it, new ids are refused."},
        &Options::request_id_memory},
+      {{"limits", "maxmemory-clients", "", kBytesOrPercent, true, false, 0, kNoLimit, "",
+        "Buffers of all clients together beyond which the largest are disconnected; 0: no limit."},
+       &Options::maxmemory_clients},
       {{"limits", "max-record-bytes", "", kBytes, true, false, kMiB, 2047 * kMiB, "",
         "Most bytes that one command or transaction may log; one that needs more is taken back and "
         "refused."},
@@ -326,13 +335,20 @@ bool parse_decimal(std::string_view text, int64_t& value) {
 }
 
 absl::Status parse_number(const Option& option, std::string_view text, int64_t& value) {
-  const bool parsed = option.type == OptionType::kBytes   ? parse_bytes(text, value)
+  const bool takes_percent = option.type == OptionType::kBytesOrPercent;
+  if (takes_percent && text.ends_with('%') &&
+      parse_decimal(text.substr(0, text.size() - 1), value) && value >= 0) {
+    value = -value;
+    if (value >= -100) return absl::OkStatus();
+    return absl::InvalidArgumentError("percentage argument must be less or equal to 100");
+  }
+  const bool bytes = takes_percent || option.type == OptionType::kBytes;
+  const bool parsed = bytes                               ? parse_bytes(text, value)
                       : option.type == OptionType::kOctal ? parse_octal(text, value)
                                                           : parse_decimal(text, value);
   if (!parsed) {
-    return absl::InvalidArgumentError(option.type == OptionType::kBytes
-                                          ? "argument must be a memory value"
-                                          : "argument couldn't be parsed into an integer");
+    return absl::InvalidArgumentError(bytes ? "argument must be a memory value"
+                                            : "argument couldn't be parsed into an integer");
   }
   if (value < option.minimum || value > option.maximum) {
     return absl::InvalidArgumentError(base::concat("argument must be between ", option.minimum,
@@ -426,6 +442,9 @@ struct Getter {
 
   std::string operator()(bool Options::*field) const { return values.*field ? "yes" : "no"; }
   std::string operator()(int64_t Options::*field) const {
+    if (option.type == OptionType::kBytesOrPercent && values.*field < 0) {
+      return base::concat(-(values.*field), "%");
+    }
     if (option.type != OptionType::kOctal) return std::to_string(values.*field);
     std::string digits;
     for (int64_t rest = values.*field; rest > 0; rest /= 8) {

@@ -46,6 +46,7 @@ struct Options {
   std::string follower_writes = "forward";        // forward, readonly, redirect
   std::string read_consistency = "linearizable";  // see parse_consistency()
   bool lease_based_reads = true;
+  uint64_t backlog_size = 16 << 20;
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;
@@ -55,6 +56,7 @@ struct Options {
   // [snapshot]
   uint64_t snapshot_wal_size = 1 << 30;  // 0: never
   int64_t snapshot_interval_s = 3600;    // 0: never
+  uint64_t snapshot_changes = 1;
   // [limits]
   uint64_t max_bulk_bytes = 512 << 20;  // proto-max-bulk-len
   uint64_t max_query_bytes = 1 << 30;   // client-query-buffer-limit
@@ -62,6 +64,7 @@ struct Options {
   uint64_t max_pubsub_output_bytes = 32 << 20;
   int64_t request_id_ttl_s = 300;
   uint64_t request_id_memory = 128 << 20;
+  int64_t maxmemory_clients = 0;  // negative: percent of maxmemory
   uint64_t max_record_bytes = 1 << 30;
   uint64_t max_reply_bytes = 1 << 30;
   // [log]
@@ -92,6 +95,7 @@ enum class OptionType : uint8_t {
   kBoolean,
   kInteger,
   kBytes,
+  kBytesOrPercent,  // "10%" is held as -10
   kSeconds,
   kOctal,
   kString,

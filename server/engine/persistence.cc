@@ -303,7 +303,8 @@ bool Persistence::snapshot_due() const {
   }
   if (node_.log().wal().bytes_since(snapshot_lsn()) > limit / 100 * limit_percent_) return true;
   const int64_t interval_ms = options.snapshot_interval_s * 1000;
-  return interval_ms != 0 && retention_.newest_age_ms() > interval_ms;
+  return interval_ms != 0 && retention_.newest_age_ms() > interval_ms &&
+         changes_since_snapshot() >= options.snapshot_changes;
 }
 
 bool Persistence::snapshot_may_free_room() const {

@@ -45,6 +45,7 @@ class RateMeter {
 struct Statistics {
   uint64_t connections_received = 0;
   uint64_t connections_rejected = 0;
+  uint64_t evicted_clients = 0;
   uint64_t commands_processed = 0;
   uint64_t commands_forwarded = 0;        // of these, executed by another node
   uint64_t commands_for_other_nodes = 0;  // not of these: executed here for clients of others

@@ -37,6 +37,8 @@ std::string_view expected(OptionType type) {
     case OptionType::kChoice:
     case OptionType::kEvents:
       return "a string";
+    case OptionType::kBytesOrPercent:
+      return "bytes or a percentage";
     case OptionType::kQuorum:
       return "\"majority\", \"all\" or an integer";
   }
@@ -68,6 +70,7 @@ std::optional<std::string> value_text(const Option& option, const toml::node& no
       if (integer != nullptr) return std::to_string(integer->get());
       return std::nullopt;
     case OptionType::kBytes:
+    case OptionType::kBytesOrPercent:
     case OptionType::kQuorum:
       if (integer != nullptr) return std::to_string(integer->get());
       break;

@@ -48,6 +48,7 @@ std::string toml_value(const Option& option, const OptionTable& options) {
       while (words >> word) list += base::concat(list.empty() ? "" : ", ", quoted(word));
       return base::concat("[", list, "]");
     }
+    case OptionType::kBytesOrPercent:
     case OptionType::kOctal:
     case OptionType::kString:
     case OptionType::kChoice:

@@ -46,6 +46,8 @@ class Connection {
   void look_after_input();
   // Frees memory that an idle client does not need.
   void release_memory();
+  // Tells the session what the input buffer holds.
+  void update_figures();
   // Some bytes that may be sent have not been sent yet.
   bool has_output() const;
 
@@ -72,7 +74,6 @@ class Connection {
   void flush();
   void queue_write();
   void write_finished(int status);
-  void update_figures();
 
   Server& server_;
   union {

@@ -39,27 +39,35 @@ absl::Status cannot_listen(const std::string& name, int error, int socket = -1) 
 }  // namespace
 
 absl::Status Listeners::open(const Options& options) {
-  if (options.port != 0) {
-    bool any = false;
-    absl::Status last;
-    for (const std::string& address : options.bind) {
-      const bool optional = address.starts_with('-');
-      absl::Status status = listen_on_address(optional ? address.substr(1) : address, options);
-      any |= status.ok();
-      // An optional address may be missing, but not in use: clients would reach another server
-      // there.
-      if (!status.ok() && !(optional && absl::IsNotFound(status))) return status;
-      if (!status.ok()) last = status;
-    }
-    if (!any && !last.ok()) return last;
+  if (absl::Status status = listen_on_addresses(options); !status.ok()) return status;
+  return options.unix_socket.empty() ? absl::OkStatus() : listen_on_path(options);
+}
+
+absl::Status Listeners::change_port(const Options& options) {
+  const size_t old_ones = listeners_.size();
+  absl::Status status = listen_on_addresses(options);
+  for (size_t i = listeners_.size(); i-- > 0;) {
+    const bool unwanted = status.ok() ? i < old_ones : i >= old_ones;
+    if (unwanted && !listeners_[i]->unix_socket) close(listeners_[i]);
   }
-  if (!options.unix_socket.empty()) {
-    if (absl::Status status = listen_on_path(options); !status.ok()) return status;
-  }
-  if (listeners_.empty()) {
+  return status;
+}
+
+absl::Status Listeners::listen_on_addresses(const Options& options) {
+  if (options.port == 0 || options.bind.empty()) {
+    if (!options.unix_socket.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("nothing to listen on: port is 0 and unix-socket is empty");
   }
-  return absl::OkStatus();
+  bool any = false;
+  absl::Status status;
+  for (const std::string& address : options.bind) {
+    const bool optional = address.starts_with('-');
+    status = listen_on_address(optional ? address.substr(1) : address, options);
+    any |= status.ok();
+    // An optional address may be missing, but not in use: clients would reach another server there.
+    if (!status.ok() && !(optional && absl::IsNotFound(status))) return status;
+  }
+  return any ? absl::OkStatus() : status;
 }
 
 absl::Status Listeners::listen_on_address(const std::string& address, const Options& options) {
@@ -161,13 +169,15 @@ void Listeners::tick() {
   for (Listener* listener : listeners_) watch(*listener);
 }
 
+void Listeners::close(Listener* listener) {
+  uv_close(reinterpret_cast<uv_handle_t*>(&listener->readable),
+           [](uv_handle_t* handle) { delete static_cast<Listener*>(handle->data); });
+  ::close(listener->socket);
+  std::erase(listeners_, listener);
+}
+
 void Listeners::close() {
-  for (Listener* listener : listeners_) {
-    uv_close(reinterpret_cast<uv_handle_t*>(&listener->readable),
-             [](uv_handle_t* handle) { delete static_cast<Listener*>(handle->data); });
-    ::close(listener->socket);
-  }
-  listeners_.clear();
+  while (!listeners_.empty()) close(listeners_.back());
   if (!unix_path_.empty()) unlink(unix_path_.c_str());
   unix_path_.clear();
 }

@@ -24,6 +24,8 @@ class Listeners {
 
   // Binds and listens on all addresses in the options; the error names the address.
   absl::Status open(const Options& options);
+  // See Host::listen_on_port().
+  absl::Status change_port(const Options& options);
   // Every few milliseconds: accepts connections again after the system had no descriptors or memory
   // for them. Until then the sockets are not watched: they stay readable, and the loop would do
   // nothing else.
@@ -38,10 +40,12 @@ class Listeners {
     uv_poll_t readable;
   };
 
+  absl::Status listen_on_addresses(const Options& options);
   absl::Status listen_on_address(const std::string& address, const Options& options);
   absl::Status listen_on_path(const Options& options);
   // Takes over the bound socket; closes it if that fails.
   absl::Status listen(int socket, bool unix_socket, const std::string& name, int64_t backlog);
+  void close(Listener* listener);
   void watch(Listener& listener);
   void accept_some(Listener& listener);
   void pause(int error);

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "server/cluster/cluster.h"
 #include "server/commands/whole_node.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/cluster_options.h"
 #include "server/engine/shut_down.h"
 #include "server/shell/loading_bar.h"
@@ -33,6 +34,7 @@ constexpr uint64_t kTickMs = 10;
 constexpr int64_t kLongTurnUs = 10'000;
 constexpr uint64_t kSoonMs = 1;
 constexpr int64_t kIdleCheckIntervalUs = 1'000'000;
+constexpr int64_t kClientMemoryIntervalUs = 100'000;
 // A client that has been silent for so long keeps no buffers.
 constexpr int64_t kIdleMemoryUs = 5'000'000;
 // How long a stopping server waits for clients to read their last replies.
@@ -255,6 +257,14 @@ void Server::tick() {
     uv_idle_stop(&busy_);
   }
   const int64_t now_us = monotonic_us();
+  if (options().maxmemory_clients != 0 &&
+      now_us - last_memory_check_us_ >= kClientMemoryIntervalUs) {
+    last_memory_check_us_ = now_us;
+    for (const auto& [id, session] : node_->sessions()) {
+      reinterpret_cast<Connection*>(session->host_tag)->update_figures();
+    }
+    evict_clients(*node_);
+  }
   if (now_us - last_idle_check_us_ >= kIdleCheckIntervalUs) {
     last_idle_check_us_ = now_us;
     look_at_idle_clients(now_us);
@@ -267,6 +277,7 @@ void Server::look_at_idle_clients(int64_t now_us) {
   for (const auto& [id, session] : node_->sessions()) {
     auto* connection = reinterpret_cast<Connection*>(session->host_tag);
     connection->look_after_input();
+    connection->update_figures();
     if (connection->standing() == Standing::kUnproven &&
         session->created_us < now_us - kUnprovenUs) {
       connection->refuse_unproven();
@@ -506,6 +517,12 @@ ProcessFigures Server::process_figures() {
 void Server::options_changed() {
   look_at_open_files();
   settings_.options_changed(options());
+}
+
+absl::Status Server::listen_on_port(const Options& wanted) {
+  absl::Status status = listeners_.change_port(wanted);
+  if (status.ok()) log(LogLevel::kInfo, base::concat("listening on port ", wanted.port));
+  return status;
 }
 
 absl::Status Server::rewrite_configuration() {

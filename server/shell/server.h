@@ -90,6 +90,7 @@ class Server : public Host, private PeerEvents {
   void hang_up(storage::NodeId peer) override;
   ProcessFigures process_figures() override;
   void options_changed() override;
+  absl::Status listen_on_port(const Options& wanted) override;
   absl::Status rewrite_configuration() override;
   void stopped(int exit_code) override;
   int64_t soon_us() const override;
@@ -140,7 +141,7 @@ class Server : public Host, private PeerEvents {
   std::deque<Connection*> unproven_;  // oldest first
   uint64_t input_bytes_ = 0, output_bytes_ = 0;
   int64_t loading_logged_us_ = 0;
-  int64_t last_idle_check_us_ = 0, last_http_log_us_ = 0;
+  int64_t last_idle_check_us_ = 0, last_memory_check_us_ = 0, last_http_log_us_ = 0;
   bool signalled_ = false;  // a signal has asked it to stop
   bool stopped_ = false;
   int exit_code_ = 0;

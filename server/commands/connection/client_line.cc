@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
 
@@ -47,9 +48,10 @@ bool valid_client_word(std::string_view word) {
 
 std::string client_line(const Node& node, const Session& session) {
   const size_t output_bytes = session.output.size();
-  const size_t total_bytes = sizeof(Session) + session.query_buffer_bytes +
-                             session.query_buffer_free_bytes + session.argument_bytes +
-                             session.queued_bytes + output_bytes;
+  const size_t total_bytes = sizeof(Session) + buffer_bytes_of(session);
+  // The command that runs is still in the buffer.
+  const size_t input_bytes = session.query_buffer_bytes + session.argument_bytes;
+  const size_t free_bytes = session.query_buffer_free_bytes - session.argument_bytes;
   const std::string multi =
       session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
   return base::concat(
@@ -59,11 +61,11 @@ std::string client_line(const Node& node, const Session& session) {
       " idle=", seconds_since(node, session.last_interaction_us),
       " flags=", flags_of(node, session), " db=", session.database,
       " sub=", session.channels.size(), " psub=", session.patterns.size(),
-      " ssub=", session.shard_channels.size(), " multi=", multi,
-      " qbuf=", session.query_buffer_bytes, " qbuf-free=", session.query_buffer_free_bytes,
-      " argv-mem=", session.argument_bytes, " multi-mem=", session.queued_bytes,
-      " rbs=0 rbp=0 obl=0 oll=", output_bytes == 0 ? 0 : 1, " omem=", output_bytes,
-      " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw", " cmd=",
+      " ssub=", session.shard_channels.size(), " multi=", multi, " qbuf=", input_bytes,
+      " qbuf-free=", free_bytes, " argv-mem=", session.argument_bytes,
+      " multi-mem=", session.queued_bytes, " rbs=0 rbp=0 obl=0 oll=", output_bytes == 0 ? 0 : 1,
+      " omem=", output_bytes, " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw",
+      " cmd=",
       session.last_command == nullptr ? std::string_view("NULL") : session.last_command->name,
       " user=default redir=-1 resp=", static_cast<int>(session.protocol),
       " lib-name=", session.library_name, " lib-ver=", session.library_version,

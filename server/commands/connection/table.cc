@@ -38,7 +38,7 @@ constexpr Command kClientSubcommands[] = {
      "One line for each connection", "nondeterministic_output"},
     {"client|no-evict", 3, kAdmin | kNoScript | kLoading | kStale, kNoKeys, client_no_evict_command,
      "connection", "7.0.0", "enabled(ON|OFF)",
-     "Set a flag in CLIENT LIST; no client is ever evicted"},
+     "Keep this connection open when clients exceed maxmemory-clients"},
     {"client|no-touch", 3, kNoScript | kLoading | kStale, kNoKeys, client_no_touch_command,
      "connection", "7.2.0", "enabled(ON|OFF)", "Leave access times alone when this client reads"},
     {"client|pause", -3, kAdmin | kNoScript | kLoading | kStale, kNoKeys, client_pause_command,

@@ -19,6 +19,9 @@ namespace {
 
 using Values = std::map<std::string, std::string, std::less<>>;
 
+// Redis has it for its own tests, and no pattern matches it.
+constexpr std::string_view kUnlistedOption = "key-load-delay";
+
 // Redis' options that clients ask for and that have a fixed value here.
 constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"activedefrag", "no"},
@@ -30,10 +33,10 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"databases", "16"},
     {"hz", "10"},
     {"io-threads", "1"},
+    {kUnlistedOption, "0"},
     {"latency-tracking", "yes"},
     {"latency-tracking-info-percentiles", "50 99 99.9"},
     {"lazyfree-lazy-user-flush", "yes"},
-    {"maxmemory-clients", "0"},
     {"maxmemory-policy", "noeviction"},
     {"min-replicas-to-write", "0"},
     {"min-slaves-to-write", "0"},
@@ -56,7 +59,7 @@ void add_derived(const Options& options, Values& values) {
                    options.max_pubsub_output_bytes, " 0 0");
   values["save"] = options.snapshot_interval_s == 0
                        ? std::string()
-                       : base::concat(options.snapshot_interval_s, " 1");
+                       : base::concat(options.snapshot_interval_s, " ", options.snapshot_changes);
 }
 
 // Those that are not in the option table.
@@ -80,12 +83,26 @@ Values all_values(const OptionTable& table) {
   return values;
 }
 
-// Redis' `save` is another way to write snapshot-interval, as far as that can express it.
+// Redis' `save` is another way to write snapshot-interval and snapshot-changes, if it has one rule.
 absl::Status set_save(OptionTable& table, const Option& interval, std::string_view rules) {
   const auto words = base::split(rules, " ");
   if (words.empty()) return table.set(interval, "0");
-  if (words.size() == 2 && words[1] == "1") return table.set(interval, words[0]);
-  return absl::InvalidArgumentError("argument must be empty or '<seconds> 1'");
+  if (words.size() != 2) {
+    return absl::InvalidArgumentError("argument must be empty or '<seconds> <changes>'");
+  }
+  if (absl::Status status = table.set(interval, words[0]); !status.ok()) return status;
+  return table.set(*OptionTable::find("snapshot-changes"), words[1]);
+}
+
+absl::Status move_to_port(Node& node, const Options& wanted) {
+  if (wanted.port == node.options().values().port) return absl::OkStatus();
+  if (!wanted.peers.empty() || !wanted.cluster_id.empty()) {
+    return absl::FailedPreconditionError(
+        "the port is a part of this node's address in its cluster");
+  }
+  const absl::Status status = node.host().listen_on_port(wanted);
+  if (status.ok()) return status;
+  return absl::UnavailableError(base::concat("Unable to listen on this port: ", status.message()));
 }
 
 void reply_set_failure(CommandContext& context, std::string_view name, std::string_view reason) {
@@ -109,7 +126,7 @@ bool find_options(CommandContext& context, std::vector<const Option*>& options) 
       return false;
     }
     if (option != nullptr
-            ? !option->changeable
+            ? !option->changeable && context.node.options().get(*option) != context.arguments[i + 1]
             : !base::equal_ignoring_case(fixed_value->second, context.arguments[i + 1])) {
       reply_set_failure(context, name, "can't set immutable config");
       return false;
@@ -120,7 +137,7 @@ bool find_options(CommandContext& context, std::vector<const Option*>& options) 
       return false;
     }
     seen.push_back(std::move(canonical));
-    options.push_back(option);
+    options.push_back(option != nullptr && option->changeable ? option : nullptr);
   }
   return true;
 }
@@ -139,6 +156,7 @@ void config_get_command(CommandContext& context) {
       continue;
     }
     for (const auto& [name, value] : values) {
+      if (name == kUnlistedOption) continue;
       if (glob_matches(pattern, name, true)) matching.emplace(name, value);
     }
   }
@@ -176,23 +194,26 @@ void config_set_command(CommandContext& context) {
   }
   std::vector<const Option*> options;
   if (!find_options(context, options)) return;
-  OptionTable& table = context.node.options();
-  std::vector<std::string> before;
+  OptionTable table = context.node.options();  // a copy: all or nothing
   for (size_t i = 0; i < options.size(); ++i) {
-    before.push_back(options[i] == nullptr ? std::string() : table.get(*options[i]));
     if (options[i] == nullptr) continue;
     const std::string_view value = arguments[2 * i + 3];
     const absl::Status status = is_word(arguments[2 * i + 2], "save")
                                     ? set_save(table, *options[i], value)
                                     : table.set(*options[i], value);
     if (status.ok()) continue;
-    for (size_t j = i; j-- > 0;) {
-      if (options[j] == nullptr) continue;
-      const absl::Status restored = table.set(*options[j], before[j]);
-      CHECK(restored.ok()) << options[j]->name;
-    }
     reply_set_failure(context, base::lower(arguments[2 * i + 2]), base::view(status.message()));
     return;
+  }
+  if (const absl::Status status = move_to_port(context.node, table.values()); !status.ok()) {
+    return reply_set_failure(context, "port", base::view(status.message()));
+  }
+  for (const Option& option : OptionTable::options()) {
+    const std::string value = table.get(option);
+    // Background threads may be reading the others.
+    if (value == context.node.options().get(option)) continue;
+    const absl::Status status = context.node.options().set(option, value);
+    CHECK(status.ok()) << option.name;
   }
   context.node.options_changed();
   context.reply.ok();

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "server/commands/server/info_sections.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/host.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence.h"
@@ -106,10 +107,7 @@ void write_memory_section(Node& node, InfoLines& lines) {
   const uint64_t dataset = std::min<uint64_t>(node.keyspace().memory_bytes(), used);
   const uint64_t peak = std::max(process.peak_resident_bytes, used);
   size_t client_bytes = 0;
-  for (const auto& [id, session] : node.sessions()) {
-    client_bytes += session->query_buffer_bytes + session->query_buffer_free_bytes +
-                    session->queued_bytes + session->output.size();
-  }
+  for (const auto& [id, session] : node.sessions()) client_bytes += buffer_bytes_of(*session);
   lines.add_bytes("used_memory", used);
   lines.add_bytes("used_memory_rss", process.resident_bytes);
   lines.add_bytes("used_memory_peak", peak);

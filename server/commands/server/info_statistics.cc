@@ -57,7 +57,7 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("expired_stale_perc", "0.00");
   lines.add("expired_time_cap_reached_count", 0);
   lines.add("evicted_keys", 0);
-  lines.add("evicted_clients", 0);
+  lines.add("evicted_clients", statistics.evicted_clients);
   lines.add("total_eviction_exceeded_time", 0);
   lines.add("current_eviction_exceeded_time", 0);
   lines.add("keyspace_hits", statistics.keyspace_hits);

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/status/status.h"
+#include "server/engine/client_memory.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -57,7 +58,8 @@ TEST_F(ConfigCommands, AFixedParameterMayBeSetToItsOwnValue) {
   EXPECT_EQ(run({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"}),
             "-ERR CONFIG SET failed (possibly related to argument 'maxmemory-policy') - can't set "
             "immutable config\r\n");
-  EXPECT_THAT(run({"CONFIG", "SET", "port", "1"}), HasSubstr("can't set immutable config"));
+  EXPECT_THAT(run({"CONFIG", "SET", "id", "2"}), HasSubstr("can't set immutable config"));
+  EXPECT_EQ(run({"CONFIG", "SET", "id", "1"}), kOk);
 }
 
 TEST_F(ConfigCommands, AnErrorStaysOneLine) {
@@ -100,8 +102,42 @@ TEST_F(ConfigCommands, SaveSetsTheSnapshotInterval) {
   EXPECT_EQ(run({"CONFIG", "SET", "save", ""}), kOk);
   EXPECT_EQ(node->options().values().snapshot_interval_s, 0);
   EXPECT_EQ(run({"CONFIG", "SET", "SAVE", "900 1"}), kOk);
-  EXPECT_THAT(run({"CONFIG", "SET", "save", "60 10000"}), testing::StartsWith("-ERR"));
+  EXPECT_THAT(run({"CONFIG", "SET", "save", "60 10000 30 5"}), testing::StartsWith("-ERR"));
   EXPECT_EQ(node->options().values().snapshot_interval_s, 900);
+}
+
+TEST_F(ConfigCommands, SaveWaitsForItsNumberOfChanges) {
+  const auto info_later = [&] {
+    advance_ms(20'000);
+    for (int i = 0; i < 50; ++i) {
+      tick();
+      settle();
+    }
+    return run({"INFO", "persistence"});
+  };
+  EXPECT_EQ(run({"CONFIG", "SET", "save", "10 20"}), kOk);
+  EXPECT_THAT(run({"CONFIG", "GET", "save"}), HasSubstr("10 20"));
+  run({"INCR", "n"});
+  EXPECT_THAT(info_later(), HasSubstr("rdb_saves:0\r\n"));
+  for (int i = 0; i < 20; ++i) run({"INCR", "n"});
+  EXPECT_THAT(info_later(), HasSubstr("rdb_saves:1\r\n"));
+}
+
+TEST_F(ConfigCommands, TheLargestClientsAreEvictedUnlessTheyAreSpared) {
+  EXPECT_THAT(run({"CONFIG", "SET", "maxmemory-clients", "101%"}), HasSubstr("equal to 100"));
+  EXPECT_EQ(run({"CONFIG", "SET", "maxmemory", "10m", "maxmemory-clients", "10%"}), kOk);
+  EXPECT_THAT(run({"CONFIG", "GET", "maxmemory-clients"}), HasSubstr("\n10%\r"));
+  Session &small = connect(), &large = connect(), &spared = connect();
+  run(spared, {"CLIENT", "NO-EVICT", "ON"});
+  execute(small, {"ECHO", std::string(300'000, 'x')});
+  execute(large, {"ECHO", std::string(400'000, 'x')});
+  evict_clients(*node);
+  EXPECT_TRUE(large.open());
+  execute(spared, {"ECHO", std::string(500'000, 'x')});
+  evict_clients(*node);
+  EXPECT_TRUE(small.open() && spared.open());
+  EXPECT_TRUE(large.closing());
+  EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("evicted_clients:1\r\n"));
 }
 
 }  // namespace

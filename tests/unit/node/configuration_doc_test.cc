@@ -100,6 +100,8 @@ std::string values_cell(const Option& option) {
       return "a list of strings";
     case OptionType::kChoice:
       return choices_text(option.choices);
+    case OptionType::kBytesOrPercent:
+      return "bytes, or a part of `maxmemory`: `10%`";
     case OptionType::kEvents:
       return "letters";
     case OptionType::kQuorum:
