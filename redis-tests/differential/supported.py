@@ -54,6 +54,7 @@ CONTAINERS = {
     "slowlog": "get len reset",
     "latency": "history latest reset doctor",
     "memory": "usage",
+    "module": "list",
     "xgroup": "create createconsumer delconsumer destroy setid",
     "xinfo": "consumers groups stream",
 }

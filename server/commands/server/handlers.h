@@ -38,6 +38,9 @@ void memory_doctor_command(CommandContext& context);
 void memory_stats_command(CommandContext& context);
 void memory_usage_command(CommandContext& context);
 
+// module.cc
+void module_list_command(CommandContext& context);
+
 // observe.cc
 void latency_doctor_command(CommandContext& context);
 void latency_histogram_command(CommandContext& context);

@@ -101,6 +101,12 @@ constexpr Command kMemberSubcommands[] = {
      "Use what all members' builds support; older builds are refused from then on"},
 };
 
+constexpr Command kModuleSubcommands[] = {
+    help_row("module|help", "server", "5.0.0"),
+    {"module|list", 2, kAdmin | kNoScript, kNoKeys, module_list_command, "server", "4.0.0", "",
+     "Always empty", "nondeterministic_output_order"},
+};
+
 constexpr Command kMemorySubcommands[] = {
     {"memory|doctor", 2, 0, kNoKeys, memory_doctor_command, "server", "4.0.0", "",
      "A report on memory use",
@@ -165,6 +171,8 @@ constexpr Command kCommands[] = {
      "version<integer>=VERSION?", "The versions of kvorum and of the Redis that it follows"},
     container("member", "cluster", "7.0.0", "The cluster's members", kMemberSubcommands),
     container("memory", "server", "4.0.0", "What takes memory", kMemorySubcommands),
+    container("module", "server", "4.0.0", "For tools that ask; there are no modules",
+              kModuleSubcommands),
     {"monitor", 1, kAdmin | kNoScript | kLoading | kStale, kNoKeys, monitor_command, "server",
      "1.0.0", "", "Watch all commands as they arrive"},
     {"replconf", -1, kAdmin | kNoScript | kLoading | kStale | kAllowBusy | kFromPeers, kNoKeys,
