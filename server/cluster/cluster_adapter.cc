@@ -10,8 +10,10 @@
 #include "base/text.h"
 #include "server/cluster/admission.h"
 #include "server/cluster/cluster.h"
+#include "server/cluster/follower_view.h"
 #include "server/cluster/forwarded_command.h"
 #include "server/cluster/forwarding.h"
+#include "server/cluster/hash_slot.h"
 #include "server/cluster/route.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command_traits.h"
@@ -132,6 +134,7 @@ class ClusterAdapter final : public ClusterInterface {
   bool may_stop(bool patient) override { return cluster_.may_stop(patient); }
 
  private:
+  std::string redirection(const Command& command, resp::Arguments arguments) const;
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
 
   Node& node_;
@@ -155,7 +158,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kReadOnly:
       return {Kind::kRefused, "READONLY You can't write against a read only replica."};
     case Route::kRedirect:
-      return {Kind::kRefused, base::concat("REDIRECT ", cluster_.leader_address())};
+      return {Kind::kRefused, redirection(command, arguments)};
     case Route::kUnreadable:
       return {Kind::kRefused,
               "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
@@ -167,6 +170,14 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
       break;
   }
   return {Kind::kRefused, std::string(forwarding_.forwarder().why_not_sent())};
+}
+
+std::string ClusterAdapter::redirection(const Command& command, resp::Arguments arguments) const {
+  if (!node_.options().values().emulate_redis_cluster) {
+    return base::concat("REDIRECT ", cluster_.leader_address());
+  }
+  const HostAndPort leader = address_of(cluster_.leader_address());  // IPv6 without brackets
+  return base::concat("MOVED ", hash_slot(command, arguments), " ", leader.host, ":", leader.port);
 }
 
 Placement ClusterAdapter::forward(Session& session, const Command& command,

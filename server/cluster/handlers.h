@@ -17,8 +17,16 @@ void member_promote_command(CommandContext& context);
 void member_remove_command(CommandContext& context);
 void member_upgrade_command(CommandContext& context);
 
+// redis_cluster_commands.cc
+void cluster_hint_command(CommandContext& context);
+void cluster_info_command(CommandContext& context);
+void cluster_keyslot_command(CommandContext& context);
+void cluster_myid_command(CommandContext& context);
+void cluster_nodes_command(CommandContext& context);
+void cluster_shards_command(CommandContext& context);
+void cluster_slots_command(CommandContext& context);
+
 // replication_commands.cc
-void cluster_command(CommandContext& context);
 void failover_command(CommandContext& context);
 void replconf_command(CommandContext& context);
 void replicaof_command(CommandContext& context);

@@ -12,11 +12,6 @@
 
 namespace kvorum::server {
 
-// CLUSTER subcommand …
-void cluster_command(CommandContext& context) {
-  context.reply.error("ERR This instance has cluster support disabled");
-}
-
 namespace {
 
 struct FailoverArguments {

@@ -188,8 +188,9 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   if (writing && !changes_membership(command)) {  // MEMBER may be sent to any node
     const std::string& mode = node.options().values().follower_writes;
     if (mode == "readonly") return here == Route::kHere ? Route::kReadOnly : here;
-    if (mode == "redirect" && session.capability_redirect &&
-        cluster.leader() != storage::NodeId{0}) {
+    const bool understood =
+        session.capability_redirect || node.options().values().emulate_redis_cluster;
+    if (mode == "redirect" && understood && cluster.leader() != storage::NodeId{0}) {
       return here == Route::kHere ? Route::kRedirect : here;
     }
   }

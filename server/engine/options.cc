@@ -124,6 +124,9 @@ std::vector<Row> cluster_rows() {
       {{"cluster", "backlog-size", "repl-backlog-size", kBytes, true, false, kMiB, kNoLimit, "",
         "Bytes of the newest records kept in memory for followers; older ones are read from disk."},
        &Options::backlog_size},
+      {{"cluster", "emulate-redis-cluster", "cluster-enabled", kBoolean, true, false, 0, 1, "",
+        "Appear to clients as a Redis Cluster with one shard that owns all slots."},
+       &Options::emulate_redis_cluster},
   };
 }
 

@@ -47,6 +47,7 @@ struct Options {
   std::string read_consistency = "linearizable";  // see parse_consistency()
   bool lease_based_reads = true;
   uint64_t backlog_size = 16 << 20;
+  bool emulate_redis_cluster = false;
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;

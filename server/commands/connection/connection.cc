@@ -17,7 +17,6 @@ namespace {
 
 constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
-constexpr std::string_view kNoCluster = "ERR This instance has cluster support disabled";
 
 void log_denial(CommandContext& context) {
   constexpr int64_t kSecond = 1'000'000;
@@ -139,7 +138,7 @@ void hello_command(CommandContext& context) {
   reply.bulk("id");
   reply.integer(static_cast<int64_t>(session.id));
   reply.bulk("mode");
-  reply.bulk("standalone");
+  reply.bulk(context.node.options().values().emulate_redis_cluster ? "cluster" : "standalone");
   reply.bulk("role");
   reply.bulk(context.node.follows() ? "replica" : "master");
   reply.bulk("modules");
@@ -191,14 +190,5 @@ void reset_command(CommandContext& context) {
   session.authenticated = context.node.options().values().requirepass.empty();
   session.writer().simple_string("RESET");
 }
-
-// ASKING
-void asking_command(CommandContext& context) { context.reply.error(kNoCluster); }
-
-// READONLY
-void readonly_command(CommandContext& context) { context.reply.error(kNoCluster); }
-
-// READWRITE
-void readwrite_command(CommandContext& context) { context.reply.error(kNoCluster); }
 
 }  // namespace kvorum::server

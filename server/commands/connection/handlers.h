@@ -6,14 +6,11 @@
 namespace kvorum::server {
 
 // connection.cc
-void asking_command(CommandContext& context);
 void auth_command(CommandContext& context);
 void echo_command(CommandContext& context);
 void hello_command(CommandContext& context);
 void ping_command(CommandContext& context);
 void quit_command(CommandContext& context);
-void readonly_command(CommandContext& context);
-void readwrite_command(CommandContext& context);
 void reset_command(CommandContext& context);
 
 // client_list.cc

@@ -76,8 +76,8 @@ constexpr Command kClientSubcommands[] = {
 };
 
 constexpr Command kCommands[] = {
-    {"asking", 1, kFast, kNoKeys, asking_command, "cluster", "3.0.0", "",
-     "Always refused: Redis Cluster is off", "", "connection"},
+    {"asking", 1, kFast, kNoKeys, cluster_hint_command, "cluster", "3.0.0", "",
+     "For clients of Redis Cluster; no slot ever moves", "", "connection"},
     {"auth", -2, kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy, kNoKeys,
      auth_command, "connection", "1.0.0", "username? password", "Log in"},
     container("client", "connection", "2.4.0", "Connections: list, name, pause, close them",
@@ -95,10 +95,10 @@ constexpr Command kCommands[] = {
      kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy | kRunsInMulti | kWhileSubscribed,
      kNoKeys, quit_command, "connection", "1.0.0", "",
      "Say goodbye; the server closes the connection"},
-    {"readonly", 1, kLoading | kStale | kFast, kNoKeys, readonly_command, "cluster", "3.0.0", "",
-     "Always refused: Redis Cluster is off", "", "connection"},
-    {"readwrite", 1, kLoading | kStale | kFast, kNoKeys, readwrite_command, "cluster", "3.0.0", "",
-     "Always refused: Redis Cluster is off", "", "connection"},
+    {"readonly", 1, kLoading | kStale | kFast, kNoKeys, cluster_hint_command, "cluster", "3.0.0",
+     "", "For clients of Redis Cluster; followers answer reads anyway", "", "connection"},
+    {"readwrite", 1, kLoading | kStale | kFast, kNoKeys, cluster_hint_command, "cluster", "3.0.0",
+     "", "For clients of Redis Cluster; changes nothing", "", "connection"},
     {"reset", 1,
      kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy | kRunsInMulti | kWhileSubscribed,
      kNoKeys, reset_command, "connection", "6.2.0", "", "Make the connection as if it were new"},

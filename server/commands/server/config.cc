@@ -28,7 +28,6 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"activerehashing", "yes"},
     {"aof-use-rdb-preamble", "yes"},
     {"appendonly", "yes"},
-    {"cluster-enabled", "no"},
     {"daemonize", "no"},
     {"databases", "16"},
     {"hz", "10"},

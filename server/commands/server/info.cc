@@ -2,6 +2,7 @@
 
 #include "server/cluster/info_replication.h"
 #include "server/commands/server/info_sections.h"
+#include "server/engine/node.h"
 
 namespace kvorum::server {
 namespace {
@@ -12,6 +13,10 @@ struct Section {
   bool shown_by_default;
   void (*write)(Node& node, InfoLines& lines);
 };
+
+void write_cluster_section(Node& node, InfoLines& lines) {
+  lines.add("cluster_enabled", node.options().values().emulate_redis_cluster ? 1 : 0);
+}
 
 constexpr Section kSections[] = {
     {"server", "Server", true, write_server_section},
@@ -26,7 +31,7 @@ constexpr Section kSections[] = {
     {"commandstats", "Commandstats", false, write_commandstats_section},
     {"errorstats", "Errorstats", true, write_errorstats_section},
     {"latencystats", "Latencystats", false, write_latencystats_section},
-    {"cluster", "Cluster", true, [](Node&, InfoLines& lines) { lines.add("cluster_enabled", 0); }},
+    {"cluster", "Cluster", true, write_cluster_section},
     {"keyspace", "Keyspace", true, write_keyspace_section},
 };
 
