@@ -193,7 +193,9 @@ std::string ClusterLoad::errors(const std::vector<std::string_view>& expected) c
   }
   std::string text;
   for (const auto& [error, count] : all) {
-    const auto begins_it = [&](std::string_view begin) { return error.starts_with(begin); };
+    const auto begins_it = [&text = error](std::string_view begin) {
+      return text.starts_with(begin);
+    };
     if (std::any_of(expected.begin(), expected.end(), begins_it)) continue;
     text += base::concat(count, " times: ", error, "\n");
   }
