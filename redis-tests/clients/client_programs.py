@@ -28,7 +28,9 @@ class Client(NamedTuple):
 
 PYTHON = Client("python3-redis", [*COMMON, "dump-and-restore"])
 IOREDIS = Client("ioredis", [*COMMON, "automatic-pipeline", "subscriber-reconnects"])
-NODE_REDIS = Client("node-redis", [f"{name}-resp{n}" for n in (2, 3) for name in COMMON])
+NODE_REDIS = Client(
+    "node-redis", [*(f"{name}-resp{n}" for n in (2, 3) for name in COMMON), "client-side-cache"]
+)
 HIREDIS = Client("hiredis", [*COMMON, "replies-in-pieces"])
 
 

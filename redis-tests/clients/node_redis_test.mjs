@@ -155,4 +155,17 @@ for (const protocol of [2, 3]) {
     tests[`${name}-resp${protocol}`] = test;
   }
 }
+tests['client-side-cache'] = async () => {
+  const cached = await connect({ RESP: 3, clientSideCache: { ttl: 0, maxEntries: 0 } });
+  const cache = cached.clientSideCache;
+  await control.set('k', 'old');
+  assert.equal(await cached.get('k'), 'old');
+  assert.equal(await cached.get('k'), 'old');
+  assert.equal(cache.stats().hitCount, 1);
+  await Promise.all([nextEvent(cache, 'invalidate'), control.set('k', 'new')]);
+  assert.equal(await cached.get('k'), 'new');
+  await Promise.all([nextEvent(cache, 'invalidate'), control.flushAll()]);
+  assert.equal(await cached.get('k'), null);
+  await cached.close();
+};
 await runAll(tests, () => control.flushAll());

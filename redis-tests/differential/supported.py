@@ -47,7 +47,8 @@ SERVER = (
 )
 CONTAINERS = {
     "object": "encoding freq idletime refcount help",
-    "client": "id info list kill setname getname reply no-evict pause unpause unblock",
+    "client": "id info list kill setname getname reply no-evict pause unpause unblock"
+    " tracking trackinginfo caching getredir",
     "pubsub": "channels numsub numpat",
     "command": "count info docs list getkeys",
     "config": "get set rewrite resetstat",

@@ -18,6 +18,7 @@
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/node.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 
@@ -66,6 +67,9 @@ class ClusterAdapter final : public ClusterInterface {
     forwarding_.forwarder().unblock(session, with_error);
   }
   void unwatch(Session& session) override { forwarding_.forwarder().unwatch(session); }
+  uint64_t client_of(storage::RecordSource source) override {
+    return forwarding_.forwarder().session_of(source);
+  }
   void fan_out(std::string_view channel, std::string_view message, Position record) override {
     if (cluster_.started()) cluster_.fan_out(channel, message, record);
   }
@@ -110,6 +114,7 @@ class ClusterAdapter final : public ClusterInterface {
   void tick() override {
     cluster_.tick();
     forwarding_.tick();
+    if (node_.tracking().anyone()) tick_tracking();
   }
   bool tick_wanted() const override {
     return cluster_.started() && cluster_.replica().commit_news_pending();
@@ -136,12 +141,19 @@ class ClusterAdapter final : public ClusterInterface {
  private:
   std::string redirection(const Command& command, resp::Arguments arguments) const;
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
+  void tick_tracking();
 
   Node& node_;
   Cluster cluster_;
   Forwarding forwarding_;
   Admission admission_;
 };
+
+void ClusterAdapter::tick_tracking() {
+  const int64_t timeout_ms = cluster_.started() ? cluster_.membership().election_timeout_ms
+                                                : node_.options().values().election_timeout_ms;
+  node_.tracking().tick(cluster_.read_index().current_us(), 1000 * timeout_ms);
+}
 
 Placement ClusterAdapter::place(Session& session, const Command& command,
                                 resp::Arguments arguments) {

@@ -107,6 +107,11 @@ void Forwarder::take(Session& session, resp::Arguments arguments, const Traits& 
   forward.transaction = session.in_transaction;
   std::vector<const Command*> queued_commands;
   const std::optional<int> selects = database_selected(session.queued);
+  std::unique_ptr<ForwardedRead> tracked;
+  if (node_.tracking().anyone()) {
+    tracked =
+        node_.tracking().command_forwarded(session, *traits.command, arguments, /*again=*/false);
+  }
   if (forward.transaction) {
     for (QueuedCommand& queued : session.queued) {
       queued_commands.push_back(queued.command);
@@ -125,6 +130,7 @@ void Forwarder::take(Session& session, resp::Arguments arguments, const Traits& 
   client.items.push_back(make_item(std::move(forward), traits));
   client.items.back().queued = std::move(queued_commands);
   client.items.back().selects = selects;
+  client.items.back().tracked = std::move(tracked);
   added(client, client.items.back());
 }
 
@@ -145,6 +151,10 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
   Item& item = client.items.front();
   item.waits_since_us = wait.since_us;
   item.taken_us = item.came_us = wait.came_us;
+  if (on_keys) {
+    item.tracked =
+        node_.tracking().command_forwarded(session, *wait.command, arguments, /*again=*/true);
+  }
   item.keeps_its_place = true;
   added(client, item);
 }
@@ -405,6 +415,9 @@ void Forwarder::answer_nil(Client& client, Item& item) {
 }
 
 void Forwarder::pop(Client& client) {
+  if (const auto& tracked = client.items.front().tracked) {
+    node_.tracking().reply_relayed(client.session, *tracked);
+  }
   client.bytes -= client.items.front().bytes;
   client.items.pop_front();
   client.session.leader_wait.unblock = LeaderWait::Unblock::kNo;

@@ -26,6 +26,7 @@
 #include "server/cluster/peer_message.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/session.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 
@@ -86,6 +87,8 @@ class Forwarder {
   void leader_changed();
   // The log has a record of this command, which may be another node's.
   void source_applied(storage::RecordSource source);
+  // The id of the session that has sent it; 0: none here, or its stream has ended.
+  uint64_t session_of(storage::RecordSource source) const;
   // A snapshot takes the place of records that this node has not seen.
   void records_skipped();
   void session_closed(Session& session);
@@ -118,6 +121,7 @@ class Forwarder {
     Traits traits;
     std::vector<const Command*> queued;  // what MULTI has collected
     std::string answer;
+    std::unique_ptr<ForwardedRead> tracked;  // null unless the client may cache the answer
     peer::Forward& forward() { return std::get<peer::Forward>(message); }
   };
   // What the log tells about the commands of a stream.

@@ -38,6 +38,11 @@ void Forwarder::source_applied(storage::RecordSource source) {
   trace.in_doubt_through = std::max(trace.in_doubt_through, source.sequence);
 }
 
+uint64_t Forwarder::session_of(storage::RecordSource source) const {
+  const auto row = streams_.find(source.stream);
+  return row == streams_.end() ? 0 : row->second->session.id;
+}
+
 void Forwarder::records_skipped() {
   for (const auto& [id, client] : clients_) client->trace.in_doubt_through = client->sequence;
   recall_waiters();

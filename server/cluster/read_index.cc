@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "server/cluster/cluster.h"
 #include "server/engine/node.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 
@@ -53,6 +54,7 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
     refused_ = true;
     return;
   }
+  if (!answer_.has_value()) answer_ = Answer{sent_us_, ack.index};
   std::erase_if(asking_, [&](Session* session) {
     std::optional<ReadWait>& wait = session->read_wait;
     // It does not wait for this any more.
@@ -73,13 +75,14 @@ void ReadIndex::end_turn() {
     return !waits;
   });
   const bool may_ask = started() && in_flight_ == 0 && !refused_ && !node_.cluster().leads();
-  if (asking_.empty() || !may_ask) return;
+  if ((asking_.empty() && !probe_due_) || !may_ask) return;
   PeerLink* link = node_.cluster().ready_link(node_.cluster().leader());
   if (link == nullptr) return;
   in_flight_ = round_++;
   asked_ = node_.cluster().leader();
   asked_term_ = node_.cluster().term();
   sent_us_ = node_.clock().monotonic_us();
+  probe_due_ = false;
   ++requests_;
   link->send(peer::ReadIndex{asked_term_, first_sequence_ + in_flight_});
 }
@@ -104,7 +107,24 @@ void ReadIndex::link_lost(NodeId peer) {
   open_.erase(peer);
 }
 
+void ReadIndex::update_current() {
+  const Cluster& cluster = node_.cluster();
+  const int64_t now_us = node_.clock().monotonic_us();
+  probe_due_ = node_.tracking().anyone() &&
+               now_us - sent_us_ >= int64_t{1000} * cluster.membership().heartbeat_ms;
+  if (node_.log().disk_full()) return;  // keys expire without a record
+  if (cluster.only_voter()) {
+    current_us_ = now_us;
+  } else if (cluster.leads()) {
+    current_us_ = std::max(current_us_, std::min(now_us, cluster.replica().reads_until_us()));
+  } else if (answer_.has_value() && answer_->index <= node_.log().applied().lsn) {
+    current_us_ = std::max(current_us_, answer_->asked_us);
+    answer_.reset();
+  }
+}
+
 void ReadIndex::tick() {
+  update_current();
   refused_ = false;
   const int64_t now_us = node_.clock().monotonic_us();
   const int64_t election_us = int64_t{1000} * node_.cluster().membership().election_timeout_ms;

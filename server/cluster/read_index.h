@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "server/cluster/peer_message.h"
@@ -39,6 +40,11 @@ class ReadIndex {
   // Requests sent since the start.
   uint64_t requests() const { return requests_; }
 
+  // --- Any node, for client-side caching.
+  // The keyspace has all that was committed before this time (monotonic). While clients track keys,
+  // a follower asks for an index once per heartbeat to learn it.
+  int64_t current_us() const { return current_us_; }
+
   // --- Leader.
   // Leadership at some time has been confirmed, or the commit has moved: answers the requests that
   // it can.
@@ -68,6 +74,7 @@ class ReadIndex {
   };
 
   storage::Lsn index() const;
+  void update_current();
   void answer(storage::NodeId follower, const Request& request, bool refused);
 
   Node& node_;
@@ -83,6 +90,14 @@ class ReadIndex {
   int64_t sent_us_ = 0;
   bool refused_ = false;  // asked again with the next tick, or when somebody else leads
   uint64_t requests_ = 0;
+  bool probe_due_ = false;  // a request is to be sent though no read waits
+  // The oldest answer that current_us_ does not reflect yet.
+  struct Answer {
+    int64_t asked_us = 0;
+    storage::Lsn index{0};
+  };
+  std::optional<Answer> answer_;
+  int64_t current_us_ = 0;
 
   // Leader: of each follower the newest request, until it is answered.
   std::map<storage::NodeId, Request> open_;

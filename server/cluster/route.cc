@@ -8,6 +8,7 @@
 #include "server/cluster/forwarding.h"
 #include "server/cluster/peer_link.h"
 #include "server/engine/command_traits.h"
+#include "server/engine/named_keys.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -73,28 +74,15 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
       !due(keyspace.next_with_expiring_field(database))) {
     return false;  // as nearly always
   }
-  const auto count = static_cast<int>(arguments.size());
-  const KeyRange& keys = command.keys;
-  const auto is_due = [&](int at) {
-    return due(keyspace.find(database, arguments[static_cast<size_t>(at)]));
-  };
   // KEYS and similar ones leave out expired keys, if the time is known. The patterns of SORT_RO may
   // name any key.
   const bool has_patterns = (command.flags & kMovableKeys) != 0;
   if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(node.cluster()))) return true;
-  const int last = std::min(keys.last < 0 ? count + keys.last : keys.last, count - 1);
-  for (int i = keys.first; i != 0 && i <= last; i += keys.step) {
-    if (is_due(i)) return true;
-  }
-  for (int i = count_keys(keys, arguments); i > 0; --i) {
-    if (is_due(keys.counted_by + i)) return true;
-  }
-  const auto streams =
-      keys.streams_from == 0 ? StreamArguments() : find_stream_arguments(arguments);
-  for (size_t i = 0; i < streams.keys; ++i) {
-    if (is_due(static_cast<int>(streams.first_key + i))) return true;
-  }
-  return false;
+  bool any_due = false;
+  for_each_key(command, arguments, [&](std::string_view key) {
+    any_due = any_due || due(keyspace.find(database, key));
+  });
+  return any_due;
 }
 
 bool meets_due_key(Node& node, const Session& session, const Command& command,

@@ -13,6 +13,7 @@
 #include "server/engine/persistence.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/shut_down.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 
@@ -89,6 +90,17 @@ void take_back(CommandContext& context, size_t reply_begin) {
   context.session.output.buffer().resize(reply_begin);
   if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
   context.reply.error(error);
+}
+
+// MONITOR shows a command after it ran, as in Redis: SELECT with its new database, EXEC after the
+// commands that it ran.
+[[gnu::noinline]] void show_to_observers(const CommandContext& context) {
+  Node& node = context.node;
+  if (node.monitors().anyone() && !node.waits().tries_again(context.session) &&
+      !(context.command.flags & (command_flag::kSkipMonitor | command_flag::kAdmin))) {
+    node.monitors().feed(context.session, context.arguments);
+  }
+  node.tracking().command_ran(context);
 }
 
 // A read, or a command that goes on waiting, may delete an expired key. That record does not name
@@ -269,12 +281,7 @@ void Dispatch::call(CommandContext& context) {
   if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
   node_.clock().command_ended(node_.host().monotonic_us());
-  // MONITOR shows a command after it ran, as in Redis: SELECT with its new database, EXEC after the
-  // commands that it ran.
-  if (node_.monitors().anyone() && !node_.waits().tries_again(session) &&
-      !(command.flags & (command_flag::kSkipMonitor | command_flag::kAdmin))) {
-    node_.monitors().feed(session, context.arguments);
-  }
+  if (node_.monitors().commands_observed()) show_to_observers(context);
 
   const int64_t duration_us = node_.clock().monotonic_us() - begin_us;
   const bool from_peer = session.peer != storage::NodeId{0};  // a message between nodes
@@ -429,6 +436,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
   } else {
     session.writer().error(error);
   }
+  node_.tracking().command_refused(session);
   if (counts) node_.statistics().count_error(session.output.unsealed());
   session.apply_reply_mode();
   node_.gates().seal_now(session);

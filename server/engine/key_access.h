@@ -132,6 +132,7 @@ class KeyAccess {
     basis_ = {};
   }
   void command_ended() { session_ = nullptr; }
+  const Session* session() const { return session_; }  // null between commands
   ReplyBasis& basis() { return basis_; }
   // Undoes the changes of the command or transaction, and drops its events. Returns its error.
   // REQUIRES: refused().

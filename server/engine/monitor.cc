@@ -15,11 +15,13 @@ namespace kvorum::server {
 void Monitors::add(Session& session) {
   session.monitor = true;
   sessions_[session.id] = &session;
+  observed_ = true;
 }
 
 void Monitors::remove(Session& session) {
   session.monitor = false;
   sessions_.erase(session.id);
+  observed_ = other_observer_ || anyone();
 }
 
 void Monitors::feed(const Session& session, resp::Arguments arguments) {

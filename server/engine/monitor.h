@@ -23,6 +23,12 @@ class Monitors {
   void remove(Session& session);  // RESET, disconnect; nothing if it is none
 
   bool anyone() const { return !sessions_.empty(); }
+  // Tracking has to see all commands, too. Dispatch makes one check for both.
+  void set_other_observer(bool present) {
+    other_observer_ = present;
+    observed_ = present || anyone();
+  }
+  bool commands_observed() const { return observed_; }
   // Shows the command to every monitor, passwords left out. The caller leaves out commands marked
   // kSkipMonitor or kAdmin.
   void feed(const Session& session, resp::Arguments arguments);
@@ -33,6 +39,7 @@ class Monitors {
   const RecordLog& log_;
   ReplyGates& gates_;
   absl::btree_map<uint64_t, Session*> sessions_;  // by id
+  bool other_observer_ = false, observed_ = false;
 };
 
 }  // namespace kvorum::server

@@ -8,6 +8,7 @@
 #include "server/engine/keyspace_events.h"
 #include "server/engine/persistence.h"
 #include "server/engine/shut_down.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 
@@ -51,6 +52,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                cluster_interface_->wait_elsewhere(session, std::move(wait), silent);
              }),
       monitors_(host, options.values(), log_, gates_),
+      tracking_(std::make_unique<Tracking>(*this)),
       slow_log_(options.values()),
       latency_(options.values()),
       spare_time_(host),
@@ -76,6 +78,7 @@ RecordLog::Events Node::log_events() {
       },
       [this](Position kept, const absl::Status& reason) { on_tail_lost(kept, reason); },
       [this](Lsn lsn, storage::Digest digest) { cluster_interface_->digest_reached(lsn, digest); },
+      [this](const storage::RecordView& record) { tracking_->applying(record); },
       [this](const storage::Effect& effect, uint64_t unix_ms, Position record) {
         notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
         publications_.publish(record);
@@ -108,6 +111,7 @@ void Node::disconnect(Session& session) {
   transactions_.discard(session);
   pubsub_.forget(session);
   monitors_.remove(session);
+  tracking_->disable(session);
   gates_.forget(session);
   waits_.forget(session);
   sessions_.erase(session.id);
@@ -151,6 +155,7 @@ void Node::open_gates() {
                   cluster_interface_->offers_cut_records());
   }
   if (gates_.any()) gates_.open(cluster_interface_->gate_view());
+  tracking_->broadcast();
   waits_.check();
   waits_.wake_all();
 }
@@ -184,6 +189,7 @@ void Node::leadership_lost() {
 void Node::replace_keyspace(std::unique_ptr<storage::Keyspace> keyspace) {
   persistence_->release_keyspace(keys_.replace(std::move(keyspace)));
   transactions_.touch_all();
+  tracking_->invalidate_all();
 }
 
 void Node::on_tail_lost(Position kept, const absl::Status& reason) {
@@ -228,7 +234,10 @@ void Node::refresh_clock() {
   keyspace().set_time(clock_.monotonic_seconds());
 }
 
-void Node::end_turn() { cluster_interface_->end_turn(); }
+void Node::end_turn() {
+  cluster_interface_->end_turn();
+  tracking_->broadcast();
+}
 
 bool Node::tick_wanted() const { return work_waits_ || cluster_interface_->tick_wanted(); }
 

@@ -41,6 +41,7 @@ class Cluster;
 class Forwarding;
 class Persistence;
 class ShutDown;
+class Tracking;
 
 // Parts that are built on the engine, and given to it at the start (whole_node.h).
 struct NodeParts {
@@ -128,6 +129,8 @@ class Node {
   WaitingSessions& waits() { return waits_; }
   const WaitingSessions& waits() const { return waits_; }
   Monitors& monitors() { return monitors_; }
+  Tracking& tracking() { return *tracking_; }
+  const Tracking& tracking() const { return *tracking_; }
   SlowLog& slow_log() { return slow_log_; }
   LatencyMonitor& latency() { return latency_; }
   ClientPause& client_pause() { return client_pause_; }
@@ -186,6 +189,7 @@ class Node {
   ClientPause client_pause_;
   WaitingSessions waits_;
   Monitors monitors_;
+  std::unique_ptr<Tracking> tracking_;
   SlowLog slow_log_;
   LatencyMonitor latency_;
   SpareTime spare_time_;

@@ -201,6 +201,10 @@ std::vector<Row> limits_rows() {
         "Bytes after which a reply that can repeat values (MGET, SRANDMEMBER, EXEC and others) "
         "becomes an error."},
        &Options::max_reply_bytes},
+      {{"limits", "tracking-table-max-keys", "", kInteger, true, false, 0, kNoLimit, "",
+        "Keys that this node remembers for client-side caching; beyond that some are invalidated. "
+        "0: no limit."},
+       &Options::tracking_table_max_keys},
   };
 }
 

@@ -68,6 +68,7 @@ struct Options {
   int64_t maxmemory_clients = 0;  // negative: percent of maxmemory
   uint64_t max_record_bytes = 1 << 30;
   uint64_t max_reply_bytes = 1 << 30;
+  int64_t tracking_table_max_keys = 1'000'000;  // 0: no limit
   // [log]
   std::string log_level = "info";
   std::string log_file;          // empty: standard output

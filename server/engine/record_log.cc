@@ -373,6 +373,7 @@ bool RecordLog::apply_some(size_t budget) {
 void RecordLog::apply_effects(const RecordView& record, storage::Inverse& inverse) {
   const storage::RecordHeader& header = record.header;
   if (header.source.stream != 0) events_.source_applied(header.source);
+  if (tell_records_) events_.applying_record(record);
   if (!tell_effects_ || header.lsn <= told_effects_) {
     keyspace_->apply_record(record.payload, header.stamp, inverse);
     return;

@@ -53,6 +53,9 @@ class RecordLog {
     std::function<void(storage::Position kept, const absl::Status& reason)> tail_lost;
     // A digest record was applied; the keyspace's digest with everything up to it.
     std::function<void(storage::Lsn lsn, storage::Digest digest)> digest_reached;
+    // If tell_records() has asked for it: a record of effects is about to be applied, other than by
+    // making it. Also one that was applied before, and undone.
+    std::function<void(const storage::RecordView& record)> applying_record;
     // At a follower, if tell_effects() has asked for it: the effect is about to be applied.
     // `record`: its record, if that is not committed yet. `unix_ms`: the time of day when that was
     // made.
@@ -79,6 +82,7 @@ class RecordLog {
   void set_keep_recent(bool keep) { keep_recent_ = keep; }
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
+  void tell_records(bool tell) { tell_records_ = tell; }
 
   // --- Leading.
   // Begins to lead: applies the whole log, keeping inverses, and adds the term's first record, a
@@ -239,7 +243,7 @@ class RecordLog {
   bool keep_recent_ = false;
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
   bool leading_ = false;
-  bool tell_effects_ = false;
+  bool tell_effects_ = false, tell_records_ = false;
   storage::Lsn told_effects_{0};  // newest record whose effects were told, or made here as leader
 
   bool open_ = false;

@@ -70,6 +70,11 @@ void ReplyGates::push(Session& session, std::string_view bytes, Position record)
   seal_until(session, record, OutputKind::kPush);
 }
 
+void ReplyGates::push_after_reply(Session& session, std::string_view bytes) {
+  if (&session != replying_) return push(session, bytes, Position());
+  deferred_pushes_.emplace_back(bytes, Position());
+}
+
 void ReplyGates::reply_ended(Session& session) {
   replying_ = nullptr;
   if (deferred_pushes_.empty()) return;

@@ -34,6 +34,9 @@ class ReplyGates {
   void seal_now(Session& session) { seal(session, std::nullopt, OutputKind::kRead); }
   // One whole message to a session that has not asked for it (pub/sub, MONITOR).
   void push(Session& session, std::string_view bytes, storage::Position record);
+  // The same without a gate, so that it is never dropped. If the session's command is running, it
+  // follows the reply, even if that has not begun.
+  void push_after_reply(Session& session, std::string_view bytes);
   // While a command writes its reply, pushes to its session wait for the end of that.
   void reply_begins(Session& session) { replying_ = &session; }
   void reply_ended(Session& session);

@@ -16,6 +16,7 @@ void Transactions::watch(Session& session, int database, std::string_view key) {
   if (std::find(watchers.begin(), watchers.end(), &session) != watchers.end()) return;
   watchers.push_back(&session);
   session.watched.push_back(std::move(watched));
+  effects_wanted_ = true;
 }
 
 void Transactions::unwatch(Session& session) {
@@ -29,6 +30,12 @@ void Transactions::unwatch(Session& session) {
   session.watched.clear();
   session.watch_touched = false;
   if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
+  effects_wanted_ = observer_ != nullptr || !watchers_.empty();
+}
+
+void Transactions::observe(Observer observer) {
+  observer_ = std::move(observer);
+  effects_wanted_ = observer_ != nullptr || !watchers_.empty();
 }
 
 void Transactions::discard(Session& session) {
@@ -67,6 +74,8 @@ void Transactions::touch_key(int database, std::string_view key) {
 }
 
 void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {
+  if (observer_ != nullptr) observer_(effect);
+  if (watchers_.empty()) return;
   // As in Redis, WATCH sees a stream's entries, not its groups and counters.
   if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream) {
     using enum storage::CollectionEvent;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,8 +34,11 @@ class Transactions {
   void touch_all();
   // Marks every session that watches a key the effect changes. Call before the effect is applied.
   void touch(const storage::Effect& effect, const storage::Keyspace& keyspace) {
-    if (!watchers_.empty()) touch_watched(effect, keyspace);
+    if (effects_wanted_) touch_watched(effect, keyspace);
   }
+  // touch() shows each effect to the observer, too; null: to nobody.
+  using Observer = std::function<void(const storage::Effect&)>;
+  void observe(Observer observer);
 
   // Between these two, roll_back() removes the marks that touch() has made since the first.
   void begin_attempt() { touched_in_attempt_.emplace(); }
@@ -51,6 +55,8 @@ class Transactions {
 
   absl::flat_hash_map<WatchedKey, std::vector<Session*>> watchers_;
   std::optional<std::vector<Session*>> touched_in_attempt_;
+  Observer observer_;
+  bool effects_wanted_ = false;  // by either of the two
 };
 
 }  // namespace kvorum::server

@@ -6,6 +6,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 namespace {
@@ -17,6 +18,11 @@ std::string flags_of(const Node& node, const Session& session) {
   if (session.subscribed()) flags += 'P';
   if (session.in_transaction) flags += 'x';
   if (node.waits().counts_as_blocked(session)) flags += 'b';
+  if (const TrackingSettings* tracking = node.tracking().settings_of(session)) {
+    flags += 't';
+    if (tracking->redirect_broken) flags += 'R';
+    if (tracking->broadcast) flags += 'B';
+  }
   if (session.watch_touched) flags += 'd';
   if (session.state() == SessionState::kClosing) flags += 'c';
   if (session.state() == SessionState::kClosed) flags += 'A';
@@ -54,6 +60,8 @@ std::string client_line(const Node& node, const Session& session) {
   const size_t free_bytes = session.query_buffer_free_bytes - session.argument_bytes;
   const std::string multi =
       session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
+  const TrackingSettings* tracking = node.tracking().settings_of(session);
+  const int64_t redirect = tracking == nullptr ? -1 : static_cast<int64_t>(tracking->redirect);
   return base::concat(
       "id=", session.id, " addr=", session.address, " laddr=", session.local_address,
       " fd=", session.file_descriptor, " name=", session.name,
@@ -67,7 +75,7 @@ std::string client_line(const Node& node, const Session& session) {
       " omem=", output_bytes, " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw",
       " cmd=",
       session.last_command == nullptr ? std::string_view("NULL") : session.last_command->name,
-      " user=default redir=-1 resp=", static_cast<int>(session.protocol),
+      " user=default redir=", redirect, " resp=", static_cast<int>(session.protocol),
       " lib-name=", session.library_name, " lib-ver=", session.library_version,
       own_fields(session));
 }

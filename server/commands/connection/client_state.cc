@@ -44,13 +44,6 @@ void unblock_forwarded(CommandContext& context, Session& other, bool with_error)
 
 }  // namespace
 
-// CLIENT CACHING YES|NO
-void client_caching_command(CommandContext& context) {
-  context.reply.error(
-      "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or "
-      "OPTOUT mode enabled");
-}
-
 // CLIENT CAPA capability [capability ...]
 void client_capa_command(CommandContext& context) {
   for (const std::string_view capability : context.arguments.subspan(2)) {
@@ -78,9 +71,6 @@ void client_getname_command(CommandContext& context) {
     context.reply.bulk(context.session.name);
   }
 }
-
-// CLIENT GETREDIR
-void client_getredir_command(CommandContext& context) { context.reply.integer(-1); }
 
 // CLIENT NO-EVICT ON|OFF
 void client_no_evict_command(CommandContext& context) {
@@ -188,29 +178,6 @@ void client_setname_command(CommandContext& context) {
   }
   context.session.name = name;
   context.reply.ok();
-}
-
-// CLIENT TRACKING ON|OFF …
-void client_tracking_command(CommandContext& context) {
-  const auto on = read_switch(context, context.arguments[2]);
-  if (!on) return;
-  if (*on) {
-    context.reply.error("ERR client-side caching (CLIENT TRACKING) is not supported");
-  } else {
-    context.reply.ok();
-  }
-}
-
-// CLIENT TRACKINGINFO
-void client_trackinginfo_command(CommandContext& context) {
-  context.reply.map(3);
-  context.reply.bulk("flags");
-  context.reply.set(1);
-  context.reply.bulk("off");
-  context.reply.bulk("redirect");
-  context.reply.integer(-1);
-  context.reply.bulk("prefixes");
-  context.reply.array(0);
 }
 
 // CLIENT UNBLOCK client-id [TIMEOUT|ERROR]

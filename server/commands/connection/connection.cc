@@ -10,6 +10,7 @@
 #include "server/engine/cluster_interface.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
+#include "server/engine/tracking.h"
 #include "server/engine/version.h"
 
 namespace kvorum::server {
@@ -176,6 +177,7 @@ void quit_command(CommandContext& context) {
 void reset_command(CommandContext& context) {
   Session& session = context.session;
   context.node.monitors().remove(session);
+  context.node.tracking().disable(session);
   context.node.transactions().discard(session);
   context.node.cluster_interface().unwatch(session);
   context.node.pubsub().forget(session);

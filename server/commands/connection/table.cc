@@ -11,7 +11,7 @@ using namespace command_flag;
 
 constexpr Command kClientSubcommands[] = {
     {"client|caching", 3, kNoScript | kLoading | kStale, kNoKeys, client_caching_command,
-     "connection", "6.0.0", "mode(YES|NO)", "Always refused: there is no client-side caching"},
+     "connection", "6.0.0", "mode(YES|NO)", "Say whether the keys of the next command are tracked"},
     {"client|capa", -3, kNoScript | kLoading | kStale, kNoKeys, client_capa_command, "connection",
      "8.1.0", "capability*", "Announce what this client understands"},
     {"client|consistency", 3, kNoScript | kLoading | kStale | kNoMulti, kNoKeys,
@@ -20,7 +20,7 @@ constexpr Command kClientSubcommands[] = {
     {"client|getname", 2, kNoScript | kLoading | kStale, kNoKeys, client_getname_command,
      "connection", "2.6.9", "", "This connection's name"},
     {"client|getredir", 2, kNoScript | kLoading | kStale, kNoKeys, client_getredir_command,
-     "connection", "6.0.0", "", "Always -1: there is no client-side caching"},
+     "connection", "6.0.0", "", "The connection that gets the invalidations of this one"},
     help_row("client|help", "connection", "5.0.0"),
     {"client|id", 2, kNoScript | kLoading | kStale, kNoKeys, client_id_command, "connection",
      "5.0.0", "", "This connection's number"},
@@ -65,9 +65,9 @@ constexpr Command kClientSubcommands[] = {
      "connection", "6.0.0",
      "status(ON|OFF) client-id<integer>=REDIRECT? prefix<string>=PREFIX?+ BCAST? OPTIN? OPTOUT? "
      "NOLOOP?",
-     "Takes OFF only: there is no client-side caching"},
+     "Be told when keys change that this client may have cached"},
     {"client|trackinginfo", 2, kNoScript | kLoading | kStale, kNoKeys, client_trackinginfo_command,
-     "connection", "6.2.0", "", "Shows that client-side caching is off"},
+     "connection", "6.2.0", "", "This connection's settings for client-side caching"},
     {"client|unblock", -3, kAdmin | kNoScript | kLoading | kStale, kNoKeys, client_unblock_command,
      "connection", "5.0.0", "client-id<integer> timeout_error(TIMEOUT|ERROR)?",
      "Wake a client that waits in a blocking command"},

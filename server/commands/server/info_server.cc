@@ -7,6 +7,7 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence.h"
 #include "server/engine/session.h"
+#include "server/engine/tracking.h"
 #include "server/engine/version.h"
 
 namespace kvorum::server {
@@ -97,7 +98,7 @@ void write_clients_section(Node& node, InfoLines& lines) {
   lines.add("client_recent_max_input_buffer", largest_input);
   lines.add("client_recent_max_output_buffer", largest_output);
   lines.add("blocked_clients", waiting);
-  lines.add("tracking_clients", 0);
+  lines.add("tracking_clients", node.tracking().clients());
   lines.add("clients_in_timeout_table", with_deadline);
 }
 

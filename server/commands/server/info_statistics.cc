@@ -10,6 +10,7 @@
 #include "server/engine/host.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 namespace {
@@ -69,9 +70,9 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("total_forks", 0);
   lines.add("migrate_cached_sockets", 0);
   lines.add("slave_expires_tracked_keys", 0);
-  lines.add("tracking_total_keys", 0);
-  lines.add("tracking_total_items", 0);
-  lines.add("tracking_total_prefixes", 0);
+  lines.add("tracking_total_keys", node.tracking().table().keys());
+  lines.add("tracking_total_items", node.tracking().table().items());
+  lines.add("tracking_total_prefixes", node.tracking().prefixes());
   lines.add("unexpected_error_replies", 0);
   lines.add("total_error_replies", statistics.error_replies);
   lines.add("dump_payload_sanitizations", 0);

@@ -30,6 +30,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   void wait_elsewhere(Session&, Blocked, bool) override {}
   void unblock_at_leader(Session&, bool) override {}
   void unwatch(Session&) override {}
+  uint64_t client_of(storage::RecordSource) override { return 0; }
   void fan_out(std::string_view, std::string_view, storage::Position) override {}
 
   size_t reachable_voters() const override { return 1; }

@@ -156,10 +156,6 @@ TEST_F(ClientCommands, UnblockEndsAWait) {
   EXPECT_EQ(run({"CLIENT", "UNBLOCK", id}), ":0\r\n");
 }
 
-TEST_F(ClientCommands, TrackingIsRefused) {
-  EXPECT_THAT(run({"CLIENT", "TRACKING", "ON"}), StartsWith("-ERR client-side caching"));
-}
-
 TEST_F(ClientCommands, PauseAllHoldsEveryCommand) {
   EXPECT_EQ(run({"CLIENT", "PAUSE", "1000"}), "+OK\r\n");
   Session& session = connect();
