@@ -55,6 +55,8 @@ enum class Fault : uint8_t {
   kMemberRemoved,
   kLeaderRemoved,
   kMemberAddedAgain,
+  kCachedKeyDropped,
+  kCacheEmptied,
   kOrphanMerged,
   kOrphansJudged,  // a file of them
   kOtherBuild,     // a node is stopped and comes back as an older or a newer build
@@ -112,6 +114,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "member removed",
     "leader removed",
     "removed member added again",
+    "cached key invalidated",
+    "whole cache invalidated",
     "orphan merged",
     "orphans judged",
     "other build",

@@ -111,6 +111,7 @@ Parameters Parameters::draw(uint64_t seed) {
   p.lonely_leaders = p.nodes > 3 && random.one_in(2);
   draw_small_disk(p, random);
   draw_outages(p, random);
+  p.caching_client = p.nodes > 1 && random.one_in(2);
   draw_collections(p);
   return p;
 }

@@ -58,6 +58,7 @@ struct Parameters {
   int64_t client_timeout_us = 4'000'000;
   bool own_quorums = true;       // CLIENT QUORUM
   bool own_levels = true;        // CLIENT CONSISTENCY, CLIENT TOKEN
+  bool caching_client = false;   // caching_client.h
   bool other_databases = false;  // other_databases.h
   // The kinds of keys that they use besides strings. Few, so that their commands meet.
   std::vector<const KindModel*> collections;

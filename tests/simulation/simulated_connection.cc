@@ -119,6 +119,7 @@ void SimulatedConnection::show_replies(std::string_view bytes) {
   leaving_.feed(bytes);
   resp::Reply reply;
   while (leaving_.next(reply) == resp::ReplyReader::Result::kReply) {
+    if (reply.type == resp::Reply::Type::kPush) continue;
     if (facts_.empty()) {
       world_.fail("node ", machine_.id(), " sends more replies than it has had commands");
       return;

@@ -53,6 +53,7 @@ void Simulation::start_nodes() {
 }
 
 void Simulation::start_clients() {
+  if (world_.parameters.caching_client) caching_client_.connect();
   for (const auto& client : clients_) {
     world_.queue.after(world_.random.between(0, 1'000'000), [&client] { client->start(); });
   }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "tests/simulation/caching_client.h"
 #include "tests/simulation/nemesis.h"
 #include "tests/simulation/node_observer.h"
 #include "tests/simulation/simulated_client.h"
@@ -97,6 +98,7 @@ class Simulation final : public Observer {
   ClientRecords records_;
   std::vector<std::unique_ptr<SimulatedClient>> clients_;
   std::vector<std::unique_ptr<SimulatedClient>> probes_;
+  CachingClient caching_client_{world_, observer_.logs().model()};
   std::vector<LeavingReply> leaving_;
   std::set<std::pair<Endpoint, std::string>> judged_files_;
   int64_t second_ = 0;
