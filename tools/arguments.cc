@@ -112,7 +112,7 @@ const std::string_view kHelp =
     "         as dump.rdb, for a server alone or to found a cluster. It says how many keys of\n"
     "         which kind there are and how many have expired, which are left out; with\n"
     "         --keep-expired they stay for good. If there is anything that kvorum does not have\n"
-    "         (values of modules, arrays, functions), nothing is imported; with\n"
+    "         (values of modules, arrays), nothing is imported; with\n"
     "         --skip-unsupported everything else is. --dry-run only reads and counts.\n"
     "\n"
     "--json   prints JSON: one object, with verify one for each path, with dump many; each on its\n"

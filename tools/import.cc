@@ -9,7 +9,9 @@
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/script_keys.h"
 #include "storage/log/identity.h"
+#include "storage/values/collection.h"
 #include "storage/values/placement.h"
 #include "tools/json.h"
 #include "tools/point.h"
@@ -44,6 +46,7 @@ class Import {
 
  private:
   absl::Status add(storage::RdbKey& key);
+  absl::Status add_library(std::string_view code);
   bool has_expired(storage::ExpiryMs expiry_ms) const {
     return expiry_ms != 0 && static_cast<uint64_t>(expiry_ms) <= options_.now_ms;
   }
@@ -71,10 +74,38 @@ absl::Status Import::read() {
     const auto more = (*reader)->next(kMaxValueBytes, key);
     report_.facts = (*reader)->facts();
     if (!more.ok()) return more.status();
-    if (!*more) return check_all_supported();
+    if (!*more) break;
     if (absl::Status status = add(key); !status.ok()) return status;
     progress_.reach((*reader)->offset());
   }
+  for (const std::string& code : (*reader)->libraries()) {
+    if (absl::Status status = add_library(code); !status.ok()) return status;
+  }
+  return check_all_supported();
+}
+
+// Redis has loaded the code, so its first line is valid: #!lua name=mine, perhaps with quotes.
+absl::Status Import::add_library(std::string_view code) {
+  constexpr std::string_view kOption = "name=";
+  const std::string_view line = code.substr(0, code.find('\n'));
+  const size_t at = base::lower(line).find(kOption);
+  std::string name(at == std::string::npos ? "" : line.substr(at + kOption.size()));
+  std::erase_if(name, [](char c) { return c == '"' || c == '\'' || c <= ' '; });
+  if (name.empty())
+    return absl::DataLossError(base::concat(options_.file, ": has a library without a name"));
+  ++report_.libraries;
+  std::string change;
+  storage::begin_put(change);
+  storage::append_row({.name = name, .value = code}, storage::RowTail::kValue, change);
+  storage::Inverse inverse;
+  keyspace_.apply({.kind = storage::EffectKind::kChange,
+                   .database = storage::kSystemDatabase,
+                   .type = storage::ValueType::kHash,
+                   .raw = true,
+                   .key = storage::kFunctionsKey,
+                   .value = change},
+                  stamp_, inverse);
+  return absl::OkStatus();
 }
 
 absl::Status Import::add(storage::RdbKey& key) {
@@ -142,11 +173,11 @@ void Import::note_unsupported(const std::string& what, const storage::RdbKey& ke
 
 absl::Status Import::check_all_supported() const {
   const uint64_t keys = report_.unsupported_keys();
-  const uint64_t functions = report_.facts.functions;
+  const uint64_t functions = report_.facts.old_functions;
   if (options_.skip_unsupported || keys + functions == 0) return absl::OkStatus();
   std::string what = keys == 0 ? "" : base::concat(keys, " keys");
   if (functions > 0) {
-    what += base::concat(what.empty() ? "" : " and ", functions, " libraries of functions");
+    what += base::concat(what.empty() ? "" : " and ", functions, " libraries in an old format");
   }
   return absl::FailedPreconditionError(base::concat(options_.file, ": not supported: ", what,
                                                     "; --skip-unsupported imports the rest"));
@@ -199,6 +230,7 @@ std::string ImportReport::text() const {
   for (size_t i = 0; i < types.size(); ++i) {
     if (types[i] > 0) text += base::concat("\n  ", kTypeNames[i], ": ", types[i]);
   }
+  if (libraries > 0) text += base::concat("\nlibraries of functions: ", libraries);
   if (expired_fields > 0) text += base::concat("\nleft out: expired hash fields: ", expired_fields);
   if (kept_expired_fields > 0) {
     text += base::concat("\nkept: expired hash fields: ", kept_expired_fields);
@@ -207,8 +239,8 @@ std::string ImportReport::text() const {
     text += base::concat("\nnot supported: ", what, ": ", found.keys, " keys, the first is ",
                          found.first);
   }
-  if (facts.functions > 0) {
-    text += base::concat("\nnot supported: functions: ", facts.functions, " libraries");
+  if (facts.old_functions > 0) {
+    text += base::concat("\nnot supported: old format: ", facts.old_functions, " libraries");
   }
   if (facts.module_parts > 0) {
     text +=
@@ -247,7 +279,8 @@ std::string ImportReport::json(const absl::Status& status) const {
                        .text("first", found.first)
                        .str());
   }
-  object.json("unsupported", json_list(list)).number("functions", facts.functions);
+  object.json("unsupported", json_list(list)).number("functions", libraries);
+  object.number("old_functions", facts.old_functions);
   object.number("module_parts", facts.module_parts).number("bytes", snapshot_bytes);
   if (!status.ok()) object.text("error", base::view(status.message()));
   return object.str();

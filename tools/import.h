@@ -47,6 +47,7 @@ struct ImportReport {
   std::map<uint64_t, Database> databases;
   std::array<uint64_t, 6> types{};                 // by storage::ValueType
   std::map<std::string, Unsupported> unsupported;  // "an array"
+  uint64_t libraries = 0;                          // of functions
   uint64_t snapshot_bytes = 0;                     // 0: nothing was written
 
   [[nodiscard]] uint64_t keys() const;

@@ -108,7 +108,22 @@ def migrate(player: Player) -> Optional[str]:
     return moved or asked
 
 
+def libraries(player: Player) -> Optional[str]:
+    player.start(2)
+    reference, subject = (side.connection("a") for side in player.sides)
+    code = "#!lua name=l\nredis.register_function('f', function() return 7 end)" + " " * 100
+    reference.command("FUNCTION", "LOAD", "REPLACE", code)
+    for source, target in ((reference, subject), (subject, reference)):
+        target.command("FUNCTION", "RESTORE", source.command("FUNCTION", "DUMP").body, "FLUSH")
+        source.command("FUNCTION", "FLUSH")
+        if (reply := target.command("FCALL", "f", 0)).body != b"7":
+            return f"FCALL: {reply.show()}"
+    reference.command("FUNCTION", "FLUSH")
+    return None
+
+
 def run(report: Report, player: Player) -> None:
     for name in NAMES:
         report.run(f"differential/exchange/{name}", lambda name=name: there_and_back(player, name))
     report.run("differential/exchange/migrate", lambda: migrate(player))
+    report.run("differential/exchange/libraries", lambda: libraries(player))

@@ -18,6 +18,7 @@ from harness.servers import Endpoint, ServerFailure, StartedServer
 SAVED = Path(__file__).with_name("saved")  # by other versions, see `record` there
 LIVES_MS = 1_000_000
 EXPIRES_AFTER_S = 1.0  # the file is saved before that, and read later
+LIBRARY = "#!lua name='Mine'\nredis.register_function('seven', function() return 7 end)"
 
 
 def save_file(connection: Connection) -> Path:
@@ -38,7 +39,9 @@ def save(reference: Endpoint) -> Path:
     connection.command("SELECT", 0)
     connection.command("SET", "expires", "later", "PX", LIVES_MS)
     connection.command("SET", "expired", "x", "PX", int(EXPIRES_AFTER_S * 1000))
+    connection.command("FUNCTION", "LOAD", "REPLACE", LIBRARY)
     file = save_file(connection)
+    connection.command("FUNCTION", "FLUSH")
     connection.close()
     time.sleep(EXPIRES_AFTER_S)
     return file
@@ -51,6 +54,10 @@ def compare(reference: Endpoint, subject: Endpoint) -> Optional[str]:
         return f"PTTL: {left_ms}"
     if ours.command("DBSIZE").body != b"1":
         return "the expired key is there"
+    if ours.command("FCALL", "seven", 0).body != b"7":
+        return "the function is not there"
+    if ours.command("FUNCTION", "DELETE", "Mine").body != b"OK":
+        return "the library has another name"
     ours.command("SELECT", 1)
     theirs.command("SELECT", 1)
     for name in NAMES:

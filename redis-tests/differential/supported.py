@@ -40,6 +40,7 @@ BITMAPS = "bitcount bitfield bitfield_ro bitop bitpos getbit setbit"
 HYPERLOGLOGS = "pfadd pfcount pfdebug pfmerge pfselftest"
 CONNECTION = "auth hello ping echo select quit reset"
 TRANSACTIONS = "multi exec discard watch unwatch"
+SCRIPTING = "eval eval_ro evalsha evalsha_ro fcall fcall_ro"
 PUBLISH = "subscribe psubscribe unsubscribe punsubscribe publish"
 SERVER = (
     "swapdb flushdb flushall dbsize info time lastsave save bgsave shutdown monitor role replicaof"
@@ -56,13 +57,15 @@ CONTAINERS = {
     "latency": "history latest reset doctor",
     "memory": "usage",
     "module": "list",
+    "script": "debug exists flush kill load",
+    "function": "delete dump flush kill list load restore stats",
     "xgroup": "create createconsumer delconsumer destroy setid",
     "xinfo": "consumers groups stream",
 }
 
 PLAIN_COMMANDS = " ".join(
     (STRINGS, HASHES, LISTS, SETS, SORTED_SETS, GEO, BITMAPS, HYPERLOGLOGS, GENERIC, CONNECTION)
-    + (STREAMS, TRANSACTIONS, PUBLISH, SERVER)
+    + (STREAMS, TRANSACTIONS, SCRIPTING, PUBLISH, SERVER)
 ).split()
 SUBCOMMANDS = [
     (container, name) for container, names in CONTAINERS.items() for name in names.split()

@@ -3,6 +3,7 @@ except where memory or the time of single commands is measured."""
 
 import contextlib
 import csv
+import hashlib
 import subprocess
 
 from cluster_sections import running
@@ -86,6 +87,17 @@ def default_tests(bench):
                                  1.0 if elements >= 300 else goal, command=command,
                                  pipeline=pipeline, requests=requests, slice_ms=0)[0])
     return rows
+
+
+def scripts(bench):
+    script = "redis.call('incr', KEYS[1]) return redis.call('pexpire', KEYS[1], ARGV[1])"
+    command = f"EVALSHA {hashlib.sha1(script.encode()).hexdigest()} 1 limit:__rand_int__ 600000"
+    with bench.running("always") as servers:
+        for server in servers:
+            with contextlib.closing(server.client()) as client:
+                client.command("SCRIPT", "LOAD", script)
+        return [rate(bench, servers, "scripts", "EVALSHA with two calls", goal, command=command,
+                     pipeline=pipeline, slice_ms=100)[0] for pipeline, goal in RATE_GOALS.items()]
 
 
 def collection_rows(bench, servers, command, size):

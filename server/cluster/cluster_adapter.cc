@@ -18,6 +18,8 @@
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/node.h"
+#include "server/engine/request_ids.h"
+#include "server/engine/script_interface.h"
 #include "server/engine/tracking.h"
 
 namespace kvorum::server {
@@ -60,6 +62,9 @@ class ClusterAdapter final : public ClusterInterface {
     return base::concat("MEMBER UPGRADE is held back by ", members);
   }
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
+  bool needs_leader(int database, const Command& command, resp::Arguments arguments) override {
+    return read_needs_leader(node_, database, command, arguments);
+  }
   void wait_elsewhere(Session& session, Blocked wait, bool silent) override {
     forwarding_.wait_elsewhere(session, std::move(wait), silent);
   }
@@ -204,12 +209,17 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
             base::concat("ERR '", queued.command->name,
                          "' is not allowed in a transaction that goes to the leader")};
   }
-  const bool acts = has_flag(session, command, command_flag::kPubSub) ||
-                    any_queued_has(session, command_flag::kAdmin);
+  const Command& inner = without_request_id(node_, session, {command, arguments}).command;
+  if (has_flag(session, inner, command_flag::kFlushesScripts)) node_.scripts().flush_forwarded();
+  // A function that only reads here may have been replaced at the leader by one that writes.
+  const bool acts =
+      has_flag(session, command, command_flag::kPubSub | command_flag::kScriptByName) ||
+      any_queued_has(session, command_flag::kAdmin);
   Forwarder::Traits traits{.command = &command,
                            .at_most_once = writes(session, command) || acts,
                            .unlogged = acts_beside_keys(session, command),
                            .watches = (command.flags & command_flag::kWatches) != 0,
+                           .names_scripts = has_flag(session, inner, command_flag::kScriptBySha),
                            .silent = session.must_drop_reply()};
   forwarder.find_timeout(session, command, arguments, traits);
   forwarder.take(session, arguments, traits);

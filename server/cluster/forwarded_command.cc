@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/command.h"
+#include "server/engine/command_traits.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
 
@@ -25,6 +26,7 @@ void queue(Node& node, Session& session, const peer::Forward& forward) {
   for (const std::vector<std::string>& arguments : forward.commands) {
     const Command* command = command_of(node, arguments);
     if (command == nullptr || command->handler == nullptr ||
+        !arity_fits(*command, arguments.size()) ||
         (session.remote != nullptr && needs_own_connection(*command))) {  // from an older build
       session.transaction_broken = true;
       continue;

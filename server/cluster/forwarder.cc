@@ -145,6 +145,7 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
   Traits traits{.at_most_once = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
                 .timeout = TimeoutForm::kMilliseconds,
                 .timeout_index = arguments.size() - 1,
+                .names_scripts = on_keys && (wait.command->flags & command_flag::kScriptBySha) != 0,
                 .silent = silent};
   if (on_keys) find_timeout(session, *wait.command, arguments, traits);
   client.items.push_front(make_item(std::move(forward), traits));
@@ -245,6 +246,7 @@ bool Forwarder::begin_stream(Client& client) {
   client.leader = leader;
   client.term = node_.cluster().term();
   client.sequence = 0;
+  client.scripts = {};
   client.closed = false;
   client.give_up_us = kNever;
   // A command is executed in its term or not at all.
@@ -283,6 +285,7 @@ void Forwarder::send_waiting(Client& client) {
       if (client.sent == 0) close_stream(client);  // ends its WATCH
       continue;
     }
+    if (item.traits.names_scripts) client.scripts.add_bodies(node_, forward);
     const bool oldest = &item == &client.items.front();
     if (oldest) shorten_wait(item);
     forward.waited_us =

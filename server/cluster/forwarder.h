@@ -24,6 +24,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "resp/parser.h"
 #include "server/cluster/peer_message.h"
+#include "server/cluster/sent_scripts.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/session.h"
 #include "server/engine/tracking.h"
@@ -53,7 +54,8 @@ class Forwarder {
     TimeoutForm timeout = TimeoutForm::kNone;  // of one that waits: it runs from the start
     size_t timeout_index = 0;                  // which argument says how long
     bool watches = false;
-    bool silent = false;  // CLIENT REPLY: its reply is dropped
+    bool names_scripts = false;  // by their SHA-1
+    bool silent = false;         // CLIENT REPLY: its reply is dropped
   };
   // Sets `timeout` and `timeout_index`.
   void find_timeout(const Session& session, const Command& command, resp::Arguments arguments,
@@ -152,6 +154,7 @@ class Forwarder {
     bool scheduled = false;
     bool input_ended = false;
     Trace trace;
+    SentScripts scripts;  // in this stream
   };
 
   Client& client_of(Session& session);

@@ -63,17 +63,20 @@ bool may_be_due(Node& node, const storage::Entry& entry) {
          (node.keys().anything_due(entry) || !knows_time(node.cluster()));
 }
 
+inline bool any_due(Node& node, int database) {
+  const storage::Entry* key = node.keyspace().next_to_expire(database);
+  const storage::Entry* hash = node.keyspace().next_with_expiring_field(database);
+  return (key != nullptr && may_be_due(node, *key)) || (hash != nullptr && may_be_due(node, *hash));
+}
+
 // Whether the command names such a key, and the key is here.
 template <class Arguments>
 bool names_due_key(Node& node, int database, const Command& command, const Arguments& arguments) {
+  if (!any_due(node, database)) return false;  // as nearly always
   const storage::Keyspace& keyspace = node.keyspace();
   const auto due = [&](const storage::Entry* entry) {
     return entry != nullptr && may_be_due(node, *entry);
   };
-  if (!due(keyspace.next_to_expire(database)) &&
-      !due(keyspace.next_with_expiring_field(database))) {
-    return false;  // as nearly always
-  }
   // KEYS and similar ones leave out expired keys, if the time is known. The patterns of SORT_RO may
   // name any key.
   const bool has_patterns = (command.flags & kMovableKeys) != 0;
@@ -89,6 +92,12 @@ bool meets_due_key(Node& node, const Session& session, const Command& command,
                    resp::Arguments arguments) {
   int database = session.database;
   if (!(command.flags & kExec)) return names_due_key(node, database, command, arguments);
+  // A script may read any key, and a transaction cannot move to the leader once it has begun.
+  if (any_queued_has(session, kScript)) {
+    for (int each = 0; each < storage::kDatabaseCount; ++each) {
+      if (any_due(node, each)) return true;
+    }
+  }
   for (const QueuedCommand& queued : session.queued) {
     if (queued.command->flags & kSelects) {
       // After a SELECT that fails, the transaction goes on in the database that it was in.
@@ -162,6 +171,12 @@ bool leader_is_older(Node& node) {
 
 }  // namespace
 
+bool read_needs_leader(Node& node, int database, const Command& command,
+                       resp::Arguments arguments) {
+  return names_due_key(node, database, command, arguments) &&
+         route_of_due_key(node) != Route::kHere;
+}
+
 Route route_of(Node& node, Session& session, const Command& command, resp::Arguments arguments) {
   const Cluster& cluster = node.cluster();
   const Route here = session.forwarded == 0 ? Route::kHere : Route::kLater;
@@ -173,7 +188,8 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
     return route_of_read(node, session, has_keys(command), command, arguments);
   }
   const bool writing = writes(session, command);
-  if (writing && !changes_membership(command)) {  // MEMBER may be sent to any node
+  // MEMBER and SCRIPT may be sent to any node.
+  if (writing && !changes_membership(command) && !(command.flags & kOfScripts)) {
     const std::string& mode = node.options().values().follower_writes;
     if (mode == "readonly") return here == Route::kHere ? Route::kReadOnly : here;
     const bool understood =

@@ -26,4 +26,7 @@ enum class Route : uint8_t {
 // Of a command that this node would not refuse by itself. REQUIRES: node.cluster().started().
 Route route_of(Node& node, Session& session, const Command& command, resp::Arguments arguments);
 
+// See ClusterInterface::needs_leader.
+bool read_needs_leader(Node& node, int database, const Command& command, resp::Arguments arguments);
+
 }  // namespace kvorum::server

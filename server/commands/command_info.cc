@@ -51,6 +51,13 @@ std::string_view category_of_group(std::string_view group) {
   return group == "pubsub" ? "" : group;
 }
 
+// The commands of scripts are routed as reads or writes, though Redis does not call them so.
+uint64_t shown_flags(const Command& command) {
+  using namespace command_flag;
+  if (command.flags & kOfScripts) return command.flags & ~(kWrite | kReadOnly);
+  return command.flags & kScript ? command.flags & ~kWrite : command.flags;
+}
+
 void write_flags(resp::ReplyWriter& reply, uint64_t flags) {
   reply.set(static_cast<size_t>(
       std::count_if(std::begin(kFlagNames), std::end(kFlagNames),
@@ -123,8 +130,9 @@ bool has_category(const Command& command, std::string_view category) {
     return false;
   }
   if (wanted == "slow") return (command.flags & command_flag::kFast) == 0;
+  if (command.flags & command_flag::kScript) return wanted == "scripting";
   for (const auto& [flag, name] : kFlagCategories) {
-    if ((command.flags & flag) != 0 && name == wanted) return true;
+    if ((shown_flags(command) & flag) != 0 && name == wanted) return true;
   }
   const auto own = base::split(command.own_categories, " ");
   if (!own.empty()) return std::find(own.begin(), own.end(), wanted) != own.end();
@@ -176,7 +184,7 @@ void write_command_info(resp::ReplyWriter& reply, const Command& command) {
   reply.array(10);
   reply.bulk(command.name);
   reply.integer(command.arity);
-  write_flags(reply, command.flags);
+  write_flags(reply, shown_flags(command));
   reply.integer(command.keys.first);
   reply.integer(command.keys.last);
   reply.integer(command.keys.step);

@@ -1,9 +1,12 @@
 #include "server/commands/whole_node.h"
 
 #include "server/cluster/cluster_adapter.h"
+#include "server/commands/scripting/scripts.h"
 
 namespace kvorum::server {
 
-NodeParts whole_node() { return {.make_cluster = make_cluster, .find_command = find_command}; }
+NodeParts whole_node() {
+  return {.make_cluster = make_cluster, .find_command = find_command, .make_scripts = make_scripts};
+}
 
 }  // namespace kvorum::server

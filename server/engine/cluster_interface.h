@@ -70,6 +70,9 @@ class ClusterInterface {
   // REQUIRES: it has started; this node is not the leader, or the leader has not answered all
   // commands of the session yet.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
+  // For a read inside a script at a follower: true if it names a key that may have expired, so that
+  // only the leader can answer.
+  virtual bool needs_leader(int database, const Command& command, resp::Arguments arguments) = 0;
   // The session's command waited for something that only the new leader can tell: sends it there.
   // `silent`: its reply is dropped.
   virtual void wait_elsewhere(Session& session, Blocked wait, bool silent) = 0;

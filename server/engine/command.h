@@ -65,6 +65,11 @@ inline constexpr uint64_t kRaisesVersion = 1ul << 29;      // raises the cluster
 inline constexpr uint64_t kFromPeers = 1ul << 30;          // what nodes tell each other
 inline constexpr uint64_t kNeedsVersion5 = 1ul << 31;      // streams, hash fields that expire
 inline constexpr uint64_t kNeedsVersion6 = 1ul << 32;      // changes the system database
+inline constexpr uint64_t kScript = 1ul << 33;             // runs a script or a function
+inline constexpr uint64_t kScriptBySha = 1ul << 34;        // names it by its SHA-1
+inline constexpr uint64_t kScriptByName = 1ul << 35;       // it is a function
+inline constexpr uint64_t kOfScripts = 1ul << 36;          // in Redis neither read nor write
+inline constexpr uint64_t kFlushesScripts = 1ul << 37;     // empties every node's cache
 inline constexpr uint64_t kGivesRequestId = 1ull << 39;    // ONCE
 }  // namespace command_flag
 
@@ -137,6 +142,7 @@ std::span<const Command> generic_commands();
 std::span<const Command> transaction_commands();
 std::span<const Command> connection_commands();
 std::span<const Command> pubsub_commands();
+std::span<const Command> scripting_commands();
 std::span<const Command> server_commands();
 
 // Case-insensitive; null if unknown.

@@ -11,6 +11,11 @@
 
 namespace kvorum::server {
 
+// `count` includes the command's name.
+inline bool arity_fits(const Command& command, size_t count) {
+  return command.arity >= 0 ? count == static_cast<size_t>(command.arity)
+                            : count >= static_cast<size_t>(-command.arity);
+}
 // EXEC, DISCARD and the others that MULTI does not queue.
 bool runs_inside_multi(const Command& command);
 // True if any command that MULTI has queued has the flag.

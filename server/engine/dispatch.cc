@@ -25,16 +25,12 @@ namespace {
 constexpr std::string_view kDiskFull =
     "MISCONF Errors writing to the WAL: No space left on device. Writes are refused until there is "
     "room.";
+constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
 constexpr std::string_view kNoMember =
     "CLUSTERDOWN This node is no member of the cluster any more: ask another one";
 constexpr std::string_view kExpiredUnlogged =
     "TRYAGAIN An expired key was met, the disk is full, and leadership is being handed over. Ask "
     "again.";
-
-bool arity_fits(const Command& command, size_t count) {
-  return command.arity >= 0 ? count == static_cast<size_t>(command.arity)
-                            : count >= static_cast<size_t>(-command.arity);
-}
 
 // The part of a client's text that Redis quotes in errors: 128 bytes, and nothing after a zero
 // byte.
@@ -124,7 +120,13 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   session.last_interaction_us = node_.clock().monotonic_us();
   std::string error;
   const Command* command = resolve(session, arguments, error);
-  if (error.empty()) find_refusal(session, *command, arguments, error);
+  if (error.empty()) {
+    if (command->flags &
+        (command_flag::kScript | command_flag::kExec | command_flag::kGivesRequestId)) {
+      command = &prepare_scripts(session, *command, arguments);
+    }
+    find_refusal(session, *command, arguments, error);
+  }
   if (!error.empty()) {
     if (session.forwarded != 0) return come_again(session);  // replies keep their order
     // A client library keeps a connection that answers, even if all answers are errors.
@@ -339,10 +341,10 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
   const bool writing = writes(session, command);
   if (leads && options.maxmemory != 0 && node_.used_bytes() > options.maxmemory &&
       needs_memory(node_, session, {command, arguments})) {
-    error = "OOM command not allowed when used memory > 'maxmemory'.";
-  } else if (leads && node_.log().disk_full() && writing &&
+    error = kOutOfMemory;
+  } else if (leads && node_.log().disk_full() && writing && !(command.flags & kScript) &&
              !is_retry(node_, session, {command, arguments})) {
-    error = kDiskFull;
+    error = kDiskFull;  // a script may turn out to only read: it asks write_refusal() itself
   } else if (session.protocol == resp::Protocol::kResp2 && session.subscribed() &&
              !(command.flags & kWhileSubscribed)) {
     error = base::concat(
@@ -361,9 +363,15 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
     error = base::concat("ERR '", command.name, "' needs version ",
                          needed_version(session, command), " of the cluster, which has ",
                          cluster.version, ": ", node_.cluster_interface().how_to_upgrade());
-  } else if (leads && writing && !changes_membership(command) && lacks_voters(session)) {
-    error = "NOREPLICAS Not enough good replicas to write.";
+  } else if (leads && writing && !changes_membership(command) && lacks_voters(session) &&
+             !(command.flags & kScript)) {
+    error = kNoReplicas;
   }
+}
+
+std::string_view Dispatch::write_refusal(const Session& session) const {
+  if (node_.log().disk_full()) return kDiskFull;
+  return lacks_voters(session) ? kNoReplicas : std::string_view();
 }
 
 bool Dispatch::must_come_again(const Session& session, const Command& command,
@@ -390,7 +398,8 @@ bool Dispatch::must_come_again(const Session& session, const Command& command,
     return has_flag(session, command, kReadOnly) && !node_.cluster_interface().lease_covers(now_us);
   }
   if (!changes) return false;
-  if (cluster.transferring || stopping || pause == ClientPause::Mode::kWrite) return true;
+  if (cluster.transferring || stopping) return true;
+  if (pause == ClientPause::Mode::kWrite && !(command.flags & kOfScripts)) return true;
   if (!leads) return false;
   uint64_t bytes = command.flags & kExec ? session.queued_bytes : 0;
   for (const std::string_view argument : arguments) bytes += argument.size();
@@ -492,7 +501,7 @@ void Dispatch::count_call(Session& session, const Command& command, int64_t dura
                                    : node_.statistics().commands[&command];
   const bool failed = reply.starts_with('-');
   figures.count_call(duration_us, failed);
-  if (failed) node_.statistics().count_error(reply);
+  if (failed && !std::exchange(session.error_counted, false)) node_.statistics().count_error(reply);
   if (session.peer == storage::NodeId{0}) ++node_.statistics().commands_processed;
 }
 
@@ -503,7 +512,9 @@ replication::WriteQuorum Dispatch::write_quorum_of(const Session& session) const
 }
 
 bool Dispatch::lacks_voters(const Session& session) const {
-  const size_t needed = write_quorum_of(session).needed(node_.cluster_status().voters);
+  const size_t needed =
+      std::max(write_quorum_of(session).needed(node_.cluster_status().voters),
+               static_cast<size_t>(node_.options().values().min_replicas_to_write) + 1);
   return needed > 1 && needed > node_.cluster_interface().reachable_voters();
 }
 

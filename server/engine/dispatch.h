@@ -16,6 +16,9 @@
 
 namespace kvorum::server {
 
+inline constexpr std::string_view kOutOfMemory =
+    "OOM command not allowed when used memory > 'maxmemory'.";
+
 enum class Execution : uint8_t {
   kDone,       // reply written, or none due
   kComeAgain,  // not executed: call again with the same command once the session is ready
@@ -46,7 +49,19 @@ class Dispatch {
   // The same for those whose time is over: they answer that, or what there is at the last moment.
   void end_expired_waits();
 
+  // --- For scripts.
+  // Like execute(), for other clients while a script runs (Host::serve_while_busy): most commands
+  // get -BUSY. kComeAgain: it has to wait for the end of the script; the session stays open.
+  Execution execute_while_busy(Session& session, resp::Arguments arguments);
+  // Why the session may not write now, memory aside; empty: it may. REQUIRES: this node leads.
+  std::string_view write_refusal(const Session& session) const;
+
  private:
+  // For a script, EXEC or ONCE. A script with the flag no-writes gets the row of the command's _RO
+  // form, and so is routed, paused and gated as a read.
+  const Command& prepare_scripts(Session& session, const Command& command,
+                                 resp::Arguments arguments) const;
+  const Command& row_of_script(const Command& command, std::string_view script) const;
   Execution execute_now(Session& session, resp::Arguments arguments);
   // Sets `error` if the command must not run, and leaves it empty otherwise.
   void find_refusal(const Session& session, const Command& command, resp::Arguments arguments,

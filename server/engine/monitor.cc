@@ -28,7 +28,9 @@ void Monitors::feed(const Session& session, resp::Arguments arguments) {
   const int64_t now_us = host_.wall_us();
   std::string line =
       absl::StrFormat("+%d.%06d [%d ", now_us / 1000000, now_us % 1000000, session.database);
-  if (session.unix_socket) {
+  if (session.executes_script) {
+    line += "lua";
+  } else if (session.unix_socket) {
     line += "unix:";
     line += options_.unix_socket;
   } else {

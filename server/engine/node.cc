@@ -7,6 +7,7 @@
 #include "server/engine/effect_events.h"
 #include "server/engine/keyspace_events.h"
 #include "server/engine/persistence.h"
+#include "server/engine/script_interface.h"
 #include "server/engine/shut_down.h"
 #include "server/engine/tracking.h"
 
@@ -58,6 +59,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       spare_time_(host),
       dispatch_(*this, parts.find_command),
       cluster_interface_(parts.make_cluster(*this)),
+      scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       persistence_(std::make_unique<Persistence>(*this)),
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,

@@ -40,6 +40,7 @@ namespace kvorum::server {
 class Cluster;
 class Forwarding;
 class Persistence;
+class ScriptInterface;
 class ShutDown;
 class Tracking;
 
@@ -47,6 +48,7 @@ class Tracking;
 struct NodeParts {
   std::unique_ptr<ClusterInterface> (*make_cluster)(Node& node);
   const Command* (*find_command)(std::string_view name);  // case-insensitive; null if unknown
+  std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
 };
 
 class Node {
@@ -135,6 +137,7 @@ class Node {
   LatencyMonitor& latency() { return latency_; }
   ClientPause& client_pause() { return client_pause_; }
   Dispatch& dispatch() { return dispatch_; }
+  ScriptInterface& scripts() { return *scripts_; }
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
 
@@ -198,6 +201,7 @@ class Node {
   Cluster* cluster_ = nullptr;
   Forwarding* forwarding_ = nullptr;
   std::unique_ptr<ClusterInterface> cluster_interface_;
+  std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<Persistence> persistence_;
   std::unique_ptr<ShutDown> shut_down_;
 

@@ -89,6 +89,11 @@ std::vector<Row> cluster_rows() {
       {{"cluster", "write-quorum", "", kQuorum, false, false, 0, 0, "",
         "Nodes that must have a write on disk before it is answered, the leader counted."},
        &Options::write_quorum},
+      {{"cluster", "min-replicas-to-write", "min-slaves-to-write", kInteger, true, false, 0,
+        kNoLimit, "",
+        "The leader refuses writes while it reaches fewer other voters; unlike write-quorum, it "
+        "does not wait for them."},
+       &Options::min_replicas_to_write},
       {{"cluster", "write-timeout-ms", "", kInteger, true, false, 1, 3'600'000, "",
         "Milliseconds to wait for the write quorum before a write is answered -TIMEOUT."},
        &Options::write_timeout_ms},
@@ -228,6 +233,24 @@ std::vector<Row> log_rows() {
 
 // Clients and tests look at Redis's names for how a value is held. But for HyperLogLogs, which are
 // strings in Redis's format, they change nothing else here.
+std::vector<Row> script_rows() {
+  using enum OptionType;
+  return {
+      {{"scripts", "busy-reply-threshold", "lua-time-limit", kInteger, true, false, 0, kNoLimit, "",
+        "Milliseconds of a script after which other clients get -BUSY and can kill it; 0: never."},
+       &Options::busy_reply_threshold_ms},
+      {{"scripts", "script-time-limit-ms", "", kInteger, true, false, 0, kNoLimit, "",
+        "Milliseconds after which a script is ended and its changes are taken back; 0: no limit."},
+       &Options::script_time_limit_ms},
+      {{"scripts", "script-memory-limit", "", kBytes, true, false, kMiB, kNoLimit, "",
+        "Most memory of the Lua interpreter for scripts, and of that for functions."},
+       &Options::script_memory_limit},
+      {{"scripts", "script-cache-size", "", kBytes, true, false, 0, kNoLimit, "",
+        "Bytes of scripts that a node keeps compiled; the least recently used ones go first."},
+       &Options::script_cache_size},
+  };
+}
+
 std::vector<Row> encoding_rows() {
   using enum OptionType;
   return {
@@ -289,8 +312,9 @@ std::vector<Row> observe_rows() {
 const std::vector<Row>& rows() {
   static const auto* const kRows = [] {
     auto* all = new std::vector<Row>();
-    std::array sections = {node_rows(),   cluster_rows(), wal_rows(),      snapshot_rows(),
-                           limits_rows(), log_rows(),     encoding_rows(), observe_rows()};
+    std::array sections = {node_rows(),     cluster_rows(),  wal_rows(),
+                           snapshot_rows(), limits_rows(),   script_rows(),
+                           log_rows(),      encoding_rows(), observe_rows()};
     for (std::vector<Row>& section : sections) {
       for (Row& row : section) all->push_back(std::move(row));
     }

@@ -38,6 +38,7 @@ struct Options {
   std::string cluster_secret;
   std::vector<std::string> peers;         // "1=127.0.0.1:7000"; see parse_peers()
   std::string write_quorum = "majority";  // seeds the first start, as do peers and timing
+  int64_t min_replicas_to_write = 0;
   int64_t write_timeout_ms = 5000;
   int64_t heartbeat_ms = 50;
   int64_t election_timeout_ms = 300;
@@ -69,6 +70,11 @@ struct Options {
   uint64_t max_record_bytes = 1 << 30;
   uint64_t max_reply_bytes = 1 << 30;
   int64_t tracking_table_max_keys = 1'000'000;  // 0: no limit
+  // [scripts]
+  int64_t busy_reply_threshold_ms = 5000;  // 0: never
+  int64_t script_time_limit_ms = 30'000;   // 0: none
+  uint64_t script_memory_limit = 1 << 30;
+  uint64_t script_cache_size = 16 << 20;
   // [log]
   std::string log_level = "info";
   std::string log_file;          // empty: standard output

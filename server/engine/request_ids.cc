@@ -6,7 +6,9 @@
 #include "base/text.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/node.h"
+#include "server/engine/script_interface.h"
 #include "storage/disk/byte_order.h"
+#include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"
 #include "storage/values/digest.h"
 
@@ -100,11 +102,18 @@ void IdentifiedRequest::hash(std::string_view bytes) {
 void IdentifiedRequest::add(const Invocation& invocation) {
   const auto& [command, arguments] = invocation;
   fingerprint_ += arguments.size();
-  hash(command.name);
+  // Followers and client libraries turn EVALSHA into EVAL.
+  using namespace command_flag;
+  const bool script = (command.flags & (kScript | kScriptByName)) == kScript;
+  hash(script ? "eval" : command.name);
+  if (script) {
+    hash(command.flags & kScriptBySha ? base::lower(arguments[1])
+                                      : context_.node.scripts().sha_of(arguments[1]));
+  }
   // A follower shortens the timeout when it sends a command to the next leader.
   const size_t timeout = timeout_index(timeout_form(command, arguments), arguments);
   base::LongLoop loop;
-  for (size_t i = 1; i < arguments.size(); ++i) {
+  for (size_t i = script ? 2 : 1; i < arguments.size(); ++i) {
     if (i != timeout) hash(arguments[i]);
     loop.step_over(arguments[i].size());
   }
@@ -184,7 +193,7 @@ size_t request_id_count(const storage::Keyspace& keyspace) {
 size_t request_id_bytes(const storage::Keyspace& keyspace) {
   if (request_id_count(keyspace) == 0) return 0;
   size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
-  for (const std::string_view other : {"scripts", "functions"}) {
+  for (const std::string_view other : {storage::kScriptsKey, storage::kFunctionsKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

@@ -186,6 +186,10 @@ class Session {
   size_t queued_bytes = 0, queued_fields = 0;        // a field: a command or an argument
   std::vector<std::pair<int, std::string>> watched;  // database, key
 
+  // Scripts. Their commands run in the client's session, with executes_transaction set.
+  bool executes_script = false;
+  bool error_counted = false;  // the script's reply is the error of one of its commands
+
   // Pub/sub.
   absl::btree_set<std::string> channels, patterns, shard_channels;
   bool subscribed() const {

@@ -29,12 +29,12 @@ void CommandStatistics::count_call(int64_t duration_us, bool failed) {
 void Statistics::count_error(std::string_view reply) {
   ++error_replies;
   const std::string_view code = reply.substr(1, reply.find_first_of(" \r", 1) - 1);
-  // Bounded: the codes are ours, but a limit costs nothing.
-  constexpr size_t kMaxCodes = 128;
+  // Scripts can make up codes.
+  constexpr size_t kMaxCodes = 128, kMaxCodeBytes = 32;
   const auto row = errors.find(code);
   if (row != errors.end()) {
     ++row->second;
-  } else if (errors.size() < kMaxCodes) {
+  } else if (errors.size() < kMaxCodes && code.size() <= kMaxCodeBytes) {
     errors.emplace(std::string(code), 1);
   }
 }

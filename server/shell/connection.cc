@@ -380,6 +380,7 @@ void Connection::write_finished(int status) {
 
 void Connection::close() {
   if (closing_) return;
+  if (session_ != nullptr && server_.script_busy()) return close_after_script();
   closing_ = true;
   if (session_ != nullptr) {
     set_standing(Standing::kNone);

@@ -34,6 +34,8 @@ class Connection {
   void handle_ready();
   // Executes input that was left over by an earlier turn, as that one had taken too long.
   void handle_deferred();
+  // See Host::serve_while_busy.
+  void serve_while_busy(bool readable);
   void close();
 
   Session& session() { return *session_; }
@@ -66,6 +68,7 @@ class Connection {
   void read_finished(ssize_t bytes);
   void end_input();
   void close_when_answered();
+  void close_after_script();
   void close_if_waiter_left();
   void end_wait_for_key();
   void execute_buffered();

@@ -153,6 +153,10 @@ void Listeners::accept_some(Listener& listener) {
   }
 }
 
+void Listeners::accept_now() {
+  for (Listener* listener : listeners_) accept_some(*listener);
+}
+
 void Listeners::pause(int error) {
   paused_ = true;
   for (Listener* listener : listeners_) uv_poll_stop(&listener->readable);

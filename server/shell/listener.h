@@ -30,6 +30,8 @@ class Listeners {
   // for them. Until then the sockets are not watched: they stay readable, and the loop would do
   // nothing else.
   void tick();
+  // Accepts connections without a turn of the loop.
+  void accept_now();
   void close();
 
  private:

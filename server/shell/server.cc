@@ -379,7 +379,7 @@ std::string_view Server::refusal(bool loopback) const {
 }
 
 bool Server::make_room_for_peer() {
-  if (options().peers.size() <= 1) return false;
+  if (options().peers.size() <= 1 || script_busy_) return false;
   if (unproven_.size() >= kPeerSlots) {
     Connection* oldest = unproven_.front();
     oldest->refuse_unproven();

@@ -59,6 +59,8 @@ class Server : public Host, private PeerEvents {
   // Called before the connection's standing changes to `now`.
   void standing_changed(Connection& connection, Standing now);
   void connection_closed(Connection& connection);
+  // True inside serve_while_busy().
+  bool script_busy() const { return script_busy_; }
   void count_input(size_t bytes);
   // This turn has executed enough client input. The rest is left to the next turn, so that
   // heartbeats and the log do not wait until everybody's input has been executed.
@@ -88,6 +90,7 @@ class Server : public Host, private PeerEvents {
   size_t peer_unsent_bytes(storage::NodeId peer) override;
   void flush_peers() override { peers_.flush_now(); }
   void hang_up(storage::NodeId peer) override;
+  void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
   void options_changed() override;
   absl::Status listen_on_port(const Options& wanted) override;
@@ -143,6 +146,7 @@ class Server : public Host, private PeerEvents {
   int64_t loading_logged_us_ = 0;
   int64_t last_idle_check_us_ = 0, last_memory_check_us_ = 0, last_http_log_us_ = 0;
   bool signalled_ = false;  // a signal has asked it to stop
+  bool script_busy_ = false;
   bool stopped_ = false;
   int exit_code_ = 0;
 };

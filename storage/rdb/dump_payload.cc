@@ -19,11 +19,32 @@ uint16_t oldest_version_with(RdbType type) {
   return type == RdbType::kStream2 ? 10 : 9;        // Redis 7.0, 5.0
 }
 
+void append_footer(uint16_t version, std::string& payload) {
+  append_rdb_number(version, payload, kVersionBytes);
+  append_rdb_number(crc64(payload), payload, kChecksumBytes);
+}
+
+// Checks version and checksum, and removes them from the payload.
+absl::Status take_footer(std::string_view& payload, RdbDialect& dialect) {
+  const absl::Status foreign = absl::InvalidArgumentError("version or checksum are wrong");
+  if (payload.size() < kVersionBytes + kChecksumBytes) return foreign;
+  const std::string_view checked = payload.substr(0, payload.size() - kChecksumBytes);
+  const std::string_view body = checked.substr(0, checked.size() - kVersionBytes);
+  const auto version = load_little_endian<uint16_t>(body.data() + body.size());
+  const bool valkey = version >= kFirstValkeyVersion;
+  dialect = valkey ? RdbDialect::kValkey : RdbDialect::kRedis;
+  if (version > (valkey ? kNewestValkeyVersion : kNewestRedisVersion) ||
+      load_little_endian<uint64_t>(checked.data() + checked.size()) != crc64(checked)) {
+    return foreign;
+  }
+  payload = body;
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void append_dump_footer(std::string& payload) {
-  append_rdb_number(oldest_version_with(static_cast<RdbType>(payload[0])), payload, kVersionBytes);
-  append_rdb_number(crc64(payload), payload, kChecksumBytes);
+  append_footer(oldest_version_with(static_cast<RdbType>(payload[0])), payload);
 }
 
 std::string dump_string(std::string_view text) {
@@ -48,18 +69,9 @@ std::string dump_stream(const Stream& stream) {
 }
 
 absl::Status load_dump(std::string_view payload, uint64_t max_bytes, RdbValue& value) {
-  const absl::Status foreign = absl::InvalidArgumentError("version or checksum are wrong");
-  if (payload.size() < kVersionBytes + kChecksumBytes) return foreign;
-  const std::string_view checked = payload.substr(0, payload.size() - kChecksumBytes);
-  const std::string_view body = checked.substr(0, checked.size() - kVersionBytes);
-  const auto version = load_little_endian<uint16_t>(body.data() + body.size());
-  const bool valkey = version >= kFirstValkeyVersion;
-  const RdbDialect dialect = valkey ? RdbDialect::kValkey : RdbDialect::kRedis;
-  if (version > (valkey ? kNewestValkeyVersion : kNewestRedisVersion) ||
-      load_little_endian<uint64_t>(checked.data() + checked.size()) != crc64(checked)) {
-    return foreign;
-  }
-  RdbInput input(body);
+  RdbDialect dialect{};
+  if (absl::Status status = take_footer(payload, dialect); !status.ok()) return status;
+  RdbInput input(payload);
   uint8_t type = 0;
   if (!input.take_number(type) || !take_value(input, type, dialect, max_bytes, value)) {
     return input.status();
@@ -70,6 +82,36 @@ absl::Status load_dump(std::string_view payload, uint64_t max_bytes, RdbValue& v
   if (input.remaining() > 0) return absl::DataLossError("there is more after the value");
   if (value.type != ValueType::kString && value.bytes.empty()) {
     return absl::DataLossError("no elements");
+  }
+  return absl::OkStatus();
+}
+
+std::string dump_libraries(const std::vector<std::string_view>& codes) {
+  std::string payload;
+  for (const std::string_view code : codes) {
+    payload += static_cast<char>(RdbMark::kFunction);
+    append_rdb_string(code, payload);
+  }
+  append_footer(10, payload);  // Redis 7.0
+  return payload;
+}
+
+absl::Status load_libraries(std::string_view payload, uint64_t max_bytes,
+                            std::vector<std::string>& codes) {
+  RdbDialect dialect{};
+  if (absl::Status status = take_footer(payload, dialect); !status.ok()) return status;
+  base::LongLoop loop;
+  for (RdbInput input(payload); input.remaining() > 0; loop.step()) {
+    uint8_t mark = 0;
+    if (!input.take_number(mark) || mark != static_cast<uint8_t>(RdbMark::kFunction)) {
+      return absl::DataLossError("given type is not a function");
+    }
+    std::string_view code;
+    if (!input.take_string(code) || code.size() + sizeof(std::string) > max_bytes) {
+      return absl::DataLossError("Failed loading library payload");
+    }
+    max_bytes -= code.size() + sizeof(std::string);
+    codes.push_back(base::copy_of_long(code));
   }
   return absl::OkStatus();
 }

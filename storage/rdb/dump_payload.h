@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "storage/rdb/rdb_value.h"
@@ -30,5 +31,11 @@ void append_dump_footer(std::string& payload);
 // damaged, larger than `max_bytes`, or a collection without elements. kUnimplemented: it can only
 // be had elsewhere.
 [[nodiscard]] absl::Status load_dump(std::string_view payload, uint64_t max_bytes, RdbValue& value);
+
+// The same for FUNCTION DUMP and FUNCTION RESTORE. In place of type and value there is a mark and
+// the code for each library. `max_bytes` is for all of them together.
+[[nodiscard]] std::string dump_libraries(const std::vector<std::string_view>& codes);
+[[nodiscard]] absl::Status load_libraries(std::string_view payload, uint64_t max_bytes,
+                                          std::vector<std::string>& codes);
 
 }  // namespace kvorum::storage

@@ -109,10 +109,15 @@ bool RdbReader::take_mark(RdbMark mark, RdbKey& key) {
     case RdbMark::kSlot:
       return input_.take_length(ignored) && input_.take_length(ignored) &&
              input_.take_length(ignored);
-    case RdbMark::kFunction:
+    case RdbMark::kFunction: {
+      std::string_view code;
+      if (!input_.take_string(code)) return false;
+      libraries_.emplace_back(code);
+      return true;
+    }
     case RdbMark::kOldFunction:
-      ++facts_.functions;
-      return skip_function(input_, mark);
+      ++facts_.old_functions;
+      return skip_old_function(input_);
     case RdbMark::kModuleData:
       ++facts_.module_parts;
       return skip_module_data(input_);

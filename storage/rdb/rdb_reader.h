@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
@@ -22,12 +23,12 @@ namespace kvorum::storage {
 // What the file says about itself, as far as it has been read.
 struct RdbFacts {
   RdbVersion version;
-  std::string server;         // "Redis 7.0.15"
-  uint64_t saved_s = 0;       // Unix time when it was begun; 0: it does not say
-  bool aof_base = false;      // what was written later is in append-only files beside it
-  uint64_t functions = 0;     // libraries that were skipped
-  uint64_t module_parts = 0;  // data of modules, not of keys, that were skipped
-  bool unchecked = false;     // it has no checksum; known at the end
+  std::string server;          // "Redis 7.0.15"
+  uint64_t saved_s = 0;        // Unix time when it was begun; 0: it does not say
+  bool aof_base = false;       // what was written later is in append-only files beside it
+  uint64_t old_functions = 0;  // skipped libraries of release candidates of Redis 7.0
+  uint64_t module_parts = 0;   // data of modules, not of keys, that were skipped
+  bool unchecked = false;      // it has no checksum; known at the end
 };
 
 struct RdbKey {
@@ -49,6 +50,8 @@ class RdbReader {
   [[nodiscard]] absl::StatusOr<bool> next(uint64_t max_value_bytes, RdbKey& key);
 
   [[nodiscard]] const RdbFacts& facts() const { return facts_; }
+  // The code of each library of functions, as far as the file has been read.
+  [[nodiscard]] const std::vector<std::string>& libraries() const { return libraries_; }
   [[nodiscard]] uint64_t offset() const { return input_.offset(); }
   [[nodiscard]] uint64_t file_bytes() const { return input_.offset() + input_.remaining(); }
 
@@ -64,6 +67,7 @@ class RdbReader {
   const std::string path_;
   RdbInput input_;
   RdbFacts facts_;
+  std::vector<std::string> libraries_;
   RdbFieldNames field_names_;
   uint64_t database_ = 0;
 };

@@ -102,8 +102,7 @@ bool skip_module_data(RdbInput& input) {
   return skip_lengths(input, 3) && skip_module_parts(input);
 }
 
-bool skip_function(RdbInput& input, RdbMark mark) {
-  if (mark == RdbMark::kFunction) return input.skip_string();
+bool skip_old_function(RdbInput& input) {
   uint64_t has_description = 0;
   return input.skip_string() && input.skip_string() && input.take_length(has_description) &&
          (has_description == 0 || input.skip_string()) && input.skip_string();

@@ -20,6 +20,6 @@ namespace kvorum::storage {
 [[nodiscard]] bool skip_module_value(RdbInput& input, std::string& type);
 // What a module has saved besides its values.
 [[nodiscard]] bool skip_module_data(RdbInput& input);
-[[nodiscard]] bool skip_function(RdbInput& input, RdbMark mark);
+[[nodiscard]] bool skip_old_function(RdbInput& input);
 
 }  // namespace kvorum::storage

@@ -63,6 +63,7 @@ class TestHost : public Host {
   }
   size_t peer_unsent_bytes(storage::NodeId peer) override { return connections.at(peer).unsent; }
   void hang_up(storage::NodeId peer) override { connections.erase(peer); }
+  void serve_while_busy(const Session&) override { while_busy(); }
   ProcessFigures process_figures() override { return figures; }
   void options_changed() override { ++option_changes; }
   absl::Status rewrite_configuration() override { return rewrite_result; }
@@ -96,6 +97,7 @@ class TestHost : public Host {
   std::vector<Session*> ready;
   std::map<storage::NodeId, Connection> connections;
   bool socket_takes_all = true;
+  std::function<void()> while_busy = [] {};
   int dials = 0;
   int writes = 0;
   ProcessFigures figures;

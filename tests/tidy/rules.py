@@ -89,6 +89,7 @@ PACKAGES = [
     (r"isa-l", ["storage/"]),
     (r"xxhash", ["storage/"]),
     (r"lua\.hpp$", ["lua/", "server/"]),
+    (r"nettle/", ["server/commands/"]),
     (r"hiredis/", ["tests/", "redis-tests/"]),
     (r"(gtest|gmock|benchmark)/", ["tests/"]),
     (r"grpcpp/", ["tests/benchmarks/"]),

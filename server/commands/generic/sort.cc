@@ -14,6 +14,7 @@
 #include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/session.h"
 
 namespace kvorum::server {
 
@@ -169,9 +170,11 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
   const uint64_t count = options.count < 0
                              ? size - begin
                              : std::min(static_cast<uint64_t>(options.count), size - begin);
-  // BY without an asterisk: the order stays. But that of a set is none, and must not be stored.
+  // BY without an asterisk: the order stays. But that of a set is none, and must not be stored
+  // or given to a script.
   const bool keeps_order = options.by && !options.by->varies();
-  if (keeps_order && type == ValueType::kSet && options.store) {
+  if (keeps_order && type == ValueType::kSet &&
+      (options.store || context.session.executes_script)) {
     options.as_text = true;
     options.by.reset();
   } else if (keeps_order) {

@@ -110,7 +110,7 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
     int last = spec.last < 0 ? count + spec.last : spec.first + spec.last;
     if (spec.counted) {
       last = first + count_keys(command->keys, arguments);
-      if (last == first++) {
+      if (last == first++ && !(command->flags & command_flag::kNoMandatoryKeys)) {
         context.reply.error("ERR Invalid arguments specified for command");
         return false;
       }

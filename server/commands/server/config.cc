@@ -37,8 +37,6 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"latency-tracking-info-percentiles", "50 99 99.9"},
     {"lazyfree-lazy-user-flush", "yes"},
     {"maxmemory-policy", "noeviction"},
-    {"min-replicas-to-write", "0"},
-    {"min-slaves-to-write", "0"},
     {"no-appendfsync-on-rewrite", "no"},
     {"replica-read-only", "yes"},
     {"replicaof", ""},

@@ -61,9 +61,7 @@ void save_command(CommandContext& context);
 void shutdown_command(CommandContext& context);
 
 // words.cc
-void function_flush_command(CommandContext& context);
 void lolwut_command(CommandContext& context);
-void script_kill_command(CommandContext& context);
 void time_command(CommandContext& context);
 
 }  // namespace kvorum::server

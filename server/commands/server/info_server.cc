@@ -1,6 +1,7 @@
 // INFO's sections about the process: server, clients, memory, persistence, CPU.
 #include <algorithm>
 
+#include "server/commands/scripting/handlers.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/host.h"
@@ -122,6 +123,7 @@ void write_memory_section(Node& node, InfoLines& lines) {
   lines.add("allocator_active", process.allocator_active_bytes);
   lines.add("allocator_resident", process.allocator_resident_bytes);
   lines.add_bytes("total_system_memory", process.total_system_bytes);
+  write_script_memory(node, lines);
   lines.add_bytes("maxmemory", node.options().values().maxmemory);
   lines.add("maxmemory_policy", "noeviction");
   lines.add_real("allocator_frag_ratio",

@@ -69,13 +69,6 @@ constexpr Command kConfigSubcommands[] = {
      "request_policy:all_nodes response_policy:all_succeeded"},
 };
 
-constexpr Command kFunctionSubcommands[] = {
-    {"function|flush", -2, kWrite | kNoScript, kNoKeys, function_flush_command, "scripting",
-     "7.0.0", "async(ASYNC|SYNC)?", "Answers OK: there is no function to remove",
-     "request_policy:all_shards response_policy:all_succeeded"},
-    help_row("function|help", "scripting", "7.0.0"),
-};
-
 constexpr Command kLatencySubcommands[] = {
     {"latency|doctor", 2, kAdmin | kNoScript | kLoading | kStale, kNoKeys, latency_doctor_command,
      "server", "2.8.13", "", "A report on what was slow",
@@ -135,13 +128,6 @@ constexpr Command kMemorySubcommands[] = {
      "key count<integer>=SAMPLES?", "Bytes that a key and its value take"},
 };
 
-constexpr Command kScriptSubcommands[] = {
-    help_row("script|help", "scripting", "5.0.0"),
-    {"script|kill", 2, kNoScript | kAllowBusy, kNoKeys, script_kill_command, "scripting", "2.6.0",
-     "", "Always answers that no script runs",
-     "request_policy:all_shards response_policy:one_succeeded"},
-};
-
 constexpr Command kSlowlogSubcommands[] = {
     {"slowlog|get", -2, kAdmin | kLoading | kStale, kNoKeys, slowlog_get_command, "server",
      "2.2.12", "count<integer>?", "The newest slow commands",
@@ -174,8 +160,6 @@ constexpr Command kCommands[] = {
     {"failover", -1, kAdmin | kNoScript | kStale, kNoKeys, failover_command, "server", "6.2.0",
      "target{host port<integer> FORCE?}=TO? ABORT? milliseconds<integer>=TIMEOUT?",
      "Hand leadership over to another node"},
-    container("function", "scripting", "7.0.0",
-              "For tools that empty a server; there are no functions", kFunctionSubcommands),
     {"info", -1, kLoading | kStale, kNoKeys, info_command, "server", "1.0.0", "section?*",
      "The server's state and counters, by section",
      "nondeterministic_output request_policy:all_shards response_policy:special", "dangerous"},
@@ -200,8 +184,6 @@ constexpr Command kCommands[] = {
      "", "Whether this node leads or follows, and whom", "", "admin dangerous"},
     {"save", 1, kAdmin | kNoScript | kNoAsyncLoading | kNoMulti, kNoKeys, save_command, "server",
      "1.0.0", "", "Write a snapshot and wait for it"},
-    container("script", "scripting", "2.6.0",
-              "For Sentinel, which sends SCRIPT KILL; there are no scripts", kScriptSubcommands),
     {"shutdown", -1,
      kAdmin | kNoScript | kLoading | kStale | kNoMulti | kAllowBusy | kWhileStopping, kNoKeys,
      shutdown_command, "server", "1.0.0", "nosave_save(NOSAVE|SAVE)? NOW? FORCE? ABORT?",

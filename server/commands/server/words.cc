@@ -1,4 +1,4 @@
-// TIME, LOLWUT and what is left of SCRIPT and FUNCTION.
+// TIME and LOLWUT.
 #include "base/text.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
@@ -6,16 +6,6 @@
 #include "server/engine/version.h"
 
 namespace kvorum::server {
-
-// FUNCTION FLUSH [ASYNC | SYNC]
-void function_flush_command(CommandContext& context) {
-  const resp::Arguments options = context.arguments.subspan(2);
-  if (options.size() > 1) return reply_subcommand_syntax(context);
-  if (!options.empty() && !is_word(options[0], "ASYNC") && !is_word(options[0], "SYNC")) {
-    return context.reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
-  }
-  context.reply.ok();
-}
 
 // LOLWUT [VERSION version [argument ...]]
 void lolwut_command(CommandContext& context) {
@@ -27,11 +17,6 @@ void lolwut_command(CommandContext& context) {
   context.reply.verbatim(
       "txt",
       base::concat("kvorum ", kVersion, ", with the manners of Redis ver. ", kRedisVersion, "\n"));
-}
-
-// SCRIPT KILL
-void script_kill_command(CommandContext& context) {
-  context.reply.error("NOTBUSY No scripts in execution right now.");
 }
 
 // TIME

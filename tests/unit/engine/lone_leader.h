@@ -29,6 +29,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   Placement place(Session&, const Command&, resp::Arguments) override { return placement; }
   void wait_elsewhere(Session&, Blocked, bool) override {}
   void unblock_at_leader(Session&, bool) override {}
+  bool needs_leader(int, const Command&, resp::Arguments) override { return false; }
   void unwatch(Session&) override {}
   uint64_t client_of(storage::RecordSource) override { return 0; }
   void fan_out(std::string_view, std::string_view, storage::Position) override {}

@@ -84,7 +84,7 @@ TEST_F(RdbReaderTest, WhatIsNoKeyIsCountedAndSkipped) {
   EXPECT_EQ(
       read(complete(base::concat("REDIS0012", function, old_function, module_data, slot, kOneKey))),
       "0 k=v\n");
-  EXPECT_EQ(facts_.functions, 2u);
+  EXPECT_EQ(facts_.old_functions, 1u);
   EXPECT_EQ(facts_.module_parts, 1u);
 }
 

@@ -1,0 +1,64 @@
+// The compiled functions of one node: a cache of the libraries' code in the system database. Each
+// use compares the stamp of that key, so nothing has to tell the cache of records, undo or
+// snapshots. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
+#include "server/commands/scripting/script_machine.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+struct Library {
+  std::string code;
+  RegisteredFunctions functions;  // none if this node could not load it
+};
+
+class Libraries {
+ public:
+  using ByName = std::map<std::string, Library, std::less<>>;
+  enum class Policy : uint8_t { kAppend, kReplace, kFlush };
+
+  explicit Libraries(Node& node) : node_(node) {}
+
+  // --- Valid until the running command changes libraries, or ends.
+  const ByName& all();
+  // Case-insensitive; null if there is none.
+  const RegisteredFunction* find(std::string_view name);
+  size_t function_count();
+  // May be null while there are no libraries.
+  ScriptMachine* machine() const { return machine_.get(); }
+
+  // --- These change the system database.
+  // All of the libraries, or none.
+  absl::Status add(CommandContext& context, std::span<const std::string> codes, Policy policy);
+  void remove(std::string_view name);
+  void flush();
+
+ private:
+  void follow_log();
+  void load_stored(std::string_view name, std::string_view code);
+  absl::StatusOr<RegisteredFunctions> load(std::string_view code);
+  absl::Status check_names(const ByName& added, Policy policy) const;
+
+  Node& node_;
+  std::unique_ptr<ScriptMachine> machine_;
+  ByName libraries_;
+  absl::flat_hash_map<std::string, const RegisteredFunction*> functions_;  // by name in lower case
+  // Of the key as it was loaded. Reset by each change: those of one record have the same stamp.
+  std::optional<storage::Stamp> stamp_;
+  uint64_t memory_limit_ = 0;  // with another one, libraries that have failed are tried again
+};
+
+}  // namespace kvorum::server

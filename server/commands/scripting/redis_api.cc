@@ -1,0 +1,234 @@
+#include "server/commands/scripting/redis_api.h"
+
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <initializer_list>
+#include <string>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "base/text.h"
+#include "server/commands/scripting/lua_values.h"
+#include "server/commands/scripting/script_machine.h"
+#include "server/commands/scripting/sha1.h"
+#include "server/engine/node.h"
+#include "server/engine/version.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using ScriptArguments = absl::InlinedVector<std::string_view, 16>;
+
+ScriptMachine& machine_of(lua_State* state) {
+  return *static_cast<ScriptMachine*>(lua_touserdata(state, lua_upvalueindex(1)));
+}
+
+ScriptRun& script_run_of(lua_State* state) {
+  ScriptRun* run = machine_of(state).running();
+  if (run == nullptr)
+    raise_error_table(state, "ERR this can only be called inside a script invocation");
+  return *run;
+}
+
+// With all 17 digits: Lua's own conversion keeps 14.
+void replace_number_by_text(lua_State* state, int index) {
+  const double number = lua_tonumber(state, index);
+  std::array<char, resp::kRealBytes> buffer;
+  if (number != 0 && std::abs(number) < 0x1p53 && number == std::trunc(number)) {  // much faster
+    char* end = std::to_chars(buffer.begin(), buffer.end(), static_cast<int64_t>(number)).ptr;
+    push_text(state, {buffer.data(), end});
+  } else {
+    push_text(state, resp::print_real(number, buffer));
+  }
+  lua_replace(state, index);
+}
+
+// They point into Lua's strings. Returns an error, or nothing.
+std::string_view read_script_arguments(lua_State* state, ScriptArguments& arguments) {
+  const int count = lua_gettop(state);
+  if (count == 0) return "ERR Please specify at least one argument for this redis lib call";
+  for (int i = 1; i <= count; ++i) {
+    const int type = lua_type(state, i);
+    if (type == LUA_TNUMBER) {
+      replace_number_by_text(state, i);
+    } else if (type != LUA_TSTRING) {
+      return "ERR Lua redis lib command arguments must be strings or integers";
+    }
+    arguments.push_back(text_at(state, i));
+  }
+  return {};
+}
+
+// Pushes the reply. False if that is an error.
+bool call_from_script(lua_State* state) {
+  constexpr int64_t kInstructionsPerMicrosecond = 200;
+  ScriptRun& run = script_run_of(state);
+  ScriptArguments arguments;
+  if (const std::string_view error = read_script_arguments(state, arguments); !error.empty()) {
+    push_error_table(state, error);
+    return false;
+  }
+  const TurnClock& clock = run.context().node.clock();
+  const int64_t begin_us = clock.monotonic_us();
+  std::string_view reply = run.call({arguments.data(), arguments.size()});
+  if (run.stopped()) lua::Interpreter::stop(state);
+  const bool failed = reply.starts_with('-');
+  push_reply(state, reply);
+  const int64_t work = (1 + clock.monotonic_us() - begin_us) * kInstructionsPerMicrosecond;
+  lua::Interpreter::count_work(state, static_cast<size_t>(work) + 20 * arguments.size());
+  return !failed;
+}
+
+int redis_call(lua_State* state) { return call_from_script(state) ? 1 : lua_error(state); }
+
+int redis_pcall(lua_State* state) {
+  call_from_script(state);
+  return 1;
+}
+
+// The only user may run every command.
+int redis_acl_check_cmd(lua_State* state) {
+  ScriptArguments arguments;
+  const std::string_view error = read_script_arguments(state, arguments);
+  if (!error.empty()) return raise_error_table(state, error);
+  if (script_run_of(state).find({arguments.data(), arguments.size()}) == nullptr) {
+    return raise_error_table(state, "ERR Invalid command passed to redis.acl_check_cmd()");
+  }
+  lua_pushboolean(state, true);
+  return 1;
+}
+
+// Pushes an error if not.
+bool has_one_string(lua_State* state) {
+  if (lua_gettop(state) == 1 && lua_type(state, 1) == LUA_TSTRING) return true;
+  push_error_table(state, "ERR wrong number or type of arguments");
+  return false;
+}
+
+int redis_error_reply(lua_State* state) {
+  if (!has_one_string(state)) return 1;
+  std::string_view text = lua_tostring(state, 1);
+  lua::Interpreter::count_work(state, text.size());
+  if (text.starts_with('-')) text.remove_prefix(1);
+  text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+  const bool has_code = text.find(' ') != std::string_view::npos;
+  push_error_table(state, base::concat(has_code ? "" : "ERR ", text));
+  return 1;
+}
+
+int redis_status_reply(lua_State* state) {
+  if (has_one_string(state)) wrap_in_table(state, "ok");
+  return 1;
+}
+
+int redis_sha1hex(lua_State* state) {
+  if (lua_gettop(state) != 1) return raise_error_table(state, "ERR wrong number of arguments");
+  const std::string_view text = text_at(state, 1);
+  lua::Interpreter::count_work(state, 100 + text.size());
+  push_text(state, sha1_hex(text));
+  return 1;
+}
+
+int redis_setresp(lua_State* state) {
+  if (lua_gettop(state) != 1)
+    return raise_error_table(state, "ERR redis.setresp() requires one argument.");
+  const double version = std::trunc(lua_tonumber(state, 1));
+  if (version != 2 && version != 3)
+    return raise_error_table(state, "ERR RESP version must be 2 or 3.");
+  script_run_of(state).set_protocol(version == 2 ? resp::Protocol::kResp2 : resp::Protocol::kResp3);
+  return 0;
+}
+
+// Has no effect: all nodes have the same keys.
+int redis_set_repl(lua_State* state) {
+  if (lua_gettop(state) != 1)
+    return raise_error_table(state, "ERR redis.set_repl() requires two arguments.");
+  const double flags = lua_tonumber(state, 1);
+  if (flags >= 0 && flags <= 3) return 0;
+  return raise_error_table(
+      state, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+}
+
+int redis_log(lua_State* state) {
+  constexpr size_t kMaxLineBytes = 1024;
+  using enum LogLevel;
+  constexpr LogLevel kLevels[] = {kDebug, kDebug, kInfo, kWarning};
+  const int count = lua_gettop(state);
+  if (count < 2) return raise_error_table(state, "ERR redis.log() requires two arguments or more.");
+  if (!lua_isnumber(state, 1))
+    return raise_error_table(state, "ERR First argument must be a number (log level).");
+  const double level = lua_tonumber(state, 1);
+  if (!(level >= 0 && level < 4)) return raise_error_table(state, "ERR Invalid debug level.");
+  std::string line = "a script says:";
+  for (int i = 2; i <= count && line.size() < kMaxLineBytes; ++i) {
+    if (lua_isstring(state, i))
+      line += base::concat(" ", text_at(state, i).substr(0, kMaxLineBytes));
+  }
+  machine_of(state).node().host().log(kLevels[static_cast<int>(level)], line);
+  lua::Interpreter::count_work(state, 1000);
+  return 0;
+}
+
+template <bool kValue>
+int return_boolean(lua_State* state) {
+  lua_pushboolean(state, kValue);
+  return 1;
+}
+
+void add_api_functions(lua_State* state, ScriptMachine& machine,
+                       std::initializer_list<luaL_Reg> functions) {
+  for (const auto& [name, function] : functions) {
+    lua_pushlightuserdata(state, &machine);
+    lua_pushcclosure(state, function, 1);
+    lua_setfield(state, -2, name);
+  }
+}
+
+void add_api_numbers(lua_State* state, std::initializer_list<std::pair<const char*, int>> numbers) {
+  for (const auto& [name, number] : numbers) {
+    lua_pushinteger(state, number);
+    lua_setfield(state, -2, name);
+  }
+}
+
+}  // namespace
+
+void push_basic_redis_table(lua_State* state, ScriptMachine& machine) {
+  push_text(state, kRedisVersion);
+  wrap_in_table(state, "REDIS_VERSION");
+  int version = 0;
+  for (const std::string_view part : base::split(kRedisVersion, ".")) {
+    version = version << 8 | base::parse_integer<int>(part).value();
+  }
+  add_api_numbers(state, {{"REDIS_VERSION_NUM", version},
+                          {"LOG_DEBUG", 0},
+                          {"LOG_VERBOSE", 1},
+                          {"LOG_NOTICE", 2},
+                          {"LOG_WARNING", 3}});
+  add_api_functions(state, machine, {{"log", redis_log}});
+}
+
+void push_redis_table(lua_State* state, ScriptMachine& machine, bool for_eval) {
+  push_basic_redis_table(state, machine);
+  add_api_numbers(
+      state,
+      {{"REPL_NONE", 0}, {"REPL_AOF", 1}, {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2}, {"REPL_ALL", 3}});
+  add_api_functions(state, machine,
+                    {{"acl_check_cmd", redis_acl_check_cmd},
+                     {"call", redis_call},
+                     {"error_reply", redis_error_reply},
+                     {"pcall", redis_pcall},
+                     {"set_repl", redis_set_repl},
+                     {"setresp", redis_setresp},
+                     {"sha1hex", redis_sha1hex},
+                     {"status_reply", redis_status_reply}});
+  if (!for_eval) return;
+  add_api_functions(state, machine,
+                    {{"breakpoint", return_boolean<false>},
+                     {"debug", [](lua_State*) { return 0; }},
+                     {"replicate_commands", return_boolean<true>}});
+}
+
+}  // namespace kvorum::server

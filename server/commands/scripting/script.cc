@@ -1,0 +1,77 @@
+// The subcommands of SCRIPT, and FUNCTION KILL.
+#include "base/long_work.h"
+#include "server/commands/scripting/handlers.h"
+#include "server/commands/scripting/script_error.h"
+#include "server/commands/scripting/scripts.h"
+#include "server/commands/scripting/stored_scripts.h"
+#include "server/engine/arguments.h"
+
+namespace kvorum::server {
+
+namespace {
+
+void kill_running_script(CommandContext& context, bool function) {
+  Scripts& scripts = Scripts::of(context.node);
+  const ScriptRun* run = scripts.running();
+  if (run == nullptr) return context.reply.error("NOTBUSY No scripts in execution right now.");
+  if (run->is_function() != function) return context.reply.error(scripts.busy_error());
+  scripts.kill();
+  context.reply.ok();
+}
+
+}  // namespace
+
+// FUNCTION KILL
+void function_kill_command(CommandContext& context) {
+  kill_running_script(context, /*function=*/true);
+}
+
+// SCRIPT DEBUG YES | SYNC | NO
+void script_debug_command(CommandContext& context) {
+  const std::string_view mode = context.arguments[2];
+  if (is_word(mode, "NO")) return context.reply.ok();
+  const bool known = is_word(mode, "YES") || is_word(mode, "SYNC");
+  context.reply.error(known ? "ERR kvorum has no debugger for scripts"
+                            : "ERR Use SCRIPT DEBUG YES/SYNC/NO");
+}
+
+// SCRIPT EXISTS sha1 [sha1 ...]
+void script_exists_command(CommandContext& context) {
+  ScriptCache& cache = Scripts::of(context.node).cache();
+  context.reply.array(context.arguments.size() - 2);
+  base::LongLoop loop;
+  for (const std::string_view sha : context.arguments.subspan(2)) {
+    context.reply.integer(cache.find(sha) != nullptr || cache.find_logged(sha) ? 1 : 0);
+    loop.step();
+  }
+}
+
+// SCRIPT FLUSH [ASYNC | SYNC]
+void script_flush_command(CommandContext& context) {
+  const resp::Arguments options = context.arguments.subspan(2);
+  if (options.size() > 1 ||
+      (!options.empty() && !is_word(options[0], "ASYNC") && !is_word(options[0], "SYNC"))) {
+    return context.reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+  }
+  Scripts::of(context.node).cache().flush();
+  context.reply.ok();
+}
+
+// SCRIPT KILL
+void script_kill_command(CommandContext& context) {
+  kill_running_script(context, /*function=*/false);
+}
+
+// SCRIPT LOAD script
+void script_load_command(CommandContext& context) {
+  ScriptCache& cache = Scripts::of(context.node).cache();
+  const absl::StatusOr<const CachedScript*> added = cache.add(context.arguments[2]);
+  if (!added.ok()) return reply_script_error(context, added.status());
+  const CachedScript& script = **added;
+  depend_on_system_key(context.keys, storage::kScriptsKey);
+  if (!cache.find_logged(script.sha))
+    put_system_field(context, storage::kScriptsKey, script.sha, script.body);
+  context.reply.bulk(script.sha);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,102 @@
+#include "server/commands/scripting/script_cache.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/long_work.h"
+#include "server/commands/scripting/sha1.h"
+#include "server/commands/scripting/stored_scripts.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// What a short script takes besides its text, roughly.
+constexpr size_t kBytesPerScript = 512;
+
+}  // namespace
+
+const CachedScript* ScriptCache::use(const Index& index, std::string_view key) {
+  const auto row = index.find(key);
+  if (row == index.end()) return nullptr;
+  scripts_.splice(scripts_.begin(), scripts_, row->second);
+  return &scripts_.front();
+}
+
+absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
+  follow_log();
+  if (const CachedScript* script = use(by_body_, body)) return script;
+  const absl::StatusOr<ScriptFlags> flags = flags_of_script(body);
+  if (!flags.ok()) return flags.status();
+  std::string sha = sha1_hex(body);
+  if (const CachedScript* script = use(by_sha_, sha)) return script;  // collisions can be made
+  if (machine_ == nullptr)
+    machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kScripts);
+  absl::StatusOr<LuaReference> function = machine_->compile(body);
+  if (!function.ok()) return function.status();
+
+  // Compiled scripts must leave most of the interpreter's memory to the running one.
+  const Options& options = node_.options().values();
+  const uint64_t limit = std::min(options.script_cache_size, options.script_memory_limit / 8);
+  for (bytes_ += body.size() + kBytesPerScript; bytes_ > limit && !scripts_.empty();) {
+    const CachedScript& oldest = scripts_.back();
+    bytes_ -= oldest.body.size() + kBytesPerScript;
+    by_sha_.erase(oldest.sha);
+    by_body_.erase(oldest.body);
+    scripts_.pop_back();
+  }
+  scripts_.push_front(
+      {std::move(sha), base::copy_of_long(body), ++newest_serial_, *flags, *std::move(function)});
+  by_sha_[scripts_.front().sha] = by_body_[scripts_.front().body] = scripts_.begin();
+  return &scripts_.front();
+}
+
+const CachedScript* ScriptCache::find(std::string_view sha) {
+  if (sha.size() != kSha1Digits) return nullptr;
+  follow_log();
+  const CachedScript* script = use(by_sha_, sha);
+  return script != nullptr ? script : use(by_sha_, base::lower(sha));
+}
+
+std::optional<std::string_view> ScriptCache::find_logged(std::string_view sha) const {
+  if (sha.size() != kSha1Digits) return std::nullopt;
+  return stored_script(node_.keyspace(), base::lower(sha));
+}
+
+uint64_t ScriptCache::logged_flushes() const {
+  const storage::Entry* entry =
+      node_.keyspace().find(storage::kSystemDatabase, storage::kScriptFlushesKey);
+  if (entry == nullptr || entry->type() != storage::ValueType::kString) return 0;
+  return base::parse_integer<uint64_t>(entry->string()).value_or(0);
+}
+
+void ScriptCache::flush() {
+  clear();
+  flushes_ = logged_flushes() + 1;
+  delete_system_key(node_.keys(), storage::kScriptsKey);
+  set_system_key(node_.keys(), storage::kScriptFlushesKey, std::to_string(flushes_));
+}
+
+void ScriptCache::flush_ahead() {
+  follow_log();
+  clear();
+  ++flushes_;
+  ahead_until_us_ = node_.clock().patience_us() + 1000 * node_.options().values().write_timeout_ms;
+}
+
+void ScriptCache::follow_log() {
+  const uint64_t logged = logged_flushes();
+  if (logged > flushes_) clear();
+  if (logged > flushes_ || node_.clock().patience_us() >= ahead_until_us_) flushes_ = logged;
+}
+
+void ScriptCache::clear() {
+  by_sha_.clear();
+  by_body_.clear();
+  scripts_.clear();
+  bytes_ = 0;
+  machine_.reset();
+}
+
+}  // namespace kvorum::server

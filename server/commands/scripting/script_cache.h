@@ -1,0 +1,73 @@
+// The compiled scripts of one node, up to script-cache-size. Those of SCRIPT LOAD are also in the
+// system database, and are compiled again when needed; those of EVAL are only here. A SHA-1 always
+// means the same script, so an entry is never wrong, whatever is undone. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "base/text.h"
+#include "server/commands/scripting/script_machine.h"
+
+namespace kvorum::server {
+
+struct CachedScript {
+  std::string sha, body;
+  uint64_t serial;
+  ScriptFlags flags;
+  LuaReference function;
+};
+
+// Pointers to scripts are valid until the next call that is not const.
+class ScriptCache {
+ public:
+  explicit ScriptCache(Node& node) : node_(node) {}
+
+  // Compiles the script unless it is there.
+  absl::StatusOr<const CachedScript*> add(std::string_view body);
+  // Null if it is not cached. The SHA-1 may be in upper case.
+  const CachedScript* find(std::string_view sha);
+  // The body of a script of SCRIPT LOAD.
+  std::optional<std::string_view> find_logged(std::string_view sha) const;
+
+  // SCRIPT FLUSH at the leader. Its record makes the other nodes empty their caches.
+  void flush();
+  // SCRIPT FLUSH at a follower. Empties the cache now instead of when that record arrives: by then
+  // the client may have sent new scripts.
+  void flush_ahead();
+  // Empties the cache if such a record has arrived. add() and find() do that themselves.
+  void follow_log();
+
+  // Null until the first script is added.
+  ScriptMachine* machine() const { return machine_.get(); }
+  size_t size() const { return scripts_.size(); }
+  size_t bytes() const { return bytes_; }
+
+ private:
+  using Order = std::list<CachedScript>;  // most recently used first
+  using Index =
+      absl::flat_hash_map<std::string_view, Order::iterator, base::TextHash, std::equal_to<>>;
+
+  const CachedScript* use(const Index& index, std::string_view key);
+  uint64_t logged_flushes() const;
+  void clear();
+
+  Node& node_;
+  std::unique_ptr<ScriptMachine> machine_;
+  Order scripts_;
+  Index by_sha_, by_body_;
+  size_t bytes_ = 0;
+  uint64_t newest_serial_ = 0;
+  uint64_t flushes_ = 0;        // that the cache has obeyed
+  int64_t ahead_until_us_ = 0;  // a forwarded flush that is not in the log by then has failed
+};
+
+}  // namespace kvorum::server

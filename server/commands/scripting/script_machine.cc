@@ -1,0 +1,152 @@
+#include "server/commands/scripting/script_machine.h"
+
+#include <utility>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/commands/scripting/redis_api.h"
+#include "server/commands/scripting/script_error.h"
+#include "server/commands/scripting/script_result.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// The error handler always lies at the bottom of the stack.
+constexpr int kErrorHandlerIndex = 1;
+// Every node loads a library for itself and has to get the same result. So the limit is on work,
+// not on time: about 50 million instructions.
+constexpr int kMaxLoadChecks = 500;
+constexpr std::string_view kScriptMemoryError =
+    "ERR the script needs more memory than script-memory-limit";
+
+}  // namespace
+
+ScriptMachine::ScriptMachine(Node& node, Kind kind)
+    : node_(node),
+      kind_(kind),
+      lua_(node.options().values().script_memory_limit, [this] { return may_continue(); }),
+      state_(lua_.state()) {
+  push_redis_table(state_, *this, kind == Kind::kScripts);
+  lua_.make_read_only();
+  lua_.set_global("redis");
+  lua_pushlightuserdata(state_, this);
+  lua_pushcclosure(state_, note_error_place, 1);
+}
+
+bool ScriptMachine::may_continue() {
+  if (running_ != nullptr) return running_->may_continue();
+  return loading_ == nullptr || ++load_checks_ <= kMaxLoadChecks;
+}
+
+absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code) {
+  lua_.set_memory_limit(node_.options().values().script_memory_limit);
+  const lua::Outcome outcome = lua_.compile(without_shebang(code), chunk_name());
+  if (outcome == lua::Outcome::kOk) return LuaReference(state_);
+  const std::string message(text_at(state_, -1));
+  lua_pop(state_, 1);
+  if (outcome == lua::Outcome::kOutOfMemory) return script_error(kScriptMemoryError);
+  return script_error("ERR Error compiling ",
+                      kind_ == Kind::kScripts ? "script (new function): " : "function: ", message);
+}
+
+absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view code) {
+  const absl::StatusOr<LuaReference> chunk = compile(code);
+  if (!chunk.ok()) return chunk.status();
+  push_basic_redis_table(state_, *this);
+  push_register_function(state_, &loading_);
+  lua_setfield(state_, -2, "register_function");
+  lua_.make_read_only(lua::Interpreter::Missing::kError);
+  wrap_in_table(state_, "redis");
+  lua_.replace_globals();
+
+  RegisteredFunctions functions;
+  loading_ = &functions;
+  load_checks_ = 0;
+  chunk->push();
+  const lua::Outcome outcome = lua_.call(0, 0);
+  loading_ = nullptr;
+  lua_.restore_globals();
+  if (outcome != lua::Outcome::kOk) {
+    std::string error = pop_error();
+    if (outcome == lua::Outcome::kOutOfMemory) return script_error(kScriptMemoryError);
+    if (outcome == lua::Outcome::kStopped) error = "ERR FUNCTION LOAD timeout";
+    return script_error("ERR Error registering functions: ", error);
+  }
+  if (functions.empty()) return script_error("ERR No functions registered");
+  return functions;
+}
+
+void ScriptMachine::push_strings(resp::Arguments strings) {
+  lua_createtable(state_, static_cast<int>(strings.size()), 0);
+  base::LongLoop loop;
+  int index = 0;
+  for (const std::string_view text : strings) {
+    push_text(state_, text);
+    lua_rawseti(state_, -2, ++index);
+    loop.step_over(text.size());
+  }
+}
+
+void ScriptMachine::run(const LuaReference& function, ScriptRun& run, size_t keys) {
+  const resp::Arguments arguments = run.context().arguments.subspan(3);
+  lua_.set_memory_limit(node_.options().values().script_memory_limit);
+  function.push();
+  push_strings(arguments.first(keys));
+  push_strings(arguments.subspan(keys));
+  if (kind_ == Kind::kScripts) {
+    lua_.set_global("ARGV");
+    lua_.set_global("KEYS");
+  }
+  error_place_.clear();
+  running_ = &run;
+  run.begin();
+  const lua::Outcome outcome = lua_.call(kind_ == Kind::kScripts ? 0 : 2, 1, kErrorHandlerIndex);
+  run.end();
+  if (outcome == lua::Outcome::kOk) write_script_result(state_, run);
+  if (outcome == lua::Outcome::kError) reply_error(run);
+  if (outcome == lua::Outcome::kOutOfMemory) run.context().keys.refuse(kScriptMemoryError);
+  running_ = nullptr;
+  lua_settop(state_, kErrorHandlerIndex);
+}
+
+// --- Errors.
+
+int ScriptMachine::note_error_place(lua_State* state) {
+  auto& self = *static_cast<ScriptMachine*>(lua_touserdata(state, lua_upvalueindex(1)));
+  lua_Debug frame;
+  for (int level = 1; level <= 8 && lua_getstack(state, level, &frame) != 0; ++level) {
+    lua_getinfo(state, "Sl", &frame);
+    if (frame.currentline <= 0 || std::string_view(frame.source) != self.chunk_name()) continue;
+    self.error_place_ = base::concat(", on ", self.chunk_name(), ":", frame.currentline);
+    break;
+  }
+  return 1;
+}
+
+std::string ScriptMachine::pop_error() {
+  std::string error = "ERR unknown error";
+  if (lua_isstring(state_, -1)) {
+    error = base::concat("ERR ", lua_tostring(state_, -1));
+  } else if (lua_isboolean(state_, -1)) {
+    error = lua_toboolean(state_, -1) ? "ERR true" : "ERR false";
+  } else if (!lua_istable(state_, -1)) {
+    error = base::concat("ERR ", luaL_typename(state_, -1));
+  } else if (push_field_of_type(state_, "err", LUA_TSTRING)) {
+    error = lua_tostring(state_, -1);
+  }
+  lua_settop(state_, kErrorHandlerIndex);
+  return error;
+}
+
+void ScriptMachine::reply_error(ScriptRun& run) {
+  if (lua_istable(state_, -1) && push_field_of_type(state_, kErrorCounted, LUA_TBOOLEAN)) {
+    run.context().session.error_counted = true;
+    lua_pop(state_, 1);
+  }
+  const std::string error = pop_error();
+  run.context().reply.error(base::concat(error, " script: ", run.name(), error_place_, "."));
+}
+
+}  // namespace kvorum::server

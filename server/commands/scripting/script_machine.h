@@ -1,0 +1,56 @@
+// A Lua interpreter with the table `redis`. A node has one for scripts and one for functions, each
+// made when it is first needed. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "lua/interpreter.h"
+#include "server/commands/scripting/lua_values.h"
+#include "server/commands/scripting/register_function.h"
+#include "server/commands/scripting/script_run.h"
+
+namespace kvorum::server {
+
+class ScriptMachine {
+ public:
+  enum class Kind : uint8_t { kScripts, kFunctions };
+
+  ScriptMachine(Node& node, Kind kind);
+
+  Node& node() const { return node_; }
+  ScriptRun* running() const { return running_; }
+  size_t memory_used() const { return lua_.memory_used(); }
+
+  absl::StatusOr<LuaReference> compile(std::string_view code);
+  // Runs the code of a library, and returns the functions that it registers.
+  absl::StatusOr<RegisteredFunctions> load_library(std::string_view code);
+  // Runs a script or function and writes its reply, unless it is stopped. `keys`: how many of its
+  // arguments are keys.
+  void run(const LuaReference& function, ScriptRun& run, size_t keys);
+
+ private:
+  static int note_error_place(lua_State* state);
+  bool may_continue();
+  void push_strings(resp::Arguments strings);
+  std::string pop_error();
+  void reply_error(ScriptRun& run);
+  const char* chunk_name() const {
+    return kind_ == Kind::kScripts ? "@user_script" : "@user_function";
+  }
+
+  Node& node_;
+  const Kind kind_;
+  lua::Interpreter lua_;
+  lua_State* const state_;
+  ScriptRun* running_ = nullptr;
+  RegisteredFunctions* loading_ = nullptr;
+  int load_checks_ = 0;
+  std::string error_place_;  // ", on @user_script:3"; empty: not known
+};
+
+}  // namespace kvorum::server

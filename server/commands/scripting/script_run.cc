@@ -1,0 +1,131 @@
+#include "server/commands/scripting/script_run.h"
+
+#include <string>
+
+#include "base/text.h"
+#include "server/commands/scripting/stored_scripts.h"
+#include "server/engine/command_traits.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+using namespace command_flag;
+
+ScriptRun::ScriptRun(CommandContext& context, std::string_view name, ScriptFlags flags)
+    : context_(context),
+      name_(name),
+      flags_(flags),
+      read_only_(flags.no_writes() || !(context.command.flags & kWrite)),
+      client_database_(context.session.database),
+      in_transaction_(context.session.executes_transaction),
+      begin_us_(context.node.clock().monotonic_us()) {
+  const uint64_t limit = context.node.options().values().maxmemory;
+  lacks_memory_ = limit != 0 && !flags.allow_oom() && context.node.used_bytes() > limit;
+}
+
+std::string_view ScriptRun::refusal() const {
+  if (!flags_.declared || flags_.no_writes()) return {};
+  if (read_only_) return "ERR Can not execute a script with write flag using *_ro command.";
+  return lacks_memory_ ? kOutOfMemory : context_.node.dispatch().write_refusal(context_.session);
+}
+
+void ScriptRun::begin() {
+  Session& session = context_.session;
+  // Commands write their replies to the session's output, where the script reads them. With one
+  // byte in front a reply has begun, so that pushes for this client wait (ReplyGates::push).
+  session.output.buffer() += ' ';
+  replies_begin_ = session.output.buffer().size();
+  Monitors& monitors = context_.node.monitors();
+  if (monitors.anyone()) monitors.feed(session, context_.arguments);
+  session.executes_script = session.executes_transaction = true;
+}
+
+void ScriptRun::end() {
+  Session& session = context_.session;
+  session.output.buffer().resize(replies_begin_ - 1);
+  session.executes_script = false;
+  session.executes_transaction = in_transaction_;
+  session.database = client_database_;
+  session.protocol = context_.reply.protocol();
+  // Without a record, the client's node would send the script again after a failover.
+  if (published_ && session.remote != nullptr && !context_.node.log().record_open()) {
+    set_system_key(context_.keys, storage::kScriptRanKey, "");
+  }
+}
+
+const Command* ScriptRun::find(resp::Arguments arguments) const {
+  const Command* command = context_.node.dispatch().find(arguments[0]);
+  if (command == nullptr || command->subcommands.empty() || arguments.size() < 2) return command;
+  return find_subcommand(*command, arguments[1]);
+}
+
+std::string_view ScriptRun::refusal_of(const Command* command, size_t arguments) const {
+  static_assert(kNewestNeededVersion == 6, "scripts need 6: newer commands must be checked here");
+  if (command == nullptr) return "ERR Unknown Redis command called from script";
+  if (!arity_fits(*command, arguments) || command->handler == nullptr) {
+    return "ERR Wrong number of args calling Redis command from script";
+  }
+  if (command->flags & (kNoScript | kNoMulti | kOfMembers))
+    return "ERR This Redis command is not allowed from script";
+  if (!(command->flags & (kWrite | kMayReplicate))) return {};
+  if (read_only_) return "ERR Write commands are not allowed from read-only scripts.";
+  if (lacks_memory_ && (command->flags & kDenyOom)) return kOutOfMemory;
+  return context_.node.dispatch().write_refusal(context_.session);
+}
+
+std::string_view ScriptRun::call(resp::Arguments arguments) {
+  Node& node = context_.node;
+  Session& session = context_.session;
+  std::string& output = session.output.buffer();
+  output.resize(replies_begin_);
+  const auto reply = [&] { return std::string_view(output).substr(replies_begin_); };
+  const Command* command = find(arguments);
+  if (const std::string_view error = refusal_of(command, arguments.size()); !error.empty()) {
+    session.writer().error(error);
+    if (session.remote != nullptr) return reply();
+    if (command != nullptr) ++node.statistics().commands[command].rejected_calls;
+    node.statistics().count_error(reply());
+    return reply();
+  }
+  if (!node.log().leading() && !in_transaction_) {
+    needs_leader_ = node.cluster_interface().needs_leader(session.database, *command, arguments);
+    if (needs_leader_) return {};
+  }
+  if (command->flags & kWrite) lacks_memory_ = false;
+  published_ |= (command->flags & (kPubSub | kMayReplicate)) == (kPubSub | kMayReplicate);
+  session.protocol = protocol_;
+  CommandContext inner{node, context_.keys, session, *command, arguments, session.writer()};
+  node.dispatch().call(inner);
+  return reply();
+}
+
+bool ScriptRun::stopped() const { return needs_leader_ || context_.keys.refused(); }
+
+// Most scripts end before the first call of this, and read no clock.
+int64_t ScriptRun::elapsed_ms() {
+  Host& host = context_.node.host();
+  const int64_t now_us = host.stopwatch_us();
+  if (!stopwatch_begin_us_) stopwatch_begin_us_ = now_us - (host.monotonic_us() - begin_us_);
+  return (now_us - *stopwatch_begin_us_) / 1000;
+}
+
+bool ScriptRun::may_continue() {
+  constexpr int64_t kServeIntervalMs = 2;
+  const Options& options = context_.node.options().values();
+  Host& host = context_.node.host();
+  const int64_t now_ms = elapsed_ms();
+  const auto passed = [now_ms](int64_t limit_ms) { return limit_ms != 0 && now_ms >= limit_ms; };
+  if (passed(options.script_time_limit_ms)) {
+    host.log(LogLevel::kWarning,
+             base::concat("a script was ended by script-time-limit-ms: ", name_));
+    context_.keys.refuse("ERR the script ran for longer than script-time-limit-ms");
+  } else if (passed(options.busy_reply_threshold_ms) && now_ms >= served_ms_ + kServeIntervalMs) {
+    if (served_ms_ == 0)
+      host.log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_));
+    host.serve_while_busy(context_.session);
+    served_ms_ = elapsed_ms();
+  }
+  return !stopped();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,65 @@
+// One execution of a script or function, as the node sees it: which commands it may call, and for
+// how long it may run. Knows no Lua. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "server/commands/scripting/shebang.h"
+#include "server/engine/command.h"
+
+namespace kvorum::server {
+
+class ScriptRun {
+ public:
+  // `name`: the SHA-1, or the function's. Outlives this.
+  ScriptRun(CommandContext& context, std::string_view name, ScriptFlags flags);
+
+  CommandContext& context() const { return context_; }
+  std::string_view name() const { return name_; }
+  bool is_function() const { return (context_.command.flags & command_flag::kScriptByName) != 0; }
+  // In which its commands answer.
+  resp::Protocol protocol() const { return protocol_; }
+  void set_protocol(resp::Protocol protocol) { protocol_ = protocol; }
+
+  // Why it must not begin; empty: it may.
+  [[nodiscard]] std::string_view refusal() const;
+  // Between these two, the client's session is the script's.
+  void begin();
+  void end();
+
+  // Null if there is no such command.
+  [[nodiscard]] const Command* find(resp::Arguments arguments) const;
+  // Executes a command and returns its reply, valid until the next call. Meaningless if stopped().
+  [[nodiscard]] std::string_view call(resp::Arguments arguments);
+
+  // To be called every millisecond or so: enforces the time limit, and serves other clients once
+  // the script is busy.
+  [[nodiscard]] bool may_continue();
+  [[nodiscard]] bool stopped() const;
+  // It has stopped at a follower because it read a key that may have expired.
+  bool needs_leader() const { return needs_leader_; }
+  int64_t elapsed_ms();
+
+ private:
+  std::string_view refusal_of(const Command* command, size_t arguments) const;
+
+  CommandContext& context_;
+  const std::string_view name_;
+  const ScriptFlags flags_;
+  const bool read_only_;
+  const int client_database_;
+  const bool in_transaction_;
+  const int64_t begin_us_;  // monotonic
+  std::optional<int64_t> stopwatch_begin_us_;
+  int64_t served_ms_ = 0;     // when other clients were last served; 0: it is not busy
+  size_t replies_begin_ = 0;  // in the session's output
+  resp::Protocol protocol_ = resp::Protocol::kResp2;
+  bool lacks_memory_;  // ends with the first write, so that no script is refused half-way
+  bool published_ = false;
+  bool needs_leader_ = false;
+};
+
+}  // namespace kvorum::server

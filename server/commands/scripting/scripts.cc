@@ -1,0 +1,81 @@
+#include "server/commands/scripting/scripts.h"
+
+#include "server/commands/scripting/handlers.h"
+#include "server/commands/scripting/stored_scripts.h"
+#include "server/engine/info_lines.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+std::unique_ptr<ScriptInterface> make_scripts(Node& node) {
+  return std::make_unique<Scripts>(node);
+}
+
+Scripts& Scripts::of(Node& node) { return static_cast<Scripts&>(node.scripts()); }
+
+ScriptRun* Scripts::running() const {
+  for (const ScriptMachine* machine : {cache_.machine(), libraries_.machine()}) {
+    if (machine != nullptr && machine->running() != nullptr) return machine->running();
+  }
+  return nullptr;
+}
+
+bool Scripts::prepare(const Command& command, std::string_view script) {
+  if (command.flags & command_flag::kScriptByName) {
+    const RegisteredFunction* function = libraries_.find(script);
+    return function != nullptr && function->flags.no_writes();
+  }
+  if (!(command.flags & command_flag::kScriptBySha)) {
+    const absl::StatusOr<const CachedScript*> added = cache_.add(script);
+    return added.ok() && (*added)->flags.no_writes();
+  }
+  if (const CachedScript* cached = cache_.find(script)) return cached->flags.no_writes();
+  // It is not cached here: a SCRIPT FLUSH that this node has forwarded may be about to remove it.
+  const std::string_view body = cache_.find_logged(script).value_or("");
+  return flags_of_script(body).value_or(ScriptFlags()).no_writes();
+}
+
+std::optional<Scripts::Cached> Scripts::find_cached(std::string_view sha) {
+  const CachedScript* script = cache_.find(sha);
+  if (script == nullptr) return std::nullopt;
+  return Cached{script->body, script->serial};
+}
+
+std::string_view Scripts::busy_error() const {
+  if (running()->is_function()) {
+    return "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN "
+           "NOSAVE.";
+  }
+  return "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+}
+
+void Scripts::kill() {
+  running()->context().keys.refuse("ERR Script killed by user with SCRIPT KILL...");
+}
+
+void write_script_memory(Node& node, InfoLines& lines) {
+  ScriptCache& cache = Scripts::of(node).cache();
+  Libraries& libraries = Scripts::of(node).libraries();
+  size_t library_count = 0, function_count = 0, code_bytes = 0;
+  if (node.loaded()) {
+    cache.follow_log();
+    library_count = libraries.all().size();
+    function_count = libraries.function_count();
+    for (const auto& [name, library] : libraries.all()) code_bytes += library.code.size();
+  }
+  const auto used = [](const ScriptMachine* machine) {
+    return machine == nullptr ? 0 : machine->memory_used();
+  };
+  lines.add_bytes("used_memory_lua", used(cache.machine()));
+  lines.add("used_memory_vm_eval", used(cache.machine()));
+  lines.add("used_memory_scripts_eval", cache.bytes());
+  lines.add("number_of_cached_scripts", cache.size());
+  lines.add("number_of_functions", function_count);
+  lines.add("number_of_libraries", library_count);
+  lines.add("used_memory_vm_functions", used(libraries.machine()));
+  lines.add_bytes("used_memory_vm_total", used(cache.machine()) + used(libraries.machine()));
+  lines.add("used_memory_functions", code_bytes);
+  lines.add_bytes("used_memory_scripts", cache.bytes() + code_bytes);
+}
+
+}  // namespace kvorum::server

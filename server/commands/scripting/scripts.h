@@ -1,0 +1,38 @@
+// The scripts and functions of one node. Belongs to the loop.
+#pragma once
+
+#include <memory>
+
+#include "server/commands/scripting/libraries.h"
+#include "server/commands/scripting/script_cache.h"
+#include "server/commands/scripting/sha1.h"
+#include "server/engine/script_interface.h"
+
+namespace kvorum::server {
+
+class Scripts final : public ScriptInterface {
+ public:
+  explicit Scripts(Node& node) : cache_(node), libraries_(node) {}
+  static Scripts& of(Node& node);
+
+  ScriptCache& cache() { return cache_; }
+  Libraries& libraries() { return libraries_; }
+  // Null if there is none.
+  ScriptRun* running() const;
+
+  bool prepare(const Command& command, std::string_view script) override;
+  std::string sha_of(std::string_view body) const override { return sha1_hex(body); }
+  std::optional<Cached> find_cached(std::string_view sha) override;
+  void flush_forwarded() override { cache_.flush_ahead(); }
+  std::string_view busy_error() const override;
+  void kill() override;
+
+ private:
+  ScriptCache cache_;
+  Libraries libraries_;
+};
+
+// For NodeParts.
+std::unique_ptr<ScriptInterface> make_scripts(Node& node);
+
+}  // namespace kvorum::server

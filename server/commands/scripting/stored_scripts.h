@@ -1,0 +1,25 @@
+// Reads and changes the keys of storage/keyspace/script_keys.h. Belongs to the loop.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "server/engine/key_access.h"
+#include "storage/keyspace/script_keys.h"
+
+namespace kvorum::server {
+
+// Valid until the key changes. The reply of the running command does not come to depend on it.
+[[nodiscard]] std::optional<std::string_view> stored_script(const storage::Keyspace& keyspace,
+                                                            std::string_view sha);
+
+// The reply of the running command waits for the last change of the key. True if the key exists.
+bool depend_on_system_key(KeyAccess& keys, std::string_view key);
+
+void put_system_field(CommandContext& context, std::string_view key, std::string_view name,
+                      std::string_view value);
+void take_system_field(KeyAccess& keys, std::string_view key, std::string_view name);
+void set_system_key(KeyAccess& keys, std::string_view key, std::string_view value);
+void delete_system_key(KeyAccess& keys, std::string_view key);
+
+}  // namespace kvorum::server

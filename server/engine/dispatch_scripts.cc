@@ -1,0 +1,80 @@
+// What Dispatch does for scripts: it decides whether they are reads, and answers other clients
+// while one is busy.
+#include <algorithm>
+#include <string>
+
+#include "base/text.h"
+#include "server/engine/command_traits.h"
+#include "server/engine/dispatch.h"
+#include "server/engine/node.h"
+#include "server/engine/request_ids.h"
+#include "server/engine/script_interface.h"
+
+namespace kvorum::server {
+
+const Command& Dispatch::row_of_script(const Command& command, std::string_view script) const {
+  const bool only_reads = node_.scripts().prepare(command, script);
+  if (!only_reads || !(command.flags & command_flag::kWrite)) return command;
+  return *find(base::concat(command.name, "_ro"));
+}
+
+const Command& Dispatch::prepare_scripts(Session& session, const Command& command,
+                                         resp::Arguments arguments) const {
+  using namespace command_flag;
+  if (!session.authenticated || !node_.loaded()) return command;
+  if (session.in_transaction && !(command.flags & kExec)) return command;
+  if (command.flags & kScript) return row_of_script(command, arguments[1]);
+  if (command.flags & kGivesRequestId) {  // a write in any case
+    const Invocation inner = without_request_id(node_, session, {command, arguments});
+    if (inner.command.flags & kScript) node_.scripts().prepare(inner.command, inner.arguments[1]);
+    return command;
+  }
+  // After a write the transaction is one anyway, and that write may have replaced a function.
+  bool written = false;
+  for (QueuedCommand& queued : session.queued) {
+    if (queued.command->flags & kScript) {
+      const Command& named = *find(queued.arguments[0]);
+      const Command& row = row_of_script(named, queued.arguments[1]);
+      queued.command = written ? &named : &row;
+    }
+    written |= (queued.command->flags & kWrite) != 0;
+  }
+  return command;
+}
+
+// The script's record is open, and KeyAccess and the clock belong to it. So this does not use
+// run().
+Execution Dispatch::execute_while_busy(Session& session, resp::Arguments arguments) {
+  using namespace command_flag;
+  if (session.forwarded != 0) return Execution::kComeAgain;  // replies keep their order
+  std::string error;
+  const Command* command = resolve(session, arguments, error);
+  if (error.empty()) find_refusal(session, *command, arguments, error);
+  if (error.empty()) {
+    if (command->flags & (kFromPeers | kWatches)) return Execution::kComeAgain;
+    const bool shuts_down = (command->flags & kWhileStopping) != 0;
+    const auto no_save = [](std::string_view word) {
+      return base::equal_ignoring_case(word, "nosave");
+    };
+    if (shuts_down && std::any_of(arguments.begin(), arguments.end(), no_save)) {
+      node_.scripts().kill();
+      return Execution::kComeAgain;
+    }
+    if (shuts_down || !(command->flags & kAllowBusy)) error = node_.scripts().busy_error();
+  }
+  session.read_wait.reset();
+  if (!error.empty()) {
+    refuse(session, command, error);
+  } else if (session.in_transaction && !runs_inside_multi(*command)) {
+    queue_in_transaction(session, *command, arguments);
+  } else {
+    CommandContext context{node_, node_.keys(), session, *command, arguments, session.writer()};
+    command->handler(context);
+    count_call(session, *command, 0, session.output.unsealed());
+    session.apply_reply_mode();
+    node_.gates().seal_now(session);
+  }
+  return Execution::kDone;
+}
+
+}  // namespace kvorum::server

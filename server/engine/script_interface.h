@@ -1,0 +1,38 @@
+// What the engine and the cluster know of scripts. server/commands/scripting/ implements it.
+// Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/engine/command.h"
+
+namespace kvorum::server {
+
+class ScriptInterface {
+ public:
+  virtual ~ScriptInterface() = default;
+
+  // Called when a command with the flag kScript arrives, wherever it will run. `script` is its
+  // first argument; if that is a body, it is cached. True: the script has the flag no-writes.
+  virtual bool prepare(const Command& command, std::string_view script) = 0;
+  virtual std::string sha_of(std::string_view body) const = 0;
+
+  // --- For forwarding.
+  struct Cached {
+    std::string_view body;
+    uint64_t serial;  // new each time that a script enters the cache
+  };
+  // A script that this node has cached. The leader may lack it.
+  virtual std::optional<Cached> find_cached(std::string_view sha) = 0;
+  // A client's SCRIPT FLUSH goes to the leader.
+  virtual void flush_forwarded() = 0;
+
+  // --- REQUIRES: a script is running.
+  virtual std::string_view busy_error() const = 0;
+  virtual void kill() = 0;
+};
+
+}  // namespace kvorum::server

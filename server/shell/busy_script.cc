@@ -1,0 +1,60 @@
+// Serves clients from inside a script that takes long. The loop does not turn meanwhile: sockets
+// are polled directly, so no timer, finished job or message of a peer can reach the node.
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <utility>
+#include <vector>
+
+#include "server/shell/connection.h"
+#include "server/shell/server.h"
+
+namespace kvorum::server {
+
+void Server::serve_while_busy(const Session& running) {
+  script_busy_ = true;
+  listeners_.accept_now();
+  std::vector<Connection*> clients;
+  std::vector<pollfd> sockets;
+  for (const auto& [id, session] : node_->sessions()) {
+    auto* connection = reinterpret_cast<Connection*>(session->host_tag);
+    if (session.get() == &running || connection->standing() != Standing::kClient) continue;
+    clients.push_back(connection);
+    sockets.push_back({session->file_descriptor, POLLIN, 0});
+  }
+  ::poll(sockets.data(), sockets.size(), 0);
+  for (size_t i = 0; i < clients.size(); ++i) clients[i]->serve_while_busy(sockets[i].revents != 0);
+  script_busy_ = false;
+}
+
+// The end of the input and all errors are left to the loop, which will meet them again.
+void Connection::serve_while_busy(bool readable) {
+  if (readable && session_->open() && !command_waits_ && parser_.error().empty()) {
+    const std::span<char> room = parser_.reserve(4096);
+    const ssize_t bytes = ::recv(session_->file_descriptor, room.data(), room.size(), MSG_DONTWAIT);
+    if (bytes > 0) {
+      server_.count_input(static_cast<size_t>(bytes));
+      parser_.commit(static_cast<size_t>(bytes));
+      ++session_->inputs;
+      session_->last_interaction_us = server_.monotonic_us();
+      session_->make_ready();
+    }
+  }
+  while (session_->open()) {
+    if (!command_waits_ && parser_.next() != resp::Parser::Result::kCommand) break;
+    if (is_http(parser_.arguments())) return close();
+    command_waits_ = server_.node().dispatch().execute_while_busy(*session_, parser_.arguments()) ==
+                     Execution::kComeAgain;
+    if (command_waits_) break;
+    update_limits();
+  }
+  flush();
+}
+
+// The session must outlive the script, but the client need not wait for that.
+void Connection::close_after_script() {
+  ::shutdown(session_->file_descriptor, SHUT_RDWR);
+  session_->close_now();
+}
+
+}  // namespace kvorum::server

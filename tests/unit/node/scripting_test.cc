@@ -1,0 +1,158 @@
+// Scripts and functions on one node. Their replies are compared with those of redis-server in
+// redis-tests/differential/scripts/scripting.txt.
+#include "server/commands/scripting/sha1.h"
+#include "tests/unit/node/node_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class Scripting : public NodeFixture {
+ protected:
+  static constexpr char kWritesForEver[] =
+      "redis.call('set', 'k', 1) redis.call('publish', 'c', 'm') "
+      "while true do pcall(function() while true do end end) end";
+
+  std::string eval(const std::string& body) { return run({"EVAL", body, "0"}); }
+  std::string load(std::string_view body) {
+    return run(
+        {"FUNCTION", "LOAD", "REPLACE",
+         base::concat("#!lua name=l\nredis.register_function('f', function() ", body, " end)")});
+  }
+  std::string while_busy(Session& session, std::vector<std::string_view> words) {
+    const Execution execution = node->dispatch().execute_while_busy(session, words);
+    return execution == Execution::kDone ? take(session) : "waits";
+  }
+  void expect_taken_back(const std::string& body, const std::string& error) {
+    Session& listener = connect();
+    run(listener, {"SUBSCRIBE", "c"});
+    const auto digest = node->keyspace().digest();
+    const auto last = node->log().last();
+    EXPECT_THAT(eval(body).substr(0, 200), testing::AllOf(StartsWith("-ERR"), HasSubstr(error)));
+    EXPECT_EQ(node->keyspace().digest(), digest);
+    EXPECT_EQ(node->log().last(), last);
+    EXPECT_EQ(take(listener), "");
+    EXPECT_EQ(eval("return 1"), ":1\r\n");
+  }
+};
+
+TEST_F(Scripting, ScriptIsOneRecordAndItsReplyWaitsForIt) {
+  Session& session = connect();
+  const storage::Lsn next = node->log().next().lsn;
+  execute(session, {"EVAL", "redis.call('set', 'a', 1) return redis.call('incr', 'b')", "0"});
+  EXPECT_EQ(node->log().last().lsn, next);
+  Session& reader = connect();
+  execute(reader, {"EVAL_RO", "return redis.call('exists', 'a')", "0"});
+  EXPECT_EQ(take(session) + take(reader), "");
+  settle();
+  EXPECT_EQ(take(session) + take(reader), ":1\r\n:1\r\n");
+}
+
+TEST_F(Scripting, LoadedScriptsAndFunctionsSurviveFlushallAndRestart) {
+  run({"SCRIPT", "LOAD", "return 1"});
+  const auto last = node->log().last();
+  run({"SCRIPT", "LOAD", "return 1"});
+  eval("return 2");
+  EXPECT_EQ(node->log().last(), last);
+  load("return 3");
+  run({"FLUSHALL"});
+  restart();
+  EXPECT_EQ(run({"EVALSHA", sha1_hex("return 1"), "0"}), ":1\r\n");
+  EXPECT_THAT(run({"EVALSHA", sha1_hex("return 2"), "0"}), StartsWith("-NOSCRIPT"));
+  EXPECT_EQ(run({"FCALL", "f", "0"}), ":3\r\n");
+}
+
+TEST_F(Scripting, CacheDropsTheLeastRecentlyUsedButLoadedScriptsStay) {
+  set_option("script-cache-size", "4kb");
+  run({"SCRIPT", "LOAD", "return -1"});
+  eval("return -2");
+  for (int i = 0; i < 20; ++i) {
+    eval(base::concat("return ", i));
+    EXPECT_EQ(run({"EVALSHA", sha1_hex("return -2"), "0"}), ":-2\r\n");
+  }
+  EXPECT_THAT(run({"EVALSHA", sha1_hex("return 0"), "0"}), StartsWith("-NOSCRIPT"));
+  EXPECT_EQ(run({"EVALSHA", sha1_hex("return -1"), "0"}), ":-1\r\n");
+}
+
+TEST_F(Scripting, TimeLimitTakesBack) {
+  set_option("script-time-limit-ms", "1");
+  expect_taken_back(kWritesForEver, "script-time-limit-ms");
+}
+
+TEST_F(Scripting, MemoryLimitTakesBack) {
+  set_option("script-memory-limit", "1mb");
+  expect_taken_back("redis.call('set', 'k', 1) local s = 'x' while true do s = s .. s end",
+                    "script-memory-limit");
+}
+
+TEST_F(Scripting, RecordLimitCannotBeCaught) {
+  set_option("max-record-bytes", "1mb");
+  expect_taken_back("while true do pcall(redis.pcall, 'set', 'k', ('x'):rep(1e5)) end",
+                    "max-record-bytes");
+}
+
+TEST_F(Scripting, TableThatContainsItselfMeetsTheReplyLimit) {
+  set_option("max-reply-bytes", "1mb");
+  expect_taken_back("redis.call('set', 'k', 1) local t = {} t[1] = t t[2] = t return t",
+                    "max-reply-bytes");
+}
+
+TEST_F(Scripting, BusyScriptIsKilledAndTakenBack) {
+  set_option("busy-reply-threshold", "1");
+  host.while_busy = [&] {
+    Session& other = connect();
+    EXPECT_THAT(while_busy(other, {"GET", "k"}), StartsWith("-BUSY"));
+    EXPECT_THAT(while_busy(other, {"FUNCTION", "KILL"}), StartsWith("-BUSY"));
+    EXPECT_THAT(while_busy(other, {"SHUTDOWN"}), StartsWith("-BUSY"));
+    EXPECT_EQ(while_busy(other, {"REPLCONF", "HELLO"}), "waits");
+    EXPECT_EQ(while_busy(other, {"WATCH", "k"}), "waits");
+    other.authenticated = false;
+    EXPECT_THAT(while_busy(other, {"SCRIPT", "KILL"}), StartsWith("-NOAUTH"));
+    EXPECT_EQ(while_busy(connect(), {"SCRIPT", "KILL"}), kOk);
+  };
+  expect_taken_back(kWritesForEver, "killed by user");
+}
+
+TEST_F(Scripting, ShutdownNosaveEndsTheScriptFirst) {
+  set_option("busy-reply-threshold", "1");
+  host.while_busy = [&] { EXPECT_EQ(while_busy(connect(), {"SHUTDOWN", "NOSAVE"}), "waits"); };
+  expect_taken_back(kWritesForEver, "killed by user");
+}
+
+TEST_F(Scripting, FunctionsFollowATransactionThatIsTakenBack) {
+  set_option("script-time-limit-ms", "1");
+  load("return 1");
+  run({"MULTI"});
+  load("return 2");
+  run({"FCALL", "f", "0"});
+  load(kWritesForEver);
+  run({"FCALL", "f", "0"});
+  EXPECT_THAT(run({"EXEC"}), StartsWith("-EXECABORT"));
+  EXPECT_EQ(run({"FCALL", "f", "0"}), ":1\r\n");
+}
+
+TEST_F(Scripting, PauseOfWritesHoldsOnlyScriptsThatMayWrite) {
+  run({"CLIENT", "PAUSE", "10000", "WRITE"});
+  EXPECT_EQ(eval("#!lua flags=no-writes\nreturn 1"), ":1\r\n");
+  EXPECT_EQ(execute(connect(), {"EVAL", "return 1", "0"}), Execution::kComeAgain);
+}
+
+TEST_F(Scripting, OnAFullDiskScriptsOnlyRead) {
+  host.disk.set_capacity(0);
+  ASSERT_THAT(run({"SET", "large", std::string(8 << 20, 'x')}), StartsWith("-MISCONF"));
+  EXPECT_EQ(eval("return redis.call('exists', 'k')"), ":0\r\n");
+  EXPECT_THAT(eval("return redis.call('incr', 'k')"), StartsWith("-MISCONF"));
+  EXPECT_THAT(eval("#!lua\nreturn 1"), StartsWith("-MISCONF"));
+}
+
+TEST_F(Scripting, PushesToItsOwnClientAreNotTakenForReplies) {
+  run({"MONITOR"});
+  const std::string output = eval("redis.call('ping') return redis.call('echo', 'x')");
+  EXPECT_THAT(output, StartsWith("$1\r\nx\r\n+"));
+  EXPECT_THAT(output, HasSubstr("[0 lua] \"ping\""));
+}
+
+}  // namespace
+}  // namespace kvorum::server
