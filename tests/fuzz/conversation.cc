@@ -100,25 +100,6 @@ const std::vector<ArgumentDocumentation>& arguments_of(const Command& command) {
   return found->second;
 }
 
-// Any command except those that end the process or make every client wait.
-Words command_words(Input& input) {
-  if (input.one_in(8)) {  // so that other commands find values of every type
-    return {"RESTORE", std::string(input.pick(kKeys)), "0", sample_dump(input), "REPLACE"};
-  }
-  const Command* command = input.pick(server::all_commands());
-  if (command->name == "shutdown") return {"PING"};
-  Words words = {std::string(command->name)};
-  if (!command->subcommands.empty()) {
-    command = &input.pick(command->subcommands);
-    if (command->name == "client|pause") return {"PING"};
-    words.emplace_back(command->name.substr(command->name.find('|') + 1));
-  }
-  for (const ArgumentDocumentation& argument : arguments_of(*command)) add(input, argument, words);
-  if (!input.one_in(16)) return words;
-  words.insert(words.begin() + static_cast<ptrdiff_t>(1 + input.below(words.size())), text(input));
-  return words;
-}
-
 // --- Messages between nodes.
 
 // The fields behind each word: i a number, p a position, f a flag, o an id, d a digest, b bytes,
@@ -224,6 +205,24 @@ void add_field(Input& input, const Knowledge& knowledge, char kind, Words& words
 }
 
 }  // namespace
+
+Words command_words(Input& input) {
+  if (input.one_in(8)) {  // so that other commands find values of every type
+    return {"RESTORE", std::string(input.pick(kKeys)), "0", sample_dump(input), "REPLACE"};
+  }
+  const Command* command = input.pick(server::all_commands());
+  if (command->name == "shutdown") return {"PING"};
+  Words words = {std::string(command->name)};
+  if (!command->subcommands.empty()) {
+    command = &input.pick(command->subcommands);
+    if (command->name == "client|pause") return {"PING"};
+    words.emplace_back(command->name.substr(command->name.find('|') + 1));
+  }
+  for (const ArgumentDocumentation& argument : arguments_of(*command)) add(input, argument, words);
+  if (!input.one_in(16)) return words;
+  words.insert(words.begin() + static_cast<ptrdiff_t>(1 + input.below(words.size())), text(input));
+  return words;
+}
 
 std::string command(Input& input) { return request(command_words(input)); }
 

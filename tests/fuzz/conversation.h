@@ -21,6 +21,8 @@ struct Knowledge {
   storage::Lsn last{0}, commit{0};
 };
 
+// Any command except those that end the process or make every client wait.
+[[nodiscard]] std::vector<std::string> command_words(Input& input);
 // A RESP request: a command that a client might send.
 [[nodiscard]] std::string command(Input& input);
 // REPLCONF HELLO; the secret is right in most.
