@@ -23,6 +23,7 @@ void cluster_info_command(CommandContext& context);
 void cluster_keyslot_command(CommandContext& context);
 void cluster_myid_command(CommandContext& context);
 void cluster_nodes_command(CommandContext& context);
+void cluster_reset_command(CommandContext& context);
 void cluster_shards_command(CommandContext& context);
 void cluster_slots_command(CommandContext& context);
 

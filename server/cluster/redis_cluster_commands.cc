@@ -150,6 +150,11 @@ void cluster_nodes_command(CommandContext& context) {
   context.reply.verbatim("txt", text);
 }
 
+// CLUSTER RESET [HARD | SOFT]
+void cluster_reset_command(CommandContext& context) {
+  if (emulates_redis_cluster(context)) context.reply.error("ERR a node leaves by MEMBER REMOVE");
+}
+
 // CLUSTER SHARDS
 void cluster_shards_command(CommandContext& context) {
   const std::vector<ShardNode> nodes = shard_nodes(context);

@@ -29,6 +29,8 @@ constexpr Command kClusterSubcommands[] = {
      "This node's name in the other replies"},
     {"cluster|nodes", 2, kStale, kNoKeys, cluster_nodes_command, "cluster", "3.0.0", "",
      "One line for each node", "nondeterministic_output"},
+    {"cluster|reset", -2, kAdmin | kNoScript | kStale, kNoKeys, cluster_reset_command, "cluster",
+     "3.0.0", "hard_soft(HARD|SOFT)?", "Always refused: use MEMBER REMOVE"},
     {"cluster|shards", 2, kStale, kNoKeys, cluster_shards_command, "cluster", "7.0.0", "",
      "The shard, with role and health of its nodes", "nondeterministic_output"},
     {"cluster|slots", 2, kStale, kNoKeys, cluster_slots_command, "cluster", "3.0.0", "",
