@@ -44,7 +44,7 @@ std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments k
     if (session.executes_transaction && reply == NilInMulti::kNull) {
       context.reply.null();
     } else {
-      reply_timeout(session);
+      context.reply.null_array();
     }
     return nullptr;
   }

@@ -31,11 +31,10 @@ bool read_script_key_count(CommandContext& context, size_t& keys,
 void send_script_to_leader(CommandContext& context) {
   Blocked wait;
   wait.command = context.node.dispatch().find(context.arguments[0]);
-  wait.since_us = wait.came_us = context.node.clock().monotonic_us();
-  for (const std::string_view each : context.arguments)
-    wait.elsewhere.push_back(base::copy_of_long(each));
-  const bool silent = context.session.must_drop_reply();
-  context.node.cluster_interface().wait_elsewhere(context.session, std::move(wait), silent);
+  for (const std::string_view each : context.arguments) {
+    wait.arguments.push_back(base::copy_of_long(each));
+  }
+  context.node.waits().block_at_leader(context.session, std::move(wait));
 }
 
 void run_in_machine(ScriptMachine& machine, const LuaReference& function, ScriptRun run,

@@ -18,8 +18,6 @@ constexpr int kErrorHandlerIndex = 1;
 // Every node loads a library for itself and has to get the same result. So the limit is on work,
 // not on time: about 50 million instructions.
 constexpr int kMaxLoadChecks = 500;
-constexpr std::string_view kScriptMemoryError =
-    "ERR the script needs more memory than script-memory-limit";
 
 }  // namespace
 

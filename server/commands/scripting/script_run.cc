@@ -1,5 +1,6 @@
 #include "server/commands/scripting/script_run.h"
 
+#include <algorithm>
 #include <string>
 
 #include "base/text.h"
@@ -46,7 +47,6 @@ void ScriptRun::end() {
   session.executes_script = false;
   session.executes_transaction = in_transaction_;
   session.database = client_database_;
-  session.protocol = context_.reply.protocol();
   // Without a record, the client's node would send the script again after a failover.
   if (published_ && session.remote != nullptr && !context_.node.log().record_open()) {
     set_system_key(context_.keys, storage::kScriptRanKey, "");
@@ -93,8 +93,8 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   }
   if (command->flags & kWrite) lacks_memory_ = false;
   published_ |= (command->flags & (kPubSub | kMayReplicate)) == (kPubSub | kMayReplicate);
-  session.protocol = protocol_;
-  CommandContext inner{node, context_.keys, session, *command, arguments, session.writer()};
+  // The session keeps its own protocol: pushes for the client may be made meanwhile.
+  CommandContext inner{node, context_.keys, session, *command, arguments, {output, protocol_}};
   node.dispatch().call(inner);
   return reply();
 }
@@ -109,6 +109,18 @@ int64_t ScriptRun::elapsed_ms() {
   return (now_us - *stopwatch_begin_us_) / 1000;
 }
 
+// A loop of small commands can pile up far more than its record shows: each change keeps the old
+// value for an undo, and messages wait for the end. Only the allocator sees all of that.
+bool ScriptRun::has_allocated_too_much(int64_t now_ms) {
+  constexpr int64_t kMeasureIntervalMs = 10;
+  if (now_ms < measured_ms_ + kMeasureIntervalMs) return false;
+  measured_ms_ = now_ms;
+  const uint64_t allocated = context_.node.host().process_figures().allocated_bytes;
+  least_allocated_ = std::min(least_allocated_, allocated);
+  const Options& options = context_.node.options().values();
+  return allocated - least_allocated_ > options.script_memory_limit + options.max_record_bytes;
+}
+
 bool ScriptRun::may_continue() {
   constexpr int64_t kServeIntervalMs = 2;
   const Options& options = context_.node.options().values();
@@ -119,6 +131,8 @@ bool ScriptRun::may_continue() {
     host.log(LogLevel::kWarning,
              base::concat("a script was ended by script-time-limit-ms: ", name_));
     context_.keys.refuse("ERR the script ran for longer than script-time-limit-ms");
+  } else if (has_allocated_too_much(now_ms)) {
+    context_.keys.refuse(kScriptMemoryError);
   } else if (passed(options.busy_reply_threshold_ms) && now_ms >= served_ms_ + kServeIntervalMs) {
     if (served_ms_ == 0)
       host.log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_));

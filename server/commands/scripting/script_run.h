@@ -12,6 +12,9 @@
 
 namespace kvorum::server {
 
+inline constexpr std::string_view kScriptMemoryError =
+    "ERR the script needs more memory than script-memory-limit";
+
 class ScriptRun {
  public:
   // `name`: the SHA-1, or the function's. Outlives this.
@@ -35,7 +38,7 @@ class ScriptRun {
   // Executes a command and returns its reply, valid until the next call. Meaningless if stopped().
   [[nodiscard]] std::string_view call(resp::Arguments arguments);
 
-  // To be called every millisecond or so: enforces the time limit, and serves other clients once
+  // To be called every millisecond or so: enforces the limits, and serves other clients once
   // the script is busy.
   [[nodiscard]] bool may_continue();
   [[nodiscard]] bool stopped() const;
@@ -45,6 +48,7 @@ class ScriptRun {
 
  private:
   std::string_view refusal_of(const Command* command, size_t arguments) const;
+  bool has_allocated_too_much(int64_t now_ms);
 
   CommandContext& context_;
   const std::string_view name_;
@@ -54,7 +58,9 @@ class ScriptRun {
   const bool in_transaction_;
   const int64_t begin_us_;  // monotonic
   std::optional<int64_t> stopwatch_begin_us_;
-  int64_t served_ms_ = 0;     // when other clients were last served; 0: it is not busy
+  int64_t served_ms_ = 0;  // when other clients were last served; 0: it is not busy
+  int64_t measured_ms_ = 0;
+  uint64_t least_allocated_ = UINT64_MAX;
   size_t replies_begin_ = 0;  // in the session's output
   resp::Protocol protocol_ = resp::Protocol::kResp2;
   bool lacks_memory_;  // ends with the first write, so that no script is refused half-way

@@ -87,6 +87,13 @@ TEST_F(Scripting, MemoryLimitTakesBack) {
                     "script-memory-limit");
 }
 
+TEST_F(Scripting, MemoryOutsideOfLuaIsLimitedToo) {
+  set_option("busy-reply-threshold", "1");
+  host.us_per_look = 2000;
+  host.while_busy = [&] { host.figures.allocated_bytes += 100 << 20; };
+  expect_taken_back(kWritesForEver, "script-memory-limit");
+}
+
 TEST_F(Scripting, RecordLimitCannotBeCaught) {
   set_option("max-record-bytes", "1mb");
   expect_taken_back("while true do pcall(redis.pcall, 'set', 'k', ('x'):rep(1e5)) end",
@@ -145,6 +152,14 @@ TEST_F(Scripting, OnAFullDiskScriptsOnlyRead) {
   EXPECT_EQ(eval("return redis.call('exists', 'k')"), ":0\r\n");
   EXPECT_THAT(eval("return redis.call('incr', 'k')"), StartsWith("-MISCONF"));
   EXPECT_THAT(eval("#!lua\nreturn 1"), StartsWith("-MISCONF"));
+}
+
+TEST_F(Scripting, InvalidationComesInTheClientsProtocolNotInTheScripts) {
+  run({"HELLO", "3"});
+  run({"CLIENT", "TRACKING", "ON"});
+  run({"GET", "k"});
+  EXPECT_EQ(eval("return redis.call('incr', 'k')"),
+            ":1\r\n>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
 }
 
 TEST_F(Scripting, PushesToItsOwnClientAreNotTakenForReplies) {
