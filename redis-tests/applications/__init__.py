@@ -1,0 +1,1 @@
+"""Real applications, on one node, on a follower and while leaders are killed."""

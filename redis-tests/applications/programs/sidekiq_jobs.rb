@@ -1,0 +1,33 @@
+# Sidekiq's job, and the program that enqueues it.
+require "sidekiq"
+require_relative "steps"
+
+Redis.silence_deprecations = true
+# Sending again after a lost reply would enqueue the job twice.
+Sidekiq.configure_client { |config| config.redis = { url: Steps::URLS[0], reconnect_attempts: 0 } }
+Sidekiq.configure_server do |config|
+  config.redis = { url: Steps::URLS[1] }
+  config.logger.level = Logger::WARN
+  config.options[:poll_interval_average] = 0.2
+  config.error_handlers << ->(error, _context) { Steps.note("error", error.inspect) }
+end
+
+class Count
+  include Sidekiq::Worker
+
+  def perform(job)
+    Steps.note("done", job)
+  end
+end
+
+unless Sidekiq.server?
+  Steps.run do |job|
+    if job.even?
+      Count.set(queue: "live").perform_async(job)
+    elsif Steps::FAILOVERS
+      Count.set(queue: "backlog").perform_async(job)
+    else
+      Count.set(queue: "live").perform_in(0.1, job)
+    end
+  end
+end
