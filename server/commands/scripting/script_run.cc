@@ -112,7 +112,7 @@ int64_t ScriptRun::elapsed_ms() {
 // A loop of small commands can pile up far more than its record shows: each change keeps the old
 // value for an undo, and messages wait for the end. Only the allocator sees all of that.
 bool ScriptRun::has_allocated_too_much(int64_t now_ms) {
-  constexpr int64_t kMeasureIntervalMs = 10;
+  constexpr int64_t kMeasureIntervalMs = 50;
   if (now_ms < measured_ms_ + kMeasureIntervalMs) return false;
   measured_ms_ = now_ms;
   const uint64_t allocated = context_.node.host().process_figures().allocated_bytes;
@@ -139,6 +139,8 @@ bool ScriptRun::may_continue() {
     host.serve_while_busy(context_.session);
     served_ms_ = elapsed_ms();
   }
+  // Otherwise the script's next command would be charged with the time spent in Lua.
+  context_.node.clock().command_ended(host.monotonic_us());
   return !stopped();
 }
 

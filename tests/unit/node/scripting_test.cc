@@ -128,6 +128,16 @@ TEST_F(Scripting, ShutdownNosaveEndsTheScriptFirst) {
   expect_taken_back(kWritesForEver, "killed by user");
 }
 
+TEST_F(Scripting, SlowLogBlamesTheScriptAndItsKeysDoNotExpireMeanwhile) {
+  set_option("busy-reply-threshold", "1");
+  host.us_per_look = 2000;
+  host.while_busy = [&] { host.monotonic_now_us += 100'000; };
+  EXPECT_EQ(
+      eval("redis.call('psetex', 'k', 1, 1) for i = 1, 1e6 do end return redis.call('pttl', 'k')"),
+      ":1\r\n");
+  EXPECT_EQ(run({"SLOWLOG", "LEN"}), ":1\r\n");
+}
+
 TEST_F(Scripting, FunctionsFollowATransactionThatIsTakenBack) {
   set_option("script-time-limit-ms", "1");
   load("return 1");
