@@ -162,7 +162,7 @@ std::string describe(const Effect& effect) {
     case EffectKind::kSetExpiry:
       return base::concat("set-expiry ", from, " expiry ", expiry(effect));
     case EffectKind::kDelete:
-      return base::concat("delete ", from);
+      return base::concat(effect.evicted ? "evict" : "delete", " ", from);
     case EffectKind::kRename:
       return base::concat("rename ", from, " to ", quoted(effect.other_key));
     case EffectKind::kMove:
@@ -263,7 +263,7 @@ class JsonPrinter final : public LogVisitor {
 void JsonPrinter::effect(const Effect& effect) {
   const EffectKind kind = effect.kind;
   JsonObject object;
-  object.text("effect", name_of(kind)).number("lsn", lsn_.value());
+  object.text("effect", effect.evicted ? "evict" : name_of(kind)).number("lsn", lsn_.value());
   if (kind == EffectKind::kMerge || kind == EffectKind::kForgetTombstones) {
     object.number("hlc", effect.stamp.hlc.value());
     if (kind == EffectKind::kMerge) object.number("origin", effect.stamp.origin.value());

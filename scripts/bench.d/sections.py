@@ -32,13 +32,14 @@ class Scale:
     failovers: int = 20
     missed_records: int = 1_000_000
     election_minutes: float = 10
+    cache_seconds: float = 20
 
     @staticmethod
     def quick():
         return Scale(slices=8, slice_ms=250, keys=100_000, dataset_keys=500_000,
                      growth_keys=1_000_000, repeats=2, snapshot_pairs=2, baseline_ms=2_000,
                      counted_requests=50_000, failovers=5, missed_records=100_000,
-                     election_minutes=0.25, type_slices=4)
+                     election_minutes=0.25, type_slices=4, cache_seconds=6)
 
 
 @dataclass

@@ -37,7 +37,7 @@ class ReplyError(Exception):
 
 
 class Client:
-    """One blocking connection: command(...) returns str, int or None."""
+    """One blocking connection: command(...) returns str, int, None or a list of them."""
 
     def __init__(self, port, timeout_s=60):
         self._socket = socket.create_connection(("127.0.0.1", port), timeout_s)
@@ -47,6 +47,9 @@ class Client:
         encoded = [str(word).encode() for word in words]
         self._socket.sendall(b"*%d\r\n" % len(encoded) +
                              b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in encoded))
+        return self._reply()
+
+    def _reply(self):
         line = self._file.readline()
         if not line.endswith(b"\r\n"):
             raise ConnectionError("the server closed the connection")
@@ -57,6 +60,8 @@ class Client:
             return int(rest)
         if kind == b"$":
             return None if rest == "-1" else self._file.read(int(rest) + 2)[:-2].decode()
+        if kind == b"*":
+            return [self._reply() for _ in range(int(rest))]
         return rest
 
     def info(self, section):

@@ -298,6 +298,7 @@ class Cluster {
   void handle(Session& session, const peer::ReadIndex& request);
   void handle(Session& session, const peer::ReadIndexAck& ack);
   void handle(Session& session, const peer::Published& published);
+  void handle(Session& session, const peer::Used& used);
   void handle(Session& session, const peer::DigestReport& report);
   void handle(Session& session, const peer::Differs& differs);
   void handle(Session& session, const peer::Orphans& orphans);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -17,6 +18,7 @@
 #include "server/cluster/route.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command_traits.h"
+#include "server/engine/eviction.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/script_interface.h"
@@ -120,6 +122,7 @@ class ClusterAdapter final : public ClusterInterface {
     cluster_.tick();
     forwarding_.tick();
     if (node_.tracking().anyone()) tick_tracking();
+    report_used_keys();
   }
   bool tick_wanted() const override {
     return cluster_.started() && cluster_.replica().commit_news_pending();
@@ -147,6 +150,7 @@ class ClusterAdapter final : public ClusterInterface {
   std::string redirection(const Command& command, resp::Arguments arguments) const;
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
   void tick_tracking();
+  void report_used_keys();
 
   Node& node_;
   Cluster cluster_;
@@ -158,6 +162,19 @@ void ClusterAdapter::tick_tracking() {
   const int64_t timeout_ms = cluster_.started() ? cluster_.membership().election_timeout_ms
                                                 : node_.options().values().election_timeout_ms;
   node_.tracking().tick(cluster_.read_index().current_us(), 1000 * timeout_ms);
+}
+
+// To every node, as each may be the next leader. A report that finds no room is dropped.
+void ClusterAdapter::report_used_keys() {
+  KeyUsage& usage = node_.eviction().usage();
+  usage.set_reporting(node_.cluster_status().version >= storage::kEvictionVersion &&
+                      !cluster_.links().empty());
+  std::vector<UsedKey> keys = usage.take_report(node_.clock().monotonic_us());
+  if (keys.empty()) return;
+  const peer::Message report = peer::Used{std::move(keys)};
+  for (const auto& [peer, link] : cluster_.links()) {
+    if (link->ready() && !link->full()) link->send_bulk(report);
+  }
 }
 
 Placement ClusterAdapter::place(Session& session, const Command& command,

@@ -9,6 +9,7 @@
 #include "server/cluster/forwarding.h"
 #include "server/cluster/hello_check.h"
 #include "server/cluster/hello_secret.h"
+#include "server/engine/key_usage.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence.h"
 #include "storage/snapshot/snapshot_format.h"
@@ -388,6 +389,10 @@ void Cluster::handle(Session& session, const peer::ReadIndexAck& ack) {
 
 void Cluster::handle(Session&, const peer::Published& published) {
   node_.pubsub().deliver(published.channel, published.message);
+}
+
+void Cluster::handle(Session&, const peer::Used& used) {
+  if (replica_ != nullptr) KeyUsage::note_reported(node_.keyspace(), used.keys);
 }
 
 void Cluster::handle(Session& session, const peer::DigestReport& report) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "server/cluster/cluster.h"
+#include "server/engine/eviction.h"
 #include "server/engine/node.h"
 #include "server/engine/shut_down.h"
 #include "storage/keyspace/effect.h"
@@ -61,10 +62,7 @@ bool OrphanMerge::may_write() const {
          node_.client_pause().mode(node_.clock().monotonic_us()) == ClientPause::Mode::kNone;
 }
 
-bool OrphanMerge::has_room() const {
-  const uint64_t maxmemory = node_.options().values().maxmemory;
-  return maxmemory == 0 || node_.used_bytes() < maxmemory;
-}
+bool OrphanMerge::has_room() const { return !node_.eviction().out_of_memory(); }
 
 std::optional<OrphanMerge::Judged> OrphanMerge::merge(std::string_view records) {
   if (!may_write() || !has_room()) return std::nullopt;

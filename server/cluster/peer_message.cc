@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "server/cluster/peer_fields.h"
 #include "server/cluster/peer_words.h"
+#include "storage/disk/byte_order.h"
+#include "storage/keyspace/effect.h"
 
 namespace kvorum::server::peer {
 namespace {
@@ -266,6 +268,22 @@ Message decode_published(FieldReader& fields, const storage::Incarnation&) {
   return published;
 }
 
+Message decode_used(FieldReader& fields, const storage::Incarnation&) {
+  Used used;
+  std::string_view rest = fields.bytes("keys");
+  while (rest.size() >= kUsedKeyBytes && used.keys.size() < kMaxUsedKeys) {
+    const auto byte = [&](size_t at) { return static_cast<uint8_t>(rest[at]); };
+    if (byte(4) >= storage::kDatabaseCount || byte(6) > 1) break;
+    used.keys.push_back({storage::load_little_endian<storage::HashPrefix>(rest.data()), byte(4),
+                         byte(5), byte(6) == 1});
+    rest.remove_prefix(kUsedKeyBytes);
+  }
+  if (!rest.empty()) {
+    fields.fail_bytes("keys", base::concat("up to ", kMaxUsedKeys, " used keys"), rest);
+  }
+  return used;
+}
+
 Message decode_digest(FieldReader& fields, const storage::Incarnation&) {
   DigestReport report;
   report.lsn = fields.named<Lsn>("lsn");
@@ -323,6 +341,7 @@ constexpr Word kWords[] = {
     {kReadIndex, decode_read_index},
     {kReadIndexAck, decode_read_index_ack},
     {kRecall, decode_recall},
+    {kUsed, decode_used},
     {kVote, decode_vote},
     {kVoted, decode_voted},
     {kReject, decode_reject},

@@ -13,6 +13,7 @@
 #include "replication/membership.h"
 #include "replication/message.h"
 #include "resp/parser.h"
+#include "server/engine/used_key.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
@@ -147,6 +148,11 @@ struct Published {
   std::string channel, message;
 };
 
+// A sample of the keys that were used at the sender, for eviction. Since version 6.
+struct Used {
+  std::vector<UsedKey> keys;  // at most kMaxUsedKeys
+};
+
 // The keyspace's digest at a digest record.
 struct DigestReport {
   storage::Lsn lsn{0};
@@ -186,7 +192,7 @@ struct Part {
 using Message =
     std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
                  SnapshotAck, SnapshotWanted, Forward, Relay, Gone, Recall, ReadIndex, ReadIndexAck,
-                 Published, DigestReport, Differs, Orphans, OrphansAck, Part>;
+                 Published, Used, DigestReport, Differs, Orphans, OrphansAck, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

@@ -7,6 +7,7 @@
 #include "server/cluster/peer_fields.h"
 #include "server/cluster/peer_message.h"
 #include "server/cluster/peer_words.h"
+#include "storage/disk/byte_order.h"
 
 namespace kvorum::server::peer {
 namespace {
@@ -187,6 +188,18 @@ struct Encode {
   }
   std::string operator()(const Published& published) const {
     return FieldWriter(kPublished, 2).bytes(published.channel).bytes(published.message).take();
+  }
+  std::string operator()(const Used& used) const {
+    std::string bytes(used.keys.size() * kUsedKeyBytes, '\0');
+    char* to = bytes.data();
+    for (const UsedKey& key : used.keys) {
+      storage::store_little_endian(to, key.prefix);
+      to[4] = static_cast<char>(key.database);
+      to[5] = static_cast<char>(key.frequency);
+      to[6] = static_cast<char>(key.raised);
+      to += kUsedKeyBytes;
+    }
+    return FieldWriter(kUsed, 1).bytes(bytes).take();
   }
   std::string operator()(const DigestReport& report) const {
     return FieldWriter(kDigest, 2).number(report.lsn.value()).digest(report.digest).take();

@@ -27,6 +27,7 @@ inline constexpr std::string_view kRecall = "RECALL";
 inline constexpr std::string_view kReadIndex = "READ-INDEX";
 inline constexpr std::string_view kReadIndexAck = "READ-INDEX-ACK";
 inline constexpr std::string_view kPublished = "PUBLISHED";
+inline constexpr std::string_view kUsed = "USED";
 inline constexpr std::string_view kDigest = "DIGEST";
 inline constexpr std::string_view kDiffers = "DIFFERS";
 inline constexpr std::string_view kOrphans = "ORPHANS";
@@ -35,6 +36,9 @@ inline constexpr std::string_view kPart = "PART";
 
 // Low bits of the field after the secret: Hello::start. The others are the directory's version.
 inline constexpr int kStartBits = 48;
+
+// Of each key in USED: prefix (4), database, frequency, raised.
+inline constexpr size_t kUsedKeyBytes = 7;
 
 // Whether HELLO has that field.
 inline bool is_long(const Hello& hello) { return hello.version >= 2; }

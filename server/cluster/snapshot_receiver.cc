@@ -45,17 +45,17 @@ struct SnapshotReceiver::Transfer {
   absl::Status status;
   bool abandoned = false;
 
-  absl::Status open(storage::FileSystem& files, uint64_t monotonic_seconds);
+  absl::Status open(storage::FileSystem& files, const storage::AccessClock& clock);
   absl::Status load_some();
 };
 
 absl::Status SnapshotReceiver::Transfer::open(storage::FileSystem& files,
-                                              uint64_t monotonic_seconds) {
+                                              const storage::AccessClock& clock) {
   auto opened = storage::SnapshotReader::open(files, file->path());
   if (!opened.ok()) return opened.status();
   reader = *std::move(opened);
   keyspace = std::make_unique<storage::Keyspace>(reader->info().hash_seed);
-  keyspace->set_time(monotonic_seconds);
+  keyspace->access_clock() = clock;
   loader = std::make_unique<storage::SnapshotLoader>(*keyspace, *reader);
   return absl::OkStatus();
 }
@@ -183,9 +183,9 @@ void SnapshotReceiver::verify() {
   stage_ = Stage::kLoading;
   run_on_lane(
       [&files = host_.file_system(), identity = identity_,
-       now_s = static_cast<uint64_t>(host_.monotonic_us()) / 1'000'000](Transfer& transfer) {
+       clock = events_.access_clock()](Transfer& transfer) {
         const auto report = transfer.file->finish(identity);
-        return report.ok() ? transfer.open(files, now_s) : report.status();
+        return report.ok() ? transfer.open(files, clock) : report.status();
       },
       [this] { load(); });
 }

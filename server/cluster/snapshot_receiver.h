@@ -35,6 +35,8 @@ class SnapshotReceiver {
     std::function<void(const absl::Status& status)> failed;
     // Room in the directory that a transfer may take for its file; may be null.
     std::function<storage::SpareSnapshot()> take_spare = nullptr;
+    // For the entries that are loaded.
+    std::function<storage::AccessClock()> access_clock;
   };
 
   // `identity`: of the cluster whose snapshots are taken. `host` outlives the receiver.

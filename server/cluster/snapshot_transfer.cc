@@ -142,6 +142,7 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
       over_ = true;
     };
     events.take_spare = [this] { return node_.persistence().take_spare(); };
+    events.access_clock = [this] { return node_.keyspace().access_clock(); };
     receiver_ = std::make_unique<SnapshotReceiver>(
         node_.host(), cluster_.identity(), node_.options().values().data_dir, std::move(events));
     node_.host().log(LogLevel::kInfo,

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/long_work.h"
+#include "base/random_numbers.h"
 #include "server/commands/collections.h"
 #include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
@@ -23,26 +24,8 @@ namespace {
 constexpr int64_t kMaxRepeated = int64_t{1} << 28;
 constexpr std::string_view kOutOfRange = "ERR value is out of range";
 
-// Many random numbers out of one from the system, which takes a call for each: SplitMix64.
-class RandomNumbers {
- public:
-  explicit RandomNumbers(CommandContext& context) : state_(context.node.host().random()) {}
-
-  uint64_t below(uint64_t bound) {
-    state_ += 0x9e3779b97f4a7c15;
-    uint64_t bits = (state_ ^ state_ >> 30) * 0xbf58476d1ce4e5b9;
-    bits = (bits ^ bits >> 27) * 0x94d049bb133111eb;
-    bits ^= bits >> 31;
-    __extension__ using Wide = unsigned __int128;
-    return static_cast<uint64_t>((Wide{bits} * bound) >> 64);
-  }
-
- private:
-  uint64_t state_;
-};
-
 uint64_t random_below(CommandContext& context, uint64_t bound) {
-  return RandomNumbers(context).below(bound);
+  return base::RandomNumbers(context.node.host().random()).below(bound);
 }
 
 void reply_element(CommandContext& context, const Elements& elements, uint64_t rank, bool with) {
@@ -75,7 +58,7 @@ bool read_count(CommandContext& context, std::string_view with_word, int64_t& co
 }  // namespace
 
 std::vector<uint64_t> random_ranks(CommandContext& context, uint64_t size, uint64_t count) {
-  RandomNumbers random(context);
+  base::RandomNumbers random(context.node.host().random());
   std::vector<uint64_t> ranks;
   ranks.reserve(count);
   base::LongLoop loop;
@@ -124,7 +107,7 @@ void reply_random_elements(CommandContext& context, ValueType type, std::string_
     }
     return;
   }
-  RandomNumbers random(context);
+  base::RandomNumbers random(context.node.host().random());
   LongReply reply(context);
   for (uint64_t i = 0; i < replies && reply.make_room(); ++i) {
     reply_element(context, elements, repeated ? random.below(size) : i, with);

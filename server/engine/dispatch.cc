@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command_traits.h"
+#include "server/engine/eviction.h"
 #include "server/engine/monitor.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence.h"
@@ -69,6 +70,14 @@ bool needs_memory(Node& node, const Session& session, const Invocation& invocati
   return has_flag(session, command, command_flag::kDenyOom) && !is_retry(node, session, invocation);
 }
 
+// False: the command writes, and has to wait until more has been evicted.
+bool evict_before(Node& node, const Session& session, const Command& command) {
+  using namespace command_flag;
+  if (session.in_transaction && !(command.flags & kExec)) return true;  // only queued
+  if (!(command.flags & (kWrite | kReadOnly | kScript | kExec))) return true;
+  return node.eviction().make_room() || !writes(session, command);
+}
+
 // Another node authenticates with the cluster's secret, not with the password.
 bool is_peer_hello(const Command& command, resp::Arguments arguments) {
   return (command.flags & command_flag::kFromPeers) && arguments.size() >= 2 &&
@@ -124,6 +133,9 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
     if (command->flags &
         (command_flag::kScript | command_flag::kExec | command_flag::kGivesRequestId)) {
       command = &prepare_scripts(session, *command, arguments);
+    }
+    if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, *command)) {
+      return come_again(session);
     }
     find_refusal(session, *command, arguments, error);
   }
@@ -339,7 +351,7 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
   const ClusterStatus& cluster = node_.cluster_status();
   const bool leads = node_.log().leading();
   const bool writing = writes(session, command);
-  if (leads && options.maxmemory != 0 && node_.used_bytes() > options.maxmemory &&
+  if (leads && options.maxmemory != 0 && node_.eviction().out_of_memory() &&
       needs_memory(node_, session, {command, arguments})) {
     error = kOutOfMemory;
   } else if (leads && node_.log().disk_full() && writing && !(command.flags & kScript) &&

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "server/engine/command.h"
+#include "server/engine/key_usage.h"
 #include "server/engine/keyspace_events.h"
 
 namespace kvorum::server {
@@ -33,11 +34,11 @@ KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, Transactions& trans
 
 void KeyAccess::reset(uint64_t hash_seed) {
   CHECK(!log_.started());
-  keyspace_ = std::make_unique<storage::Keyspace>(hash_seed);
-  keyspace_->set_time(clock_.monotonic_seconds());
+  replace(std::make_unique<storage::Keyspace>(hash_seed));
 }
 
 std::unique_ptr<storage::Keyspace> KeyAccess::replace(std::unique_ptr<storage::Keyspace> keyspace) {
+  keyspace->access_clock() = keyspace_->access_clock();
   std::swap(keyspace_, keyspace);
   return keyspace;
 }
@@ -87,7 +88,11 @@ const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mod
   }
   if (mode == Lookup::kRead) ++statistics_.keyspace_hits;
   const bool touches = mode != Lookup::kPeek && (session_ == nullptr || !session_->no_touch);
-  if (touches) entry->touch(clock_.monotonic_seconds());
+  if (touches && usage_ != nullptr) {
+    usage_->note(*keyspace_, database, *entry);
+  } else if (touches) {
+    entry->touch(keyspace_->access_clock().seconds());
+  }
   return entry;
 }
 
@@ -125,6 +130,16 @@ void KeyAccess::expire(int database, const Entry& entry) {
   change({.kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
   if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
   notify('x', "expired", key, database);
+}
+
+void KeyAccess::evict(int database, const Entry& entry, bool marked) {
+  const std::string_view key = entry.key();
+  change({.kind = EffectKind::kDelete,
+          .database = static_cast<uint8_t>(database),
+          .evicted = marked,
+          .key = key});
+  ++statistics_.evicted_keys;
+  notify('e', "evicted", key, database);
 }
 
 bool KeyAccess::expire_some() {

@@ -28,6 +28,8 @@
 
 namespace kvorum::server {
 
+class KeyUsage;
+
 inline constexpr std::string_view kRecordTooLong =
     "ERR the changes would be larger than max-record-bytes";
 
@@ -65,6 +67,11 @@ class KeyAccess {
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
+  // Who is told of each use of a key. Null: a use only sets the access time.
+  void set_usage(KeyUsage* usage) { usage_ = usage; }
+  // Whether even a plain SET has to look its key up.
+  void look_up_before_set(bool look) { looks_up_before_set_ = look; }
+  bool looks_up_before_set() const { return looks_up_before_set_; }
 
   // --- For commands.
   // The entry in the client's database; null if there is none or it has expired. An expired key is
@@ -151,6 +158,10 @@ class KeyAccess {
   // Forgets tombstones up to `horizon`.
   void forget_tombstones(storage::Hlc horizon);
 
+  // Deletes the key for Eviction, which seals the record. `marked`: the log says that it was
+  // evicted.
+  void evict(int database, const storage::Entry& entry, bool marked);
+
  private:
   bool apply(const storage::Effect& effect);
   void expire(int database, const storage::Entry& entry);
@@ -174,6 +185,8 @@ class KeyAccess {
   Statistics& statistics_;
   const ClientPause* pause_ = nullptr;
   const Alone alone_;
+  KeyUsage* usage_ = nullptr;
+  bool looks_up_before_set_ = false;
   const Session* session_ = nullptr;  // of the running command
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
   std::string_view refusal_;

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/effect_events.h"
+#include "server/engine/eviction.h"
 #include "server/engine/keyspace_events.h"
 #include "server/engine/persistence.h"
 #include "server/engine/script_interface.h"
@@ -60,6 +61,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       dispatch_(*this, parts.find_command),
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
+      eviction_(std::make_unique<Eviction>(*this)),
       persistence_(std::make_unique<Persistence>(*this)),
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,
@@ -139,6 +141,8 @@ void Node::apply_options() {
   const Options& options = options_.values();
   const uint32_t events = *parse_keyspace_events(options.notify_keyspace_events);
   keys_.set_max_record_bytes(options.max_record_bytes);
+  eviction_->options_changed();
+  keys_.look_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
   publications_.set_wanted_events(events);
   log_.tell_effects(events != 0);
   default_consistency_ = *parse_consistency(options.read_consistency);
@@ -233,7 +237,7 @@ void Node::peer_closed(storage::NodeId peer, std::string_view reason) {
 void Node::refresh_clock() {
   const int64_t monotonic_us = host_.monotonic_us();
   clock_.read(monotonic_us, cluster_interface_->read_clocks(monotonic_us, host_.wall_us()));
-  keyspace().set_time(clock_.monotonic_seconds());
+  keyspace().access_clock().set_time(clock_.monotonic_seconds());
 }
 
 void Node::end_turn() {
@@ -241,7 +245,9 @@ void Node::end_turn() {
   tracking_->broadcast();
 }
 
-bool Node::tick_wanted() const { return work_waits_ || cluster_interface_->tick_wanted(); }
+bool Node::tick_wanted() const {
+  return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted();
+}
 
 bool Node::tick() {
   refresh_clock();
@@ -250,7 +256,8 @@ bool Node::tick() {
   cluster_interface_->tick();
   bool more = use_spare_time();
   keys_.tick();
-  more |= may_expire() && expire_some();
+  more |= may_remove_keys() && expire_some();
+  more |= eviction_->tick();
   dispatch_.serve_key_waiters();
   dispatch_.end_expired_waits();
   waits_.check();
@@ -267,7 +274,9 @@ bool Node::tick() {
   return more || log_.applied().lsn < std::min(log_.commit(), log_.last()).lsn;
 }
 
-bool Node::may_expire() const {
+size_t Node::used_bytes() const { return eviction_->used_bytes(); }
+
+bool Node::may_remove_keys() const {
   return log_.leading() && !log_.disk_full() && !shut_down_->in_progress() &&
          !cluster_status_.being_removed && !cluster_status_.time_unknown &&
          !cluster_status_.transferring &&

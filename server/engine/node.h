@@ -38,6 +38,7 @@
 namespace kvorum::server {
 
 class Cluster;
+class Eviction;
 class Forwarding;
 class Persistence;
 class ScriptInterface;
@@ -138,6 +139,7 @@ class Node {
   ClientPause& client_pause() { return client_pause_; }
   Dispatch& dispatch() { return dispatch_; }
   ScriptInterface& scripts() { return *scripts_; }
+  Eviction& eviction() { return *eviction_; }
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
 
@@ -161,7 +163,10 @@ class Node {
   // True if this node is one of several and not their leader, also while it loads or the cluster
   // forms.
   bool follows() const { return loaded() ? !log_.leading() : options_.values().peers.size() > 1; }
-  size_t used_bytes() const { return keyspace().memory_bytes() + log_.uncommitted_bytes(); }
+  // True if this node may now make records that no command has asked for: expiry and eviction.
+  bool may_remove_keys() const;
+  // What counts for `maxmemory`.
+  size_t used_bytes() const;
   const std::string& run_id() const { return run_id_; }                  // 40 hex, new at each boot
   const std::string& replication_id() const { return replication_id_; }  // 40 hex, of the data
   void set_replication_id(std::string id) { replication_id_ = std::move(id); }
@@ -172,7 +177,6 @@ class Node {
   void apply_options();
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
   void on_fatal(const absl::Status& reason);
-  bool may_expire() const;
   bool use_spare_time();
   bool expire_some();
   void close_dismissed();
@@ -202,6 +206,7 @@ class Node {
   Forwarding* forwarding_ = nullptr;
   std::unique_ptr<ClusterInterface> cluster_interface_;
   std::unique_ptr<ScriptInterface> scripts_;
+  std::unique_ptr<Eviction> eviction_;
   std::unique_ptr<Persistence> persistence_;
   std::unique_ptr<ShutDown> shut_down_;
 

@@ -30,6 +30,10 @@ struct Options {
   std::string requirepass;
   int64_t maxclients = 10000;
   uint64_t maxmemory = 0;
+  std::string maxmemory_policy = "noeviction";
+  int64_t maxmemory_samples = 5;
+  int64_t lfu_log_factor = 10;
+  int64_t lfu_decay_minutes = 1;  // lfu-decay-time
   int64_t timeout_s = 0;
   int64_t tcp_keepalive_s = 300;
   int64_t tcp_backlog = 511;

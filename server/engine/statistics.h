@@ -54,6 +54,8 @@ struct Statistics {
   uint64_t keyspace_misses = 0;
   uint64_t expired_keys = 0;
   uint64_t expired_fields = 0;
+  uint64_t evicted_keys = 0;
+  int64_t maxmemory_exceeded_us = 0;
   uint64_t reads_processed = 0, writes_processed = 0;  // socket reads and writes
   uint64_t error_replies = 0;
   uint64_t protocol_errors = 0;

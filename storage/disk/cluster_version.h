@@ -12,7 +12,7 @@
 // | 3 | the time of day in records and answers to candidates |
 // | 4 | hashes, lists, sets and sorted sets |
 // | 5 | streams; hash fields that expire; records that name their forwarded command |
-// | 6 | the system database |
+// | 6 | the system database; evictions that differ from deletes, and reports of used keys |
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,8 @@ inline constexpr uint32_t kFieldExpiryVersion = 5;
 inline constexpr uint32_t kRecordSourceVersion = 5;
 // Since when the log holds more than keys (kSystemDatabase).
 inline constexpr uint32_t kSystemDatabaseVersion = 6;
+// Since when the log tells evictions from deletes, and nodes report which keys are used.
+inline constexpr uint32_t kEvictionVersion = 6;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -15,6 +15,8 @@ constexpr uint8_t kRawFlag = 1;
 constexpr uint8_t kExpiryFlag = 2;
 constexpr int kEventShift = 2;  // a collection's event is above
 
+constexpr uint8_t kEvictionKind = 13;  // a delete with Effect::evicted
+
 constexpr size_t kPrefixBytes = 2;  // kind, database
 constexpr size_t kHlcBytes = 8;
 constexpr size_t kOriginBytes = 2;
@@ -248,7 +250,7 @@ void encode_effect(const Effect& effect, std::string& out) {
   const std::string_view appended = is_appended(effect.value) ? effect.value : std::string_view();
   out.resize(start + encoded_size(effect) - appended.size());
   char* to = out.data() + start;
-  to = store_byte(to, static_cast<uint8_t>(effect.kind));
+  to = store_byte(to, effect.evicted ? kEvictionKind : static_cast<uint8_t>(effect.kind));
   to = store_byte(to, effect.database);
   to = store_body(to, effect);
   CHECK(to == out.data() + out.size());
@@ -262,6 +264,10 @@ bool decode_effect(std::string_view& payload, Effect& effect) {
   if (!take_byte(rest, kind) || !take_byte(rest, result.database)) return false;
   result.kind = static_cast<EffectKind>(kind);
   if (!may_name_database(result.kind, result.database)) return false;
+  if (kind == kEvictionKind) {
+    result.kind = EffectKind::kDelete;
+    result.evicted = true;
+  }
   if (!take_body(rest, result)) return false;
   effect = result;
   payload = rest;

@@ -25,7 +25,7 @@ enum class EffectKind : uint8_t {
   kSplice = 2,  // database, key, offset, value (the bytes), length (new length of the value); marks
                 // the value raw
   kSetExpiry = 3,      // database, key, expiry (0 persists)
-  kDelete = 4,         // database, key
+  kDelete = 4,         // database, key, evicted
   kRename = 5,         // database, key → other_key, replacing it
   kMove = 6,           // database, key → other_database
   kCopy = 7,           // database, key → other_database, other_key, replacing it
@@ -36,6 +36,7 @@ enum class EffectKind : uint8_t {
   kForgetTombstones = 11,  // stamp.hlc: every voter has the records up to there
   // Since version 4. What becomes of a collection, in the words of its type (collection.h).
   kChange = 12,  // database, key, type, value (the change), raw, event
+  // 13 is taken: it encodes a delete that is an eviction.
 };
 
 // One effect, as a view: the strings point into the caller's or the record's bytes.
@@ -46,6 +47,7 @@ struct Effect {
   ValueType type = ValueType::kString;
   bool raw = false;                                // see Entry::raw()
   CollectionEvent event = CollectionEvent::kNone;  // of collections
+  bool evicted = false;                            // only of a delete, since version 6
   std::string_view key = {};
   std::string_view other_key = {};
   std::string_view value = {};

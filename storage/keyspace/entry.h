@@ -94,9 +94,12 @@ class Entry {
     const auto now = static_cast<uint32_t>(now_seconds);
     return (now - (length_and_access_ >> kLengthBits)) % kIdleClockPeriodSeconds;
   }
-  void touch(uint64_t now_seconds) const {
-    const auto now = static_cast<uint32_t>(now_seconds);
-    length_and_access_ = (length_and_access_ & kLengthMask) | now << kLengthBits;
+  void touch(uint64_t now_seconds) const { set_access_bits(now_seconds); }
+  // The 20 bits that hold this time, or a frequency instead (access_clock.h).
+  uint32_t access_bits() const { return length_and_access_ >> kLengthBits; }
+  void set_access_bits(uint64_t bits) const {
+    length_and_access_ =
+        (length_and_access_ & kLengthMask) | static_cast<uint32_t>(bits << kLengthBits);
   }
   // A client was told that the key has expired, while the disk was too full for the record that
   // deletes it. It stays expired, even if the clock is set back.
@@ -156,7 +159,7 @@ class Entry {
   uint16_t origin_ = 0;
   mutable uint8_t flags_ = 0;
   uint8_t key_length_ = 0;
-  // Length of an inline value in the low 12 bits, last access in seconds in the others.
+  // Length of an inline value in the low 12 bits, the access bits in the others.
   mutable uint32_t length_and_access_ = 0;
 };
 static_assert(sizeof(Entry) == 16);

@@ -34,6 +34,10 @@ class ExpiryIndex {
     return entries_.empty() ? nullptr : entries_.begin()->entry;
   }
   [[nodiscard]] size_t size() const { return entries_.size(); }
+  template <typename Visit>
+  void for_each(Visit visit) const {
+    for (const Item& item : entries_) visit(*item.entry);
+  }
 
   // Mean time left at `now_ms`, not below 0; 0 if nothing expires.
   [[nodiscard]] int64_t average_ttl_ms(int64_t now_ms) const {

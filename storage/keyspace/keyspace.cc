@@ -31,6 +31,8 @@ inline HashPrefix Keyspace::hash_prefix(std::string_view key) const {
   return static_cast<HashPrefix>(hash_key(key, hash_seed_) >> 32);
 }
 
+HashPrefix Keyspace::prefix_of(const Entry& entry) const { return hash_prefix(entry.key()); }
+
 // When the last reference to a table is dropped (commit of a flush, end of a snapshot), the table
 // is only put into the graveyard: freeing millions of entries at once would stall the loop.
 std::shared_ptr<Table> Keyspace::make_table() {
@@ -85,7 +87,7 @@ void Keyspace::reserve(int database, size_t size) { database_table(database).res
 bool Keyspace::load(int database, EntryPtr entry) {
   Table& table = database_table(database);
   const HashPrefix prefix = hash_prefix(entry->key());
-  entry->touch(now_seconds_);
+  access_clock_.created(*entry);
   return table.insert(prefix, std::move(entry));
 }
 
@@ -93,9 +95,10 @@ Entry* Keyspace::put(int database, HashPrefix prefix, EntryPtr entry, bool gives
                      Inverse& inverse) {
   Table& table = database_table(database);
   Entry* added = entry.get();
-  added->touch(now_seconds_);
+  access_clock_.created(*added);
   EntryPtr old = table.exchange(prefix, std::move(entry));
   if (old != nullptr) {
+    access_clock_.replaced(*old, *added);
     if (observer_ != nullptr) observer_->entry_changes(table, prefix, *old);
     if (gives_up_large && EntryAccess::is_large(*old)) EntryAccess::drop_large(*old);
   }
@@ -211,7 +214,7 @@ void Keyspace::splice_in_place(const Effect& effect, HashPrefix prefix, Entry& e
   aside->splice = string.undo_of_splice(effect.offset, effect.value.size(), effect.length);
   string.splice(effect.offset, effect.value, effect.length);
   EntryAccess::restamp(entry, stamp, true);
-  entry.touch(now_seconds_);
+  access_clock_.changed(entry);
   table.end_change(prefix, entry);
   inverse.add_splice(effect.database, prefix, &entry, std::move(aside));
 }
@@ -255,7 +258,7 @@ void Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& e
     static_cast<Collection&>(value).set_outgrown(true);
   value.change(effect.value, &aside->change);
   EntryAccess::restamp(entry, stamp, entry.raw() || effect.raw);
-  entry.touch(now_seconds_);
+  access_clock_.changed(entry);
   table.end_change(prefix, entry);
   inverse.add_change(effect.database, prefix, &entry, std::move(aside));
 }
@@ -309,6 +312,7 @@ void Keyspace::apply_rename(const Effect& effect, int to_database, std::string_v
   if (entry == nullptr) return;
   EntryPtr renamed = EntryAccess::make_sharing(*entry, to_key, entry->expiry_ms(), stamp);
   Entry* holder = put(to_database, hash_prefix(to_key), std::move(renamed), false, inverse);
+  access_clock_.replaced(*entry, *holder);
   take(effect.database, prefix, effect.key, holder, inverse);
 }
 
@@ -412,9 +416,14 @@ int64_t Keyspace::average_ttl_ms(int database, int64_t now_ms) const {
   return database_table(database).expiries().average_ttl_ms(now_ms);
 }
 
-size_t Keyspace::memory_bytes() const {
+size_t Keyspace::live_bytes() const {
   size_t bytes = 0;
   for (const auto& table : databases_) bytes += table->memory_bytes();
+  return bytes;
+}
+
+size_t Keyspace::memory_bytes() const {
+  size_t bytes = live_bytes();
   for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
   if (tombstones_ != nullptr) bytes += tombstones_->memory_bytes();
   return bytes;

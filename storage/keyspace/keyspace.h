@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "storage/disk/types.h"
+#include "storage/keyspace/access_clock.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/inverse.h"
@@ -62,9 +63,9 @@ class Keyspace {
   // are added to `inverse`.
   // True if a collection went with its last element.
   bool apply(const Effect& effect, Stamp stamp, Inverse& inverse);
-  // Sets the access time (Entry::idle_seconds) for entries that are changed or loaded from now on,
-  // on the monotonic clock.
-  void set_time(uint64_t monotonic_seconds) { now_seconds_ = monotonic_seconds; }
+  // Gives their access bits to the entries that are changed or loaded.
+  AccessClock& access_clock() { return access_clock_; }
+  const AccessClock& access_clock() const { return access_clock_; }
   // Applies all effects of a record's payload. REQUIRES: the payload decodes (CHECKed).
   void apply_record(std::string_view payload, Stamp stamp, Inverse& inverse);
   // Restores exactly what was there, digest included.
@@ -82,9 +83,13 @@ class Keyspace {
   int64_t average_ttl_ms(int database, int64_t now_ms) const;
   // Entries, tables, tombstones and what is waiting to be reclaimed.
   size_t memory_bytes() const;
+  // Only the tables that are in use, with their entries.
+  size_t live_bytes() const;
   Digest digest() const;
   Digest partition_digest(int database, size_t partition) const;
   uint64_t entry_digest(const Entry& entry) const;
+  // Its place in hash order, which is the same on every node.
+  HashPrefix prefix_of(const Entry& entry) const;
 
   // SCAN: calls `visit` for at least `count` entries where there are so many, in hash order, and
   // returns the cursor to go on from; 0 at the end. A cursor means the same on every node, whatever
@@ -161,7 +166,7 @@ class Keyspace {
   std::array<std::shared_ptr<Table>, kTableCount> databases_;
   std::unique_ptr<Tombstones> tombstones_;
   KeyspaceObserver* observer_ = nullptr;
-  uint64_t now_seconds_ = 0;
+  AccessClock access_clock_;
 };
 
 }  // namespace kvorum::storage

@@ -20,7 +20,7 @@ EntryPtr Keyspace::copy_without_due_fields(const Entry& hash, ExpiryMs until_ms)
   rest->change(encode_due_fields({until_ms}), nullptr);
   EntryPtr copy = EntryAccess::make_collection(
       {hash.key(), hash.type(), hash.raw(), hash.expiry_ms(), hash.stamp()}, std::move(rest));
-  copy->touch(now_seconds_ - hash.idle_seconds(now_seconds_));
+  copy->set_access_bits(hash.access_bits());
   return copy;
 }
 

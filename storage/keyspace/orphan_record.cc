@@ -79,10 +79,14 @@ class Changed {
   std::bitset<kTableCount> databases_;
 };
 
-bool changes_nothing(std::string_view effects) {
+// No client has asked for it, and the new leader decides for itself what to evict or forget.
+bool is_housekeeping(std::string_view effects) {
   Effect effect;
-  return decode_effect(effects, effect) && effect.kind == EffectKind::kForgetTombstones &&
-         effects.empty();
+  while (decode_effect(effects, effect)) {
+    if (!effect.evicted && effect.kind != EffectKind::kForgetTombstones) return false;
+    if (effects.empty()) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -117,7 +121,7 @@ MergeableRecords mergeable_records(std::string_view records) {
   for (auto record = all.rbegin(); record != all.rend(); ++record) {
     if (record->header.kind != RecordKind::kEffects) continue;
     const std::string_view effects = orphan_record(*record).effects;
-    if (changes_nothing(effects)) continue;
+    if (is_housekeeping(effects)) continue;
     if (is_blind(effects) && !changed.meets(effects)) {
       taken.push_back(record->bytes);
     } else {

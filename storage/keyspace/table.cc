@@ -85,12 +85,6 @@ void Table::reserve(size_t size) {
   }
 }
 
-size_t Table::memory_bytes() const {
-  const size_t fixed = partitions_ == nullptr ? 0 : sizeof(Partitions);
-  return sizeof(Table) + fixed + slot_memory_bytes_ + entry_memory_bytes_ +
-         expiries_.memory_bytes() + field_expiries_.memory_bytes();
-}
-
 uint64_t Table::partition_digest(size_t partition) const {
   CHECK(partition < kPartitionCount);
   return partitions_ == nullptr ? 0 : partitions_->at[partition].digest;

@@ -47,7 +47,11 @@ class Table {
   void reserve(size_t size);
 
   [[nodiscard]] size_t size() const { return size_; }
-  [[nodiscard]] size_t memory_bytes() const;
+  [[nodiscard]] size_t memory_bytes() const {
+    if (partitions_ == nullptr) return sizeof(Table);
+    return sizeof(Table) + sizeof(Partitions) + slot_memory_bytes_ + entry_memory_bytes_ +
+           expiries_.memory_bytes() + field_expiries_.memory_bytes();
+  }
   // Sum of the hashes of all entries, or of one partition's.
   [[nodiscard]] uint64_t digest() const { return digest_; }
   [[nodiscard]] uint64_t partition_digest(size_t partition) const;
@@ -59,6 +63,15 @@ class Table {
   // `prefix`, until it returns false.
   template <typename Visit>
   void visit_from(HashPrefix prefix, Visit visit) const;
+  // Calls visit(const Entry&) for the entries with just this prefix: rarely more than one.
+  template <typename Visit>
+  void visit_at(HashPrefix prefix, Visit visit) const {
+    if (size_ == 0) return;
+    partition(prefix).visit_from(tag_of(prefix), [&](uint32_t tag, const Entry& entry) {
+      if (tag == tag_of(prefix)) visit(entry);
+      return tag == tag_of(prefix);
+    });
+  }
 
   // The entry with `rank` smaller ones before it in hash order. REQUIRES: rank < size().
   [[nodiscard]] const Entry& at_rank(size_t rank) const;

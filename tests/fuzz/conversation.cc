@@ -129,6 +129,7 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"ORPHANS-ACK", "ipiiif"},
     {"PART", "fb"},
     {"RECALL", "ii"},
+    {"USED", "b"},
 };
 
 std::string number(Input& input, const Knowledge& knowledge) {

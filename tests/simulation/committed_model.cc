@@ -32,6 +32,9 @@ std::string CommittedModel::apply(std::string_view payload, storage::Stamp stamp
   Effect effect;
   while (!payload.empty()) {
     if (!storage::decode_effect(payload, effect)) return "a payload that does not decode";
+    if (effect.evicted && !contents_[effect.database].contains(std::string(effect.key))) {
+      return base::concat("the eviction of a key that is not there: ", effect.key);
+    }
     storage::apply_to_model(effect, stamp, contents_);
     records_.back().merge |= effect.kind == EffectKind::kMerge;
     if (effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones) continue;

@@ -26,7 +26,7 @@ constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 // is there since version 4, and so are types other than 0 and flags of theirs.
 constexpr std::array<std::string_view, 13> kEffectFields = {
     "", "tss", "svvs", "s8", "s", "ss", "ds", "dss", "d", "", "82", "8", "tss"};
-constexpr uint8_t kChange = 12;
+constexpr uint8_t kDelete = 4, kChange = 12, kEvict = 13;
 // What stands at the end of a record whose flags say so.
 constexpr uint8_t kHasTime = 1, kHasSource = 2;
 constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
@@ -67,6 +67,10 @@ uint32_t version_of_collection(uint8_t kind, uint8_t type, std::string_view valu
 bool take_effect(std::string_view& bytes, uint32_t& version) {
   uint8_t kind = 0, database = 0;
   if (!take_byte(bytes, kind) || !take_byte(bytes, database)) return false;
+  if (kind == kEvict) {
+    kind = kDelete;
+    version = std::max(version, 6u);
+  }
   if (kind == 0 || kind >= kEffectFields.size()) return false;
   if (database > kDatabases && !(kind == kFlush && database == kEveryDatabase)) return false;
   if (database == kDatabases) version = std::max(version, 6u);  // the system database

@@ -114,6 +114,7 @@ std::string MergeChecker::judged(const storage::RecordView& orphan,
     if (!storage::decode_effect(rest, effect)) return "an orphan that does not decode";
     if (effect.kind == EffectKind::kMerge) stamp = effect.stamp;
     if (effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones) continue;
+    if (effect.evicted) continue;
     stays |= effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete;
     stays |= effect.kind == EffectKind::kSet && effect.database == storage::kSystemDatabase;
     // A whole database is noted as its empty key, which no client of the simulation uses.

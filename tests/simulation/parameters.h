@@ -37,6 +37,9 @@ struct Parameters {
   int64_t election_timeout_ms = 300;
   uint64_t segment_bytes = 64 << 10;
   uint64_t snapshot_wal_bytes = 32 << 10;
+  // Never drawn: the clients of random worlds expect their keys to stay.
+  uint64_t maxmemory = 0;
+  std::string maxmemory_policy = "noeviction";
 
   // The network, one way.
   int64_t latency_us = 200;

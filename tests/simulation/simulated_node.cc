@@ -54,6 +54,8 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   options.segment_size = parameters.segment_bytes;
   options.snapshot_wal_size = parameters.snapshot_wal_bytes;
   options.snapshot_interval_s = 0;
+  options.maxmemory = parameters.maxmemory;
+  options.maxmemory_policy = parameters.maxmemory_policy;
   options.write_timeout_ms = parameters.write_timeout_ms;
   options.slowlog_log_slower_than_us = -1;
   if (parameters.nodes == 1) return;

@@ -25,7 +25,7 @@ struct RestoreOptions {
   bool replace = false;
   bool absolute = false;  // the time to live is a Unix time
   int64_t idle_seconds = -1;
-  int64_t frequency = -1;  // taken and not kept: there is no LFU policy
+  int64_t frequency = -1;
 };
 
 bool read_restore_options(CommandContext& context, RestoreOptions& options) {
@@ -137,6 +137,21 @@ void restore_value(CommandContext& context, const RdbValue& value, ExpiryMs expi
   context.keys.notify('g', "restore", key, database);
 }
 
+// Of IDLETIME and FREQ, only the one that the policy keeps has an effect.
+void restore_usage(CommandContext& context, const RestoreOptions& options) {
+  const storage::Keyspace& keyspace = context.node.keyspace();
+  const storage::AccessClock& clock = keyspace.access_clock();
+  const Entry* entry = keyspace.find(context.session.database, context.arguments[1]);
+  if (entry == nullptr) return;
+  if (clock.counts_frequency()) {
+    clock.set_frequency(*entry, options.frequency < 0 ? storage::AccessClock::kFirstFrequency
+                                                      : static_cast<uint8_t>(options.frequency));
+  } else if (options.idle_seconds > 0) {
+    // The difference may wrap around: Entry::idle_seconds counts modulo its period.
+    entry->touch(clock.seconds() - static_cast<uint64_t>(options.idle_seconds));
+  }
+}
+
 }  // namespace
 
 // DUMP key
@@ -180,12 +195,7 @@ void restore_command(CommandContext& context) {
     restore_expired(context, present);
   } else {
     restore_value(context, value, expiry_ms);
-    if (options.idle_seconds > 0) {
-      // The difference may wrap around: Entry::idle_seconds counts modulo its period.
-      const auto idle_s = static_cast<uint64_t>(options.idle_seconds);
-      const Entry* entry = context.node.keyspace().find(context.session.database, key);
-      entry->touch(context.node.clock().monotonic_seconds() - idle_s);
-    }
+    restore_usage(context, options);
   }
   context.reply.ok();
 }

@@ -22,6 +22,12 @@ const Entry* object(CommandContext& context) {
   return entry;
 }
 
+void reply_not_tracked(CommandContext& context, std::string_view what) {
+  context.reply.error(base::concat("ERR An LFU maxmemory policy is ", what,
+                                   " not tracked. Please note that when switching between policies "
+                                   "at runtime LRU and LFU data will take some time to adjust."));
+}
+
 }  // namespace
 
 // OBJECT ENCODING key
@@ -32,17 +38,21 @@ void object_encoding_command(CommandContext& context) {
 
 // OBJECT FREQ key
 void object_freq_command(CommandContext& context) {
-  if (object(context) == nullptr) return;
-  context.reply.error(
-      "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that "
-      "when switching between policies at runtime LRU and LFU data will take some time to adjust.");
+  const Entry* entry = object(context);
+  if (entry == nullptr) return;
+  const storage::AccessClock& clock = context.node.keyspace().access_clock();
+  if (!clock.counts_frequency())
+    return reply_not_tracked(context, "not selected, access frequency");
+  context.reply.integer(clock.frequency(*entry));
 }
 
 // OBJECT IDLETIME key
 void object_idletime_command(CommandContext& context) {
   const Entry* entry = object(context);
   if (entry == nullptr) return;
-  context.reply.integer(entry->idle_seconds(context.node.clock().monotonic_seconds()));
+  const storage::AccessClock& clock = context.node.keyspace().access_clock();
+  if (clock.counts_frequency()) return reply_not_tracked(context, "selected, idle time");
+  context.reply.integer(entry->idle_seconds(clock.seconds()));
 }
 
 // OBJECT REFCOUNT key

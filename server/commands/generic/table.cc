@@ -13,7 +13,7 @@ constexpr Command kObjectCommands[] = {
     {"object|encoding", 3, kReadOnly, keys_at(2, 2, 1, "RO"), object_encoding_command, "generic",
      "2.2.3", "key", "How Redis would keep the value in memory", "nondeterministic_output"},
     {"object|freq", 3, kReadOnly, keys_at(2, 2, 1, "RO"), object_freq_command, "generic", "4.0.0",
-     "key", "Always refused: how often keys are used is not counted", "nondeterministic_output"},
+     "key", "How often the key is used, with an LFU policy", "nondeterministic_output"},
     help_row("object|help", "generic", "6.2.0"),
     {"object|idletime", 3, kReadOnly, keys_at(2, 2, 1, "RO"), object_idletime_command, "generic",
      "2.2.3", "key", "Seconds since the key was last used", "nondeterministic_output"},

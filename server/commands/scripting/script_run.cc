@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/commands/scripting/stored_scripts.h"
 #include "server/engine/command_traits.h"
+#include "server/engine/eviction.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -20,8 +21,7 @@ ScriptRun::ScriptRun(CommandContext& context, std::string_view name, ScriptFlags
       client_database_(context.session.database),
       in_transaction_(context.session.executes_transaction),
       begin_us_(context.node.clock().monotonic_us()) {
-  const uint64_t limit = context.node.options().values().maxmemory;
-  lacks_memory_ = limit != 0 && !flags.allow_oom() && context.node.used_bytes() > limit;
+  lacks_memory_ = !flags.allow_oom() && context.node.eviction().out_of_memory();
 }
 
 std::string_view ScriptRun::refusal() const {

@@ -36,7 +36,6 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"latency-tracking", "yes"},
     {"latency-tracking-info-percentiles", "50 99 99.9"},
     {"lazyfree-lazy-user-flush", "yes"},
-    {"maxmemory-policy", "noeviction"},
     {"no-appendfsync-on-rewrite", "no"},
     {"replica-read-only", "yes"},
     {"replicaof", ""},

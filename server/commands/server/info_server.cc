@@ -125,7 +125,7 @@ void write_memory_section(Node& node, InfoLines& lines) {
   lines.add_bytes("total_system_memory", process.total_system_bytes);
   write_script_memory(node, lines);
   lines.add_bytes("maxmemory", node.options().values().maxmemory);
-  lines.add("maxmemory_policy", "noeviction");
+  lines.add("maxmemory_policy", node.options().values().maxmemory_policy);
   lines.add_real("allocator_frag_ratio",
                  ratio(process.allocator_active_bytes, process.allocated_bytes), 2);
   lines.add("allocator_frag_bytes",

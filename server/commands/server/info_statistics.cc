@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/command.h"
+#include "server/engine/eviction.h"
 #include "server/engine/host.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
@@ -57,10 +58,10 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("expired_subkeys", statistics.expired_fields);
   lines.add("expired_stale_perc", "0.00");
   lines.add("expired_time_cap_reached_count", 0);
-  lines.add("evicted_keys", 0);
+  lines.add("evicted_keys", statistics.evicted_keys);
   lines.add("evicted_clients", statistics.evicted_clients);
-  lines.add("total_eviction_exceeded_time", 0);
-  lines.add("current_eviction_exceeded_time", 0);
+  lines.add("total_eviction_exceeded_time", statistics.maxmemory_exceeded_us / 1000);
+  lines.add("current_eviction_exceeded_time", node.eviction().exceeded_us() / 1000);
   lines.add("keyspace_hits", statistics.keyspace_hits);
   lines.add("keyspace_misses", statistics.keyspace_misses);
   lines.add("pubsub_channels", node.pubsub().channel_count());

@@ -26,8 +26,9 @@ void memory_doctor_command(CommandContext& context) {
   constexpr uint64_t kLittle = 5 << 20;
   const Node& node = context.node;
   const uint64_t limit = context.node.options().values().maxmemory;
+  const bool evicts = context.node.options().values().maxmemory_policy != "noeviction";
   std::string_view text = "Memory use is in order.\n";
-  if (limit != 0 && node.used_bytes() > limit / 10 * 9) {
+  if (limit != 0 && !evicts && node.used_bytes() > limit / 10 * 9) {
     text =
         "More than nine tenths of maxmemory are used: soon, writes that need memory will be "
         "refused with -OOM. Raise maxmemory or delete keys.\n";

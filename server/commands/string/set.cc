@@ -31,9 +31,9 @@ void notify_stored(CommandContext& context, std::string_view key, bool created) 
 }
 
 // Stores the value, without expiry, whatever the key held. Only keyspace events tell whether the
-// key is new or had expired, so it is only looked up if they are on.
+// key is new or had expired, and only an LFU policy counts the use: otherwise it is not looked up.
 void replace(CommandContext& context, std::string_view key, std::string_view value) {
-  if (context.node.options().values().notify_keyspace_events.empty()) [[likely]] {
+  if (!context.keys.looks_up_before_set()) [[likely]] {
     store(context, key, value, 0);
     return;
   }

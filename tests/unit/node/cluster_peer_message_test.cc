@@ -172,6 +172,7 @@ std::vector<Golden> other_messages() {
       {ReadIndex{Term{7}, 12}, "REPLCONF READ-INDEX 7 12"},
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false}, "REPLCONF READ-INDEX-ACK 7 12 43 0"},
       {Published{"news", "flash"}, "REPLCONF PUBLISHED news flash"},
+      {Used{{{0x64636261, 15, 'f', true}}}, "REPLCONF USED abcd\017f\001"},
       {DigestReport{Lsn{41}, 0xfeed}, "REPLCONF DIGEST 41 000000000000feed"},
       {Differs{Lsn{41}, UINT64_MAX}, "REPLCONF DIFFERS 41 ffffffffffffffff"},
       {OrphansAck{Term{7}, {Term{6}, Lsn{41}}, 3, 2, 1, true},
@@ -198,6 +199,15 @@ TEST(PeerMessageTest, EveryMessageReadsBackAsItWas) {
     EXPECT_EQ(message->index(), one.message.index()) << one.words;
     EXPECT_EQ(encode(*message), encode(one.message)) << one.words;
   }
+}
+
+TEST(PeerMessageTest, MalformedUsedKeysAreRefused) {
+  const std::string most(kMaxUsedKeys * 7, '\1');
+  EXPECT_EQ(error_of({"USED", most}), "no error");
+  EXPECT_NE(error_of({"USED", most + most.substr(0, 7)}), "no error");
+  EXPECT_NE(error_of({"USED", "abcd\017f"}), "no error");
+  EXPECT_NE(error_of({"USED", "abcd\020f\001"}), "no error");
+  EXPECT_NE(error_of({"USED", "abcd\017f\002"}), "no error");
 }
 
 TEST(PeerMessageTest, AnAppendCarriesItsRecordsAsTheyAre) {

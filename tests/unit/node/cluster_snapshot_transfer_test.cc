@@ -87,6 +87,7 @@ class SnapshotTransferTest : public ::testing::Test {
   }
   void receive_anew() {
     SnapshotReceiver::Events events;
+    events.access_clock = [] { return storage::AccessClock(); };
     events.acknowledge = [this](const peer::SnapshotAck& ack) { acks_.push_back(ack); };
     events.installed = [this](std::unique_ptr<Keyspace> keyspace, const storage::SnapshotInfo& info,
                               const std::string& path, uint64_t bytes) {

@@ -55,8 +55,8 @@ TEST_F(ConfigCommands, TheTwoNamesOfAnOptionAreOneParameter) {
 
 TEST_F(ConfigCommands, AFixedParameterMayBeSetToItsOwnValue) {
   EXPECT_EQ(run({"CONFIG", "SET", "appendonly", "yes"}), "+OK\r\n");
-  EXPECT_EQ(run({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"}),
-            "-ERR CONFIG SET failed (possibly related to argument 'maxmemory-policy') - can't set "
+  EXPECT_EQ(run({"CONFIG", "SET", "appendonly", "no"}),
+            "-ERR CONFIG SET failed (possibly related to argument 'appendonly') - can't set "
             "immutable config\r\n");
   EXPECT_THAT(run({"CONFIG", "SET", "id", "2"}), HasSubstr("can't set immutable config"));
   EXPECT_EQ(run({"CONFIG", "SET", "id", "1"}), kOk);

@@ -24,6 +24,7 @@ void expect_equal(const Effect& left, const Effect& right) {
   EXPECT_EQ(left.other_database, right.other_database);
   EXPECT_EQ(left.type, right.type);
   EXPECT_EQ(left.raw, right.raw);
+  EXPECT_EQ(left.evicted, right.evicted);
   EXPECT_EQ(left.key, right.key);
   EXPECT_EQ(left.other_key, right.other_key);
   EXPECT_EQ(left.value, right.value);
@@ -55,6 +56,8 @@ std::vector<Golden> golden_effects() {
       {{.kind = EffectKind::kSetExpiry, .database = 2, .key = "k", .expiry_ms = -1},
        "\x03\x02\x01k\xff\xff\xff\xff\xff\xff\xff\xff"s},
       {{.kind = EffectKind::kDelete, .database = 1, .key = "key"}, "\x04\x01\x03key"s},
+      {{.kind = EffectKind::kDelete, .database = 1, .evicted = true, .key = "key"},
+       "\x0d\x01\x03key"s},
       {{.kind = EffectKind::kRename, .key = "a", .other_key = "b"},
        "\x05\x00\x01"
        "a\x01"

@@ -315,7 +315,7 @@ TEST_F(SnapshotFileTest, LoaderReportsProgressAndSetsTheLastAccess) {
   auto reader = SnapshotReader::open(disk_, path);
   ASSERT_TRUE(reader.ok());
   Keyspace loaded(kTestSeed);
-  loaded.set_time(1'000'000);
+  loaded.access_clock().set_time(1'000'000);
   SnapshotLoader loader(loaded, **reader);
   EXPECT_EQ(loader.progress().keys, 0u);
   EXPECT_EQ(loader.progress().total_keys, 4u);

@@ -1,0 +1,23 @@
+// That a key was used, as one node tells the others (key_usage.h).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "storage/values/placement.h"
+
+namespace kvorum::server {
+
+// In one report.
+inline constexpr size_t kMaxUsedKeys = 2048;
+
+struct UsedKey {
+  // In place of its name, which may be long. Another key with the same prefix counts as used too.
+  storage::HashPrefix prefix = 0;
+  uint8_t database = 0;
+  // Only with an LFU policy:
+  uint8_t frequency = 0;  // after the use
+  bool raised = false;    // by this use
+};
+
+}  // namespace kvorum::server

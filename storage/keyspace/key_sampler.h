@@ -1,0 +1,47 @@
+// Draws keys of all the clients' databases for eviction, each with the same chance.
+//
+// It goes round each table in hash order, which has nothing to do with how keys are used. That is
+// cheaper than random places, and better: no unused key is overlooked for more than one round.
+// Belongs to the node's loop.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/random_numbers.h"
+#include "storage/keyspace/keyspace.h"
+
+namespace kvorum::storage {
+
+struct SampledKey {
+  int database = 0;
+  const Entry* entry = nullptr;
+};
+
+class KeySampler {
+ public:
+  explicit KeySampler(base::RandomNumbers& random) : random_(random) {}
+
+  // How many keys there are to draw from. `expiring`: only those with an expiry.
+  static size_t population(const Keyspace& keyspace, bool expiring);
+  // `count` of them, or all if there are fewer. A key is there twice only rarely.
+  std::vector<SampledKey> draw(const Keyspace& keyspace, bool expiring, size_t count);
+
+ private:
+  using Sample = std::vector<SampledKey>;
+
+  // Both add keys until the sample has `size`. REQUIRES: the database has enough.
+  void walk_table(const Keyspace& keyspace, int database, bool expiring, size_t size,
+                  Sample& sample);
+  void take_from_stock(const Keyspace& keyspace, int database, size_t size, Sample& sample);
+  std::vector<HashPrefix> make_stock(const Keyspace& keyspace, int database, size_t at_least);
+
+  base::RandomNumbers& random_;
+  std::array<HashPrefix, kDatabaseCount> cursors_{};
+  // Where few keys have an expiry: some that had one lately, in random order.
+  std::array<std::vector<HashPrefix>, kDatabaseCount> stocks_;
+};
+
+}  // namespace kvorum::storage
