@@ -156,9 +156,10 @@ for (const protocol of [2, 3]) {
   }
 }
 tests['client-side-cache'] = async () => {
+  await control.set('k', 'old');
+  await control.get('k'); // now a follower has applied all earlier writes
   const cached = await connect({ RESP: 3, clientSideCache: { ttl: 0, maxEntries: 0 } });
   const cache = cached.clientSideCache;
-  await control.set('k', 'old');
   assert.equal(await cached.get('k'), 'old');
   assert.equal(await cached.get('k'), 'old');
   assert.equal(cache.stats().hitCount, 1);

@@ -13,7 +13,7 @@ namespace kvorum::server {
 
 namespace {
 
-bool is_script(const Command& command) { return command.group == "scripting"; }
+bool is_script(const Command& command) { return (command.flags & command_flag::kScript) != 0; }
 
 bool caches_next_reply(const TrackingSettings& settings) {
   if (settings.opt_in) return settings.caching_said;

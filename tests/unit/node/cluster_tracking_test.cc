@@ -60,6 +60,22 @@ TEST_F(ClusterTracking, ReadsThatGoToTheLeaderAreTracked) {
   EXPECT_EQ(client.take(), invalidation_of({"a"}) + invalidation_of({"c"}));
 }
 
+TEST_F(ClusterTracking, ScriptsAreTrackedWhereverTheyRun) {
+  TestClient& client = tracker(follower());
+  ask(client, {"EVAL", "return redis.call('GET', KEYS[1])", "1", "a"});
+  ask(client, {"EVAL_RO", "return redis.call('GET', 'b')", "0"});
+  for (const char* key : {"a", "b"}) write(key, "2");
+  EXPECT_EQ(client.take(), invalidation_of({"a"}) + invalidation_of({"b"}));
+}
+
+TEST_F(ClusterTracking, EvictionIsToldAtFollowers) {
+  TestClient& client = tracker(follower(), {"NOLOOP"});
+  ask(client, {"GET", "k"});
+  set(*leader(), "maxmemory-policy", "allkeys-random");
+  set(*leader(), "maxmemory", "1");
+  EXPECT_THAT(pipeline(client, {{"DEL", "other"}}), HasSubstr(invalidation_of({"k"})));
+}
+
 TEST_F(ClusterTracking, MessageThatOvertakesAForwardedReplyIsRepeatedAfterIt) {
   Member& near = follower();
   const std::vector<TestClient*> clients = {&tracker(near),

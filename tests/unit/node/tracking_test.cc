@@ -95,6 +95,22 @@ TEST_F(TrackingAlone, FullDiskEmptiesCachesAsExpiryCannotBeLogged) {
   EXPECT_EQ(take(reader), kInvalidateAll);
 }
 
+TEST_F(TrackingAlone, ScriptTracksWhatItReadsAndWhatItDeclares) {
+  Session& reader = tracker();
+  run(reader, {"EVAL", "return 1", "1", "unread"});
+  run(reader, {"EVAL", "return redis.call('GET', 'read')", "1", "declared"});
+  EXPECT_EQ(run(reader,
+                {"EVAL", "return redis.call('MSET', 'unread', 1, 'read', 1, 'declared', 1)", "0"}),
+            "+OK\r\n" + invalidation_of({"read"}) + invalidation_of({"declared"}));
+}
+
+TEST_F(TrackingAlone, WhatIsLoggedBesidesKeysIsNotBroadcast) {
+  Session& listener = tracker({"BCAST"});
+  run({"SCRIPT", "LOAD", "return 1"});
+  run({"ONCE", "id", "SET", "k", "1"});
+  EXPECT_EQ(take(listener), invalidation_of({"k"}));
+}
+
 TEST_F(TrackingAlone, SwapOfDatabasesInvalidatesAll) {
   Session& reader = tracker();
   Session& listener = tracker({"BCAST", "PREFIX", "p"});
