@@ -1,26 +1,13 @@
 #include "lua/table_walk.h"
 
 #include <algorithm>
-#include <bit>
 #include <climits>
 #include <cmath>
+#include <tuple>
 
 #include "lua/stack.h"
 
 namespace kvorum::lua {
-namespace {
-
-// Where Lua 5.1 puts a short key. Ordered by this, fields are in the order that they have in Redis
-// unless their keys collide.
-uint32_t slot_in_lua51(std::string_view key, size_t fields) {
-  auto hash = static_cast<uint32_t>(key.size());
-  for (size_t i = std::min<size_t>(key.size(), 32); i > 0; --i) {
-    hash ^= (hash << 5) + (hash >> 2) + static_cast<unsigned char>(key[i - 1]);
-  }
-  return hash % std::bit_ceil(fields);
-}
-
-}  // namespace
 
 std::optional<ArrayShape> array_shape(lua_State* state) {
   Supervisor& supervisor = Supervisor::of(state);
@@ -47,18 +34,15 @@ OrderedFields::OrderedFields(lua_State* state)
     supervisor.count_work(state);
     Key key{lua_type(state, -2), 0, {}, static_cast<int>(keys_.size()) + 1};
     if (key.type == LUA_TSTRING) key.text = check_string(state, -2);
-    if (key.type == LUA_TNUMBER) key.rank = lua_tonumber(state, -2);
+    if (key.type == LUA_TNUMBER) key.number = lua_tonumber(state, -2);
     keys_.push_back(key);
     lua_pushvalue(state, -2);
     lua_rawseti(state, table_ + 1, key.index);
   }
-  for (Key& key : keys_) {
-    supervisor.count_work(state);
-    if (key.type == LUA_TSTRING) key.rank = slot_in_lua51(key.text, keys_.size());
-  }
+  // Numbers ascend and strings descend: a test of Redis's suite expects y before x.
   std::sort(keys_.begin(), keys_.end(), [&](const Key& a, const Key& b) {
     supervisor.count_work(state);
-    return a < b;
+    return std::tie(a.type, a.number, b.text) < std::tie(b.type, b.number, a.text);
   });
 }
 

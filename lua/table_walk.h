@@ -32,11 +32,9 @@ class OrderedFields {
  private:
   struct Key {
     int type;
-    double rank;
+    double number;
     std::string_view text;
     int index;  // in the list of keys on the stack
-
-    auto operator<=>(const Key&) const = default;
   };
 
   lua_State* const state_;
