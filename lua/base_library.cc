@@ -1,4 +1,6 @@
 // The global functions, and coroutines.
+#include <cctype>
+#include <cstdlib>
 #include <string_view>
 
 #include "lua/buffer.h"
@@ -77,6 +79,23 @@ int base_tostring(lua_State* state) {
   if (lua_tostring(state, 1) != nullptr) return 1;
   const Nesting nesting(state);
   return luaL_callmeta(state, 1, "__tostring") ? 1 : call_wrapped(state);
+}
+
+// By the C library, as in Redis. LuaJIT's also reads "0b11".
+int base_tonumber(lua_State* state) {
+  const int radix = luaL_optint(state, 2, 10);
+  luaL_checkany(state, 1);
+  lua_settop(state, 1);
+  if (radix == 10 && lua_type(state, 1) == LUA_TNUMBER) return 1;
+  const char* const text = radix == 10 && !lua_isstring(state, 1) ? "" : luaL_checkstring(state, 1);
+  luaL_argcheck(state, radix >= 2 && radix <= 36, 2, "base out of range");
+  char* end = nullptr;
+  lua_pushnumber(state, radix == 10 ? std::strtod(text, &end)
+                                    : static_cast<double>(std::strtoull(text, &end, radix)));
+  const bool has_digits = end != text;
+  while (std::isspace(static_cast<unsigned char>(*end))) ++end;
+  if (!has_digits || *end != '\0') lua_pushnil(state);
+  return 1;
 }
 
 bool call_catching_errors(lua_State* state, int arguments, int results) {
@@ -176,16 +195,50 @@ int coroutine_create(lua_State* state) {
   return call_wrapped(state);
 }
 
-int coroutine_resume(lua_State* state) {
+// If a suspended coroutine's stack cannot grow, LuaJIT raises the error on that stack, and leaves
+// it in a state that crashes a later resume. An empty frame makes LuaJIT refuse it as dead.
+void make_room_for_arguments(lua_State* state, lua_State* coroutine) {
+  lua_Debug frame;
+  const int status = lua_status(coroutine);
+  const bool suspended =
+      status == LUA_YIELD || (status == 0 && !lua_getstack(coroutine, 0, &frame));
+  if (!suspended) return;
+  struct Room {
+    lua_State* coroutine;
+    int slots;
+    bool made = false;
+  } room{coroutine, lua_gettop(state) + 4};  // with a frame for the call
+  const lua_CFunction grow = [](lua_State* caller) {
+    Room& wanted = *static_cast<Room*>(lua_touserdata(caller, 1));
+    wanted.made = lua_checkstack(wanted.coroutine, wanted.slots);
+    return 0;
+  };
+  if (lua_cpcall(state, grow, &room) != 0) lua_settop(coroutine, 0);
+  if (!room.made) fail(state, "too many arguments to resume");
+}
+
+int resume_wrapped(lua_State* state, lua_State* coroutine) {
   const Nesting nesting(state);
+  make_room_for_arguments(state, coroutine);
   const int results = call_wrapped(state);
   Supervisor::of(state).raise_if_stopped(state);
   return results;
 }
 
+int coroutine_resume(lua_State* state) {
+  luaL_argcheck(state, lua_isthread(state, 1), 1, "coroutine expected");
+  return resume_wrapped(state, lua_tothread(state, 1));
+}
+
+// Upvalues: the function that LuaJIT's wrap() has made, and its coroutine.
+int resume_own_coroutine(lua_State* state) {
+  return resume_wrapped(state, lua_tothread(state, lua_upvalueindex(2)));
+}
+
 int coroutine_wrap(lua_State* state) {
   coroutine_create(state);
-  lua_pushcclosure(state, coroutine_resume, 1);
+  lua_getupvalue(state, -1, 1);
+  lua_pushcclosure(state, resume_own_coroutine, 2);
   return 1;
 }
 
@@ -205,6 +258,7 @@ void adapt_base(lua_State* state) {
                         {"rawget", base_rawget},
                         {"rawset", base_rawset},
                         {"setmetatable", base_setmetatable},
+                        {"tonumber", base_tonumber},
                         {"xpcall", base_xpcall}});
 }
 

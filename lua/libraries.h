@@ -18,4 +18,7 @@ void fill_cjson(lua_State* state);
 void fill_cmsgpack(lua_State* state);
 void fill_struct(lua_State* state);
 
+// For adapt_string().
+int string_format(lua_State* state);
+
 }  // namespace kvorum::lua

@@ -1,4 +1,5 @@
-// The functions of `string` whose time is not bounded by the size of their arguments.
+// The functions of `string` whose time is not bounded by the size of their arguments, or whose
+// positions have only 32 bits in LuaJIT.
 #include <algorithm>
 #include <cstring>
 #include <string>
@@ -159,22 +160,43 @@ int string_rep(lua_State* state) {
   return 1;
 }
 
-// In LuaJIT "%s" calls __tostring.
-int string_format(lua_State* state) {
-  const Nesting nesting(state);
-  return call_wrapped(state);
+// Both positions are included. They count from 1, or from the end if they are negative.
+std::string_view between_positions(std::string_view text, lua_Integer first, lua_Integer last) {
+  const lua_Integer size = std::ssize(text);
+  first = std::max<lua_Integer>(first < 0 ? first + size + 1 : first, 1);
+  last = std::min(last < 0 ? last + size + 1 : last, size);
+  return first > last ? "" : text.substr(first - 1, last - first + 1);
+}
+
+int string_sub(lua_State* state) {
+  const std::string_view text = check_string(state, 1);
+  const lua_Integer first = luaL_checkinteger(state, 2);
+  push_string(state, between_positions(text, first, luaL_optinteger(state, 3, -1)));
+  return 1;
+}
+
+int string_byte(lua_State* state) {
+  std::string_view text = check_string(state, 1);
+  const lua_Integer first = luaL_optinteger(state, 2, 1);
+  text = between_positions(text, first, luaL_optinteger(state, 3, first));
+  const int count = static_cast<int>(text.size());
+  luaL_checkstack(state, count, "string slice too long");
+  for (const unsigned char byte : text) lua_pushinteger(state, byte);
+  return count;
 }
 
 }  // namespace
 
 void adapt_string(lua_State* state) {
-  set_functions(state, {{"find", string_find},
+  set_functions(state, {{"byte", string_byte},
+                        {"find", string_find},
+                        {"format", string_format},
                         {"gfind", string_gmatch},
                         {"gmatch", string_gmatch},
                         {"gsub", string_gsub},
                         {"match", string_match},
-                        {"rep", string_rep}});
-  wrap_functions(state, {{"format", string_format}});
+                        {"rep", string_rep},
+                        {"sub", string_sub}});
 }
 
 }  // namespace kvorum::lua

@@ -38,6 +38,14 @@ case('cjson.encode({[20] = 1})', 's:1: Cannot serialise table: excessively spars
 case('cjson.decode("[1,")', 's:1: Expected value but found T_END at character 4')
 case('cjson.new().encode_sparse_array("on", nil, 3)', 'true 2 3')
 case('cmsgpack.pack({x = 1, y = 2}):byte(1, -1)', '130 161 121 2 161 120 1')
+case('unpack(cmsgpack.unpack("\\149\\1\\192\\3\\192\\5"), 1, 5)', '1 nil 3 nil 5')
+case('#cjson.decode("[1,null,3,null]"), cjson.encode({1, nil, 3})', '4 [1,null,3]')
+case('("%.0f %.0f %.2f %.0e %.2g"):format(0.5, 2.5, 0.125, 25, 125)', '0 2 0.12 2e+01 1.2e+02')
+case([[("%q"):format('\r\1\0\n"\\')]], '"\\r\1\\000\\\n\\"\\\\"')
+case('(string.format("%s", {}))', "s:1: bad argument #2 to 'format' (string expected, got table)")
+case('("hello"):sub(2, 2^31), ("hello"):sub(-2^40, 2), ("ab"):byte(1, 2^53)', 'ello he 97 98')
+case('tonumber("0b11"), tonumber(" 0x1b "), tonumber(""), tonumber({})', 'nil 27 nil nil')
+case('tonumber("ffffffffff", 16), tonumber(11, 2), tonumber("2", 2)', '1099511627775 3 nil')
 
 -- Random calls, of whose results and errors only a checksum is kept.
 local function sample(name, expected, draw)
@@ -96,6 +104,15 @@ local function value()
   if kind == 2 then return {[pick({'k', 0, 1.5, true})] = value()} end
   return pick({number(), number(), bytes(), true, {}, cjson.null, 1 / 0})
 end
+sample('sub', 610982085, function()
+  return subject():sub(random(-9, 9), random(-9, 9)), subject():sub(random(-9, 9)),
+         show(subject():byte(random(-9, 9))), subject():byte(random(-9, 9), random(-9, 9))
+end)
+sample('format', 930634329, function()
+  local text = '<%%%' .. join({'-', '+', ' ', '#', '0'}, 6) .. pick({'', '', '7', '30', '100'}) ..
+               pick({'', '', '.', '.3', '.99'}) .. pick({'d', 'i', 'u', 'o', 'X', 'e', 'f', 'G', 's', 'n'})
+  return (string.format(text .. '>%3c', text:find('s') and 'hello' or number(), 65))
+end)
 sample('cjson', 60153251, function() return cjson.encode(cjson.decode(cjson.encode(value()))) end)
 sample('cmsgpack.pack', 607720777, function()
   local packed = cmsgpack.pack(value(), value())

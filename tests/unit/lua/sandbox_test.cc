@@ -115,8 +115,7 @@ TEST_F(Sandbox, DeepRecursionIsAnError) {
        {"f()", "error(select(2, pcall(f)), 0)", "('a'):gsub('.', f)",
         "('a'):gsub('.', setmetatable({}, {__index = f}))", "table.sort({1, 2}, f)",
         "coroutine.wrap(f)()", "error(select(2, coroutine.resume(coroutine.create(f))), 0)",
-        "error(select(2, load(f)), 0)", "('%s'):format(setmetatable({}, {__tostring = f}))",
-        "tostring(setmetatable({}, {__tostring = tostring}))",
+        "error(select(2, load(f)), 0)", "tostring(setmetatable({}, {__tostring = tostring}))",
         "cmsgpack.unpack(('\\145'):rep(1e6))"}) {
     EXPECT_THAT(run("local function f() " + body + " end f()"), HasSubstr("stack overflow"))
         << body;
@@ -127,6 +126,22 @@ TEST_F(Sandbox, DeepRecursionIsAnError) {
               HasSubstr("too many nested"));
   EXPECT_THAT(run("cjson.encode_max_depth(1e9) local t = {} t[1] = t cjson.encode(t)"),
               HasSubstr("excessive nesting"));
+}
+
+TEST_F(Sandbox, CoroutineWithoutRoomForItsArgumentsIsNeverResumed) {
+  for (const std::string resume :
+       {"local resume = coroutine.wrap(dive)",
+        "local c = coroutine.create(dive) "
+        "local function resume(...) assert(coroutine.resume(c, ...)) end"}) {
+    EXPECT_THAT(run(R"(
+      local function dive(n) if n == 0 then coroutine.yield() else dive(n - 1) end end
+      )" + resume + R"(
+      resume(21000)
+      for i = 1, 100 do assert(not pcall(resume, unpack({}, 1, 7900))) end
+      collectgarbage()
+      resume())"),
+                HasSubstr("cannot resume dead coroutine"));
+  }
 }
 
 TEST_F(Sandbox, ReplacedGlobalsHoldUntilTheyAreRestored) {
