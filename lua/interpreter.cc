@@ -43,13 +43,12 @@ void push_globals(lua_State* state) {
   }
   push_selection(state, "_G",
                  {"_VERSION", "error", "gcinfo", "getmetatable", "ipairs", "next", "rawequal",
-                  "select", "tonumber", "tostring", "type", "unpack"});
+                  "select", "tostring", "type", "unpack"});
   adapt_base(state);
   add_library(state, "coroutine", adapt_coroutine,
               {"create", "resume", "running", "status", "wrap", "yield"});
   add_library(state, "table", adapt_table, {"foreach", "foreachi", "getn", "maxn", "sort"});
-  add_library(state, "string", adapt_string,
-              {"byte", "char", "dump", "format", "len", "lower", "reverse", "sub", "upper"});
+  add_library(state, "string", adapt_string, {"char", "dump", "len", "lower", "reverse", "upper"});
   add_library(state, "math", adapt_math,
               {"abs",   "acos", "asin",  "atan", "atan2", "ceil", "cos",   "cosh", "deg", "exp",
                "floor", "fmod", "frexp", "huge", "ldexp", "log",  "log10", "max",  "min", "modf",
@@ -98,6 +97,10 @@ Interpreter::~Interpreter() = default;
 size_t Interpreter::memory_used() const { return supervisor_->memory_used(); }
 
 void Interpreter::set_memory_limit(size_t bytes) { supervisor_->set_memory_limit(bytes); }
+
+void Interpreter::collect_if_grown() { supervisor_->collect_if_grown(); }
+
+uint64_t Interpreter::instructions_run() const { return supervisor_->instructions_run(); }
 
 Outcome Interpreter::compile(std::string_view source, const char* chunk_name) {
   const int base = lua_gettop(state_);

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <lua.hpp>
 #include <memory>
@@ -31,8 +32,8 @@ class Interpreter {
   // compile() and call(): elsewhere the C API raises no memory errors.
   //
   // `may_continue` is called inside compile() and call(), every 10,000 instructions or as much
-  // work in a library function (more often when much memory is in use), after base::keep_alive().
-  // It must not use the interpreter.
+  // work in a library function (more often while a large string or table exists), after
+  // base::keep_alive(). It must not use the interpreter.
   Interpreter(size_t memory_limit, std::function<bool()> may_continue);
   ~Interpreter();
   Interpreter(const Interpreter&) = delete;
@@ -44,6 +45,12 @@ class Interpreter {
 
   [[nodiscard]] size_t memory_used() const;
   void set_memory_limit(size_t bytes);
+  // Between calls: collects garbage if there may be much of it, which would slow the next call.
+  void collect_if_grown();
+
+  // Of the current compile() or call(), up to the last `may_continue`. Never too high, but it can
+  // be about half the truth: LuaJIT does not tell how far its counter got before an early check.
+  [[nodiscard]] uint64_t instructions_run() const;
 
   // Pushes the function, or else an error message. Refuses bytecode. `chunk_name` is for messages,
   // as in "@user_script". The function can be kept (luaL_ref) and called any number of times.

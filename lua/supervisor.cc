@@ -1,6 +1,7 @@
 #include "lua/supervisor.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/check.h"
@@ -12,6 +13,7 @@ namespace {
 // Smaller blocks are never refused: the next instruction is a safer place to stop than the middle
 // of LuaJIT's own bookkeeping.
 constexpr size_t kRefusableBytes = size_t{64} << 10;
+constexpr size_t kLargeBlockBytes = size_t{128} << 10;
 constexpr int kMaxNesting = 200;  // as in Lua 5.1
 
 const char* stop_message(Outcome reason) {
@@ -21,11 +23,11 @@ const char* stop_message(Outcome reason) {
 }  // namespace
 
 Supervisor::Supervisor(size_t memory_limit, std::function<bool()> may_continue)
-    : may_continue_(std::move(may_continue)), state_(luaL_newstate()), limit_(memory_limit) {
+    : may_continue_(std::move(may_continue)), state_(luaL_newstate()), limit_bytes_(memory_limit) {
   CHECK(state_ != nullptr);
   // Compiled loops call no hook.
   luaJIT_setmode(state_, 0, LUAJIT_MODE_ENGINE | LUAJIT_MODE_OFF);
-  used_ = lua_gc(state_, LUA_GCCOUNT, 0) * size_t{1024} + lua_gc(state_, LUA_GCCOUNTB, 0);
+  used_bytes_ = lua_gc(state_, LUA_GCCOUNT, 0) * size_t{1024} + lua_gc(state_, LUA_GCCOUNTB, 0);
   allocator_ = lua_getallocf(state_, &arena_);
   lua_setallocf(state_, allocate, this);
 }
@@ -39,7 +41,8 @@ void Supervisor::begin_run() {
   CHECK(!running_);
   running_ = may_refuse_ = true;
   ++run_number_;
-  schedule_check();
+  instructions_run_ = unchecked_instructions_ = 0;
+  check_after_instructions(instructions_between_checks());
 }
 
 Outcome Supervisor::end_run(int status, int base) {
@@ -57,7 +60,7 @@ Outcome Supervisor::end_run(int status, int base) {
 
 void Supervisor::stop(lua_State* state, Outcome reason) {
   if (verdict_ == Outcome::kOk) verdict_ = reason;
-  check_after(1);  // if the error is caught, the next instruction raises it again
+  check_after_instructions(1);  // if the error is caught, the next instruction raises it again
   fail(state, "%s", stop_message(verdict_));
 }
 
@@ -74,52 +77,82 @@ void* Supervisor::allocate(void* self, void* block, size_t old_size, size_t size
   if (size > old_size && !supervisor.may_grow(size - old_size)) return nullptr;
   supervisor.allocations_.step_over(size);  // for the collector and for cjson's decoder
   void* const result = supervisor.allocator_(supervisor.arena_, block, old_size, size);
-  if (result != nullptr || size == 0) supervisor.used_ += size - old_size;
+  if (result == nullptr && size != 0) return nullptr;
+  supervisor.used_bytes_ += size - old_size;
+  if (std::max(old_size, size) >= kLargeBlockBytes) supervisor.note_resized_block(old_size, size);
   return result;
+}
+
+void Supervisor::note_resized_block(size_t old_bytes, size_t bytes) {
+  const auto count_of = [this](size_t size) -> uint32_t& {
+    return large_blocks_[std::min<size_t>(std::bit_width(size / kLargeBlockBytes),
+                                          large_blocks_.size()) -
+                         1];
+  };
+  if (old_bytes >= kLargeBlockBytes) --count_of(old_bytes);
+  if (bytes >= kLargeBlockBytes) ++count_of(bytes);
+  if (running_ && instructions_between_checks() < instructions_per_check_)
+    check_after_instructions(1);
 }
 
 // An allocator cannot collect garbage. So it grants up to twice the limit, and the next instruction
 // finds out how much of that is alive.
 bool Supervisor::may_grow(size_t bytes) {
-  if (used_ + bytes <= check_above_ || !running_) return true;
-  check_after(1);
+  if (used_bytes_ + bytes <= limit_bytes_ || !running_) return true;
+  check_after_instructions(1);
   if (!may_refuse_ || bytes < kRefusableBytes || !exceeds_hard_limit(bytes)) return true;
   if (verdict_ == Outcome::kOk) verdict_ = Outcome::kOutOfMemory;
   return false;
 }
 
-void Supervisor::check(lua_State* state) {
+void Supervisor::check_limits(lua_State* state) {
   if (!running_) return;
+  instructions_run_ += std::exchange(unchecked_instructions_, 0);
   raise_if_stopped(state);
-  if (used_ > limit_) collect_garbage(state);
-  if (used_ > limit_) stop(state, Outcome::kOutOfMemory);
+  if (used_bytes_ > limit_bytes_) collect_garbage(state);
+  if (used_bytes_ > limit_bytes_) stop(state, Outcome::kOutOfMemory);
   base::keep_alive();
   if (!may_continue_()) stop(state, Outcome::kStopped);
-  schedule_check();
+  check_after_instructions(instructions_between_checks());
 }
 
-// One instruction can copy or compare the longest string there is. So the more memory is in use,
-// the fewer instructions run between two checks.
-void Supervisor::schedule_check() {
-  check_above_ = std::min(limit_, 2 * used_ + base::kStretchBytes);
-  check_after(std::clamp<size_t>((size_t{1} << 30) / used_, 8, 10'000));
+// One instruction can copy the longest string there is, or scan the largest table. So the larger
+// that is, the fewer instructions run between two checks.
+size_t Supervisor::instructions_between_checks() const {
+  constexpr size_t kBytesBetweenChecks = size_t{1} << 30;
+  for (size_t i = large_blocks_.size(); i-- > 0;) {
+    if (large_blocks_[i] > 0)
+      return std::max<size_t>(kBytesBetweenChecks / kLargeBlockBytes >> i, 8);
+  }
+  return 10'000;
 }
 
-void Supervisor::check_after(size_t instructions) {
-  work_ = 0;
-  interval_ = instructions;
-  const lua_Hook hook = [](lua_State* state, lua_Debug*) { of(state).check(state); };
+void Supervisor::check_after_instructions(size_t instructions) {
+  instructions_per_check_ = instructions;
+  const lua_Hook hook = [](lua_State* state, lua_Debug*) {
+    Supervisor& supervisor = of(state);
+    supervisor.count_work(state, supervisor.instructions_per_check_);
+  };
   // In LuaJIT all coroutines share one hook and one counter.
   lua_sethook(state_, hook, LUA_MASKCOUNT, static_cast<int>(instructions));
+}
+
+// Only after the memory has doubled, so that the time is proportional to what scripts allocate.
+void Supervisor::collect_if_grown() {
+  constexpr size_t kHarmlessBytes = size_t{2} << 20;
+  live_bytes_ = std::min(live_bytes_, used_bytes_);
+  if (used_bytes_ <= std::min(limit_bytes_, 2 * live_bytes_ + kHarmlessBytes)) return;
+  collect_garbage(state_);
+  live_bytes_ = used_bytes_;
 }
 
 void Supervisor::collect_garbage(lua_State* state) {
   const bool refused = std::exchange(may_refuse_, false);
   size_t before = 0;
   do {  // each cycle only halves LuaJIT's buffer for strings
-    before = used_;
+    before = used_bytes_;
     lua_gc(state, LUA_GCCOLLECT, 0);
-  } while (used_ < before - before / 16);
+  } while (used_bytes_ < before - before / 16);
   may_refuse_ = refused;
 }
 
@@ -131,7 +164,7 @@ Nesting::Nesting(lua_State* state) : supervisor_(Supervisor::of(state)) {
 
 void Reservation::add(size_t bytes) {
   if (!supervisor_.may_grow(bytes)) supervisor_.stop(state_, Outcome::kOutOfMemory);
-  supervisor_.used_ += bytes;
+  supervisor_.used_bytes_ += bytes;
   bytes_ += bytes;
 }
 

@@ -2,6 +2,7 @@
 // one Lua state; library functions, which no hook interrupts, report their work to it.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -26,19 +27,21 @@ class Supervisor {
   }
 
   [[nodiscard]] lua_State* main_state() const { return state_; }
-  [[nodiscard]] size_t memory_used() const { return used_; }
-  void set_memory_limit(size_t bytes) { limit_ = bytes; }
+  [[nodiscard]] size_t memory_used() const { return used_bytes_; }
+  void set_memory_limit(size_t bytes) { limit_bytes_ = bytes; }
+  void collect_if_grown();
 
   // The limits hold between these two. `status` is Lua's; the run's results, which a stop replaces
   // by its message, lie above the stack index `base`.
   void begin_run();
   [[nodiscard]] Outcome end_run(int status, int base);
   [[nodiscard]] uint64_t run_number() const { return run_number_; }
+  [[nodiscard]] uint64_t instructions_run() const { return instructions_run_; }
 
   // May collect garbage, and raises an error if the script has to stop.
   void count_work(lua_State* state, size_t instructions = 1) {
-    work_ += instructions;
-    if (work_ >= interval_) check(state);
+    unchecked_instructions_ += instructions;
+    if (unchecked_instructions_ >= instructions_per_check_) check_limits(state);
   }
   [[noreturn]] void stop(lua_State* state, Outcome reason);
   // To be called by whatever catches errors.
@@ -56,10 +59,13 @@ class Supervisor {
 
   static void* allocate(void* self, void* block, size_t old_size, size_t size);
   [[nodiscard]] bool may_grow(size_t bytes);
-  [[nodiscard]] bool exceeds_hard_limit(size_t more) const { return (used_ + more) / 2 > limit_; }
-  void check(lua_State* state);
-  void schedule_check();
-  void check_after(size_t instructions);
+  [[nodiscard]] bool exceeds_hard_limit(size_t more) const {
+    return (used_bytes_ + more) / 2 > limit_bytes_;
+  }
+  void check_limits(lua_State* state);
+  void note_resized_block(size_t old_bytes, size_t bytes);
+  [[nodiscard]] size_t instructions_between_checks() const;
+  void check_after_instructions(size_t instructions);
   void collect_garbage(lua_State* state);
 
   const std::function<bool()> may_continue_;
@@ -67,11 +73,14 @@ class Supervisor {
   lua_Alloc allocator_ = nullptr;  // LuaJIT's own, whose addresses fit into its values
   void* arena_ = nullptr;
 
-  size_t limit_;
-  size_t used_ = 0;
-  size_t check_above_ = 0;  // bytes
-  size_t work_ = 0;
-  size_t interval_ = 0;  // instructions
+  size_t limit_bytes_;
+  size_t used_bytes_ = 0;
+  size_t live_bytes_ = 0;  // as collect_if_grown() last found them
+  // How many blocks have from 128 KiB, from 256 KiB, and so on.
+  std::array<uint32_t, 16> large_blocks_{};
+  uint64_t instructions_run_ = 0;
+  size_t unchecked_instructions_ = 0;
+  size_t instructions_per_check_ = 0;
   base::LongLoop allocations_;
   int nesting_ = 0;
   uint64_t run_number_ = 0;
@@ -97,7 +106,7 @@ class Nesting {
 class Reservation {
  public:
   explicit Reservation(lua_State* state) : state_(state), supervisor_(Supervisor::of(state)) {}
-  ~Reservation() { supervisor_.used_ -= bytes_; }
+  ~Reservation() { supervisor_.used_bytes_ -= bytes_; }
   Reservation(const Reservation&) = delete;
   Reservation& operator=(const Reservation&) = delete;
 

@@ -28,6 +28,11 @@ size_t Libraries::function_count() {
 }
 
 void Libraries::follow_log() {
+  // The variables of one library may hold all the memory, so start afresh.
+  if (machine_ != nullptr && machine_->ran_out_of_memory()) {
+    libraries_.clear();
+    stamp_.reset();
+  }
   const storage::Entry* entry =
       node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey);
   const storage::Stamp stamp = entry == nullptr ? storage::Stamp() : entry->stamp();
@@ -61,7 +66,7 @@ void Libraries::follow_log() {
 void Libraries::load_stored(std::string_view name, std::string_view code) {
   Library& library = libraries_[std::string(name)];
   library.code = base::copy_of_long(code);
-  absl::StatusOr<RegisteredFunctions> functions = load(code);
+  absl::StatusOr<RegisteredFunctions> functions = load(code, ScriptMachine::Origin::kStored);
   if (functions.ok()) {
     library.functions = *std::move(functions);
   } else {
@@ -70,11 +75,12 @@ void Libraries::load_stored(std::string_view name, std::string_view code) {
   }
 }
 
-absl::StatusOr<RegisteredFunctions> Libraries::load(std::string_view code) {
+absl::StatusOr<RegisteredFunctions> Libraries::load(std::string_view code,
+                                                    ScriptMachine::Origin origin) {
   base::keep_alive();
   if (machine_ == nullptr)
     machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kFunctions);
-  return machine_->load_library(code);
+  return machine_->load_library(code, origin);
 }
 
 absl::Status Libraries::check_names(const ByName& added, Policy policy) const {
@@ -102,7 +108,7 @@ absl::Status Libraries::add(CommandContext& context, std::span<const std::string
     const absl::StatusOr<std::string> name = name_of_library(code);
     if (!name.ok()) return name.status();
     if (added.contains(*name)) return script_error("ERR Library '", *name, "' already exists");
-    absl::StatusOr<RegisteredFunctions> functions = load(code);
+    absl::StatusOr<RegisteredFunctions> functions = load(code, ScriptMachine::Origin::kClient);
     if (!functions.ok()) return functions.status();
     added.emplace(*name, Library{base::copy_of_long(code), *std::move(functions)});
   }

@@ -32,7 +32,7 @@ class Libraries {
 
   explicit Libraries(Node& node) : node_(node) {}
 
-  // --- Valid until the running command changes libraries, or ends.
+  // --- Valid until the running command changes libraries, has run a function, or ends.
   const ByName& all();
   // Case-insensitive; null if there is none.
   const RegisteredFunction* find(std::string_view name);
@@ -49,7 +49,7 @@ class Libraries {
  private:
   void follow_log();
   void load_stored(std::string_view name, std::string_view code);
-  absl::StatusOr<RegisteredFunctions> load(std::string_view code);
+  absl::StatusOr<RegisteredFunctions> load(std::string_view code, ScriptMachine::Origin origin);
   absl::Status check_names(const ByName& added, Policy policy) const;
 
   Node& node_;

@@ -15,9 +15,12 @@ namespace {
 
 // The error handler always lies at the bottom of the stack.
 constexpr int kErrorHandlerIndex = 1;
-// Every node loads a library for itself and has to get the same result. So the limit is on work,
-// not on time: about 50 million instructions.
-constexpr int kMaxLoadChecks = 500;
+// For a library that a client sends. The time is for instructions that work on long strings.
+constexpr uint64_t kMaxLoadInstructions = 50'000'000;
+constexpr int64_t kMaxLoadUs = 5'000'000;
+// A stored library has been acknowledged and must load on every node, however slow, and although
+// the count is not exact. It has a limit only because an import stores code without running it.
+constexpr uint64_t kMaxStoredLoadInstructions = 10 * kMaxLoadInstructions;
 
 }  // namespace
 
@@ -35,11 +38,14 @@ ScriptMachine::ScriptMachine(Node& node, Kind kind)
 
 bool ScriptMachine::may_continue() {
   if (running_ != nullptr) return running_->may_continue();
-  return loading_ == nullptr || ++load_checks_ <= kMaxLoadChecks;
+  if (loading_ == nullptr) return true;
+  if (load_origin_ == Origin::kStored) return lua_.instructions_run() <= kMaxStoredLoadInstructions;
+  return lua_.instructions_run() <= kMaxLoadInstructions &&
+         node_.host().stopwatch_us() - load_begin_us_ <= kMaxLoadUs;
 }
 
-absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code) {
-  lua_.set_memory_limit(node_.options().values().script_memory_limit);
+absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code, size_t extra_bytes) {
+  lua_.set_memory_limit(node_.options().values().script_memory_limit + extra_bytes);
   const lua::Outcome outcome = lua_.compile(without_shebang(code), chunk_name());
   if (outcome == lua::Outcome::kOk) return LuaReference(state_);
   const std::string message(text_at(state_, -1));
@@ -49,8 +55,11 @@ absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code) {
                       kind_ == Kind::kScripts ? "script (new function): " : "function: ", message);
 }
 
-absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view code) {
-  const absl::StatusOr<LuaReference> chunk = compile(code);
+absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view code,
+                                                                Origin origin) {
+  // Whether a stored library loads must not depend on what the others hold.
+  const absl::StatusOr<LuaReference> chunk =
+      compile(code, origin == Origin::kStored ? memory_used() : 0);
   if (!chunk.ok()) return chunk.status();
   push_basic_redis_table(state_, *this);
   push_register_function(state_, &loading_);
@@ -61,11 +70,13 @@ absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view
 
   RegisteredFunctions functions;
   loading_ = &functions;
-  load_checks_ = 0;
+  load_origin_ = origin;
+  load_begin_us_ = node_.host().stopwatch_us();
   chunk->push();
   const lua::Outcome outcome = lua_.call(0, 0);
   loading_ = nullptr;
   lua_.restore_globals();
+  lua_.collect_if_grown();
   if (outcome != lua::Outcome::kOk) {
     std::string error = pop_error();
     if (outcome == lua::Outcome::kOutOfMemory) return script_error(kScriptMemoryError);
@@ -105,8 +116,20 @@ void ScriptMachine::run(const LuaReference& function, ScriptRun& run, size_t key
   if (outcome == lua::Outcome::kOk) write_script_result(state_, run);
   if (outcome == lua::Outcome::kError) reply_error(run);
   if (outcome == lua::Outcome::kOutOfMemory) run.context().keys.refuse(kScriptMemoryError);
+  ran_out_of_memory_ |= outcome == lua::Outcome::kOutOfMemory;
   running_ = nullptr;
+  release_values();
+}
+
+void ScriptMachine::release_values() {
   lua_settop(state_, kErrorHandlerIndex);
+  if (kind_ == Kind::kScripts) {
+    for (const char* name : {"KEYS", "ARGV"}) {
+      lua_pushnil(state_);
+      lua_.set_global(name);
+    }
+  }
+  lua_.collect_if_grown();
 }
 
 // --- Errors.

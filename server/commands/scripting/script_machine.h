@@ -19,16 +19,19 @@ namespace kvorum::server {
 class ScriptMachine {
  public:
   enum class Kind : uint8_t { kScripts, kFunctions };
+  enum class Origin : uint8_t { kClient, kStored };  // of a library
 
   ScriptMachine(Node& node, Kind kind);
 
   Node& node() const { return node_; }
   ScriptRun* running() const { return running_; }
   size_t memory_used() const { return lua_.memory_used(); }
+  // Whether a run has ever ended for that reason.
+  bool ran_out_of_memory() const { return ran_out_of_memory_; }
 
-  absl::StatusOr<LuaReference> compile(std::string_view code);
+  absl::StatusOr<LuaReference> compile(std::string_view code) { return compile(code, 0); }
   // Runs the code of a library, and returns the functions that it registers.
-  absl::StatusOr<RegisteredFunctions> load_library(std::string_view code);
+  absl::StatusOr<RegisteredFunctions> load_library(std::string_view code, Origin origin);
   // Runs a script or function and writes its reply, unless it is stopped. `keys`: how many of its
   // arguments are keys.
   void run(const LuaReference& function, ScriptRun& run, size_t keys);
@@ -36,6 +39,8 @@ class ScriptMachine {
  private:
   static int note_error_place(lua_State* state);
   bool may_continue();
+  absl::StatusOr<LuaReference> compile(std::string_view code, size_t extra_bytes);
+  void release_values();
   void push_strings(resp::Arguments strings);
   std::string pop_error();
   void reply_error(ScriptRun& run);
@@ -49,7 +54,9 @@ class ScriptMachine {
   lua_State* const state_;
   ScriptRun* running_ = nullptr;
   RegisteredFunctions* loading_ = nullptr;
-  int load_checks_ = 0;
+  Origin load_origin_ = Origin::kClient;
+  int64_t load_begin_us_ = 0;
+  bool ran_out_of_memory_ = false;
   std::string error_place_;  // ", on @user_script:3"; empty: not known
 };
 

@@ -16,6 +16,9 @@ class ScriptResult {
  public:
   ScriptResult(lua_State* state, ScriptRun& run)
       : state_(state), run_(run), reply_(run.context().reply), room_(run.context()) {}
+  ~ScriptResult() {
+    if (collector_stopped_) lua_gc(state_, LUA_GCRESTART, 0);
+  }
 
   // Pops the value. False: the command is refused.
   bool write(int depth) {
@@ -100,6 +103,15 @@ class ScriptResult {
   }
 
   bool write_keys(bool with_values, int depth) {
+    // Even an empty table takes long to scan if it once was large.
+    base::keep_alive();
+    if (!run_.may_continue()) return false;
+    // A weak table must not lose keys after they are counted.
+    if (lua_getmetatable(state_, -1)) {
+      lua_pop(state_, 1);
+      lua_gc(state_, LUA_GCSTOP, 0);
+      collector_stopped_ = true;
+    }
     size_t count = 0;
     for (lua_pushnil(state_); lua_next(state_, -2) != 0; lua_pop(state_, 1), loop_.step()) ++count;
     if (with_values) {
@@ -138,6 +150,7 @@ class ScriptResult {
   LongReply room_;
   base::LongLoop loop_;
   uint64_t values_ = 0;
+  bool collector_stopped_ = false;
 };
 
 }  // namespace

@@ -59,6 +59,11 @@ TEST_F(Limits, ChecksAreMoreFrequentWhenStringsCanBeLong) {
   EXPECT_EQ(run("for i = 1, 5000 do end"), "<stopped>");
 }
 
+TEST_F(Limits, SmallObjectsDoNotMakeChecksMoreFrequent) {
+  checks_left_ = 50;
+  EXPECT_EQ(run("local t for i = 1, 5e4 do t = {t} end for i = 1, 1e5 do end"), "nil");
+}
+
 TEST_F(Limits, MemoryIsBoundedAndGivenBack) {
   for (const std::string source :
        {"local t while true do t = {t} end", "local t = {} for i = 1, 1e9 do t[i] = i end",

@@ -21,6 +21,13 @@ class Scripting : public NodeFixture {
         {"FUNCTION", "LOAD", "REPLACE",
          base::concat("#!lua name=l\nredis.register_function('f', function() ", body, " end)")});
   }
+  // The library and its one function have the same name.
+  void load_library(std::string_view name, std::string_view setup, std::string_view body) {
+    EXPECT_THAT(run({"FUNCTION", "LOAD",
+                     base::concat("#!lua name=", name, "\n", setup, " redis.register_function('",
+                                  name, "', function() ", body, " end)")}),
+                StartsWith("$"));
+  }
   std::string while_busy(Session& session, std::vector<std::string_view> words) {
     const Execution execution = node->dispatch().execute_while_busy(session, words);
     return execution == Execution::kDone ? take(session) : "waits";
@@ -81,10 +88,64 @@ TEST_F(Scripting, TimeLimitTakesBack) {
   expect_taken_back(kWritesForEver, "script-time-limit-ms");
 }
 
+TEST_F(Scripting, TimeLimitIsCheckedForEachSetInTheResult) {
+  set_option("script-time-limit-ms", "1");
+  expect_taken_back("local t = {} for i = 1, 100 do t[i] = {set = {}} end return t",
+                    "script-time-limit-ms");
+}
+
 TEST_F(Scripting, MemoryLimitTakesBack) {
   set_option("script-memory-limit", "1mb");
   expect_taken_back("redis.call('set', 'k', 1) local s = 'x' while true do s = s .. s end",
                     "script-memory-limit");
+}
+
+TEST_F(Scripting, StoredLibrariesLoadInAnyOrder) {
+  load_library("z", "local s = ('z'):rep(3e6) for i = 1, 1e6 do end", "return 1");
+  load_library("a", "local s = ('a'):rep(3e6)", "return #s");
+  restart();
+  set_option("script-memory-limit", "7mb");
+  EXPECT_EQ(run({"FCALL", "z", "0"}), ":1\r\n");
+}
+
+TEST_F(Scripting, NewLibraryWithSlowInstructionsTimesOut) {
+  host.us_per_look = 1'000'000;
+  EXPECT_THAT(run({"FUNCTION", "LOAD", "#!lua name=l\nfor i = 1, 1e6 do end"}),
+              HasSubstr("FUNCTION LOAD timeout"));
+}
+
+TEST_F(Scripting, FunctionThatKeepsAllMemoryDoesNotDisableOthers) {
+  set_option("script-memory-limit", "1mb");
+  load_library("greedy", "local t", "while true do t = {t} end");
+  load_library("modest", "", "return #('x'):rep(1e4)");
+  EXPECT_THAT(run({"FCALL", "greedy", "0"}), HasSubstr("script-memory-limit"));
+  EXPECT_EQ(run({"FCALL", "modest", "0"}), ":10000\r\n");
+}
+
+TEST_F(Scripting, ArgumentsAndGarbageDoNotBurdenTheNextScript) {
+  eval("return #('x'):rep(8e6)");
+  EXPECT_EQ(eval("return gcinfo() < 1000"), ":1\r\n");
+  set_option("script-memory-limit", "1mb");
+  run({"EVAL", "return 1", "1", std::string(1 << 20, 'k'), std::string(1 << 20, 'a')});
+  EXPECT_EQ(eval("return 2"), ":2\r\n");
+}
+
+TEST_F(Scripting, WeakTableDoesNotShrinkWhileItIsWritten) {
+  for (int steps = 0; steps < 40; ++steps) {
+    // Writing deep keys grows the stack, which makes the collector run.
+    const std::string reply = run({"EVAL", R"(
+      local weak, keys = setmetatable({}, {__mode = 'k'}), {}
+      for i = 1, 3 do
+        for depth = 1, 200 do keys[i] = {keys[i] or 7} end
+        weak[keys[i]] = true
+      end
+      collectgarbage()
+      keys = nil
+      for i = 1, ARGV[1] do collectgarbage('step') end
+      return {set = weak})",
+                                   "0", std::to_string(steps)});
+    ASSERT_EQ(std::count(reply.begin(), reply.end(), '7'), reply[1] - '0') << steps;
+  }
 }
 
 TEST_F(Scripting, MemoryOutsideOfLuaIsLimitedToo) {
