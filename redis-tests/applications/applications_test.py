@@ -35,16 +35,21 @@ class Trial(contextlib.ExitStack):
             self.callback(self.running[-1].end)
 
     def _wait_until_none(self, problems_of: Callable[[Running], List[str]]) -> None:
-        deadline = time.monotonic() + TIMEOUT_S
+        """The time limit is for standing still: a slow machine has a long backlog."""
+        deadline, done_before = 0.0, None
         while True:
             for each in self.running:
                 each.supervise()
             waiting = [each for each in self.running if not each.problem and problems_of(each)]
             if not waiting:
                 return
+            ledgers = [each.ledger() for each in waiting]
+            done = sum(len(ledger.accepted & ledger.done) for ledger in ledgers)
+            if done != done_before:
+                deadline, done_before = time.monotonic() + TIMEOUT_S, done
             if time.monotonic() > deadline:
                 for each in waiting:
-                    each.fail([f"after {TIMEOUT_S:.0f} s:", *problems_of(each)])
+                    each.fail([f"nothing was done for {TIMEOUT_S:.0f} s:", *problems_of(each)])
             time.sleep(0.1)
 
     def wait_for_progress(self) -> None:
