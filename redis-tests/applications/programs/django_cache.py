@@ -3,8 +3,27 @@
 import steps
 from django.conf import settings
 from django.core.cache import caches
+from redis import Redis, exceptions
 
-BACKEND = {"BACKEND": "django_redis.cache.RedisCache", "TIMEOUT": 3600}
+
+class Client(Redis):
+    """django-redis takes any error reply to incr()'s script for "not an integer", and counts again
+    with GET and SET. After -TIMEOUT the script may have counted already."""
+
+    def eval(self, *arguments):
+        try:
+            return super().eval(*arguments)
+        except exceptions.ResponseError as error:
+            if str(error).startswith("TIMEOUT"):
+                raise exceptions.TimeoutError(error) from error
+            raise
+
+
+BACKEND = {
+    "BACKEND": "django_redis.cache.RedisCache",
+    "TIMEOUT": 3600,
+    "OPTIONS": {"REDIS_CLIENT_CLASS": "__main__.Client"},
+}
 settings.configure(CACHES={url: {**BACKEND, "LOCATION": url} for url in steps.URLS})
 first, second = (caches[url] for url in steps.URLS)
 
