@@ -9,6 +9,7 @@
 
 #include "tests/simulation/collection_history.h"
 #include "tests/simulation/committed_model.h"
+#include "tests/simulation/request_history.h"
 #include "tests/support/history.h"
 
 namespace kvorum::simulation {
@@ -20,6 +21,7 @@ struct ClientRecords {
   std::deque<bool> weak;             // acknowledged by less than a majority: may be lost
   uint64_t next_token = 1;
   CollectionHistory collections;
+  RequestHistory requests;
   // Voters of the smallest and of the largest membership there has been.
   std::function<size_t()> fewest_voters, most_voters;
 

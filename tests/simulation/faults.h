@@ -64,6 +64,9 @@ enum class Fault : uint8_t {
   kOldBuildRefused,  // by a directory of a newer version
   kVersionMissing,   // a command was refused that needs a newer one
   kWaiterServed,     // at a follower, after half of its time or more
+  kScriptAnswered,
+  kRolledBack,
+  kRetryAnswered,  // after an unknown outcome
   kCount,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
@@ -123,6 +126,9 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "old build refused",
     "command refused that needs a newer version",
     "waiter served at a follower",
+    "script answered",
+    "rolled back",
+    "retry with a request id answered",
 };
 
 struct FaultCounters {

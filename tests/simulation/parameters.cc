@@ -48,6 +48,13 @@ void draw_collections(Parameters& p) {
   if (p.disk_bytes != UINT64_MAX) p.disk_bytes += 4 << 20;
 }
 
+void draw_request_clients(Parameters& p) {
+  Random random(p.seed ^ 0x6f6e6365u);
+  // Where most clocks may jump, request ids may expire early.
+  const bool ids_last = p.judges_expiry() || p.weight(Fault::kClockJump) == 0;
+  if (ids_last && random.one_in(2)) p.request_clients = 2;
+}
+
 }  // namespace
 
 Parameters Parameters::draw(uint64_t seed) {
@@ -113,6 +120,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_outages(p, random);
   p.caching_client = p.nodes > 1 && random.one_in(2);
   draw_collections(p);
+  draw_request_clients(p);
   return p;
 }
 

@@ -42,6 +42,10 @@ Simulation::Simulation(const Parameters& parameters, bool print)
     clients_.push_back(
         std::make_unique<SimulatedClient>(world_, records_, observer_.logs(), number));
   }
+  for (int number = 0; number < parameters.request_clients; ++number) {
+    request_clients_.push_back(
+        std::make_unique<RequestClient>(world_, records_.requests, logs(), number));
+  }
 }
 
 Simulation::~Simulation() = default;
@@ -53,6 +57,7 @@ void Simulation::start_nodes() {
 }
 
 void Simulation::start_clients() {
+  for (const auto& client : request_clients_) client->start();
   if (world_.parameters.caching_client) caching_client_.connect();
   for (const auto& client : clients_) {
     world_.queue.after(world_.random.between(0, 1'000'000), [&client] { client->start(); });
@@ -237,6 +242,7 @@ void Simulation::demand_progress() {
     return;
   }
   for (const auto& client : clients_) client->stop();
+  for (const auto& client : request_clients_) client->stop();
   const bool agree =
       run_until([this] { return all_serve() && all_agree(); }, world_.parameters.heal_us);
   if (!agree && !world_.verdict.failed()) {
@@ -360,7 +366,8 @@ void Simulation::judge_contents() {
     world_.fail("node ", each->id(), " does not hold what the log up to lsn ", logs().committed(),
                 " says");
   }
-  const std::string error = records_.collections.judge(logs().model());
+  std::string error = records_.collections.judge(logs().model());
+  if (error.empty()) error = judge_requests(records_.requests, logs().model());
   if (!error.empty()) world_.fail(error);
 }
 

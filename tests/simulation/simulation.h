@@ -12,6 +12,7 @@
 #include "tests/simulation/caching_client.h"
 #include "tests/simulation/nemesis.h"
 #include "tests/simulation/node_observer.h"
+#include "tests/simulation/request_client.h"
 #include "tests/simulation/simulated_client.h"
 #include "tests/simulation/simulated_node.h"
 #include "tests/simulation/version_checker.h"
@@ -98,6 +99,7 @@ class Simulation final : public Observer {
   ClientRecords records_;
   std::vector<std::unique_ptr<SimulatedClient>> clients_;
   std::vector<std::unique_ptr<SimulatedClient>> probes_;
+  std::vector<std::unique_ptr<RequestClient>> request_clients_;
   CachingClient caching_client_{world_, observer_.logs().model()};
   std::vector<LeavingReply> leaving_;
   std::set<std::pair<Endpoint, std::string>> judged_files_;

@@ -4,6 +4,7 @@
 
 #include <random>
 #include <string>
+#include <vector>
 
 #include "server/engine/persistence.h"
 #include "server/engine/spare_time.h"
@@ -57,6 +58,26 @@ TEST_F(BackupTest, AServerStartsOnABackup) {
   restart();
   EXPECT_EQ(run({"GET", "k"}), "$1\r\nw\r\n");
   EXPECT_EQ(run({"GET", "k999"}), "$1\r\nv\r\n");
+}
+
+TEST_F(BackupTest, RequestIdsScriptsAndFunctionsAreInTheDigestAndInABackupAfterFlushall) {
+  storage::Digest digest = node->keyspace().digest();
+  const auto keep = [&](const std::vector<std::string>& words) {
+    const std::string reply = run(words);
+    run({"FLUSHALL"});
+    EXPECT_NE(node->keyspace().digest(), digest) << words[0];
+    digest = node->keyspace().digest();
+    return reply;
+  };
+  EXPECT_EQ(keep({"ONCE", "a", "INCR", "n"}), ":1\r\n");
+  const std::string sha = keep({"SCRIPT", "LOAD", "return 2"}).substr(5, 40);
+  keep({"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return 3 end)"});
+  EXPECT_EQ(backup(), kOk);
+  start_on("/backup");
+  EXPECT_EQ(run({"ONCE", "a", "INCR", "n"}), ":1\r\n");
+  EXPECT_EQ(run({"EVALSHA", sha, "0"}), ":2\r\n");
+  EXPECT_EQ(run({"FCALL", "f", "0"}), ":3\r\n");
+  EXPECT_EQ(node->keyspace().digest(), digest);
 }
 
 TEST_F(BackupTest, ABackupIsOfOneMomentThoughWritesGoOn) {

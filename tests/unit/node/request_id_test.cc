@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/commands/scripting/sha1.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -123,6 +124,18 @@ TEST_F(RequestIdTest, ARollbackKeepsTheId) {
   run({"SET", "k", "v"});
   EXPECT_EQ(attempt(), error);
   EXPECT_EQ(run({"EXISTS", "n"}), ":0\r\n");
+}
+
+TEST_F(RequestIdTest, AScriptThatCouldNotRunLeavesItsIdUnused) {
+  const std::string script = "return redis.call('INCR', 'n')";
+  const std::vector<std::string> by_sha = {"ONCE", "a", "EVALSHA", sha1_hex(script), "0"};
+  EXPECT_THAT(run(by_sha), StartsWith("-NOSCRIPT"));
+  set_option("maxmemory", "1");
+  EXPECT_THAT(run({"ONCE", "a", "EVAL", script, "0"}), StartsWith("-OOM"));
+  set_option("maxmemory", "0");
+  EXPECT_EQ(run({"ONCE", "a", "EVAL", script, "0"}), ":1\r\n");
+  run({"SCRIPT", "FLUSH"});
+  EXPECT_EQ(run(by_sha), ":1\r\n");
 }
 
 TEST_F(RequestIdTest, ARetryPublishesNothing) {

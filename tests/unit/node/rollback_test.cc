@@ -43,6 +43,29 @@ TEST_F(RollbackTest, ATransactionThatSucceedsStays) {
   EXPECT_EQ(run({"GET", "text"}), "$1\r\n1\r\n");
 }
 
+TEST_F(RollbackTest, AScriptIsTakenBackIfItsOwnReplyIsAnError) {
+  const auto ending = [](const std::string& end) {
+    return std::vector<std::string>{"EVAL", "redis.call('INCR', 'n') " + end, "0"};
+  };
+  EXPECT_THAT(run(ending("redis.call('LPOP', 'n')")), StartsWith("-WRONGTYPE"));
+  EXPECT_EQ(run(ending("return redis.error_reply('POOR no money')")), "-POOR no money\r\n");
+  EXPECT_THAT(fail_after({ending(""), ending("error('no')")}), HasSubstr("command 2 (eval)"));
+  EXPECT_EQ(run({"EXISTS", "n"}), ":0\r\n");
+  run(ending("redis.pcall('LPOP', 'n')"));
+  EXPECT_EQ(run({"GET", "n"}), "$1\r\n1\r\n");
+}
+
+TEST_F(RollbackTest, ALibraryIsTakenBackToo) {
+  const auto load = [](const std::string& result) {
+    return std::vector<std::string>{
+        "FUNCTION", "LOAD", "REPLACE",
+        "#!lua name=l\nredis.register_function('f', function() return " + result + " end)"};
+  };
+  run(load("1"));
+  EXPECT_THAT(fail_after({load("2"), {"FCALL", "f", "0"}}), HasSubstr("command 3"));
+  EXPECT_EQ(run({"FCALL", "f", "0"}), ":1\r\n");
+}
+
 TEST_F(RollbackTest, OffAndResetBringBackWhatRedisDoes) {
   EXPECT_THAT(run({"CLIENT", "INFO"}), HasSubstr(" rollback=on"));
   run({"CLIENT", "ROLLBACK", "OFF"});
