@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/text.h"
+#include "server/engine/persistence.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -256,6 +257,28 @@ TEST_F(EvictionTest, NilAndTheEventWaitForTheRecord) {
   limit_to(0);
   restart();
   EXPECT_EQ(present("k", 1), 0);
+}
+
+TEST_F(EvictionTest, ItGoesOnWhileASnapshotIsWritten) {
+  use_policy("allkeys-random");
+  fill("old", 3000);
+  limit_to_used();
+  host.us_per_look = 200;  // the snapshot takes many ticks
+  run({"BGSAVE"});
+  int rounds = 0;
+  for (; node->persistence().snapshot_in_progress(); ++rounds) {
+    ASSERT_LT(rounds, 1000);
+    tick();
+    fill(base::concat("new", rounds, ":"), 10);
+  }
+  EXPECT_GT(rounds, 3);
+  EXPECT_GT(evicted(), 30u);
+  EXPECT_GT(node->keyspace().size(0), 2800u);  // what the snapshot holds costs no keys
+  EXPECT_EQ(node->persistence().figures().snapshots_taken, 1u);
+  const storage::Digest digest = node->keyspace().digest();
+  limit_to(0);
+  restart();
+  EXPECT_EQ(node->keyspace().digest(), digest);
 }
 
 TEST_F(EvictionTest, APauseHoldsItBack) {
