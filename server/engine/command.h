@@ -68,7 +68,7 @@ inline constexpr uint64_t kNeedsVersion6 = 1ul << 32;      // changes the system
 inline constexpr uint64_t kScript = 1ul << 33;             // runs a script or a function
 inline constexpr uint64_t kScriptBySha = 1ul << 34;        // names it by its SHA-1
 inline constexpr uint64_t kScriptByName = 1ul << 35;       // it is a function
-inline constexpr uint64_t kOfScripts = 1ul << 36;          // in Redis neither read nor write
+inline constexpr uint64_t kOfScripts = 1ul << 36;          // bypasses PAUSE WRITE, follower-writes
 inline constexpr uint64_t kFlushesScripts = 1ul << 37;     // empties every node's cache
 inline constexpr uint64_t kGivesRequestId = 1ull << 39;    // ONCE
 }  // namespace command_flag

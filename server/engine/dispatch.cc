@@ -13,6 +13,7 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence.h"
 #include "server/engine/request_ids.h"
+#include "server/engine/script_interface.h"
 #include "server/engine/shut_down.h"
 #include "server/engine/tracking.h"
 
@@ -68,6 +69,10 @@ bool may_write_at_timeout(Node& node, const Blocked& wait) {
 bool needs_memory(Node& node, const Session& session, const Invocation& invocation) {
   const Command& command = without_request_id(node, session, invocation).command;
   return has_flag(session, command, command_flag::kDenyOom) && !is_retry(node, session, invocation);
+}
+
+bool runs_scripts(Node& node, const Session& session, const Invocation& call) {
+  return has_flag(session, without_request_id(node, session, call).command, command_flag::kScript);
 }
 
 // False: the command writes, and has to wait until more has been evicted.
@@ -132,6 +137,8 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   if (error.empty()) {
     if (command->flags &
         (command_flag::kScript | command_flag::kExec | command_flag::kGivesRequestId)) {
+      if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().holds_scripts())
+        return come_again(session);
       command = &prepare_scripts(session, *command, arguments);
     }
     if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, *command)) {
@@ -216,8 +223,10 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (revocable) session.output.make_revocable();
   gates.reply_ended(session);
   // A waiter that is being tried again is still listed at its keys: the others come after it.
-  if (node_.waits().key_waiters().any_filled() && !node_.waits().tries_again(session))
+  if (node_.waits().key_waiters().any_filled() && !node_.waits().tries_again(session) &&
+      !node_.scripts().holds_waiters()) {
     serve_key_waiters();
+  }
 }
 
 // --- Commands that wait for keys.

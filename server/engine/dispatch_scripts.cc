@@ -1,9 +1,9 @@
 // What Dispatch does for scripts: it decides whether they are reads, and answers other clients
 // while one is busy.
-#include <algorithm>
 #include <string>
 
 #include "base/text.h"
+#include "server/engine/arguments.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/dispatch.h"
 #include "server/engine/node.h"
@@ -11,6 +11,23 @@
 #include "server/engine/script_interface.h"
 
 namespace kvorum::server {
+
+namespace {
+
+// Whether SHUTDOWN with these options will stop the node without a snapshot.
+bool is_valid_nosave(resp::Arguments options) {
+  bool no_save = false;
+  for (const std::string_view word : options) {
+    if (is_word(word, "nosave")) {
+      no_save = true;
+    } else if (!is_word(word, "now") && !is_word(word, "force")) {
+      return false;
+    }
+  }
+  return no_save;
+}
+
+}  // namespace
 
 const Command& Dispatch::row_of_script(const Command& command, std::string_view script) const {
   const bool only_reads = node_.scripts().prepare(command, script);
@@ -53,10 +70,7 @@ Execution Dispatch::execute_while_busy(Session& session, resp::Arguments argumen
   if (error.empty()) {
     if (command->flags & (kFromPeers | kWatches)) return Execution::kComeAgain;
     const bool shuts_down = (command->flags & kWhileStopping) != 0;
-    const auto no_save = [](std::string_view word) {
-      return base::equal_ignoring_case(word, "nosave");
-    };
-    if (shuts_down && std::any_of(arguments.begin(), arguments.end(), no_save)) {
+    if (shuts_down && is_valid_nosave(arguments.subspan(1))) {
       node_.scripts().kill();
       return Execution::kComeAgain;
     }

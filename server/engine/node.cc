@@ -258,8 +258,11 @@ bool Node::tick() {
   keys_.tick();
   more |= may_remove_keys() && expire_some();
   more |= eviction_->tick();
-  dispatch_.serve_key_waiters();
-  dispatch_.end_expired_waits();
+  if (scripts_ != nullptr) scripts_->tick();
+  if (scripts_ == nullptr || !scripts_->holds_waiters()) {
+    dispatch_.serve_key_waiters();
+    dispatch_.end_expired_waits();
+  }
   waits_.check();
   waits_.wake_all();
   if (log_.waits_for_room() && clock_.monotonic_us() - last_probe_us_ >= kProbeIntervalUs &&

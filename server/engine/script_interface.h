@@ -17,13 +17,20 @@ class ScriptInterface {
 
   // Called when a command with the flag kScript arrives, wherever it will run. `script` is its
   // first argument; if that is a body, it is cached. True: the script has the flag no-writes.
+  // The time limits count from the last call, so the scripts of a transaction share them.
   virtual bool prepare(const Command& command, std::string_view script) = 0;
   virtual std::string sha_of(std::string_view body) const = 0;
+
+  // --- After long scripts (script_pace.h).
+  virtual void tick() = 0;
+  virtual bool holds_scripts() const = 0;
+  virtual bool holds_waiters() const = 0;
 
   // --- For forwarding.
   struct Cached {
     std::string_view body;
     uint64_t serial;  // new each time that a script enters the cache
+    bool logged;      // by SCRIPT LOAD
   };
   // A script that this node has cached. The leader may lack it.
   virtual std::optional<Cached> find_cached(std::string_view sha) = 0;

@@ -30,7 +30,9 @@ bool read_script_key_count(CommandContext& context, size_t& keys,
 // It has only read, so it can begin again there.
 void send_script_to_leader(CommandContext& context) {
   Blocked wait;
-  wait.command = context.node.dispatch().find(context.arguments[0]);
+  // A function that only reads here may have been replaced at the leader by one that writes.
+  const bool may_differ = (context.command.flags & command_flag::kScriptByName) != 0;
+  wait.command = may_differ ? context.node.dispatch().find(context.arguments[0]) : &context.command;
   for (const std::string_view each : context.arguments) {
     wait.arguments.push_back(base::copy_of_long(each));
   }
@@ -41,7 +43,10 @@ void run_in_machine(ScriptMachine& machine, const LuaReference& function, Script
                     size_t keys) {
   const std::string_view refusal = run.refusal();
   if (!refusal.empty()) return run.context().reply.error(refusal);
+  Node& node = run.context().node;
+  const int64_t begin_us = node.clock().monotonic_us();
   run_or_roll_back(run.context(), [&] { machine.run(function, run, keys); });
+  Scripts::of(node).pace().script_ran(node.clock().monotonic_us() - begin_us);
   if (run.needs_leader()) send_script_to_leader(run.context());
 }
 

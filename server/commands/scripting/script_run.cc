@@ -4,10 +4,12 @@
 #include <string>
 
 #include "base/text.h"
+#include "server/commands/scripting/scripts.h"
 #include "server/commands/scripting/stored_scripts.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/eviction.h"
 #include "server/engine/node.h"
+#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 
@@ -20,7 +22,7 @@ ScriptRun::ScriptRun(CommandContext& context, std::string_view name, ScriptFlags
       read_only_(flags.no_writes() || !(context.command.flags & kWrite)),
       client_database_(context.session.database),
       in_transaction_(context.session.executes_transaction),
-      begin_us_(context.node.clock().monotonic_us()) {
+      usage_(Scripts::of(context.node).usage()) {
   lacks_memory_ = !flags.allow_oom() && context.node.eviction().out_of_memory();
 }
 
@@ -32,18 +34,17 @@ std::string_view ScriptRun::refusal() const {
 
 void ScriptRun::begin() {
   Session& session = context_.session;
-  // Commands write their replies to the session's output, where the script reads them. With one
-  // byte in front a reply has begun, so that pushes for this client wait (ReplyGates::push).
-  session.output.buffer() += ' ';
+  // Commands write their replies to the session's output, where the script reads them.
   replies_begin_ = session.output.buffer().size();
+  session.executes_transaction = true;
   Monitors& monitors = context_.node.monitors();
   if (monitors.anyone()) monitors.feed(session, context_.arguments);
-  session.executes_script = session.executes_transaction = true;
+  session.executes_script = true;  // MONITOR shows what follows as coming from Lua
 }
 
 void ScriptRun::end() {
   Session& session = context_.session;
-  session.output.buffer().resize(replies_begin_ - 1);
+  session.output.buffer().resize(replies_begin_);
   session.executes_script = false;
   session.executes_transaction = in_transaction_;
   session.database = client_database_;
@@ -105,20 +106,29 @@ bool ScriptRun::stopped() const { return needs_leader_ || context_.keys.refused(
 int64_t ScriptRun::elapsed_ms() {
   Host& host = context_.node.host();
   const int64_t now_us = host.stopwatch_us();
-  if (!stopwatch_begin_us_) stopwatch_begin_us_ = now_us - (host.monotonic_us() - begin_us_);
-  return (now_us - *stopwatch_begin_us_) / 1000;
+  if (!usage_.stopwatch_begin_us)
+    usage_.stopwatch_begin_us = now_us - (host.monotonic_us() - usage_.begin_us);
+  return (now_us - *usage_.stopwatch_begin_us) / 1000;
 }
 
 // A loop of small commands can pile up far more than its record shows: each change keeps the old
 // value for an undo, and messages wait for the end. Only the allocator sees all of that.
 bool ScriptRun::has_allocated_too_much(int64_t now_ms) {
   constexpr int64_t kMeasureIntervalMs = 50;
-  if (now_ms < measured_ms_ + kMeasureIntervalMs) return false;
-  measured_ms_ = now_ms;
+  if (now_ms < usage_.measured_ms + kMeasureIntervalMs) return false;
+  usage_.measured_ms = now_ms;
   const uint64_t allocated = context_.node.host().process_figures().allocated_bytes;
-  least_allocated_ = std::min(least_allocated_, allocated);
+  usage_.least_allocated = std::min(usage_.least_allocated, allocated);
   const Options& options = context_.node.options().values();
-  return allocated - least_allocated_ > options.script_memory_limit + options.max_record_bytes;
+  return allocated - usage_.least_allocated >
+         options.script_memory_limit + options.max_record_bytes;
+}
+
+void ScriptRun::become_busy() {
+  Node& node = context_.node;
+  node.host().log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_));
+  // It hears of no changes now. Even a leader may have been replaced without knowing it.
+  if (!node.cluster_status().only_voter) node.tracking().invalidate_all();
 }
 
 bool ScriptRun::may_continue() {
@@ -133,11 +143,11 @@ bool ScriptRun::may_continue() {
     context_.keys.refuse("ERR the script ran for longer than script-time-limit-ms");
   } else if (has_allocated_too_much(now_ms)) {
     context_.keys.refuse(kScriptMemoryError);
-  } else if (passed(options.busy_reply_threshold_ms) && now_ms >= served_ms_ + kServeIntervalMs) {
-    if (served_ms_ == 0)
-      host.log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_));
+  } else if (passed(options.busy_reply_threshold_ms) &&
+             now_ms >= usage_.served_ms + kServeIntervalMs) {
+    if (usage_.served_ms == 0) become_busy();
     host.serve_while_busy(context_.session);
-    served_ms_ = elapsed_ms();
+    usage_.served_ms = elapsed_ms();
   }
   // Otherwise the script's next command would be charged with the time spent in Lua.
   context_.node.clock().command_ended(host.monotonic_us());

@@ -15,6 +15,15 @@ namespace kvorum::server {
 inline constexpr std::string_view kScriptMemoryError =
     "ERR the script needs more memory than script-memory-limit";
 
+// The time and memory that the scripts of one command or transaction have used together.
+struct ScriptUsage {
+  int64_t begin_us = 0;  // monotonic
+  std::optional<int64_t> stopwatch_begin_us;
+  int64_t served_ms = 0;  // when other clients were last served; 0: the node is not busy
+  int64_t measured_ms = 0;
+  uint64_t least_allocated = UINT64_MAX;
+};
+
 class ScriptRun {
  public:
   // `name`: the SHA-1, or the function's. Outlives this.
@@ -44,11 +53,12 @@ class ScriptRun {
   [[nodiscard]] bool stopped() const;
   // It has stopped at a follower because it read a key that may have expired.
   bool needs_leader() const { return needs_leader_; }
-  int64_t elapsed_ms();
+  int64_t elapsed_ms();  // in a transaction: since EXEC began
 
  private:
   std::string_view refusal_of(const Command* command, size_t arguments) const;
   bool has_allocated_too_much(int64_t now_ms);
+  void become_busy();
 
   CommandContext& context_;
   const std::string_view name_;
@@ -56,11 +66,7 @@ class ScriptRun {
   const bool read_only_;
   const int client_database_;
   const bool in_transaction_;
-  const int64_t begin_us_;  // monotonic
-  std::optional<int64_t> stopwatch_begin_us_;
-  int64_t served_ms_ = 0;  // when other clients were last served; 0: it is not busy
-  int64_t measured_ms_ = 0;
-  uint64_t least_allocated_ = UINT64_MAX;
+  ScriptUsage& usage_;
   size_t replies_begin_ = 0;  // in the session's output
   resp::Protocol protocol_ = resp::Protocol::kResp2;
   bool lacks_memory_;  // ends with the first write, so that no script is refused half-way

@@ -21,6 +21,8 @@ ScriptRun* Scripts::running() const {
 }
 
 bool Scripts::prepare(const Command& command, std::string_view script) {
+  usage_ = ScriptUsage();
+  usage_.begin_us = node_.clock().monotonic_us();
   if (command.flags & command_flag::kScriptByName) {
     const RegisteredFunction* function = libraries_.find(script);
     return function != nullptr && function->flags.no_writes();
@@ -35,10 +37,14 @@ bool Scripts::prepare(const Command& command, std::string_view script) {
   return flags_of_script(body).value_or(ScriptFlags()).no_writes();
 }
 
+bool Scripts::holds_waiters() const {
+  return pace_.input_unread() && node_.waits().key_waiters().any_filled();
+}
+
 std::optional<Scripts::Cached> Scripts::find_cached(std::string_view sha) {
   const CachedScript* script = cache_.find(sha);
   if (script == nullptr) return std::nullopt;
-  return Cached{script->body, script->serial};
+  return Cached{script->body, script->serial, cache_.find_logged(sha).has_value()};
 }
 
 std::string_view Scripts::busy_error() const {

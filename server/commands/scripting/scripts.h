@@ -5,6 +5,8 @@
 
 #include "server/commands/scripting/libraries.h"
 #include "server/commands/scripting/script_cache.h"
+#include "server/commands/scripting/script_pace.h"
+#include "server/commands/scripting/script_run.h"
 #include "server/commands/scripting/sha1.h"
 #include "server/engine/script_interface.h"
 
@@ -12,22 +14,31 @@ namespace kvorum::server {
 
 class Scripts final : public ScriptInterface {
  public:
-  explicit Scripts(Node& node) : cache_(node), libraries_(node) {}
+  explicit Scripts(Node& node) : node_(node), cache_(node), libraries_(node) {}
   static Scripts& of(Node& node);
 
   ScriptCache& cache() { return cache_; }
   Libraries& libraries() { return libraries_; }
+  ScriptUsage& usage() { return usage_; }
+  ScriptPace& pace() { return pace_; }
   // Null if there is none.
   ScriptRun* running() const;
 
   bool prepare(const Command& command, std::string_view script) override;
   std::string sha_of(std::string_view body) const override { return sha1_hex(body); }
+  void tick() override { pace_.tick(); }
+  // Waiters come first, or a series of long scripts would starve them.
+  bool holds_scripts() const override { return pace_.tick_due() || holds_waiters(); }
+  bool holds_waiters() const override;
   std::optional<Cached> find_cached(std::string_view sha) override;
   void flush_forwarded() override { cache_.flush_ahead(); }
   std::string_view busy_error() const override;
   void kill() override;
 
  private:
+  Node& node_;
+  ScriptUsage usage_;
+  ScriptPace pace_;
   ScriptCache cache_;
   Libraries libraries_;
 };

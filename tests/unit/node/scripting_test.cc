@@ -32,6 +32,13 @@ class Scripting : public NodeFixture {
     const Execution execution = node->dispatch().execute_while_busy(session, words);
     return execution == Execution::kDone ? take(session) : "waits";
   }
+  void run_for_ms(int64_t ms, const std::string& ending) {
+    set_option("busy-reply-threshold", "1");
+    host.while_busy = [this, end_us = host.monotonic_now_us + 1000 * ms] {
+      host.monotonic_now_us = end_us;
+    };
+    eval("for i = 1, 1e6 do end " + ending);
+  }
   void expect_taken_back(const std::string& body, const std::string& error) {
     Session& listener = connect();
     run(listener, {"SUBSCRIBE", "c"});
@@ -238,6 +245,51 @@ TEST_F(Scripting, PushesToItsOwnClientAreNotTakenForReplies) {
   const std::string output = eval("redis.call('ping') return redis.call('echo', 'x')");
   EXPECT_THAT(output, StartsWith("$1\r\nx\r\n+"));
   EXPECT_THAT(output, HasSubstr("[0 lua] \"ping\""));
+}
+
+TEST_F(Scripting, InvalidShutdownKillsNothing) {
+  set_option("busy-reply-threshold", "1");
+  host.while_busy = [&] {
+    for (const char* word : {"garbage", "SAVE", "ABORT"}) {
+      EXPECT_THAT(while_busy(connect(), {"SHUTDOWN", "NOSAVE", word}), StartsWith("-BUSY"));
+    }
+  };
+  EXPECT_EQ(eval("for i = 1, 1e6 do end return 1"), ":1\r\n");
+}
+
+TEST_F(Scripting, ScriptsShareTheirTimeInATransactionButNotInAPipeline) {
+  set_option("busy-reply-threshold", "5");
+  set_option("script-time-limit-ms", "10");
+  bool busy = false;
+  host.while_busy = [&] { busy = true; };
+  const std::string medium = "for i = 1, 1e5 do end return 1";
+  for (int i = 0; i < 50; ++i) EXPECT_EQ(eval(medium), ":1\r\n");
+  EXPECT_FALSE(busy);
+  run({"MULTI"});
+  for (int i = 0; i < 50; ++i) eval(medium);
+  EXPECT_THAT(run({"EXEC"}), testing::ContainsRegex("^-EXECABORT.*script-time-limit-ms"));
+  EXPECT_TRUE(busy);
+}
+
+TEST_F(Scripting, LongPipelineOfScriptsLetsTheLoopTurn) {
+  for (int i = 0; i < 2; ++i) run_for_ms(60, "");
+  EXPECT_EQ(execute(*client, {"EVAL", "return 1", "0"}), Execution::kComeAgain);
+  EXPECT_EQ(run(connect(), {"SET", "k", "v"}), kOk);
+  tick();
+  EXPECT_EQ(eval("return 1"), ":1\r\n");
+}
+
+TEST_F(Scripting, WaiterThatLeftDuringALongScriptGetsNothing) {
+  Session &leaves = connect(), &stays = connect();
+  run(leaves, {"BLPOP", "q", "0.1"});
+  run(stays, {"BLPOP", "q", "0"});
+  run_for_ms(200, "redis.call('lpush', 'q', 'job')");
+  for (int i = 0; i < 3; ++i) tick();
+  EXPECT_EQ(execute(*client, {"EVAL", "return 1", "0"}), Execution::kComeAgain);
+  node->disconnect(leaves);
+  tick();
+  settle();
+  EXPECT_THAT(take(stays), HasSubstr("job"));
 }
 
 }  // namespace
