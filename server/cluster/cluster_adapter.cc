@@ -236,7 +236,7 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
                            .at_most_once = writes(session, command) || acts,
                            .unlogged = acts_beside_keys(session, command),
                            .watches = (command.flags & command_flag::kWatches) != 0,
-                           .names_scripts = has_flag(session, inner, command_flag::kScriptBySha),
+                           .runs_scripts = has_flag(session, inner, command_flag::kScript),
                            .silent = session.must_drop_reply()};
   forwarder.find_timeout(session, command, arguments, traits);
   forwarder.take(session, arguments, traits);

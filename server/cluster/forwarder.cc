@@ -145,7 +145,7 @@ void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
   Traits traits{.at_most_once = on_keys && (wait.command->flags & command_flag::kWrite) != 0,
                 .timeout = TimeoutForm::kMilliseconds,
                 .timeout_index = arguments.size() - 1,
-                .names_scripts = on_keys && (wait.command->flags & command_flag::kScriptBySha) != 0,
+                .runs_scripts = on_keys && (wait.command->flags & command_flag::kScript) != 0,
                 .silent = silent};
   if (on_keys) find_timeout(session, *wait.command, arguments, traits);
   client.items.push_front(make_item(std::move(forward), traits));
@@ -178,14 +178,6 @@ void Forwarder::note_oldest(Client& client) {
   // CLIENT LIST shows what it waits in.
   client.session.last_command = item.traits.command;
   client.session.last_statistics = &node_.statistics().commands[item.traits.command];
-}
-
-void Forwarder::unblock(Session& session, bool with_error) {
-  using Unblock = LeaderWait::Unblock;
-  Client& client = client_of(session);
-  if (!recall(client)) return;
-  session.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
-  schedule(client);
 }
 
 void Forwarder::end_unblocked(Client& client) {
@@ -285,7 +277,7 @@ void Forwarder::send_waiting(Client& client) {
       if (client.sent == 0) close_stream(client);  // ends its WATCH
       continue;
     }
-    if (item.traits.names_scripts) client.scripts.add_bodies(node_, forward);
+    if (item.traits.runs_scripts) client.scripts.add_bodies(node_, forward);
     const bool oldest = &item == &client.items.front();
     if (oldest) shorten_wait(item);
     forward.waited_us =
@@ -296,6 +288,7 @@ void Forwarder::send_waiting(Client& client) {
     if (item.traits.at_most_once && !shows_in_log(item))
       client.trace.in_doubt_through = client.sequence;
     item.state = State::kSent;
+    item.sent_us = node_.clock().monotonic_us();
     move_deadline(item);
     ++client.sent;
     link->send_bulk(item.message);
@@ -469,6 +462,7 @@ void Forwarder::receive(NodeId from, const peer::Relay& relay) {
     }
     item.answer.assign(relay.bytes, begin, end - begin);
     begin = end;
+    if (item.traits.runs_scripts && item.answer.starts_with("-NOSCRIPT")) client.scripts = {};
     if (item.traits.watches) watch_answered(client);
     answered(client, item);
   }

@@ -54,8 +54,8 @@ class Forwarder {
     TimeoutForm timeout = TimeoutForm::kNone;  // of one that waits: it runs from the start
     size_t timeout_index = 0;                  // which argument says how long
     bool watches = false;
-    bool names_scripts = false;  // by their SHA-1
-    bool silent = false;         // CLIENT REPLY: its reply is dropped
+    bool runs_scripts = false;
+    bool silent = false;  // CLIENT REPLY: its reply is dropped
   };
   // Sets `timeout` and `timeout_index`.
   void find_timeout(const Session& session, const Command& command, resp::Arguments arguments,
@@ -110,6 +110,7 @@ class Forwarder {
     peer::Message message;  // a Forward
     size_t bytes = 0;
     int64_t taken_us = 0;
+    int64_t sent_us = 0;
     int64_t deadline_us = 0;  // of being sent, in TurnClock::patience_us(); never while at a leader
     int64_t left_us = 0;      // meanwhile: how long it may wait for the next leader
     int64_t waits_since_us = 0;      // WAIT: the timeout in the message counts from then
@@ -207,6 +208,7 @@ class Forwarder {
   void recall_waiters();
   void recall_if_due(Client& client);
   static void count_loss(Client& client);
+  bool may_have_been_busy(const Item& item) const;
   void look_at_version();
 
   Node& node_;

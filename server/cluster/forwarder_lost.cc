@@ -19,6 +19,9 @@ constexpr std::string_view kAskAgain =
     "TRYAGAIN The leader was lost before it answered. Ask again.";
 constexpr std::string_view kLostTooOften =
     "CLUSTERDOWN The leader was lost each time this command was sent; it has had no effect";
+constexpr std::string_view kLostWhileBusy =
+    "CLUSTERDOWN The leader was lost after this script had been under way for long; it has had no "
+    "effect";
 
 }  // namespace
 
@@ -86,6 +89,14 @@ void Forwarder::recall_if_due(Client& client) {
   if (client.sent > 0 && std::exchange(client.items.front().to_recall, false)) recall(client);
 }
 
+void Forwarder::unblock(Session& session, bool with_error) {
+  using Unblock = LeaderWait::Unblock;
+  Client& client = client_of(session);
+  if (!recall(client)) return;
+  session.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
+  schedule(client);
+}
+
 void Forwarder::input_ended(Session& session) {
   Client& client = client_of(session);
   client.input_ended = true;
@@ -146,6 +157,13 @@ void Forwarder::count_loss(Client& client) {
   }
 }
 
+// Such a script may never end, or somebody may have killed it and been told OK.
+bool Forwarder::may_have_been_busy(const Item& item) const {
+  const int64_t threshold_ms = node_.options().values().busy_reply_threshold_ms;
+  return item.traits.runs_scripts && threshold_ms != 0 &&
+         (node_.clock().monotonic_us() - item.sent_us) / 1000 >= threshold_ms;
+}
+
 void Forwarder::settle_unanswered(Client& client) {
   count_loss(client);
   const uint64_t in_doubt =
@@ -161,6 +179,8 @@ void Forwarder::settle_unanswered(Client& client) {
       answer(client, *item, kAskAgain);
     } else if (item->losses >= kMaxLosses) {
       answer(client, *item, kLostTooOften);
+    } else if (may_have_been_busy(*item)) {
+      answer(client, *item, kLostWhileBusy);
     } else {
       send_again(client, *item);
     }

@@ -152,11 +152,18 @@ Route route_of_stream_read(Node& node, Session& session, const Command& command,
   return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kBehind;
 }
 
+// Only the leader can refuse it for that: this node may not have heard of an upgrade yet.
+bool script_lacks_version(Node& node, const Session& session, const Command& command) {
+  return has_flag(session, command, kScript) &&
+         node.cluster().membership().version < needed_version(session, command);
+}
+
 Route route_of_exec(Node& node, Session& session, Route here, const Command& command,
                     resp::Arguments arguments) {
   const bool runs = session.in_transaction && !session.transaction_broken && !session.watch_touched;
   if (!runs) return here;  // it only answers an error or nil
   if (node.forwarding().forwarder().watches(session)) return Route::kLeader;
+  if (script_lacks_version(node, session, command)) return Route::kLeader;
   const bool any_read =
       std::any_of(session.queued.begin(), session.queued.end(),
                   [](const QueuedCommand& queued) { return reads(*queued.command); });
@@ -183,7 +190,7 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   if (cluster.leads()) return here;
   if ((command.flags & kRaisesVersion) && leader_is_older(node)) return here;
   // Most commands at a follower are plain reads: the special cases below do not concern them.
-  if (!session.in_transaction && reads(command) && !(command.flags & kWrite)) {
+  if (!session.in_transaction && reads(command) && !(command.flags & (kWrite | kScript))) {
     if (command.flags & kBlocking) return route_of_stream_read(node, session, command, arguments);
     return route_of_read(node, session, has_keys(command), command, arguments);
   }
@@ -207,7 +214,7 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   if (exec && !(writing && !session.transaction_broken && !session.watch_touched)) {
     return route_of_exec(node, session, here, command, arguments);
   }
-  if (at_leader) return Route::kLeader;
+  if (at_leader || script_lacks_version(node, session, command)) return Route::kLeader;
   if (!reads(command)) return here;
   return route_of_read(node, session, has_keys(command), command, arguments);
 }

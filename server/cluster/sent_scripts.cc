@@ -13,6 +13,7 @@ namespace kvorum::server {
 void SentScripts::add_bodies(Node& node, peer::Forward& forward) {
   constexpr size_t kMaxRemembered = 1024;
   if (serials_.size() > kMaxRemembered) serials_.clear();
+  absl::flat_hash_set<uint64_t> in_transaction;
   for (std::span<std::string> arguments : forward.commands) {
     if (!forward.transaction &&
         (node.dispatch().find(arguments[0])->flags & command_flag::kGivesRequestId)) {
@@ -21,7 +22,9 @@ void SentScripts::add_bodies(Node& node, peer::Forward& forward) {
     const uint64_t flags = node.dispatch().find(arguments[0])->flags;
     if (!(flags & command_flag::kScriptBySha)) continue;
     const auto script = node.scripts().find_cached(arguments[1]);
-    if (!script || !serials_.insert(script->serial).second) continue;
+    if (!script) continue;
+    auto& sent = forward.transaction && !script->logged ? in_transaction : serials_;
+    if (!sent.insert(script->serial).second) continue;
     arguments[0] = flags & command_flag::kWrite ? "eval" : "eval_ro";
     arguments[1] = base::copy_of_long(script->body);
   }

@@ -1,6 +1,8 @@
 // A client that has sent a script with EVAL expects EVALSHA to work for as long as its connection
 // lasts, but a new leader has never seen that script. So the first EVALSHA of each script in a
-// forwarded stream is sent as EVAL. Belongs to the loop.
+// forwarded stream is sent as EVAL. So is the first in each transaction: the leader's cache may
+// have dropped the script, and a transaction that has run in part cannot be repeated. Belongs to
+// the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // Where scripts run, and what is left of them when the leader changes.
 #include "server/commands/scripting/sha1.h"
 #include "tests/unit/node/cluster_fixture.h"
+#include "tests/unit/node/invalidations.h"
 
 namespace kvorum::server {
 namespace {
@@ -15,7 +16,7 @@ class ClusterScriptingTest : public ClusterFixture {
   static constexpr char kLooks[] = "return redis.call('exists', 'n')";
 
   void SetUp() override {
-    start(3);
+    start(3, {{"segment-size", "64kb"}, {"backlog-size", "1mb"}});
     wait_until_settled();
     old_ = leader();
     std::vector<Member*> others = alive();
@@ -172,6 +173,84 @@ TEST_F(ClusterScriptingTest, WritesOfAScriptNeedTheWriteQuorum) {
   run_ms(1000);
   EXPECT_THAT(ask(*client_, {"EVAL", kCounts, "0"}), StartsWith("-NOREPLICAS"));
   EXPECT_EQ(ask(*client_, {"EVAL", kLooks, "0"}), ":0\r\n");
+}
+
+TEST_F(ClusterScriptingTest, ScriptThatTheLeaderHasDroppedIsSentAgain) {
+  set(*old_, "script-cache-size", "0");  // only the newest stays
+  const Words by_sha = {"EVALSHA", sha1_hex(kCounts), "0"};
+  pipeline({{"EVAL", kCounts, "0"}, by_sha});
+  ask(connect(*old_), {"EVAL", kLooks, "0"});
+  EXPECT_THAT(pipeline({{"MULTI"}, by_sha, by_sha, {"EXEC"}}), EndsWith(":3\r\n:4\r\n"));
+  ask(connect(*old_), {"EVAL", kLooks, "0"});
+  EXPECT_THAT(ask(*client_, by_sha), StartsWith("-NOSCRIPT"));
+  EXPECT_EQ(ask(*client_, by_sha), ":5\r\n");
+}
+
+TEST_F(ClusterScriptingTest, ScriptThatWasOutForLongIsNotSentAgain) {
+  TestClient& plain = connect(*asked_);
+  ask(connect(*old_), {"CLIENT", "PAUSE", "60000", "WRITE"});
+  client_->send({"EVAL", kCounts, "0"});
+  plain.send({"INCR", "n"});
+  run_ms(5000);
+  kill(*old_);
+  wait_until_settled();
+  EXPECT_THAT(client_->take(), EndsWith("for long; it has had no effect\r\n"));
+  EXPECT_EQ(plain.take(), ":1\r\n");
+}
+
+TEST_F(ClusterScriptingTest, BusyFollowerEmptiesTheCachesOfItsClients) {
+  pipeline({{"HELLO", "3"}, {"CLIENT", "TRACKING", "ON"}, {"GET", "n"}});
+  set(*asked_, "busy-reply-threshold", "1");
+  std::string told;
+  asked_->host.while_busy = [&] { told = client_->session().output.sendable(); };
+  ask(connect(*asked_), {"EVAL_RO", "for i = 1, 1e6 do end", "0"});
+  EXPECT_EQ(told, kInvalidateAll);
+}
+
+TEST_F(ClusterScriptingTest, ReadingScriptThatMovedToTheLeaderIsNeverInDoubt) {
+  ask(*client_, {"SET", "n", "1", "PX", "50"});
+  ask(connect(*old_), {"CLIENT", "PAUSE", "10000", "ALL"});
+  run_ms(100);
+  ASSERT_EQ(pipeline({{"EVAL", base::concat("#!lua flags=no-writes\n", kLooks), "0"}}), "");
+  isolate(*asked_);
+  run_ms(2000);
+  EXPECT_THAT(client_->take(), StartsWith("-CLUSTERDOWN"));
+}
+
+TEST_F(ClusterScriptingTest, InstalledSnapshotBringsScriptsAndFunctions) {
+  ask(*client_, load("return 1"));
+  ASSERT_EQ(ask(*client_, {"FCALL", "f", "0"}), ":1\r\n");
+  const storage::Keyspace* before = &asked_->node->keyspace();
+  isolate(*asked_);
+  TestClient& writer = connect(*old_);
+  ask(writer, load("return 2"));
+  ask(writer, {"SCRIPT", "LOAD", "return 3"});
+  for (int i = 0; i < 8; ++i) ask(writer, {"SET", "filler", std::string(200'000, 'x')});
+  run_ms(1000);
+  set(*old_, "snapshot-wal-size", "64kb");  // the log is not kept for one so far behind
+  run_ms(100);
+  heal();
+  ASSERT_TRUE(wait_for([&] { return &asked_->node->keyspace() != before; }));
+  wait_until_settled();
+  const uint64_t forwarded = run_by_leader();
+  EXPECT_EQ(pipeline({{"FCALL", "f", "0"}, {"EVALSHA_RO", sha1_hex("return 3"), "0"}}),
+            ":2\r\n:3\r\n");
+  EXPECT_EQ(run_by_leader(), forwarded);
+}
+
+using ClusterScriptVersionTest = ClusterFixture;
+
+TEST_F(ClusterScriptVersionTest, AtVersion5EveryNodeRefusesScriptsThatRead) {
+  builds = {{3, 5}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  for (Member* member : alive()) {
+    TestClient& client = connect(*member);
+    EXPECT_THAT(ask(client, {"EVAL_RO", "return 1", "0"}), testing::HasSubstr("needs version 6"));
+    ask(client, {"MULTI"});
+    ask(client, {"EVAL_RO", "return 1", "0"});
+    EXPECT_THAT(ask(client, {"EXEC"}), StartsWith("-EXECABORT"));
+  }
 }
 
 }  // namespace
