@@ -28,6 +28,7 @@ if(NOT KVORUM_SANITIZE)
 endif()
 
 add_executable(chaos_test ${chaos_tests})
+target_compile_options(chaos_test PRIVATE -O0)
 target_link_libraries(chaos_test PRIVATE kvorum_chaos_run GTest::gmock GTest::gtest_main)
 gtest_discover_tests(
   chaos_test

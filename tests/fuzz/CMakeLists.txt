@@ -5,6 +5,10 @@ set(targets ${sources})
 list(FILTER targets INCLUDE REGEX "_fuzz\\.cc$")
 list(FILTER sources EXCLUDE REGEX "_fuzz\\.cc$|_main\\.cc$")
 
+if(NOT KVORUM_FUZZ)
+  add_compile_options(-O0) # a corpus is replayed faster than this code is optimised
+endif()
+
 add_library(kvorum_fuzz_support STATIC ${sources})
 target_link_libraries(kvorum_fuzz_support PUBLIC kvorum_simulation kvorum_test_support)
 

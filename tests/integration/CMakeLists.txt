@@ -42,6 +42,7 @@ if(NOT CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release")
   list(FILTER integration_tests EXCLUDE REGEX "/run_script_test\\.cc$")
 endif()
 add_executable(integration_test ${integration_tests})
+target_compile_options(integration_test PRIVATE -O0)
 kvorum_build_together(integration_test ${integration_tests})
 string(COMPARE NOTEQUAL "${KVORUM_SANITIZE}" "" sanitized)
 target_compile_definitions(integration_test

@@ -25,6 +25,7 @@ endif()
 kvorum_program(kvorum_simulator simulator_main.cc kvorum_simulation)
 
 add_executable(simulation_test ${simulation_tests})
+target_compile_options(simulation_test PRIVATE -O0) # they spend their time in the library
 kvorum_build_together(simulation_test ${simulation_tests})
 target_link_libraries(simulation_test PRIVATE kvorum_simulation GTest::gmock GTest::gtest_main)
 kvorum_precompile(simulation_test <gtest/gtest.h> ${CMAKE_SOURCE_DIR}/server/engine/node.h)

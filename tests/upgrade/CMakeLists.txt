@@ -1,7 +1,7 @@
 # A rolling upgrade from the build before to this one. The server of the build before is built from
 # the repository's history when its tests run. Where that is missing, the server of today takes its
 # place, as one that knows only its version (storage/disk/cluster_version.h).
-add_compile_options(-O1)
+add_compile_options(-O0)
 
 # The last commit whose server holds only strings: it knows version 3.
 set(earlier_commit 823f0a1)
