@@ -146,7 +146,7 @@ class Cluster {
   // The identity file of the data directory has this version now.
   void directory_version_noted(uint32_t version);
   size_t voters() const { return voters_; }
-  // Nobody else can lead, or commit anything.
+  // By the membership in this log. Damage may have taken a newer one: see leads_alone().
   bool only_voter() const { return voters_ == 1 && replica_->is_voter(); }
   // The only voter, which leads, or will in a moment if its disk has room. False if damage has
   // taken records that no other node has: then it never leads.

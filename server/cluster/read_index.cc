@@ -113,7 +113,7 @@ void ReadIndex::update_current() {
   probe_due_ = node_.tracking().anyone() &&
                now_us - sent_us_ >= int64_t{1000} * cluster.membership().heartbeat_ms;
   if (node_.log().disk_full()) return;  // keys expire without a record
-  if (cluster.only_voter()) {
+  if (cluster.leads_alone()) {
     current_us_ = now_us;
   } else if (cluster.leads()) {
     current_us_ = std::max(current_us_, std::min(now_us, cluster.replica().reads_until_us()));

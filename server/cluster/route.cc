@@ -33,8 +33,8 @@ Route route_of_local_read(Node& node, Session& session) {
   const auto watches = [&] { return node.forwarding().forwarder().watches(session); };
   if (level == Consistency::kPrefix && !watches()) return Route::kHere;
   Cluster& cluster = node.cluster();
-  // The only voter has all writes that were ever answered.
-  const bool indexed = level != Consistency::kLinearizable || cluster.only_voter() ||
+  // The only voter has all writes that were ever answered, unless its log is damaged.
+  const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
                        cluster.read_index().ready(session);
   if (indexed && session.seen <= node.log().applied()) return Route::kHere;
   const bool may_ask = cluster.read_index().started();

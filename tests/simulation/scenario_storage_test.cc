@@ -272,7 +272,10 @@ TEST(ScenarioStorageTest, ADamagedNodeDoesNotLeadByAMembershipOfWhenItWasAlone) 
   story.run_ms(5000);
   EXPECT_EQ(replica_of(story, last).membership().voters().size(), 1u);
   EXPECT_EQ(story.leader(), 0u);
-  EXPECT_EQ(story.client(last).ask({"GET", "key"}), "nil") << "what is left can be read";
+  ScenarioClient reader = story.client(last);
+  EXPECT_EQ(reader.ask({"GET", "key"}), "-CLUSTERDOWN The cluster has no leader");
+  ASSERT_EQ(reader.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");
+  EXPECT_EQ(reader.ask({"GET", "key"}), "nil") << "what is left can be read";
   story.start(back);
   story.wait_for_leader();
   EXPECT_EQ(story.leader(), back);
