@@ -110,6 +110,7 @@ void take_back(CommandContext& context, size_t reply_begin) {
       !(context.command.flags & (command_flag::kSkipMonitor | command_flag::kAdmin))) {
     node.monitors().feed(context.session, context.arguments);
   }
+  if (!context.session.executes_transaction) node.monitors().send();
   node.tracking().command_ran(context);
 }
 

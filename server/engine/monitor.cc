@@ -1,6 +1,7 @@
 #include "server/engine/monitor.h"
 
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_format.h"
 #include "server/engine/host.h"
@@ -21,6 +22,7 @@ void Monitors::add(Session& session) {
 void Monitors::remove(Session& session) {
   session.monitor = false;
   sessions_.erase(session.id);
+  if (sessions_.empty()) pending_.clear();
   observed_ = other_observer_ || anyone();
 }
 
@@ -42,9 +44,15 @@ void Monitors::feed(const Session& session, resp::Arguments arguments) {
     append_quoted(line, argument);
   }
   line += "\r\n";
+  pending_ += line;
+}
+
+void Monitors::send() {
+  if (pending_.empty()) return;
   // Wait until the record of the command is committed; it may still be open.
   const storage::Position gate = log_.record_open() ? log_.next() : log_.last();
-  for (const auto& [id, monitor] : sessions_) gates_.push(*monitor, line, gate);
+  const std::string lines = std::exchange(pending_, {});
+  for (const auto& [id, monitor] : sessions_) gates_.push(*monitor, lines, gate);
 }
 
 }  // namespace kvorum::server

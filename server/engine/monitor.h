@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "absl/container/btree_map.h"
 #include "resp/parser.h"
@@ -29,9 +30,11 @@ class Monitors {
     observed_ = present || anyone();
   }
   bool commands_observed() const { return observed_; }
-  // Shows the command to every monitor, passwords left out. The caller leaves out commands marked
+  // Notes the command for the monitors, passwords left out. The caller leaves out commands marked
   // kSkipMonitor or kAdmin.
   void feed(const Session& session, resp::Arguments arguments);
+  // Sends what was noted. REQUIRES: the open record, if there is one, will not be taken back.
+  void send();
 
  private:
   Host& host_;
@@ -39,6 +42,7 @@ class Monitors {
   const RecordLog& log_;
   ReplyGates& gates_;
   absl::btree_map<uint64_t, Session*> sessions_;  // by id
+  std::string pending_;
   bool other_observer_ = false, observed_ = false;
 };
 

@@ -33,7 +33,10 @@ std::string key_of_request(std::string_view id) {
 
 // Clients remove the cause of these errors, and then send the same request again.
 bool invites_retry(std::string_view reply) {
-  return reply.starts_with("-NOSCRIPT ") || reply.starts_with("-OOM ");
+  if (!reply.starts_with('-')) return false;
+  // A transaction that was rolled back names the cause behind the first colon.
+  reply.remove_prefix(reply.starts_with("-EXECABORT ") ? reply.find(": ") + 2 : 1);
+  return reply.starts_with("NOSCRIPT ") || reply.starts_with("OOM ");
 }
 
 // That of the entry's record, or the commit if that is later.
@@ -153,7 +156,9 @@ void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
     return;
   }
   const std::string_view reply = session.output.unsealed();
-  const bool acted = context_.node.log().record_open() || context_.node.publications().any();
+  // After a rollback the record can only delete expired keys.
+  const bool acted = !session.rolls_back &&
+                     (context_.node.log().record_open() || context_.node.publications().any());
   if (context_.keys.refused() || (!acted && invites_retry(reply))) return;
   if (has_room(reply.size())) store(reply);
 }

@@ -69,12 +69,13 @@ void unsubscribe(CommandContext& context, Subscription kind) {
 }
 
 // The message is sent when what its publisher wrote before it, or in the same transaction, is
-// committed.
+// committed. That includes a request id.
 void publish(CommandContext& context, Subscription kind) {
   Node& node = context.node;
   const std::string_view channel = context.arguments[1], message = context.arguments[2];
   size_t receivers = 0;
-  if (context.session.executes_transaction) {
+  const bool has_id = context.session.last_command->flags & command_flag::kGivesRequestId;
+  if (context.session.executes_transaction || has_id) {
     receivers = node.pubsub().receivers(kind, channel);
     node.publications().add(kind, std::string(channel), message);
   } else {

@@ -1,4 +1,5 @@
 // MULTI, EXEC, DISCARD, WATCH, UNWATCH. What EXEC runs becomes one record: all or nothing.
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -98,6 +99,11 @@ bool watched_expired(CommandContext& context) {
   return false;
 }
 
+bool changes_subscriptions(const QueuedCommand& queued) {
+  return (queued.command->flags & command_flag::kPubSub) &&
+         (queued.command->flags & command_flag::kNoScript);
+}
+
 // EXEC
 void exec(CommandContext& context) {
   Session& session = context.session;
@@ -121,6 +127,9 @@ void exec(CommandContext& context) {
   const auto run = [&] { run_or_roll_back(context, [&] { run_queued(context, queued); }); };
   if (touched) {
     context.reply.null_array();
+  } else if (session.rolls_back &&
+             std::any_of(queued.begin(), queued.end(), changes_subscriptions)) {
+    context.keys.refuse("ERR subscriptions cannot be rolled back");
   } else if (bytes_to_store(queued) > context.keys.room_in_record()) {
     // Saves making up to a record's worth of changes only to take them back.
     context.keys.refuse(kRecordTooLong);

@@ -61,6 +61,25 @@ TEST_F(RequestIdTest, ARetryWaitsForTheFirstAttemptsRecord) {
   EXPECT_EQ(take(retry), ":1\r\n");
 }
 
+TEST_F(RequestIdTest, AMessageWaitsForTheRecordOfItsId) {
+  Session& subscriber = connect();
+  execute(subscriber, {"SUBSCRIBE", "c"});
+  take(subscriber);
+  execute(connect(), {"ONCE", "a", "PUBLISH", "c", "hello"});
+  EXPECT_EQ(take(subscriber), "");
+  settle();
+  EXPECT_THAT(take(subscriber), HasSubstr("hello"));
+}
+
+TEST_F(RequestIdTest, ARollbackForAMissingScriptIsNotKept) {
+  run({"CLIENT", "ROLLBACK", "ON"});
+  const std::vector<std::vector<std::string>> commands = {
+      {"ONCE", "a"}, {"INCR", "n"}, {"EVALSHA", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db", "0"}};
+  EXPECT_THAT(exec(commands), HasSubstr("NOSCRIPT"));
+  run({"SCRIPT", "LOAD", "return 1"});
+  EXPECT_EQ(exec(commands), "*3\r\n+OK\r\n:1\r\n:1\r\n");
+}
+
 TEST_F(RequestIdTest, ErrorsAndWritesThatChangedNothingAreKept) {
   run({"SET", "n", "text"});
   const std::string error = count("a");

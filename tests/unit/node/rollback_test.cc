@@ -38,6 +38,18 @@ TEST_F(RollbackTest, AFailedTransactionLeavesNoChangeAndNamesTheCause) {
   EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("rollbacks:1\r\n"));
 }
 
+TEST_F(RollbackTest, AMonitorDoesNotWaitForTheRecordThatWasTakenBack) {
+  Session& monitor = connect();
+  execute(monitor, {"MONITOR"});
+  fail_after({{"SET", "k", "v"}});
+  EXPECT_THAT(take(monitor), testing::AllOf(HasSubstr("\"SET\""), HasSubstr("\"EXEC\"")));
+}
+
+TEST_F(RollbackTest, SubscriptionsAreRefused) {
+  EXPECT_THAT(fail_after({{"SUBSCRIBE", "c"}}), HasSubstr("cannot be rolled back"));
+  EXPECT_FALSE(client->subscribed());
+}
+
 TEST_F(RollbackTest, ATransactionThatSucceedsStays) {
   EXPECT_EQ(fail_after({{"DEL", "text"}}), "*2\r\n:1\r\n:1\r\n");
   EXPECT_EQ(run({"GET", "text"}), "$1\r\n1\r\n");
