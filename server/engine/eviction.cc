@@ -65,6 +65,7 @@ void Eviction::options_changed() {
 
 // An evicted entry stays in memory until its record is committed, and may leave a tombstone. If
 // those counted, each eviction would call for the next one, and a slow disk would cost all keys.
+// So would request ids, which cannot be evicted and have a limit of their own.
 size_t Eviction::used_bytes() const {
   if (order_ != Order::kNone) return node_.keyspace().live_bytes();
   return node_.keyspace().memory_bytes() + node_.log().uncommitted_bytes();

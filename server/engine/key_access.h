@@ -63,7 +63,7 @@ class KeyAccess {
   // loaded yet.
   void reset(uint64_t hash_seed);
   // `pause` outlives this.
-  void heed(const ClientPause& pause) { pause_ = &pause; }
+  void set_client_pause(const ClientPause& pause) { pause_ = &pause; }
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }

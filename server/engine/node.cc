@@ -67,7 +67,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
           host, clock_, log_, *persistence_,
           [this](bool patient) { return cluster_interface_->may_stop(patient); })),
       run_id_(random_hex(host, 40)) {
-  keys_.heed(client_pause_);
+  keys_.set_client_pause(client_pause_);
   refresh_clock();
   started_us_ = clock_.monotonic_us();
   apply_options();

@@ -11,6 +11,7 @@ void TrackedKeys::add(std::string_view key, uint64_t client) {
   auto row = keys_.lower_bound(key);
   if (row == keys_.end() || row->first != key) {
     row = keys_.try_emplace(row, base::copy_of_long(key));
+    name_bytes_ += key.size();
   }
   Clients& clients = row->second;
   if (std::binary_search(clients.begin(), clients.end(), client)) return;
@@ -26,6 +27,7 @@ TrackedKeys::Clients TrackedKeys::take(std::string_view key) {
   const auto row = keys_.find(key);
   if (row == keys_.end()) return {};
   Clients clients = std::move(row->second);
+  name_bytes_ -= key.size();
   keys_.erase(row);
   items_ -= clients.size();
   return clients;
@@ -39,7 +41,7 @@ std::string_view TrackedKeys::next_victim() {
 
 void TrackedKeys::clear() {
   for (base::LongLoop loop; !keys_.empty(); loop.step()) keys_.erase(std::prev(keys_.end()));
-  items_ = 0;
+  items_ = name_bytes_ = 0;
 }
 
 }  // namespace kvorum::server

@@ -31,13 +31,14 @@ class TrackedKeys {
   void clear();
 
   size_t keys() const { return keys_.size(); }
+  size_t name_bytes() const { return name_bytes_; }
   size_t items() const { return items_; }  // pairs of key and client
 
  private:
   const std::function<bool(uint64_t)> gone_;
   // A tree: to grow a hash table of a million keys would stop the loop.
   absl::btree_map<std::string, Clients, std::less<>> keys_;
-  size_t items_ = 0;
+  size_t items_ = 0, name_bytes_ = 0;
   std::string last_victim_;
 };
 

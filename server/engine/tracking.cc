@@ -169,7 +169,12 @@ void Tracking::command_ended(Client& client, const Command& command) {
 
 void Tracking::limit_table() {
   const auto limit = static_cast<size_t>(node_.options().values().tracking_table_max_keys);
-  for (base::LongLoop loop; limit != 0 && table_.keys() > limit; loop.step()) {
+  // Very long names count as several keys, so that the limit bounds memory too.
+  constexpr size_t kNameBytesPerKey = 256;
+  const auto counted = [&] {
+    return std::max(table_.keys(), table_.name_bytes() / kNameBytesPerKey);
+  };
+  for (base::LongLoop loop; limit != 0 && counted() > limit; loop.step()) {
     invalidate(table_.next_victim(), /*author=*/0);
   }
 }

@@ -261,7 +261,9 @@ void Server::tick() {
       now_us - last_memory_check_us_ >= kClientMemoryIntervalUs) {
     last_memory_check_us_ = now_us;
     for (const auto& [id, session] : node_->sessions()) {
-      reinterpret_cast<Connection*>(session->host_tag)->update_figures();
+      auto* connection = reinterpret_cast<Connection*>(session->host_tag);
+      connection->release_memory();  // nobody is closed for an empty buffer
+      connection->update_figures();
     }
     evict_clients(*node_);
   }

@@ -418,12 +418,12 @@ int64_t Keyspace::average_ttl_ms(int database, int64_t now_ms) const {
 
 size_t Keyspace::live_bytes() const {
   size_t bytes = 0;
-  for (const auto& table : databases_) bytes += table->memory_bytes();
+  for (size_t i = 0; i < kDatabaseCount; ++i) bytes += databases_[i]->memory_bytes();
   return bytes;
 }
 
 size_t Keyspace::memory_bytes() const {
-  size_t bytes = live_bytes();
+  size_t bytes = live_bytes() + databases_[kSystemDatabase]->memory_bytes();
   for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
   if (tombstones_ != nullptr) bytes += tombstones_->memory_bytes();
   return bytes;

@@ -64,6 +64,15 @@ TEST_F(EvictionTest, NothingIsEvictedByDefault) {
       HasSubstr("total_eviction_exceeded_time:50\r\ncurrent_eviction_exceeded_time:50\r\n"));
 }
 
+TEST_F(EvictionTest, RequestIdsCostNoKeys) {
+  use_policy("allkeys-lru");
+  fill("k", 10);
+  limit_to_used();
+  EXPECT_EQ(run({"ONCE", "id", "DEL", "absent"}), ":0\r\n");
+  tick();
+  EXPECT_EQ(present("k", 10), 10);
+}
+
 TEST_F(EvictionTest, EveryPolicyKeepsTheLimitAndVolatileOnesSpareKeysWithoutExpiry) {
   for (const std::string_view policy :
        {"allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu",

@@ -129,6 +129,13 @@ TEST_F(TrackingAlone, KeysBeyondTheLimitAreInvalidatedInTurn) {
   EXPECT_EQ(take(reader), invalidation_of({"c"}));
 }
 
+TEST_F(TrackingAlone, ALongNameCountsAsSeveralKeys) {
+  set_option("tracking-table-max-keys", "2");
+  const std::string name(1000, 'k');
+  EXPECT_EQ(run(tracker(), {"EXISTS", name}), ":0\r\n" + invalidation_of({name}));
+  EXPECT_EQ(node->tracking().table().name_bytes(), 0u);
+}
+
 TEST_F(TrackingAlone, ClientsThatHaveLeftDoNotPileUp) {
   Session& stays = tracker();
   run(stays, {"GET", "k"});
