@@ -280,7 +280,7 @@ TEST_F(ClusterWaitingTest, AWorkerFromBeforeTheUpgradeOutlivesTheLeader) {
   builds = {{3, 4}};
   start_three();
   kill(*members[2]);
-  members[2]->host.newest = 5;
+  members[2]->host.newest = storage::newest_version();
   open(*members[2]);
   find_roles();
   TestClient& client = worker(*asked_);
