@@ -18,7 +18,7 @@ class Changed {
     Effect effect;
     while (!effects.empty()) {
       if (!decode_effect(effects, effect)) {
-        databases_.set().reset(kSystemDatabase);  // malformed: it may change anything
+        databases_.set();  // malformed: it may change anything
         return;
       }
       add(effect);
