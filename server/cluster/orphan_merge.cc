@@ -152,11 +152,18 @@ bool OrphanMerge::everybody_has_offered_all() const {
 
 void OrphanMerge::tick(bool own_files) {
   const storage::Tombstones* tombstones = node_.keyspace().tombstones();
-  if (tombstones == nullptr || tombstones->size() == 0 || own_files || !may_write()) return;
+  if (tombstones == nullptr || own_files || !may_write()) return;
+  const replication::Replica& replica = node_.cluster().replica();
+  if (tombstones->size() == 0) {
+    // Followers may have some all the same: they begin to keep them when a membership arrives,
+    // before they have applied the records before it.
+    if (replica.membership_lsn() <= horizon_told_for_) return;
+    horizon_told_for_ = replica.membership_lsn();
+    return node_.keys().forget_tombstones(tombstones->horizon());
+  }
   if (node_.clock().monotonic_us() - looked_us_ < kForgetIntervalUs) return;
   looked_us_ = node_.clock().monotonic_us();
   if (!everybody_has_offered_all()) return;
-  const replication::Replica& replica = node_.cluster().replica();
   const Lsn passed =
       std::min(replica.durable_on(node_.cluster().voters()).lsn, node_.log().commit().lsn);
   const std::optional<Hlc> horizon = node_.log().hlc_of(passed);

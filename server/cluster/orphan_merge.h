@@ -66,6 +66,8 @@ class OrphanMerge {
   std::map<storage::NodeId, Stated> stated_;
   std::deque<Waiting> waiting_;
   int64_t looked_us_ = 0;
+  // The membership for which the horizon was logged. The founding one has no record before it.
+  storage::Lsn horizon_told_for_{1};
   uint64_t merged_records_ = 0;
 };
 

@@ -68,6 +68,23 @@ class ScenarioMergeTest : public ::testing::Test {
   Endpoint old_ = 0, new_ = 0;
 };
 
+// One voter keeps no tombstones. The second begins to when the record of its promotion arrives, and
+// has not applied the last removals before that record yet.
+TEST_F(ScenarioMergeTest, TombstonesThatOnlyAFollowerHasAreForgottenToo) {
+  begin({{"SET", "k", "v"}});
+  const Endpoint second = story_.follower(0), third = story_.follower(1);
+  const std::string id = std::to_string(second);
+  ScenarioClient client = story_.client(old_);
+  ASSERT_EQ(client.ask({"MEMBER", "REMOVE", std::to_string(third)}), "OK");
+  ASSERT_EQ(client.ask({"MEMBER", "REMOVE", id}), "OK");
+  ASSERT_EQ(client.ask({"MEMBER", "ADD", id, "node-" + id + ":7000", "LEARNER"}), "OK");
+  story_.run_ms(2000);
+  client.ask({"DEL", "k"}, 0);
+  client.ask({"MEMBER", "PROMOTE", id}, 0);
+  story_.run_ms(5000);
+  EXPECT_EQ(tombstones(second), 0u);
+}
+
 TEST_F(ScenarioMergeTest, AnAnsweredWriteThatWasDroppedIsMerged) {
   begin({{"SET", "both", "before"}});
   write_alone({{"SET", "new", "written"}, {"SET", "both", "newer"}, {"DEL", "none"}});
