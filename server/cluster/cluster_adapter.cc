@@ -74,7 +74,7 @@ class ClusterAdapter final : public ClusterInterface {
     forwarding_.forwarder().unblock(session, with_error);
   }
   void unwatch(Session& session) override { forwarding_.forwarder().unwatch(session); }
-  uint64_t client_of(storage::RecordSource source) override {
+  uint64_t session_of(storage::RecordSource source) override {
     return forwarding_.forwarder().session_of(source);
   }
   void fan_out(std::string_view channel, std::string_view message, Position record) override {

@@ -81,11 +81,10 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
   // name any key.
   const bool has_patterns = (command.flags & kMovableKeys) != 0;
   if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(node.cluster()))) return true;
-  bool any_due = false;
-  for_each_key(command, arguments, [&](std::string_view key) {
-    any_due = any_due || due(keyspace.find(database, key));
-  });
-  return any_due;
+  bool found = false;
+  for_each_key(command, arguments,
+               [&](std::string_view key) { found = found || due(keyspace.find(database, key)); });
+  return found;
 }
 
 bool meets_due_key(Node& node, const Session& session, const Command& command,

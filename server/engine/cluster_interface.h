@@ -81,7 +81,7 @@ class ClusterInterface {
   // Forgets the keys that the session watches at the leader.
   virtual void unwatch(Session& session) = 0;
   // The id of this node's session that has sent the forwarded command; 0: none, or not known.
-  virtual uint64_t client_of(storage::RecordSource source) = 0;
+  virtual uint64_t session_of(storage::RecordSource source) = 0;
   // Sends the message to the other nodes' subscribers once the record is committed.
   virtual void fan_out(std::string_view channel, std::string_view message,
                        storage::Position record) = 0;

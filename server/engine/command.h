@@ -70,7 +70,7 @@ inline constexpr uint64_t kScriptBySha = 1ul << 34;        // names it by its SH
 inline constexpr uint64_t kScriptByName = 1ul << 35;       // it is a function
 inline constexpr uint64_t kOfScripts = 1ul << 36;          // bypasses PAUSE WRITE, follower-writes
 inline constexpr uint64_t kFlushesScripts = 1ul << 37;     // empties every node's cache
-inline constexpr uint64_t kGivesRequestId = 1ull << 39;    // ONCE
+inline constexpr uint64_t kGivesRequestId = 1ul << 38;     // ONCE
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

@@ -200,7 +200,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // the disks of the write quorum, a read's when what it shows is certain.
   std::optional<Gate> gate;
   const Position written = recorded && writing ? record : basis.made_record;
-  if (written.lsn != Lsn{0} && !recorded && basis.repeated) {
+  if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
     session.last_write = std::max(session.last_write, written);
     session.see(written);
     gate = retry_gate(session, written);

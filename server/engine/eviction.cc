@@ -128,7 +128,7 @@ void Eviction::evict_batch() {
   CHECK(!node_.log().record_open());
   if (keys.expire_some()) return;  // what has expired goes first
   const size_t target_bytes = options_.maxmemory - options_.maxmemory / kHeadroomPart;
-  const bool marked = node_.cluster_status().version >= storage::kEvictionVersion;
+  const bool log_as_eviction = node_.cluster_status().version >= storage::kEvictionVersion;
   std::vector<SampledKey> victims;
   size_t next = 0;
   for (size_t count = 0; count < kEvictedPerRecord; ++count) {
@@ -140,7 +140,8 @@ void Eviction::evict_batch() {
     }
     // A key may have been drawn twice. Its entry is still readable then, in the record's inverse.
     const auto [database, entry] = victims[next++];
-    if (keys.keyspace().find(database, entry->key()) == entry) keys.evict(database, *entry, marked);
+    if (keys.keyspace().find(database, entry->key()) == entry)
+      keys.evict(database, *entry, log_as_eviction);
   }
   if (node_.log().record_open()) node_.publications().publish(node_.log().seal());
 }

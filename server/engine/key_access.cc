@@ -132,11 +132,11 @@ void KeyAccess::expire(int database, const Entry& entry) {
   notify('x', "expired", key, database);
 }
 
-void KeyAccess::evict(int database, const Entry& entry, bool marked) {
+void KeyAccess::evict(int database, const Entry& entry, bool log_as_eviction) {
   const std::string_view key = entry.key();
   change({.kind = EffectKind::kDelete,
           .database = static_cast<uint8_t>(database),
-          .evicted = marked,
+          .evicted = log_as_eviction,
           .key = key});
   ++statistics_.evicted_keys;
   notify('e', "evicted", key, database);

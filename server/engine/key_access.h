@@ -39,7 +39,7 @@ struct ReplyBasis {
   storage::Position made_record;  // made by it without effects (a membership)
   bool reads = false;             // it shows something of the keyspace
   bool expired_unlogged = false;  // it hides an expired key that no record deletes
-  bool repeated = false;  // it is that of an earlier write, which `made_record` is or follows
+  bool answers_retry = false;     // the first attempt is in `made_record` or before it
 };
 
 enum class Lookup : uint8_t {
@@ -70,7 +70,7 @@ class KeyAccess {
   // Who is told of each use of a key. Null: a use only sets the access time.
   void set_usage(KeyUsage* usage) { usage_ = usage; }
   // Whether even a plain SET has to look its key up.
-  void look_up_before_set(bool look) { looks_up_before_set_ = look; }
+  void set_looks_up_before_set(bool look) { looks_up_before_set_ = look; }
   bool looks_up_before_set() const { return looks_up_before_set_; }
 
   // --- For commands.
@@ -123,7 +123,7 @@ class KeyAccess {
   // The running command answers for a write in this record or before it, and waits as a write does.
   void repeats_write(storage::Position record) {
     basis_.made_record = record;
-    basis_.repeated = true;
+    basis_.answers_retry = true;
   }
 
   // --- For rollback.h.
@@ -158,9 +158,8 @@ class KeyAccess {
   // Forgets tombstones up to `horizon`.
   void forget_tombstones(storage::Hlc horizon);
 
-  // Deletes the key for Eviction, which seals the record. `marked`: the log says that it was
-  // evicted.
-  void evict(int database, const storage::Entry& entry, bool marked);
+  // Deletes the key for Eviction, which seals the record.
+  void evict(int database, const storage::Entry& entry, bool log_as_eviction);
 
  private:
   bool apply(const storage::Effect& effect);

@@ -23,7 +23,7 @@ void Monitors::remove(Session& session) {
   session.monitor = false;
   sessions_.erase(session.id);
   if (sessions_.empty()) pending_.clear();
-  observed_ = other_observer_ || anyone();
+  observed_ = tracking_active_ || anyone();
 }
 
 void Monitors::feed(const Session& session, resp::Arguments arguments) {

@@ -25,8 +25,8 @@ class Monitors {
 
   bool anyone() const { return !sessions_.empty(); }
   // Tracking has to see all commands, too. Dispatch makes one check for both.
-  void set_other_observer(bool present) {
-    other_observer_ = present;
+  void set_tracking_active(bool present) {
+    tracking_active_ = present;
     observed_ = present || anyone();
   }
   bool commands_observed() const { return observed_; }
@@ -43,7 +43,7 @@ class Monitors {
   ReplyGates& gates_;
   absl::btree_map<uint64_t, Session*> sessions_;  // by id
   std::string pending_;
-  bool other_observer_ = false, observed_ = false;
+  bool tracking_active_ = false, observed_ = false;
 };
 
 }  // namespace kvorum::server

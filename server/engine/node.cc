@@ -142,7 +142,7 @@ void Node::apply_options() {
   const uint32_t events = *parse_keyspace_events(options.notify_keyspace_events);
   keys_.set_max_record_bytes(options.max_record_bytes);
   eviction_->options_changed();
-  keys_.look_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
+  keys_.set_looks_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
   publications_.set_wanted_events(events);
   log_.tell_effects(events != 0);
   default_consistency_ = *parse_consistency(options.read_consistency);

@@ -245,8 +245,6 @@ std::vector<Row> log_rows() {
   };
 }
 
-// Clients and tests look at Redis's names for how a value is held. But for HyperLogLogs, which are
-// strings in Redis's format, they change nothing else here.
 std::vector<Row> script_rows() {
   using enum OptionType;
   return {
@@ -265,6 +263,8 @@ std::vector<Row> script_rows() {
   };
 }
 
+// Clients and tests look at Redis's names for how a value is held. But for HyperLogLogs, which are
+// strings in Redis's format, they change nothing else here.
 std::vector<Row> encoding_rows() {
   using enum OptionType;
   return {

@@ -72,7 +72,7 @@ void Tracking::disable(const Session& session) {
 // Commands and their changes get here through the checks that MONITOR and WATCH need anyway. So
 // they cost nothing more while nobody tracks.
 void Tracking::observe(bool wanted) {
-  node_.monitors().set_other_observer(wanted);
+  node_.monitors().set_tracking_active(wanted);
   node_.log().tell_records(wanted);
   if (!wanted) return node_.transactions().observe(nullptr);
   node_.transactions().observe([this](const storage::Effect& effect) {

@@ -48,7 +48,7 @@ std::string invalidation_message(resp::Protocol protocol, std::span<const std::s
 
 void Tracking::applying(const storage::RecordView& record) {
   const storage::RecordHeader& header = record.header;
-  const uint64_t author = node_.cluster_interface().client_of(header.source);
+  const uint64_t author = node_.cluster_interface().session_of(header.source);
   std::string_view payload = record.payload;
   Effect effect;
   for (base::LongLoop loop; !payload.empty(); loop.step()) {

@@ -16,9 +16,9 @@ MAX_COLUMNS = 100
 
 # The arrows of docs/architecture.md: a file below the key may include headers below (or, with a
 # file's name, exactly) the values. The longest key that matches decides.
-BELOW_ENGINE = ["base/", "lua/", "resp/", "storage/", "replication/"]
+BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
-NODE = ENGINE + ["server/cluster/", "server/commands/"]
+NODE = ENGINE + ["lua/", "server/cluster/", "server/commands/"]
 ARROWS = {
     "base/": ["base/"],
     "lua/": ["base/", "lua/"],
@@ -47,6 +47,7 @@ ARROWS = {
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
     "server/commands/": ENGINE
     + [
+        "lua/",
         "server/commands/",
         "server/cluster/cluster_adapter.h",
         "server/cluster/handlers.h",
@@ -88,7 +89,7 @@ PACKAGES = [
     (r"jemalloc/", ["server/shell/"]),
     (r"isa-l", ["storage/"]),
     (r"xxhash", ["storage/"]),
-    (r"lua\.hpp$", ["lua/", "server/"]),
+    (r"lua\.hpp$", ["lua/", "server/commands/scripting/"]),
     (r"nettle/", ["server/commands/"]),
     (r"hiredis/", ["tests/", "redis-tests/"]),
     (r"(gtest|gmock|benchmark)/", ["tests/"]),

@@ -22,11 +22,9 @@ void client_list_command(CommandContext& context);
 void client_kill_command(CommandContext& context);
 
 // client_state.cc
-void client_caching_command(CommandContext& context);
 void client_capa_command(CommandContext& context);
 void client_consistency_command(CommandContext& context);
 void client_getname_command(CommandContext& context);
-void client_getredir_command(CommandContext& context);
 void client_no_evict_command(CommandContext& context);
 void client_no_touch_command(CommandContext& context);
 void client_pause_command(CommandContext& context);
@@ -35,9 +33,13 @@ void client_reply_command(CommandContext& context);
 void client_rollback_command(CommandContext& context);
 void client_setinfo_command(CommandContext& context);
 void client_setname_command(CommandContext& context);
-void client_tracking_command(CommandContext& context);
-void client_trackinginfo_command(CommandContext& context);
 void client_unblock_command(CommandContext& context);
 void client_unpause_command(CommandContext& context);
+
+// client_tracking.cc
+void client_caching_command(CommandContext& context);
+void client_getredir_command(CommandContext& context);
+void client_tracking_command(CommandContext& context);
+void client_trackinginfo_command(CommandContext& context);
 
 }  // namespace kvorum::server

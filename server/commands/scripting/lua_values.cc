@@ -17,10 +17,10 @@ Number number_in_reply(std::string_view text) {
 }
 
 void push_string_reply(lua_State* state, char type, std::string_view text) {
-  if (type == '$') return push_text(state, text);
-  push_text(state, text.substr(4));  // after "txt:"
+  if (type == '$') return lua::push_string(state, text);
+  lua::push_string(state, text.substr(4));  // after "txt:"
   wrap_in_table(state, "string");
-  push_text(state, text.substr(0, 3));
+  lua::push_string(state, text.substr(0, 3));
   lua_setfield(state, -2, "format");
   wrap_in_table(state, "verbatim_string");
 }
@@ -53,7 +53,7 @@ void push_aggregate_reply(lua_State* state, char type, int count, std::string_vi
 }  // namespace
 
 bool push_field_of_type(lua_State* state, std::string_view name, int type) {
-  push_text(state, name);
+  lua::push_string(state, name);
   lua_rawget(state, -2);
   if (lua_type(state, -1) == type) return true;
   lua_pop(state, 1);
@@ -67,7 +67,7 @@ void wrap_in_table(lua_State* state, const char* name) {
 }
 
 void push_error_table(lua_State* state, std::string_view text) {
-  push_text(state, text);
+  lua::push_string(state, text);
   wrap_in_table(state, "err");
 }
 
@@ -85,7 +85,7 @@ void push_reply(lua_State* state, std::string_view& bytes) {
   switch (type) {
     case '+':
     case '(':
-      push_text(state, line);
+      lua::push_string(state, line);
       return wrap_in_table(state, type == '+' ? "ok" : "big_number");
     case '-':
       push_error_table(state, line);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lua/interpreter.h"
+#include "lua/stack.h"
 
 namespace kvorum::server {
 
@@ -30,10 +31,6 @@ inline std::string_view text_at(lua_State* state, int index) {
   size_t size = 0;
   const char* bytes = lua_tolstring(state, index, &size);
   return bytes == nullptr ? "" : std::string_view(bytes, size);
-}
-
-inline void push_text(lua_State* state, std::string_view text) {
-  lua_pushlstring(state, text.data(), text.size());
 }
 
 // If the table on top has such a field of this type, pushes it. Ignores metatables.

@@ -38,9 +38,9 @@ void replace_number_by_text(lua_State* state, int index) {
   std::array<char, resp::kRealBytes> buffer;
   if (number != 0 && std::abs(number) < 0x1p53 && number == std::trunc(number)) {  // much faster
     char* end = std::to_chars(buffer.begin(), buffer.end(), static_cast<int64_t>(number)).ptr;
-    push_text(state, {buffer.data(), end});
+    lua::push_string(state, {buffer.data(), end});
   } else {
-    push_text(state, resp::print_real(number, buffer));
+    lua::push_string(state, resp::print_real(number, buffer));
   }
   lua_replace(state, index);
 }
@@ -127,7 +127,7 @@ int redis_sha1hex(lua_State* state) {
   if (lua_gettop(state) != 1) return raise_error_table(state, "ERR wrong number of arguments");
   const std::string_view text = text_at(state, 1);
   lua::Interpreter::count_work(state, 100 + text.size());
-  push_text(state, sha1_hex(text));
+  lua::push_string(state, sha1_hex(text));
   return 1;
 }
 
@@ -196,7 +196,7 @@ void add_api_numbers(lua_State* state, std::initializer_list<std::pair<const cha
 }  // namespace
 
 void push_basic_redis_table(lua_State* state, ScriptMachine& machine) {
-  push_text(state, kRedisVersion);
+  lua::push_string(state, kRedisVersion);
   wrap_in_table(state, "REDIS_VERSION");
   int version = 0;
   for (const std::string_view part : base::split(kRedisVersion, ".")) {

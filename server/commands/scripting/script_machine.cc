@@ -92,7 +92,7 @@ void ScriptMachine::push_strings(resp::Arguments strings) {
   base::LongLoop loop;
   int index = 0;
   for (const std::string_view text : strings) {
-    push_text(state_, text);
+    lua::push_string(state_, text);
     lua_rawseti(state_, -2, ++index);
     loop.step_over(text.size());
   }

@@ -31,7 +31,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   void unblock_at_leader(Session&, bool) override {}
   bool needs_leader(int, const Command&, resp::Arguments) override { return false; }
   void unwatch(Session&) override {}
-  uint64_t client_of(storage::RecordSource) override { return 0; }
+  uint64_t session_of(storage::RecordSource) override { return 0; }
   void fan_out(std::string_view, std::string_view, storage::Position) override {}
 
   size_t reachable_voters() const override { return 1; }
