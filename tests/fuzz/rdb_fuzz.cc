@@ -10,10 +10,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/file_system.h"
+#include "storage/rdb/dump_payload.h"
 #include "storage/rdb/rdb_reader.h"
 #include "storage/rdb/rdb_stream.h"
 #include "storage/rdb/rdb_value.h"
@@ -101,6 +103,15 @@ void check_value(std::string_view bytes, storage::RdbDialect dialect) {
   CHECK(again.type == value.type && again.bytes == value.bytes);
 }
 
+// As FUNCTION RESTORE gets them, with a checksum that is right.
+void check_libraries(std::string payload) {
+  storage::append_dump_footer(payload);
+  std::vector<std::string> codes, again;
+  if (!storage::load_libraries(payload, kMaxValueBytes, codes).ok()) return;
+  const std::string written = storage::dump_libraries({codes.begin(), codes.end()});
+  CHECK(storage::load_libraries(written, kMaxValueBytes, again).ok() && again == codes);
+}
+
 // What the file holds, or the error.
 std::string read_file(std::string_view bytes, size_t window_bytes) {
   auto reader =
@@ -126,6 +137,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   switch (data[0] % 3) {
     case 0:
       kvorum::check_value(bytes, kvorum::storage::RdbDialect::kRedis);
+      kvorum::check_libraries(std::string(bytes));
       break;
     case 1:
       kvorum::check_value(bytes, kvorum::storage::RdbDialect::kValkey);
