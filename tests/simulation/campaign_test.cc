@@ -41,7 +41,8 @@ INSTANTIATE_TEST_SUITE_P(Parts, CampaignTest, testing::Range<uint64_t>(0, 4));
 // Seed 621012 has none yet: a leader restarts, and a node that follows it does not know it as a
 // member.
 TEST(SeedTest, SeedsThatFailedOncePass) {
-  for (const uint64_t seed : {600629, 601441, 601735, 602588, 621012, 621370, 1225001411}) {
+  for (const uint64_t seed :
+       {600629, 601441, 601735, 602588, 621012, 621370, 1225001411, 1232003571}) {
     EXPECT_EQ(simulate(seed, /*print=*/false).failure, "") << seed;
   }
 }

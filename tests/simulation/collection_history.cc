@@ -82,7 +82,7 @@ bool CollectionHistory::fits(const CommittedModel& model, const AskedCollection&
   execution.words = asked.command.words;
   execution.earliest_ms = asked.earliest_ms;
   execution.latest_ms = std::min(execution.latest_ms, asked.latest_ms);
-  execution.leaderless = asked.leaderless;
+  execution.cannot_log = asked.cannot_log;
   if (asked.outcome == Outcome::kOk) execution.answer = &asked.answer;
   return asked.command.model->accepts(execution);
 }

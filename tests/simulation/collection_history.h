@@ -29,7 +29,7 @@ struct AskedCollection {
   std::optional<uint64_t> waited_at;
   // As in Execution, by the true times of question and answer.
   int64_t earliest_ms = 0, latest_ms = INT64_MAX;
-  bool leaderless = false;
+  bool cannot_log = false;
 };
 
 std::string describe(const AskedCollection& asked);

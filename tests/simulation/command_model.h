@@ -18,8 +18,8 @@ struct Execution {
   const std::string* answer = nullptr;  // as text_of_answer() has it; null: nobody knows
   // The cluster's time of day was between these, in Unix milliseconds.
   int64_t earliest_ms = 0, latest_ms = INT64_MAX;
-  // A read at a node that had no leader to ask: it leaves out what is due, without a record.
-  bool leaderless = false;
+  // A read for which no record could be made (ReplyFacts): it leaves out what is due without one.
+  bool cannot_log = false;
 
   bool answered(std::string_view text) const { return answer == nullptr || *answer == text; }
   int64_t number(size_t word) const { return std::stoll(words[word]); }

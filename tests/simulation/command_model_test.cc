@@ -23,7 +23,7 @@ class CommandModelTest : public testing::Test {
     const std::vector<std::string> words(std::istream_iterator<std::string>{line}, {});
     const CommandModel* model = kind.commands.data();
     while (!model->pattern.starts_with(words[0] + " ")) ++model;
-    return model->accepts({words, {before, ""}, {after, ""}, &answer, 1000, 2000, leaderless_});
+    return model->accepts({words, {before, ""}, {after, ""}, &answer, 1000, 2000, cannot_log_});
   }
   static std::string field(int64_t expiry_ms, const char* value = "1") {
     return storage::print_rows(storage::ValueType::kHash, {{"f", value, 0, expiry_ms}});
@@ -38,7 +38,7 @@ class CommandModelTest : public testing::Test {
     return rows;
   }
 
-  bool leaderless_ = false;
+  bool cannot_log_ = false;
 };
 
 TEST_F(CommandModelTest, NoFieldGoesEarly) {
@@ -59,7 +59,7 @@ TEST_F(CommandModelTest, NoFieldIsShownLate) {
 
 TEST_F(CommandModelTest, OnlyANodeWithoutALeaderHidesAFieldThatTheLogHas) {
   EXPECT_FALSE(accepts(kExpiringHashModel, "HLEN k", field(1500), field(1500), "0"));
-  leaderless_ = true;
+  cannot_log_ = true;
   EXPECT_TRUE(accepts(kExpiringHashModel, "HLEN k", field(1500), field(1500), "0"));
   EXPECT_FALSE(accepts(kExpiringHashModel, "HLEN k", field(2001), field(2001), "0"));
 }

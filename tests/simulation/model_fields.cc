@@ -145,7 +145,7 @@ std::set<int64_t> possible_times(const Execution& run, const PlainFields& before
   for (const auto& [name, field] : after) {
     if (field.expiry_ms == kStays) continue;
     times.insert(field.expiry_ms - given_ms);
-    if (!run.leaderless) latest_ms = std::min(latest_ms, field.expiry_ms - 1);
+    if (!run.cannot_log) latest_ms = std::min(latest_ms, field.expiry_ms - 1);
   }
   std::erase_if(times, [&](int64_t ms) { return ms < run.earliest_ms || ms > latest_ms; });
   return times;
@@ -158,7 +158,7 @@ bool at_some_time(const Execution& run) {
   for (const int64_t now_ms : possible_times(run, before, after)) {
     FieldCall call{run, now_ms, before};
     call.drop_due();
-    if (run.answered(kExecute(call)) && (run.leaderless || call.fields == after)) return true;
+    if (run.answered(kExecute(call)) && (run.cannot_log || call.fields == after)) return true;
   }
   return false;
 }

@@ -227,7 +227,7 @@ void SimulatedClient::finish_collection(AskedCollection& asked, const Reply& rep
   }
   asked.answer = text_of_answer(asked.command, reply);
   asked.answered_at = logs_.committed();
-  asked.leaderless = reads && facts.leaderless;
+  asked.cannot_log = reads && facts.cannot_log;
   if (reads && !facts.knows_time) {
     asked.earliest_ms = 0;
   } else if (world_.parameters.judges_expiry()) {

@@ -79,7 +79,10 @@ void SimulatedConnection::execute_buffered() {
       const bool leaderless =
           node.loaded() && !leading &&
           (node.cluster().outage() || node.cluster().leader() == storage::NodeId{0});
-      facts_.push_back({.leading = leading, .knows_time = knows_time, .leaderless = leaderless});
+      const bool full_and_alone = leading && node.log().disk_full() && node.cluster().only_voter();
+      facts_.push_back({.leading = leading,
+                        .knows_time = knows_time,
+                        .cannot_log = leaderless || full_and_alone});
     }
     if (!peer_limits_ && session_->peer != storage::NodeId{0}) {
       peer_limits_ = true;

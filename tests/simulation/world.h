@@ -25,7 +25,7 @@ class SimulatedNode;
 struct ReplyFacts {
   bool leading = false;     // executed by a node that believed to lead
   bool knows_time = false;  // which knew the cluster's time of day
-  bool leaderless = false;  // by a follower that had no leader to ask
+  bool cannot_log = false;  // by a follower without a leader, or an only voter on a full disk
 };
 
 // Is told of events after they have happened.
