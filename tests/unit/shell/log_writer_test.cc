@@ -100,8 +100,7 @@ TEST_F(LogWriterTest, AnUnreadPipeBlocksNobodyAndDroppedLinesAreCounted) {
 TEST_F(LogWriterTest, LinesThatAFullDiskRefusedAreWrittenWhenThereIsRoom) {
   std::filesystem::create_symlink("/dev/full", file("log"));
   LogWriter& writer = start({file("log")});
-  writer.write("first\n");
-  writer.write("second\n");
+  writer.write("first\nsecond\n");  // at once, so that both are in the write that fails
   EXPECT_FALSE(writer.drain(kPatienceMs)) << "it says so as soon as a write has failed";
   std::filesystem::remove(file("log"));
   writer.reopen();
