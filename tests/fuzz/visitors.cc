@@ -109,6 +109,7 @@ class Unobserved final : public simulation::Observer {
   void process_started(SimulatedNode&) override {}
   void process_ends(SimulatedNode&) override {}
   void disk_wiped(SimulatedNode&) override {}
+  void input_handled(SimulatedNode&) override {}
   void turn_ended(SimulatedNode&) override {}
   void reply_leaves(simulation::SimulatedNetwork::ConnectionId, const resp::Reply&,
                     const simulation::ReplyFacts&) override {}

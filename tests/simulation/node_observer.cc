@@ -41,6 +41,20 @@ void NodeObserver::keyspace_damaged(SimulatedNode& machine) {
   seen_[machine.id()].damage_found = false;
 }
 
+// A node that wakes from a pause may hear in one turn that a record is synced, and that a new
+// leader has replaced it. At the end of the turn nothing shows that it ever was on the disk.
+void NodeObserver::input_handled(SimulatedNode& machine) {
+  if (!machine.loaded() || world_.parameters.nodes == 1) return;
+  const uint32_t id = machine.id();
+  Seen& seen = seen_[id];
+  const Position synced = machine.node()->log().wal().synced();
+  if (seen.generation != machine.generation() || synced.lsn <= seen.synced) return;
+  if (synced.lsn.value() > logs_.last(id) || logs_.term_at(id, synced.lsn.value()) != synced.term)
+    return;
+  seen.synced = synced.lsn;
+  logs_.synced(id, synced.lsn.value());
+}
+
 void NodeObserver::turn_ended(SimulatedNode& machine) {
   if (machine.loaded() && machine.node()->cluster_status() != machine.node()->cluster().status()) {
     world_.fail("the engine of node ", machine.id(), " goes by an old status of its cluster");

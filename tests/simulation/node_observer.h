@@ -18,6 +18,7 @@ class NodeObserver {
  public:
   explicit NodeObserver(World& world);
 
+  void input_handled(SimulatedNode& machine);
   void turn_ended(SimulatedNode& machine);
   void process_ends(SimulatedNode& machine);
   void disk_wiped(SimulatedNode& machine);

@@ -318,6 +318,7 @@ void SimulatedNode::turn() {
   for (const auto& input : std::exchange(inbox_, {})) {
     input();
     if (process_->host.has_stopped()) break;
+    world_.observer->input_handled(*this);
   }
   // Replies that leave in one round may make other sessions ready.
   for (int round = 0; round < 4 && !process_->host.has_stopped(); ++round) {

@@ -72,6 +72,7 @@ class Simulation final : public Observer {
   void process_started(SimulatedNode&) override {}
   void process_ends(SimulatedNode& machine) override { observer_.process_ends(machine); }
   void disk_wiped(SimulatedNode& machine) override { observer_.disk_wiped(machine); }
+  void input_handled(SimulatedNode& machine) override { observer_.input_handled(machine); }
   void turn_ended(SimulatedNode& machine) override;
   void reply_leaves(SimulatedNetwork::ConnectionId connection, const resp::Reply& reply,
                     const ReplyFacts& facts) override;

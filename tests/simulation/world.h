@@ -36,6 +36,8 @@ class Observer {
   // Called just before the process and its memory are gone.
   virtual void process_ends(SimulatedNode& node) = 0;
   virtual void disk_wiped(SimulatedNode& node) = 0;
+  // In the middle of a turn, after each input.
+  virtual void input_handled(SimulatedNode& node) = 0;
   // The node has handled some input, and everything that this has caused.
   virtual void turn_ended(SimulatedNode& node) = 0;
   // A reply leaves the node for the client.
