@@ -1,8 +1,9 @@
 """Plays random sequences; a failing one is shortened and shown with the seed that replays it."""
 
+import contextlib
 import random
 from functools import partial
-from typing import Callable, List, NamedTuple, Optional
+from typing import Callable, ContextManager, Dict, List, NamedTuple, Optional, Tuple
 
 from differential import random_geo, random_sessions
 from differential.random_bits import BitmapMaker, HyperLogLogMaker
@@ -16,10 +17,13 @@ from differential.random_streams import StreamMaker
 from differential.random_types import all_types, one_type
 from harness.minimise import minimise
 from harness.player import Mismatch, Player, show_step
-from harness.report import Report
+from harness.report import Test
+from harness.servers import Endpoint
 from harness.step import Step
 
 MINIMISE_BUDGET_S = 15.0
+# Provides the reference and the subject for one test.
+Servers = Callable[[], ContextManager[Tuple[Endpoint, Endpoint]]]
 
 
 class Kind(NamedTuple):
@@ -82,19 +86,20 @@ class RandomSequence:
         return f"first mismatch:\n{found[0].show()}\nshortened to:\n{shown}\n{again[0].show()}"
 
 
-def run(report: Report, player: Player, seed: int, quick: bool) -> None:
+def play(servers: Servers, name: str, kind: Kind, protocol: int, seeds: range) -> Optional[str]:
+    with servers() as endpoints, contextlib.closing(Player(*endpoints)) as player:
+        for seed in seeds:
+            if problem := RandomSequence(player, kind, protocol).problem(seed):
+                replay = f"redis-tests/run --only {name} --seed {seed}"
+                return f"seed {seed}; again with: {replay}\n{problem}"
+    return None
+
+
+def tests(servers: Servers, first_seed: int, quick: bool) -> Dict[str, Test]:
+    by_name = {}
     for kind_name, kind in KINDS.items():
+        seeds = range(first_seed, first_seed + (kind.quick_rounds if quick else kind.rounds))
         for protocol in (2, 3):
             name = f"differential/random/{kind_name}/resp{protocol}"
-            sequence = RandomSequence(player, kind, protocol)
-            rounds = kind.quick_rounds if quick else kind.rounds
-
-            def test(name=name, sequence=sequence, rounds=rounds) -> Optional[str]:
-                for round_seed in range(seed, seed + rounds):
-                    problem = sequence.problem(round_seed)
-                    if problem:
-                        replay = f"redis-tests/run --only {name} --seed {round_seed}"
-                        return f"seed {round_seed}; again with: {replay}\n{problem}"
-                return None
-
-            report.run(name, test)
+            by_name[name] = partial(play, servers, name, kind, protocol, seeds)
+    return by_name

@@ -1,8 +1,22 @@
 """One line per test, the details of a failure under it, and the totals."""
 
+import multiprocessing
+import os
 import sys
 import time
-from typing import Callable, Iterable, List, Optional
+from typing import Callable, Dict, Iterable, List, Optional, Tuple
+
+# Returns its problem or raises.
+Test = Callable[[], Optional[str]]
+
+
+def problem_and_seconds(test: Test) -> Tuple[Optional[str], float]:
+    start = time.monotonic()
+    try:
+        problem = test()
+    except Exception as error:  # pylint: disable=broad-except
+        problem = f"{type(error).__name__}: {error}"
+    return problem, time.monotonic() - start
 
 
 class Report:
@@ -30,16 +44,22 @@ class Report:
                 print(f"       {line}")
         sys.stdout.flush()
 
-    def run(self, name: str, test: Callable[[], Optional[str]]) -> None:
-        """Runs `test` if the caller wants it; it returns its problem or raises."""
-        if not self.wants(name):
+    def run(self, name: str, test: Test) -> None:
+        """Runs `test` if the caller wants it."""
+        if self.wants(name):
+            self.add(name, *problem_and_seconds(test))
+
+    def run_side_by_side(self, tests: Dict[str, Test]) -> None:
+        """For tests that share nothing and often wait for a reply: two run on each core."""
+        wanted = {name: test for name, test in tests.items() if self.wants(name)}
+        if not wanted:
             return
-        start = time.monotonic()
-        try:
-            problem = test()
-        except Exception as error:  # pylint: disable=broad-except
-            problem = f"{type(error).__name__}: {error}"
-        self.add(name, problem, time.monotonic() - start)
+        processes = min(len(wanted), 2 * len(os.sched_getaffinity(0)))
+        with multiprocessing.get_context("fork").Pool(processes) as pool:
+            for name, outcome in zip(wanted, pool.imap(problem_and_seconds, wanted.values())):
+                self.add(name, *outcome)
+            pool.close()
+            pool.join()
 
     def finish(self) -> int:
         """Prints the totals; returns the exit code."""

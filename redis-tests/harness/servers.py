@@ -37,8 +37,11 @@ class Endpoint:
 
 
 def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
+    """Leaves a closed connection on the port (TIME_WAIT). For a minute the system gives the port
+    to no other test, while a server, which sets SO_REUSEADDR, can listen on it."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        with socket.create_connection(probe.getsockname()):
+            probe.accept()[0].close()
         return probe.getsockname()[1]
 
 
