@@ -110,8 +110,8 @@ class ClusterAdapter final : public ClusterInterface {
   void digest_reached(Lsn lsn, storage::Digest digest) override {
     cluster_.digest_reached(lsn, digest);
   }
-  void source_applied(storage::RecordSource source) override {
-    forwarding_.forwarder().source_applied(source);
+  void command_applied(const storage::RecordView& record) override {
+    forwarding_.forwarder().command_applied(record);
   }
   void orphans_saved(const std::string& path) override { cluster_.orphans_saved(path); }
 

@@ -13,6 +13,7 @@
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/write_timeout.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -242,7 +243,8 @@ bool Forwarder::begin_stream(Client& client) {
   client.closed = false;
   client.give_up_us = kNever;
   // A command is executed in its term or not at all.
-  client.trace = {.end = {client.term.next(), storage::Lsn{0}}};
+  client.trace = {};
+  client.trace.end = {client.term.next(), storage::Lsn{0}};
   streams_[client.stream] = &client;
   return true;
 }
@@ -253,6 +255,7 @@ void Forwarder::close_stream(Client& client) {
     link->send_bulk(peer::Gone{client.stream});
   }
   streams_.erase(client.stream);
+  client.trace.answers.clear();
   client.stream = 0;
   client.closed = true;
 }
@@ -285,6 +288,10 @@ void Forwarder::send_waiting(Client& client) {
     forward.client = client.stream;
     forward.sequence = ++client.sequence;
     forward.term = client.term;
+    // Not of transactions that administer the node: CONFIG GET may show a password.
+    const bool records_reply = node_.cluster_status().version >= storage::kRecordOutputVersion &&
+                               !(item.traits.unlogged && item.traits.at_most_once);
+    forward.oldest_unanswered = records_reply ? client.trace.relayed_through + 1 : 0;
     if (item.traits.at_most_once && !shows_in_log(item))
       client.trace.in_doubt_through = client.sequence;
     item.state = State::kSent;
@@ -460,14 +467,20 @@ void Forwarder::receive(NodeId from, const peer::Relay& relay) {
       settle_unanswered(client);
       break;
     }
-    item.answer.assign(relay.bytes, begin, end - begin);
+    take_reply(client, item, std::string_view(relay.bytes).substr(begin, end - begin));
     begin = end;
-    if (item.traits.runs_scripts && item.answer.starts_with("-NOSCRIPT")) client.scripts = {};
-    if (item.traits.watches) watch_answered(client);
-    answered(client, item);
+    client.trace.relayed_through = item.forward().sequence;
+    client.trace.answers.erase(item.forward().sequence);
   }
   deliver(client);
   recall_if_due(client);
+}
+
+void Forwarder::take_reply(Client& client, Item& item, std::string_view reply) {
+  item.answer = reply;
+  if (item.traits.runs_scripts && reply.starts_with("-NOSCRIPT")) client.scripts = {};
+  if (item.traits.watches) watch_answered(client);
+  answered(client, item);
 }
 
 void Forwarder::watch_answered(Client& client) {

@@ -1,7 +1,8 @@
 // The follower's half of forwarding: commands that this node's clients sent and a leader must
 // execute, in order, until their replies are back. A command is sent again only if it is certain
 // that it has had no effect: the leader has refused it, or the log has no record that names it and
-// will get none. Otherwise a write's outcome is unknown, and the client is told so.
+// will get none. A reply that was lost with the leader is taken from the committed record. Where
+// neither holds, a write's outcome is unknown, and the client is told so.
 //
 // A command waits for a leader for write-timeout-ms in all, however often leaders change; then it
 // is refused. The time at a leader, another node or this one, does not count: there it may be
@@ -87,8 +88,8 @@ class Forwarder {
   // Commands on their way to the peer, or replies on their way from it, may be lost.
   void connection_lost(storage::NodeId peer);
   void leader_changed();
-  // The log has a record of this command, which may be another node's.
-  void source_applied(storage::RecordSource source);
+  // The record's command may be another node's.
+  void command_applied(const storage::RecordView& record);
   // The id of the session that has sent it; 0: none here, or its stream has ended.
   uint64_t session_of(storage::RecordSource source) const;
   // A snapshot takes the place of records that this node has not seen.
@@ -127,13 +128,20 @@ class Forwarder {
     std::unique_ptr<ForwardedRead> tracked;  // null unless the client may cache the answer
     peer::Forward& forward() { return std::get<peer::Forward>(message); }
   };
+  struct RecordedAnswer {
+    storage::Position
+        record;  // not committed yet, if this node has applied it to become the leader
+    std::string reply;
+  };
   // What the log tells about the commands of a stream.
   struct Trace {
     // Commands up to this one have a record, or would not show in the log, or precede such a one.
     uint64_t in_doubt_through = 0;
-    storage::Position end;  // the stream has no record after it
-    bool lost = false;      // no more answers are taken: the log has to tell
-    int64_t ask_us = 0;     // when to ask the leader for an earlier `end`
+    storage::Position end;         // the stream has no record after it
+    bool lost = false;             // no more answers are taken: the log has to tell
+    int64_t ask_us = 0;            // when to ask the leader for an earlier `end`
+    uint64_t relayed_through = 0;  // the leader has answered the commands up to this one
+    absl::btree_map<uint64_t, RecordedAnswer> answers;  // of later ones, by sequence
   };
   struct Client {
     explicit Client(Session& of) : session(of) {}
@@ -183,6 +191,7 @@ class Forwarder {
   void pump(Client& client);
   void answer(Client& client, Item& item, std::string_view error);
   void answer_nil(Client& client, Item& item);
+  void take_reply(Client& client, Item& item, std::string_view reply);
   void watch_answered(Client& client);
   void answered(Client& client, Item& item);
   void count(Client& client, const Item& item);
@@ -195,6 +204,10 @@ class Forwarder {
 
   // forwarder_lost.cc
   bool shows_in_log(const Item& item) const;
+  // Null unless a committed record has the reply.
+  const RecordedAnswer* committed_answer(const Client& client, uint64_t sequence) const;
+  // The newest unanswered command that has had an effect, or may have; 0: none.
+  uint64_t newest_executed(Client& client) const;
   // All records of the stream that will ever be committed have been seen.
   bool trace_complete(const Client& client) const;
   // The commands that were sent and not answered never will be.

@@ -1,5 +1,5 @@
-// Forwarded commands whose answers do not come: the log tells which of them were executed.
-// docs/replication.md, Commands without an answer.
+// Forwarded commands whose answers do not come: the log tells which of them were executed, and with
+// what reply. docs/replication.md, Commands without an answer.
 #include <algorithm>
 #include <string_view>
 #include <utility>
@@ -7,6 +7,7 @@
 #include "server/cluster/cluster.h"
 #include "server/cluster/forwarder.h"
 #include "server/engine/node.h"
+#include "server/engine/recorded_replies.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -34,11 +35,38 @@ bool Forwarder::shows_in_log(const Item& item) const {
   return sources_named_ && !item.traits.unlogged && (!may_merge || waits_for_key(item));
 }
 
-void Forwarder::source_applied(storage::RecordSource source) {
+void Forwarder::command_applied(const storage::RecordView& record) {
+  const storage::RecordSource source = record.header.source;
   const auto row = streams_.find(source.stream);
   if (row == streams_.end()) return;
   Trace& trace = row->second->trace;
   trace.in_doubt_through = std::max(trace.in_doubt_through, source.sequence);
+  std::string_view replies = storage::output_of(record).replies;
+  while (const auto reply = take_recorded_reply(replies)) {
+    const uint64_t sequence = source.sequence - reply->commands_before;
+    if (sequence <= trace.relayed_through) continue;
+    trace.answers[sequence] = {{record.header.term, record.header.lsn}, std::string(reply->bytes)};
+  }
+}
+
+const Forwarder::RecordedAnswer* Forwarder::committed_answer(const Client& client,
+                                                             uint64_t sequence) const {
+  const auto row = client.trace.answers.find(sequence);
+  if (row == client.trace.answers.end()) return nullptr;
+  return node_.cluster().replica().committed(row->second.record).value_or(false) ? &row->second
+                                                                                 : nullptr;
+}
+
+uint64_t Forwarder::newest_executed(Client& client) const {
+  const uint64_t in_doubt =
+      trace_complete(client) ? client.trace.in_doubt_through : client.sequence;
+  uint64_t newest = 0;
+  for (Item& item : client.items) {
+    const uint64_t sequence = item.forward().sequence;
+    if (item.state != State::kSent || sequence > in_doubt) continue;
+    if (item.traits.at_most_once || client.trace.answers.contains(sequence)) newest = sequence;
+  }
+  return newest;
 }
 
 uint64_t Forwarder::session_of(storage::RecordSource source) const {
@@ -141,8 +169,9 @@ void Forwarder::connection_lost(storage::NodeId peer) {
 
 void Forwarder::stop_taking_answers(Client& client) {
   const bool log_will_tell = std::any_of(client.items.begin(), client.items.end(), [&](Item& item) {
+    const peer::Forward& forward = item.forward();
     return item.state == State::kSent && item.traits.at_most_once &&
-           item.forward().sequence > client.trace.in_doubt_through;
+           (forward.sequence > client.trace.in_doubt_through || forward.oldest_unanswered != 0);
   });
   if (!log_will_tell) return settle_unanswered(client);
   client.closed = client.trace.lost = true;
@@ -166,23 +195,23 @@ bool Forwarder::may_have_been_busy(const Item& item) const {
 
 void Forwarder::settle_unanswered(Client& client) {
   count_loss(client);
-  const uint64_t in_doubt =
-      trace_complete(client) ? client.trace.in_doubt_through : client.sequence;
-  bool before_write = false;
-  for (auto item = client.items.rbegin(); item != client.items.rend(); ++item) {
-    if (item->state != State::kSent) continue;
-    if (item->traits.at_most_once && item->forward().sequence <= in_doubt) {
-      before_write = true;
-      answer(client, *item, kLeaderLost);
-    } else if (before_write) {
+  const uint64_t executed = newest_executed(client);
+  for (Item& item : client.items) {
+    if (item.state != State::kSent) continue;
+    const uint64_t sequence = item.forward().sequence;
+    if (const RecordedAnswer* recorded = committed_answer(client, sequence)) {
+      client.session.see(recorded->record);
+      take_reply(client, item, recorded->reply);
+      ++node_.statistics().replies_from_log;
+    } else if (sequence <= executed) {
       // A read that is executed only now might see what the client wrote after it.
-      answer(client, *item, kAskAgain);
-    } else if (item->losses >= kMaxLosses) {
-      answer(client, *item, kLostTooOften);
-    } else if (may_have_been_busy(*item)) {
-      answer(client, *item, kLostWhileBusy);
+      answer(client, item, item.traits.at_most_once ? kLeaderLost : kAskAgain);
+    } else if (item.losses >= kMaxLosses) {
+      answer(client, item, kLostTooOften);
+    } else if (may_have_been_busy(item)) {
+      answer(client, item, kLostWhileBusy);
     } else {
-      send_again(client, *item);
+      send_again(client, item);
     }
   }
   close_stream(client);

@@ -223,6 +223,8 @@ Message decode_forward(FieldReader& fields, const storage::Incarnation&) {
   if (fields.left() > (forward.transaction ? 1u : 0u)) {
     forward.waited_us = fields.number<uint64_t>("waited", forward.transaction ? 0 : INT64_MAX / 2);
     if (fields.left() > 0) forward.rolls_back = fields.flag("rollback");
+    if (fields.left() > 0)
+      forward.oldest_unanswered = fields.number<uint64_t>("oldest unanswered", forward.sequence);
   }
   return forward;
 }

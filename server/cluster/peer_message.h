@@ -103,6 +103,9 @@ struct Forward {
   // CLIENT ROLLBACK. Sent if it is set, and then `waited_us` is sent too.
   static constexpr uint32_t kRollsBackSince = 6;
   bool rolls_back = false;
+  // Asks for the reply to be recorded in the log, and says from which sequence on the follower
+  // lacks replies. Sent unless it is 0, and then both fields above are sent too. Since version 7.
+  uint64_t oldest_unanswered = 0;
 };
 
 // Replies to forwarded commands, from the leader: `bytes` answers everything up to `sequence`.

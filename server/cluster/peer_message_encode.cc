@@ -96,7 +96,10 @@ std::string encode_hello(const Hello& hello, bool with_secret) {
 }
 
 std::string encode_forward(const Forward& forward) {
-  const size_t optional = forward.rolls_back ? 2 : forward.waited_us != 0 ? 1 : 0;
+  const size_t optional = forward.oldest_unanswered != 0 ? 3
+                          : forward.rolls_back           ? 2
+                          : forward.waited_us != 0       ? 1
+                                                         : 0;
   size_t fields = 8 + optional + forward.commands.size();
   for (const auto& command : forward.commands) fields += command.size();
   FieldWriter out(kForward, fields);
@@ -114,6 +117,7 @@ std::string encode_forward(const Forward& forward) {
   }
   if (optional > 0) out.number(forward.waited_us);
   if (optional > 1) out.flag(forward.rolls_back);
+  if (optional > 2) out.number(forward.oldest_unanswered);
   return out.take();
 }
 

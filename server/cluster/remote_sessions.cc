@@ -16,6 +16,16 @@ using storage::NodeId;
 using storage::Position;
 using storage::Term;
 
+namespace {
+
+// A follower answers from the log once the record is committed. That proves a majority and no more,
+// and by then there may be one voter less.
+bool commit_proves_quorum(uint16_t write_quorum, size_t voters) {
+  return write_quorum == replication::WriteQuorum::kMajority || write_quorum <= (voters + 1) / 2;
+}
+
+}  // namespace
+
 RemoteSessions::~RemoteSessions() = default;
 
 bool RemoteSessions::may_execute(Term term) const {
@@ -83,7 +93,7 @@ void RemoteSessions::give_back_recalled(RemoteClient& client) {
 }
 
 RemoteClient& RemoteSessions::begin(const Session& from, const peer::Forward& forward) {
-  auto client = std::make_unique<RemoteClient>(*this);
+  auto client = std::make_unique<RemoteClient>(*this, node_.log());
   client->follower = from.peer;
   client->stream = forward.client;
   client->link = from.id;
@@ -91,6 +101,7 @@ RemoteClient& RemoteSessions::begin(const Session& from, const peer::Forward& fo
   client->received = 1;
   Session& session = client->session;
   session.remote = client.get();
+  session.reply_recorder = &client->reply_recorder;
   session.authenticated = true;
   // The strictest level, whatever the client has asked for.
   session.consistency = Consistency::kLinearizable;
@@ -167,9 +178,12 @@ void RemoteSessions::serve(RemoteClient& client) {
     session.rolls_back = next.rolls_back;
     // By the membership in force: the follower may know that it is committed before a new leader
     // does, and then relies on the name.
-    if (node_.cluster().membership().version >= storage::kRecordSourceVersion) {
-      session.source = {client.stream, next.sequence};
-    }
+    const uint32_t version = node_.cluster().membership().version;
+    if (version >= storage::kRecordSourceVersion) session.source = {client.stream, next.sequence};
+    const bool records_reply =
+        version >= storage::kRecordOutputVersion &&
+        commit_proves_quorum(next.write_quorum, node_.cluster_status().voters);
+    client.reply_recorder.command_begins(next.sequence, records_reply ? next.oldest_unanswered : 0);
     if (execute_forwarded(node_, session, next) == Execution::kComeAgain) break;
     client.waiting.pop_front();
   }

@@ -13,6 +13,7 @@
 
 #include "absl/container/btree_map.h"
 #include "server/cluster/peer_message.h"
+#include "server/engine/recorded_replies.h"
 #include "server/engine/session.h"
 
 namespace kvorum::server {
@@ -21,7 +22,8 @@ class Node;
 
 // One client of another node, as long as its commands come in one stream.
 struct RemoteClient {
-  explicit RemoteClient(SessionOwner& owner) : session(0, owner) {}
+  RemoteClient(SessionOwner& owner, const RecordLog& log)
+      : session(0, owner), reply_recorder(log) {}
 
   storage::NodeId follower{0};
   uint64_t stream = 0;  // Forward::client
@@ -29,6 +31,7 @@ struct RemoteClient {
   storage::Term term{0};
   // Stands for the client; not among Node::sessions().
   Session session;
+  ReplyRecorder reply_recorder;
   uint64_t received = 0;              // newest sequence
   uint64_t answered = 0;              // newest sequence whose reply was relayed
   std::deque<peer::Forward> waiting;  // not executed, oldest first

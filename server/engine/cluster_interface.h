@@ -107,7 +107,7 @@ class ClusterInterface {
   // True if no other node has the records above `kept`.
   virtual bool log_tail_lost(storage::Position kept) = 0;
   virtual void digest_reached(storage::Lsn lsn, storage::Digest digest) = 0;
-  virtual void source_applied(storage::RecordSource source) = 0;
+  virtual void command_applied(const storage::RecordView& record) = 0;
   virtual void orphans_saved(const std::string& path) = 0;
 
   // --- Other events.

@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/cluster_interface.h"
+#include "server/engine/command_record.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/eviction.h"
 #include "server/engine/monitor.h"
@@ -114,13 +115,6 @@ void take_back(CommandContext& context, size_t reply_begin) {
   node.tracking().command_ran(context);
 }
 
-// A read, or a command that goes on waiting, may delete an expired key. That record does not name
-// it: it may be executed again.
-storage::RecordSource source_of(const Session& session, bool writing) {
-  if (session.remote == nullptr || !writing || session.awaits_key_here()) return {};
-  return session.source;
-}
-
 }  // namespace
 
 Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
@@ -192,7 +186,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // turn of the loop it goes to the followers and to the disk. A read makes one, too, if it has met
   // an expired key.
   const bool recorded = log.record_open();
-  const Position record = recorded ? log.seal(source_of(session, writing)) : Position();
+  const Position record = recorded ? seal_command_record(node_, session, writing) : Position();
   ReplyBasis& basis = keys.basis();
   if (recorded) basis.dependency = record.lsn;
 

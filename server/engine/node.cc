@@ -91,7 +91,7 @@ RecordLog::Events Node::log_events() {
         publications_.notify('g', "del", effect.key, effect.database);
         publications_.publish(record);
       },
-      [this](storage::RecordSource source) { cluster_interface_->source_applied(source); },
+      [this](const storage::RecordView& record) { cluster_interface_->command_applied(record); },
       [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
       [this](const absl::Status& reason) { on_fatal(reason); }};
 }

@@ -115,9 +115,9 @@ bool RecordLog::change(const Effect& effect, uint64_t now_ms) {
   return emptied;
 }
 
-Position RecordLog::seal(storage::RecordSource source) {
+Position RecordLog::seal(storage::RecordSource source, const storage::RecordOutput* output) {
   CHECK(open_);
-  close_record(RecordKind::kEffects, source);
+  close_record(RecordKind::kEffects, source, output);
   if (std::exchange(open_removes_, false)) newest_removal_ = last_.lsn;
   if (std::exchange(open_swaps_, false)) newest_swap_ = last_.lsn;
   return last_;
@@ -135,7 +135,7 @@ Position RecordLog::add(RecordKind kind, std::string_view payload, uint64_t now_
   CHECK(leading_ && !open_);
   open_record(now_ms);
   record_ += payload;
-  close_record(kind, {});
+  close_record(kind, {}, nullptr);
   return last_;
 }
 
@@ -149,12 +149,13 @@ void RecordLog::open_record(uint64_t now_ms) {
   record.hlc = open_stamp_.hlc;
 }
 
-void RecordLog::close_record(RecordKind kind, storage::RecordSource source) {
+void RecordLog::close_record(RecordKind kind, storage::RecordSource source,
+                             const storage::RecordOutput* output) {
   open_ = false;
   last_ = next();
   storage::RecordHeader header{last_.lsn, last_.term, open_stamp_, kind, 0, source};
   if (tells_time_ && header.unix_ms() != time_ms_) header.time_ms = time_ms_;
-  storage::seal_record(identity_.incarnation, header, record_);
+  storage::seal_record(identity_.incarnation, header, record_, output);
   count(uncommitted_.back(), record_.size());
   last_hlc_ = open_stamp_.hlc;
   if (record_.size() > base::kStretchBytes) {
@@ -372,7 +373,9 @@ bool RecordLog::apply_some(size_t budget) {
 
 void RecordLog::apply_effects(const RecordView& record, storage::Inverse& inverse) {
   const storage::RecordHeader& header = record.header;
-  if (header.source.stream != 0) events_.source_applied(header.source);
+  if (header.source.stream != 0 || !storage::output_of(record).messages.empty()) {
+    events_.command_applied(record);
+  }
   if (tell_records_) events_.applying_record(record);
   if (!tell_effects_ || header.lsn <= told_effects_) {
     keyspace_->apply_record(record.payload, header.stamp, inverse);

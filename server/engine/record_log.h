@@ -63,9 +63,9 @@ class RecordLog {
         applying;
     // After `applying`: the effect has taken the last element of its key.
     std::function<void(const storage::Effect& effect, storage::Position record)> emptied;
-    // A record that names a forwarded command is applied, other than by making it. It is committed,
+    // A record with a source or output is applied, other than by making it. It is committed,
     // or this node begins to lead.
-    std::function<void(storage::RecordSource source)> source_applied;
+    std::function<void(const storage::RecordView& record)> command_applied;
     // What was dropped from the log is in this file (orphan_file.h).
     std::function<void(const std::string& path)> orphans_saved;
     // The log cannot go on (failed fsync, I/O error): the process has to end.
@@ -102,7 +102,8 @@ class RecordLog {
   // The next record's stamp is above this one.
   void observe(storage::Hlc hlc) { clock_.observe(hlc); }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
-  storage::Position seal(storage::RecordSource source = {});
+  storage::Position seal(storage::RecordSource source = {},
+                         const storage::RecordOutput* output = nullptr);
   // Undoes the effects of the open record and forgets it. REQUIRES: record_open().
   void abandon();
   // A record of another kind than effects. REQUIRES: leading, !record_open().
@@ -209,7 +210,8 @@ class RecordLog {
   };
 
   void open_record(uint64_t now_ms);
-  void close_record(storage::RecordKind kind, storage::RecordSource source);
+  void close_record(storage::RecordKind kind, storage::RecordSource source,
+                    const storage::RecordOutput* output);
   void queue_long(const storage::RecordHeader& header, std::string record);
   void apply(const storage::RecordView& record);
   void apply_effects(const storage::RecordView& record, storage::Inverse& inverse);

@@ -1,6 +1,7 @@
 #include "server/engine/reply_gates.h"
 
 #include "base/text.h"
+#include "server/engine/recorded_replies.h"
 #include "server/engine/write_timeout.h"
 
 namespace kvorum::server {
@@ -43,6 +44,7 @@ int64_t ReplyGates::deadline_us() const {
 }
 
 void ReplyGates::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
+  if (session.reply_recorder != nullptr) session.reply_recorder->keep(session.output.unsealed());
   session.output.seal(gate, kind);
   if (session.output.gated() && !session.gated_listed) {
     session.gated_listed = true;

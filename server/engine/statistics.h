@@ -47,7 +47,8 @@ struct Statistics {
   uint64_t connections_rejected = 0;
   uint64_t evicted_clients = 0;
   uint64_t commands_processed = 0;
-  uint64_t commands_forwarded = 0;        // of these, executed by another node
+  uint64_t commands_forwarded = 0;  // of these, executed by another node
+  uint64_t replies_from_log = 0;    // of these, answered from their record: the leader was lost
   uint64_t commands_for_other_nodes = 0;  // not of these: executed here for clients of others
   uint64_t microseconds_for_other_nodes = 0;
   uint64_t keyspace_hits = 0;

@@ -13,7 +13,7 @@
 // | 4 | hashes, lists, sets and sorted sets |
 // | 5 | streams; hash fields that expire; records that name their forwarded command |
 // | 6 | the system database; evictions that differ from deletes, and reports of used keys |
-// | 7 | replies in the records of forwarded commands; reports of subscribers |
+// | 7 | replies and published messages in records; reports of subscribers |
 #pragma once
 
 #include <cstdint>
@@ -31,8 +31,8 @@ inline constexpr uint32_t kRecordSourceVersion = 5;
 inline constexpr uint32_t kSystemDatabaseVersion = 6;
 // Since when the log tells evictions from deletes, and nodes report which keys are used.
 inline constexpr uint32_t kEvictionVersion = 6;
-// Since when the record of a forwarded command holds its reply.
-inline constexpr uint32_t kRecordRepliesVersion = 7;
+// Since when a record holds what its command has answered and published.
+inline constexpr uint32_t kRecordOutputVersion = 7;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

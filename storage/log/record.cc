@@ -20,8 +20,9 @@ constexpr size_t kOriginAt = 32;
 constexpr size_t kRecordKindAt = 34;
 constexpr size_t kFlagsAt = 35;
 static_assert(kFlagsAt + 1 == kRecordHeaderBytes);
-// What a flag announces comes after the payload: first the source, then the time.
-constexpr char kHasTimeFlag = 1, kHasSourceFlag = 2;
+// What a flag announces comes after the payload: messages, replies, source, time.
+constexpr char kHasTimeFlag = 1, kHasSourceFlag = 2, kHasRepliesFlag = 4, kHasMessagesFlag = 8;
+constexpr char kKnownRecordFlags = 15;
 constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
 
 // A node has one incarnation, and needs its checksum for every record.
@@ -43,20 +44,44 @@ uint32_t record_crc(const Incarnation& incarnation, std::string_view record) {
 bool has_good_flags(const char* from, size_t payload_size) {
   const char flags = from[kFlagsAt];
   if (flags == 0) return true;
-  // Both fields begin with a number that is not 0.
+  // Time and source begin with a number that is not 0.
   const auto good = [&](char flag, size_t bytes) {
     if ((flags & flag) == 0) return true;
     if (payload_size < bytes) return false;
     payload_size -= bytes;
     return load_little_endian<uint64_t>(from + kRecordHeaderBytes + payload_size) != 0;
   };
-  return (flags & ~(kHasTimeFlag | kHasSourceFlag)) == 0 && good(kHasTimeFlag, kTimeBytes) &&
-         good(kHasSourceFlag, kSourceBytes);
+  const auto good_text = [&](char flag) {
+    if ((flags & flag) == 0) return true;
+    if (payload_size < sizeof(uint32_t)) return false;
+    payload_size -= sizeof(uint32_t);
+    const size_t size = load_little_endian<uint32_t>(from + kRecordHeaderBytes + payload_size);
+    if (size == 0 || size > payload_size) return false;
+    payload_size -= size;
+    return true;
+  };
+  return (flags & ~kKnownRecordFlags) == 0 && good(kHasTimeFlag, kTimeBytes) &&
+         good(kHasSourceFlag, kSourceBytes) && good_text(kHasRepliesFlag) &&
+         good_text(kHasMessagesFlag);
 }
 
 uint64_t take_last_number(std::string_view& bytes) {
   bytes.remove_suffix(sizeof(uint64_t));
   return load_little_endian<uint64_t>(bytes.data() + bytes.size());
+}
+
+std::string_view take_last_text(std::string_view& bytes) {
+  bytes.remove_suffix(sizeof(uint32_t));
+  const size_t size = load_little_endian<uint32_t>(bytes.data() + bytes.size());
+  bytes.remove_suffix(size);
+  return {bytes.data() + bytes.size(), size};
+}
+
+RecordOutput take_last_output(char flags, std::string_view& bytes) {
+  RecordOutput output;
+  if (flags & kHasRepliesFlag) output.replies = take_last_text(bytes);
+  if (flags & kHasMessagesFlag) output.messages = take_last_text(bytes);
+  return output;
 }
 
 bool is_record_kind(uint8_t kind) {
@@ -79,13 +104,23 @@ RecordView view_of(std::string_view whole) {
     record.header.source.sequence = take_last_number(record.payload);
     record.header.source.stream = take_last_number(record.payload);
   }
+  take_last_output(from[kFlagsAt], record.payload);
   return record;
 }
 
-void append_last_number(uint64_t number, std::string& record) {
+template <class Integer>
+void append_last_number(Integer number, std::string& record) {
   char bytes[sizeof number];
   store_little_endian(bytes, number);
   record.append(bytes, sizeof bytes);
+}
+
+// Returns `flag`, or 0 if there is nothing to append.
+char append_last_text(char flag, std::string_view text, std::string& record) {
+  if (text.empty()) return 0;
+  record += text;
+  append_last_number(static_cast<uint32_t>(text.size()), record);
+  return flag;
 }
 
 // Returns the flags that announce them.
@@ -120,8 +155,14 @@ void fill_header(const Incarnation& incarnation, const RecordHeader& header, cha
 
 void begin_record(std::string& record) { record.assign(kRecordHeaderBytes, '\0'); }
 
-void seal_record(const Incarnation& incarnation, const RecordHeader& header, std::string& record) {
-  const char flags = append_optional_fields(header, record);
+void seal_record(const Incarnation& incarnation, const RecordHeader& header, std::string& record,
+                 const RecordOutput* output) {
+  char flags = 0;
+  if (output != nullptr) {
+    flags |= append_last_text(kHasMessagesFlag, output->messages, record);
+    flags |= append_last_text(kHasRepliesFlag, output->replies, record);
+  }
+  flags |= append_optional_fields(header, record);
   fill_header(incarnation, header, flags, record.data(), record.size());
 }
 
@@ -132,6 +173,14 @@ void encode_record(const Incarnation& incarnation, const RecordHeader& header,
   out.append(payload);
   const char flags = append_optional_fields(header, out);
   fill_header(incarnation, header, flags, out.data() + start, out.size() - start);
+}
+
+RecordOutput output_of(const RecordView& record) {
+  std::string_view bytes = record.bytes;
+  const char flags = bytes[kFlagsAt];
+  if (flags & kHasTimeFlag) bytes.remove_suffix(kTimeBytes);
+  if (flags & kHasSourceFlag) bytes.remove_suffix(kSourceBytes);
+  return take_last_output(flags, bytes);
 }
 
 size_t record_bytes(std::string_view bytes) {

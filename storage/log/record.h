@@ -34,6 +34,13 @@ struct RecordSource {
   uint64_t sequence = 0;
 };
 
+// What the command has said to clients, so that other nodes can pass it on if the leader is lost.
+// Only the server reads these bytes; each may be empty.
+struct RecordOutput {
+  std::string_view replies;
+  std::string_view messages;
+};
+
 struct RecordHeader {
   Lsn lsn{0};
   Term term{0};
@@ -54,8 +61,9 @@ inline constexpr size_t kMaxRecordPayloadBytes = size_t{1} << 31;
 // A record whose payload is written in its place: begin_record() makes `record` the room for the
 // header and nothing else, the payload is appended, seal_record() fills the header in.
 void begin_record(std::string& record);
-// REQUIRES: the payload has at most kMaxRecordPayloadBytes.
-void seal_record(const Incarnation& incarnation, const RecordHeader& header, std::string& record);
+// REQUIRES: payload and output have at most kMaxRecordPayloadBytes.
+void seal_record(const Incarnation& incarnation, const RecordHeader& header, std::string& record,
+                 const RecordOutput* output = nullptr);
 
 // Appends the whole record to `out`. REQUIRES: payload.size() <= kMaxRecordPayloadBytes.
 void encode_record(const Incarnation& incarnation, const RecordHeader& header,
@@ -68,6 +76,8 @@ struct RecordView {
   std::string_view payload;
   std::string_view bytes;  // the whole record as it was encoded
 };
+
+[[nodiscard]] RecordOutput output_of(const RecordView& record);
 
 // Size of the record at the front of `bytes`, which are known to be whole records, at least one.
 [[nodiscard]] size_t record_bytes(std::string_view bytes);

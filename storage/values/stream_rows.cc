@@ -4,6 +4,7 @@
 
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
+#include "storage/disk/sized_bytes.h"
 
 namespace kvorum::storage {
 
@@ -33,19 +34,6 @@ bool take_varints(std::string_view& bytes, Numbers&... numbers) {
 template <typename... Numbers>
 bool are_varints(std::string_view bytes, Numbers&... numbers) {
   return take_varints(bytes, numbers...) && bytes.empty();
-}
-
-void append_sized(std::string_view text, std::string& out) {
-  out += Varints<1>({text.size()}).view();
-  base::append_long(out, text);
-}
-
-bool take_sized(std::string_view& bytes, std::string_view& text) {
-  uint64_t size = 0;
-  if (!take_varint(bytes, size) || size > bytes.size()) return false;
-  text = bytes.substr(0, size);
-  bytes.remove_prefix(size);
-  return true;
 }
 
 // The number of bytes, then these, the highest first: short, and ordered as the numbers are.

@@ -28,7 +28,7 @@ constexpr std::array<std::string_view, 13> kEffectFields = {
     "", "tss", "svvs", "s8", "s", "ss", "ds", "dss", "d", "", "82", "8", "tss"};
 constexpr uint8_t kDelete = 4, kChange = 12, kEvict = 13;
 // What stands at the end of a record whose flags say so.
-constexpr uint8_t kHasTime = 1, kHasSource = 2;
+constexpr uint8_t kHasTime = 1, kHasSource = 2, kHasReplies = 4, kHasMessages = 8;
 constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
 
 bool skip(std::string_view& bytes, uint64_t count) {
@@ -122,6 +122,11 @@ uint32_t version_that_reads(const storage::RecordView& record) {
   if (flags & kHasTime) {
     version = replication::ClusterTime::kSince;
     payload.remove_suffix(kTimeBytes);
+  }
+  for (const uint8_t flag : {kHasReplies, kHasMessages}) {
+    if ((flags & flag) == 0) continue;
+    version = 7;
+    payload.remove_suffix(4 + storage::load_little_endian<uint32_t>(&payload[payload.size() - 4]));
   }
   if (kind == kMembership) {
     uint8_t form = 0;

@@ -49,7 +49,7 @@ TEST(ScenarioUnansweredTest, AWorkerWhoseAnswerIsLostIsNotServedTwice) {
   story.power_cut(old);
   network_of(story).slow_down(asked,
                               20'000);  // it learns the new term some ticks before the record
-  EXPECT_THAT(worker.answer(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(worker.answer(), "[jobs a]");
   EXPECT_EQ(worker.ask({"LRANGE", "jobs", "0", "-1"}), "[b]");
   story.expect_recovery();
 }

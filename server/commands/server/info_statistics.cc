@@ -86,6 +86,7 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("client_output_limit_disconnections", statistics.output_limit_disconnections);
   lines.add("log_lines_dropped", process.log_lines_dropped);
   lines.add("commands_forwarded", statistics.commands_forwarded);
+  lines.add("replies_from_log", statistics.replies_from_log);
   lines.add("commands_for_other_nodes", statistics.commands_for_other_nodes);
   lines.add("usec_for_other_nodes", statistics.microseconds_for_other_nodes);
   lines.add("rollbacks", statistics.rollbacks);

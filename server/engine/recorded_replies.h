@@ -1,0 +1,58 @@
+// Replies of forwarded commands, kept in the log: the client's node finds them there if the leader
+// is lost before it has relayed them. A record has the reply of its own command, and those of
+// earlier commands of the pipeline that have made no record. docs/replication.md, Commands without
+// an answer; docs/wal-format.md has the bytes. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kvorum::server {
+
+class RecordLog;
+
+// Of one stream, at the leader.
+class ReplyRecorder {
+ public:
+  // Longer replies are left out. The limit for commands without a record is low, as otherwise all
+  // that a pipeline reads would go to the disks.
+  static constexpr size_t kMaxOwnBytes = size_t{1} << 20;
+  static constexpr size_t kMaxEarlierBytes = 256;
+
+  explicit ReplyRecorder(const RecordLog& log) : log_(log) {}
+
+  // The client's node has the replies before `oldest_unanswered`. 0: this command's reply must not
+  // be recorded.
+  void command_begins(uint64_t sequence, uint64_t oldest_unanswered);
+  // The reply of the current command is to be recorded, and has not been seen yet.
+  bool wants_reply() const { return wants_reply_; }
+  // For the record of the current command.
+  std::string take_with(std::string_view reply);
+  // Keeps the reply for the next record, if wants_reply().
+  void keep(std::string_view reply);
+
+ private:
+  struct Earlier {
+    uint64_t sequence = 0;
+    uint64_t undone_records = 0;  // of the log, when it was kept
+    std::string reply;
+  };
+
+  const RecordLog& log_;
+  uint64_t sequence_ = 0;
+  bool wants_reply_ = false;
+  std::deque<Earlier> earlier_;
+};
+
+struct RecordedReply {
+  uint64_t commands_before = 0;  // 0: of the command that has made the record
+  std::string_view bytes;
+};
+// From the front of a record's replies; nullopt at their end, or if they are malformed.
+std::optional<RecordedReply> take_recorded_reply(std::string_view& replies);
+
+}  // namespace kvorum::server

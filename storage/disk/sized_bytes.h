@@ -1,0 +1,32 @@
+// Varints, and strings behind their length, in a growing byte string. Any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/long_work.h"
+#include "storage/disk/byte_order.h"
+
+namespace kvorum::storage {
+
+inline void append_varint(uint64_t number, std::string& out) {
+  char bytes[kMaxVarintBytes];
+  out.append(bytes, static_cast<size_t>(store_varint(bytes, number) - bytes));
+}
+
+inline void append_sized(std::string_view text, std::string& out) {
+  append_varint(text.size(), out);
+  base::append_long(out, text);
+}
+
+// From the front of `bytes`. False: they are cut short.
+[[nodiscard]] inline bool take_sized(std::string_view& bytes, std::string_view& text) {
+  uint64_t size = 0;
+  if (!take_varint(bytes, size) || size > bytes.size()) return false;
+  text = bytes.substr(0, size);
+  bytes.remove_prefix(size);
+  return true;
+}
+
+}  // namespace kvorum::storage
