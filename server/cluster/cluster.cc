@@ -55,6 +55,7 @@ Cluster::Cluster(Node& node)
           [this] { end_turn(); }),
       snapshots_(node, *this),
       read_index_(node),
+      recorded_messages_(node),
       versions_(node),
       orphan_merge_(node),
       orphan_offer_(node, orphan_merge_) {}
@@ -184,6 +185,7 @@ void Cluster::end_turn() {
   }
   log.apply_some(kAppliedPerTurn);
   read_index_.end_turn();
+  recorded_messages_.end_turn();
   send_fan_outs();
   log.recent().trim(node_.options().values().backlog_size + snapshots_.wanted_record_bytes(),
                     std::min({log.commit().lsn, log.applied().lsn, log.wal().written().lsn}));
@@ -561,11 +563,14 @@ GateView Cluster::gate_view() const {
   return view;
 }
 
-void Cluster::fan_out(std::string_view channel, std::string_view message, Position gate) {
+void Cluster::fan_out(std::string_view channel, std::string_view message, Position gate,
+                      uint32_t number) {
   if (links_.empty() || fan_out_bytes_ > kMaxFanOutBytes) return;
   auto published = std::make_shared<peer::Published>();
   published->channel = channel;
   published->message = message;
+  published->record = gate;
+  published->number = number;
   fan_outs_.push_back({gate.lsn, std::move(published)});
   fan_out_bytes_ += fan_outs_.back().bytes();
 }

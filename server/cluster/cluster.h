@@ -26,6 +26,7 @@
 #include "server/cluster/peer_link.h"
 #include "server/cluster/peer_message.h"
 #include "server/cluster/read_index.h"
+#include "server/cluster/recorded_messages.h"
 #include "server/cluster/shipper.h"
 #include "server/cluster/snapshot_transfer.h"
 #include "server/cluster/version_keeper.h"
@@ -194,7 +195,9 @@ class Cluster {
   std::string_view hand_over_state() const;  // as INFO shows it
   // Sends a published message to the subscribers of all other members, once the record `gate` is
   // committed.
-  void fan_out(std::string_view channel, std::string_view message, storage::Position gate);
+  void fan_out(std::string_view channel, std::string_view message, storage::Position gate,
+               uint32_t number);
+  RecordedMessages& recorded_messages() { return recorded_messages_; }
 
   // For INFO.
   const DigestVote& digests() const { return digests_; }
@@ -338,6 +341,7 @@ class Cluster {
   OutageWatch outage_watch_;
   HandOver hand_over_;
   ReadIndex read_index_;
+  RecordedMessages recorded_messages_;
   VersionKeeper versions_;
   OrphanMerge orphan_merge_;
   OrphanOffer orphan_offer_;

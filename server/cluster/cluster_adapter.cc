@@ -23,6 +23,7 @@
 #include "server/engine/request_ids.h"
 #include "server/engine/script_interface.h"
 #include "server/engine/tracking.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -32,10 +33,13 @@ using storage::Lsn;
 using storage::NodeId;
 using storage::Position;
 
-// It may do more than change keys: MEMBER ADD, or EXEC with PUBLISH or CONFIG SET in it.
-bool acts_beside_keys(const Session& session, const Command& command) {
+// It may take effect without a record: MEMBER ADD, or EXEC with CONFIG SET in it.
+bool acts_beside_keys(const Session& session, const Command& command, uint32_t version) {
   using namespace command_flag;
-  const auto beside = [](const Command& each) {
+  const bool messages_recorded =
+      version >= storage::kRecordOutputVersion && writes(session, command);
+  const auto beside = [&](const Command& each) {
+    if ((each.flags & kPubSub) && messages_recorded) return false;
     return (each.flags & (kOfMembers | kRaisesVersion | kAdmin)) != 0 ||
            (each.flags & (kWrite | kReadOnly | kSelects)) == 0;
   };
@@ -77,8 +81,9 @@ class ClusterAdapter final : public ClusterInterface {
   uint64_t session_of(storage::RecordSource source) override {
     return forwarding_.forwarder().session_of(source);
   }
-  void fan_out(std::string_view channel, std::string_view message, Position record) override {
-    if (cluster_.started()) cluster_.fan_out(channel, message, record);
+  void fan_out(std::string_view channel, std::string_view message, Position record,
+               uint32_t number) override {
+    if (cluster_.started()) cluster_.fan_out(channel, message, record, number);
   }
 
   size_t reachable_voters() const override { return cluster_.replica().reachable_voters(); }
@@ -112,6 +117,7 @@ class ClusterAdapter final : public ClusterInterface {
   }
   void command_applied(const storage::RecordView& record) override {
     forwarding_.forwarder().command_applied(record);
+    cluster_.recorded_messages().command_applied(record);
   }
   void orphans_saved(const std::string& path) override { cluster_.orphans_saved(path); }
 
@@ -232,12 +238,13 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   const bool acts =
       has_flag(session, command, command_flag::kPubSub | command_flag::kScriptByName) ||
       any_queued_has(session, command_flag::kAdmin);
-  Forwarder::Traits traits{.command = &command,
-                           .at_most_once = writes(session, command) || acts,
-                           .unlogged = acts_beside_keys(session, command),
-                           .watches = (command.flags & command_flag::kWatches) != 0,
-                           .runs_scripts = has_flag(session, inner, command_flag::kScript),
-                           .silent = session.must_drop_reply()};
+  Forwarder::Traits traits{
+      .command = &command,
+      .at_most_once = writes(session, command) || acts,
+      .unlogged = acts_beside_keys(session, command, node_.cluster_status().version),
+      .watches = (command.flags & command_flag::kWatches) != 0,
+      .runs_scripts = has_flag(session, inner, command_flag::kScript),
+      .silent = session.must_drop_reply()};
   forwarder.find_timeout(session, command, arguments, traits);
   forwarder.take(session, arguments, traits);
   return {Placement::Kind::kForwarded};

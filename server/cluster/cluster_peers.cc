@@ -388,7 +388,7 @@ void Cluster::handle(Session& session, const peer::ReadIndexAck& ack) {
 }
 
 void Cluster::handle(Session&, const peer::Published& published) {
-  node_.pubsub().deliver(published.channel, published.message);
+  recorded_messages_.receive(published);
 }
 
 void Cluster::handle(Session&, const peer::Used& used) {

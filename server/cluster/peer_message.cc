@@ -267,6 +267,10 @@ Message decode_published(FieldReader& fields, const storage::Incarnation&) {
   Published published;
   published.channel = fields.bytes("channel");
   published.message = fields.bytes("message");
+  if (fields.left() >= 3) {
+    published.record = fields.position("record");
+    published.number = fields.number<uint32_t>("number");
+  }
   return published;
 }
 

@@ -149,6 +149,10 @@ struct Recall {
 
 struct Published {
   std::string channel, message;
+  // If a record has the message too: which, and its number there, from 1. Sent unless that is 0.
+  // Since version 7.
+  storage::Position record = {};
+  uint32_t number = 0;
 };
 
 // A sample of the keys that were used at the sender, for eviction. Since version 6.

@@ -191,7 +191,10 @@ struct Encode {
         .take();
   }
   std::string operator()(const Published& published) const {
-    return FieldWriter(kPublished, 2).bytes(published.channel).bytes(published.message).take();
+    FieldWriter out(kPublished, published.number == 0 ? 2 : 5);
+    out.bytes(published.channel).bytes(published.message);
+    if (published.number != 0) out.position(published.record).number(published.number);
+    return out.take();
   }
   std::string operator()(const Used& used) const {
     std::string bytes(used.keys.size() * kUsedKeyBytes, '\0');

@@ -179,6 +179,7 @@ void RemoteSessions::serve(RemoteClient& client) {
     // By the membership in force: the follower may know that it is committed before a new leader
     // does, and then relies on the name.
     const uint32_t version = node_.cluster().membership().version;
+    session.source_version = version;
     if (version >= storage::kRecordSourceVersion) session.source = {client.stream, next.sequence};
     const bool records_reply =
         version >= storage::kRecordOutputVersion &&

@@ -82,9 +82,10 @@ class ClusterInterface {
   virtual void unwatch(Session& session) = 0;
   // The id of this node's session that has sent the forwarded command; 0: none, or not known.
   virtual uint64_t session_of(storage::RecordSource source) = 0;
-  // Sends the message to the other nodes' subscribers once the record is committed.
-  virtual void fan_out(std::string_view channel, std::string_view message,
-                       storage::Position record) = 0;
+  // Sends the message to the other nodes' subscribers once the record is committed. `number`: see
+  // PubSub::publish.
+  virtual void fan_out(std::string_view channel, std::string_view message, storage::Position record,
+                       uint32_t number) = 0;
 
   // --- What a majority confirms. REQUIRES: started.
   // Voters that could confirm a write now, this node included.

@@ -180,6 +180,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   gates.reply_begins(session);
   CommandContext context{node_, keys, session, command, arguments, session.writer()};
   call(context);
+  if (writing && session.remote != nullptr) open_record_if_published(node_, session);
   keys.command_ended();
 
   // The record is whole. It gets its position and its checksum, and is queued: at the end of this

@@ -43,8 +43,9 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       log_(host, log_events()),
       gates_(host, options.values(), clock_, log_, statistics_),
       pubsub_(gates_,
-              [this](std::string_view channel, std::string_view message, Position record) {
-                cluster_interface_->fan_out(channel, message, record);
+              [this](std::string_view channel, std::string_view message, Position record,
+                     uint32_t number) {
+                cluster_interface_->fan_out(channel, message, record, number);
               }),
       publications_(pubsub_),
       keys_(log_, clock_, transactions_, key_waiters_, publications_, statistics_,

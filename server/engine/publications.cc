@@ -1,9 +1,11 @@
 #include "server/engine/publications.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
 #include "server/engine/keyspace_events.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::server {
@@ -22,10 +24,29 @@ void Publications::notify(char event_class, std::string_view event, std::string_
   }
 }
 
+bool Publications::any_message() const {
+  return std::any_of(pending_.begin(), pending_.end(),
+                     [](const Publication& each) { return each.everywhere; });
+}
+
+std::string Publications::record_messages() {
+  constexpr size_t kMaxBytes = size_t{1} << 20;
+  std::string bytes;
+  uint32_t number = 0;
+  for (Publication& each : pending_) {
+    if (!each.everywhere) continue;
+    if (bytes.size() + each.channel.size() + each.message.size() > kMaxBytes) break;
+    storage::append_sized(PubSub::fanned_out_name(each.kind, each.channel), bytes);
+    storage::append_sized(each.message, bytes);
+    each.number = ++number;
+  }
+  return bytes;
+}
+
 void Publications::publish(storage::Position record) {
   for (const Publication& each : std::exchange(pending_, {})) {
     if (each.everywhere) {
-      pubsub_.publish(each.kind, each.channel, each.message, record);
+      pubsub_.publish(each.kind, each.channel, each.message, record, each.number);
     } else {
       pubsub_.send_here(each.channel, each.message, record);
     }

@@ -28,6 +28,10 @@ class Publications {
   }
 
   bool any() const { return !pending_.empty(); }
+  // Other than keyspace notifications.
+  bool any_message() const;
+  // The messages for the command's record (docs/wal-format.md), as many as fit into 1 MiB.
+  std::string record_messages();
   // Sends what was collected; each copy leaves when `record` is committed.
   void publish(storage::Position record);
   void discard() { pending_.clear(); }
@@ -37,6 +41,7 @@ class Publications {
     Subscription kind;
     std::string channel, message;
     bool everywhere = false;  // at the other nodes, too
+    uint32_t number = 0;      // in the record; 0: it is not there
   };
 
   PubSub& pubsub_;

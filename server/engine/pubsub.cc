@@ -100,23 +100,25 @@ void PubSub::forget(Session& session) {
 }
 
 size_t PubSub::send(const Channels& channels, std::string_view kind, std::string_view channel,
-                    std::string_view message, storage::Position gate) {
+                    std::string_view message, storage::Position gate, int64_t connected_by_us) {
   const auto row = channels.find(channel);
   if (row == channels.end()) return 0;
   Message push({kind, channel, message});
   for (const auto& [id, session] : row->second) {
+    if (session->created_us > connected_by_us) continue;
     gates_.push(*session, push.encoded(session->protocol), gate);
   }
   return row->second.size();
 }
 
-size_t PubSub::send_here(std::string_view channel, std::string_view message,
-                         storage::Position gate) {
-  size_t receivers = send(channels_, "message", channel, message, gate);
+size_t PubSub::send_here(std::string_view channel, std::string_view message, storage::Position gate,
+                         int64_t connected_by_us) {
+  size_t receivers = send(channels_, "message", channel, message, gate, connected_by_us);
   for (const auto& [pattern, listeners] : patterns_) {
     if (!glob_matches(pattern, channel)) continue;
     Message push({"pmessage", pattern, channel, message});
     for (const auto& [id, session] : listeners) {
+      if (session->created_us > connected_by_us) continue;
       gates_.push(*session, push.encoded(session->protocol), gate);
     }
     receivers += listeners.size();
@@ -124,13 +126,16 @@ size_t PubSub::send_here(std::string_view channel, std::string_view message,
   return receivers;
 }
 
+std::string PubSub::fanned_out_name(Subscription kind, std::string_view channel) {
+  return base::concat(kind == Subscription::kShardChannel ? kShard : kPlain, channel);
+}
+
 size_t PubSub::publish(Subscription kind, std::string_view channel, std::string_view message,
-                       storage::Position gate) {
+                       storage::Position gate, uint32_t number) {
+  fan_out_(fanned_out_name(kind, channel), message, gate, number);
   if (kind == Subscription::kShardChannel) {
-    fan_out_(base::concat(kShard, channel), message, gate);
-    return send(shard_channels_, "smessage", channel, message, gate);
+    return send(shard_channels_, "smessage", channel, message, gate, kAnyTime);
   }
-  fan_out_(base::concat(kPlain, channel), message, gate);
   return send_here(channel, message, gate);
 }
 
@@ -143,11 +148,12 @@ size_t PubSub::receivers(Subscription kind, std::string_view channel) const {
   return count;
 }
 
-void PubSub::deliver(std::string_view fanned_out, std::string_view message) {
+void PubSub::deliver(std::string_view fanned_out, std::string_view message,
+                     int64_t connected_by_us) {
   if (fanned_out.empty()) return;
   const std::string_view kind = fanned_out.substr(0, 1), channel = fanned_out.substr(1);
-  if (kind == kPlain) send_here(channel, message, {});
-  if (kind == kShard) send(shard_channels_, "smessage", channel, message, {});
+  if (kind == kPlain) send_here(channel, message, {}, connected_by_us);
+  if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, connected_by_us);
 }
 
 std::vector<std::string_view> PubSub::channels(Subscription kind, std::string_view pattern) const {

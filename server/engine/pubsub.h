@@ -26,7 +26,10 @@ class PubSub {
  public:
   // Sends the message to the other nodes, which call deliver().
   using FanOut = std::function<void(std::string_view channel, std::string_view message,
-                                    storage::Position gate)>;
+                                    storage::Position gate, uint32_t number)>;
+  // The channel as FanOut and deliver() name it, with its kind.
+  static std::string fanned_out_name(Subscription kind, std::string_view channel);
+  static constexpr int64_t kAnyTime = INT64_MAX;
 
   PubSub(ReplyGates& gates, FanOut fan_out) : gates_(gates), fan_out_(std::move(fan_out)) {}
 
@@ -38,14 +41,17 @@ class PubSub {
 
   // Sends the message to every subscriber of the channel and of patterns that match it, at this
   // node and at the others, each copy gated on `gate`; returns how many got it here.
-  // `kind`: kChannel or kShardChannel.
+  // `kind`: kChannel or kShardChannel. `number`: among the messages in the record `gate`; 0: it is
+  // not there.
   size_t publish(Subscription kind, std::string_view channel, std::string_view message,
-                 storage::Position gate);
+                 storage::Position gate, uint32_t number = 0);
   // The same for this node's subscribers of a plain channel alone.
-  size_t send_here(std::string_view channel, std::string_view message, storage::Position gate);
+  size_t send_here(std::string_view channel, std::string_view message, storage::Position gate,
+                   int64_t connected_by_us = kAnyTime);
   size_t receivers(Subscription kind, std::string_view channel) const;  // of publish()
-  // Sends a message from another node to this node's subscribers.
-  void deliver(std::string_view fanned_out, std::string_view message);
+  // Sends a message from another node to the subscribers that had connected by then (monotonic).
+  void deliver(std::string_view fanned_out, std::string_view message,
+               int64_t connected_by_us = kAnyTime);
 
   // Channels or shard channels with subscribers that match the glob, sorted.
   std::vector<std::string_view> channels(Subscription kind, std::string_view pattern) const;
@@ -63,7 +69,7 @@ class PubSub {
     return kind == Subscription::kShardChannel ? shard_channels_ : channels_;
   }
   size_t send(const Channels& channels, std::string_view kind, std::string_view channel,
-              std::string_view message, storage::Position gate);
+              std::string_view message, storage::Position gate, int64_t connected_by_us);
 
   ReplyGates& gates_;
   const FanOut fan_out_;

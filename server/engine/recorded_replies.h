@@ -28,11 +28,9 @@ class ReplyRecorder {
   // The client's node has the replies before `oldest_unanswered`. 0: this command's reply must not
   // be recorded.
   void command_begins(uint64_t sequence, uint64_t oldest_unanswered);
-  // The reply of the current command is to be recorded, and has not been seen yet.
-  bool wants_reply() const { return wants_reply_; }
   // For the record of the current command.
   std::string take_with(std::string_view reply);
-  // Keeps the reply for the next record, if wants_reply().
+  // Keeps the reply for the next record, unless take_with() has seen it.
   void keep(std::string_view reply);
 
  private:

@@ -231,6 +231,7 @@ class Session {
   // On the leader: this session stands for a client of another node (forwarding.h).
   struct RemoteClient* remote = nullptr;
   storage::RecordSource source;  // of such a session: how a record names its current command
+  uint32_t source_version = 0;   // of the membership that was in force when that command began
   class ReplyRecorder* reply_recorder = nullptr;  // of such a session
 
   // Set while it is blocked, and still after close_now(): until the wait or the session ends.

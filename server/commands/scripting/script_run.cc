@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "server/commands/scripting/scripts.h"
-#include "server/commands/scripting/stored_scripts.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/eviction.h"
 #include "server/engine/node.h"
@@ -48,10 +47,6 @@ void ScriptRun::end() {
   session.executes_script = false;
   session.executes_transaction = in_transaction_;
   session.database = client_database_;
-  // Without a record, the client's node would send the script again after a failover.
-  if (published_ && session.remote != nullptr && !context_.node.log().record_open()) {
-    set_system_key(context_.keys, storage::kScriptRanKey, "");
-  }
 }
 
 const Command* ScriptRun::find(resp::Arguments arguments) const {
@@ -93,7 +88,6 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
     if (needs_leader_) return {};
   }
   if (command->flags & kWrite) lacks_memory_ = false;
-  published_ |= (command->flags & (kPubSub | kMayReplicate)) == (kPubSub | kMayReplicate);
   // The session keeps its own protocol: pushes for the client may be made meanwhile.
   CommandContext inner{node, context_.keys, session, *command, arguments, {output, protocol_}};
   node.dispatch().call(inner);

@@ -70,7 +70,6 @@ class ScriptRun {
   size_t replies_begin_ = 0;  // in the session's output
   resp::Protocol protocol_ = resp::Protocol::kResp2;
   bool lacks_memory_;  // ends with the first write, so that no script is refused half-way
-  bool published_ = false;
   bool needs_leader_ = false;
 };
 

@@ -32,7 +32,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   bool needs_leader(int, const Command&, resp::Arguments) override { return false; }
   void unwatch(Session&) override {}
   uint64_t session_of(storage::RecordSource) override { return 0; }
-  void fan_out(std::string_view, std::string_view, storage::Position) override {}
+  void fan_out(std::string_view, std::string_view, storage::Position, uint32_t) override {}
 
   size_t reachable_voters() const override { return 1; }
   bool lease_covers(int64_t) const override { return true; }

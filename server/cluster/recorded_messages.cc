@@ -1,0 +1,93 @@
+#include "server/cluster/recorded_messages.h"
+
+#include <algorithm>
+#include <string_view>
+#include <tuple>
+
+#include "server/cluster/cluster.h"
+#include "server/engine/node.h"
+#include "storage/disk/sized_bytes.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr size_t kTermsOfMessages = 8;
+// In election timeouts. A node that catches up must not flood its subscribers with old messages.
+constexpr int64_t kMaxMessageAge = 20;
+
+bool published_before(const peer::Published& a, const peer::Published& b) {
+  return std::tie(a.record, a.number) < std::tie(b.record, b.number);
+}
+
+}  // namespace
+
+void RecordedMessages::receive(const peer::Published& published) {
+  if (published.number == 0) return node_.pubsub().deliver(published.channel, published.message);
+  // A leader sends in order, so earlier ones will not come any more.
+  while (!awaited_.empty() && published_before(awaited_.front().published, published)) {
+    if (!settle_oldest()) break;
+  }
+  deliver_once(published, PubSub::kAnyTime);
+}
+
+void RecordedMessages::command_applied(const storage::RecordView& record) {
+  const storage::RecordHeader& header = record.header;
+  std::string_view messages = storage::output_of(record).messages;
+  // The node that made the record has given the messages to its subscribers then, with a gate.
+  if (messages.empty() || header.stamp.origin == node_.cluster().identity().node) return;
+  const TurnClock& clock = node_.clock();
+  const int64_t timeout_ms = node_.cluster().membership().election_timeout_ms;
+  const auto now_ms = static_cast<uint64_t>(clock.now_ms());
+  const auto age_ms = static_cast<int64_t>(now_ms - std::min(now_ms, header.unix_ms()));
+  if (age_ms > kMaxMessageAge * timeout_ms) return;
+
+  std::string_view channel, message;
+  uint32_t number = 0;
+  while (storage::take_sized(messages, channel) && storage::take_sized(messages, message)) {
+    peer::Published published{{}, {}, {header.term, header.lsn}, ++number};
+    if (delivered(published)) continue;
+    published.channel = channel;
+    published.message = message;
+    awaited_.push_back({std::move(published), clock.monotonic_us() - 1000 * age_ms,
+                        clock.patience_us() + 1000 * timeout_ms});
+  }
+}
+
+void RecordedMessages::end_turn() {
+  while (!awaited_.empty()) {
+    const Awaited& oldest = awaited_.front();
+    const bool may_come = !delivered(oldest.published) &&
+                          oldest.published.record.term >= node_.log().commit().term &&
+                          node_.clock().patience_us() < oldest.due_us;
+    if (may_come || !settle_oldest()) return;
+  }
+}
+
+bool RecordedMessages::settle_oldest() {
+  const Awaited& oldest = awaited_.front();
+  const storage::Position record = oldest.published.record;
+  if (record > node_.log().commit()) return false;
+  // A client that has connected since may have had the message on its earlier connection.
+  if (node_.cluster().replica().committed(record).value_or(false)) {
+    deliver_once(oldest.published, oldest.published_us);
+  }
+  awaited_.pop_front();
+  return true;
+}
+
+bool RecordedMessages::delivered(const peer::Published& published) const {
+  const auto row = newest_.find(published.record.term);
+  if (row != newest_.end()) return std::pair(published.record.lsn, published.number) <= row->second;
+  // Of a term that may be forgotten: rather never than twice.
+  return newest_.size() == kTermsOfMessages && published.record.term < newest_.begin()->first;
+}
+
+void RecordedMessages::deliver_once(const peer::Published& published, int64_t connected_by_us) {
+  if (delivered(published)) return;
+  newest_[published.record.term] = {published.record.lsn, published.number};
+  if (newest_.size() > kTermsOfMessages) newest_.erase(newest_.begin());
+  node_.pubsub().deliver(published.channel, published.message, connected_by_us);
+}
+
+}  // namespace kvorum::server

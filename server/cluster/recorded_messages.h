@@ -1,0 +1,49 @@
+// What a script or transaction publishes is sent by the leader after the commit, and is in its
+// record too. This delivers such a message from the record if the leader's copy does not come, and
+// never both. docs/replication.md, Messages of a lost leader. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "server/cluster/peer_message.h"
+#include "storage/log/record.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class RecordedMessages {
+ public:
+  explicit RecordedMessages(Node& node) : node_(node) {}
+
+  // Any message from another node, recorded or not.
+  void receive(const peer::Published& published);
+  // The record need not be committed.
+  void command_applied(const storage::RecordView& record);
+  // Delivers the messages whose leader has been replaced, or is overdue with them.
+  void end_turn();
+
+ private:
+  struct Awaited {
+    peer::Published published;
+    int64_t published_us = 0;  // monotonic
+    int64_t due_us = 0;        // TurnClock::patience_us()
+  };
+
+  bool delivered(const peer::Published& published) const;
+  void deliver_once(const peer::Published& published, int64_t connected_by_us);
+  // False: it is not known yet whether its record is committed.
+  bool settle_oldest();
+
+  Node& node_;
+  std::deque<Awaited> awaited_;  // in the order in which they were applied
+  // Lsn and number of the newest message that was delivered, for each of the last terms: the next
+  // leader's messages may come before this node has applied the records of the one before.
+  std::map<storage::Term, std::pair<storage::Lsn, uint32_t>> newest_;
+};
+
+}  // namespace kvorum::server
