@@ -153,7 +153,8 @@ class ClusterAdapter final : public ClusterInterface {
   bool may_stop(bool patient) override { return cluster_.may_stop(patient); }
 
  private:
-  std::string redirection(const Command& command, resp::Arguments arguments) const;
+  std::string redirection(const Session& session, const Command& command,
+                          resp::Arguments arguments) const;
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
   void tick_tracking();
   void report_used_keys();
@@ -198,7 +199,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kReadOnly:
       return {Kind::kRefused, "READONLY You can't write against a read only replica."};
     case Route::kRedirect:
-      return {Kind::kRefused, redirection(command, arguments)};
+      return {Kind::kRefused, redirection(session, command, arguments)};
     case Route::kUnreadable:
       return {Kind::kRefused,
               "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
@@ -212,12 +213,15 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
   return {Kind::kRefused, std::string(forwarding_.forwarder().why_not_sent())};
 }
 
-std::string ClusterAdapter::redirection(const Command& command, resp::Arguments arguments) const {
+std::string ClusterAdapter::redirection(const Session& session, const Command& command,
+                                        resp::Arguments arguments) const {
   if (!node_.options().values().emulate_redis_cluster) {
     return base::concat("REDIRECT ", cluster_.leader_address());
   }
   const HostAndPort leader = address_of(cluster_.leader_address());  // IPv6 without brackets
-  return base::concat("MOVED ", hash_slot(command, arguments), " ", leader.host, ":", leader.port);
+  const Invocation inner = without_request_id(node_, session, {command, arguments});
+  return base::concat("MOVED ", hash_slot(inner.command, inner.arguments), " ", leader.host, ":",
+                      leader.port);
 }
 
 Placement ClusterAdapter::forward(Session& session, const Command& command,

@@ -76,6 +76,7 @@ TEST_F(RedisClusterOfThree, AFollowerThatRedirectsSaysMoved) {
   set(follower(), "follower-writes", "redirect");
   const std::string moved = base::concat("-MOVED 12739 127.0.0.1:", port_of(*leader()), "\r\n");
   EXPECT_EQ(ask(client, {"SET", "123456789", "2"}), moved);
+  EXPECT_EQ(ask(client, {"ONCE", "id", "SET", "123456789", "2"}), moved);
   EXPECT_EQ(ask(client, {"LMPOP", "1", "123456789", "LEFT"}), moved);
   EXPECT_EQ(ask(client, {"XREADGROUP", "GROUP", "g", "c", "STREAMS", "123456789", ">"}), moved);
   EXPECT_EQ(ask(client, {"GET", "123456789"}), "$1\r\n1\r\n");
