@@ -6,6 +6,7 @@
 #include "base/long_work.h"
 #include "server/engine/node.h"
 #include "server/engine/tracking.h"
+#include "storage/keyspace/changed_keys.h"
 
 namespace kvorum::server {
 
@@ -61,27 +62,11 @@ void Tracking::changing(const Effect& effect, Lsn lsn, uint64_t author, int64_t 
   if (effect.database == storage::kSystemDatabase) return;
   // A client does not know that its command has met an expired key: NOLOOP does not apply.
   if (author != 0 && removes_expired(effect, node_.keyspace(), unix_ms)) author = 0;
-  switch (effect.kind) {
-    case EffectKind::kSet:
-    case EffectKind::kSplice:
-    case EffectKind::kChange:
-    case EffectKind::kSetExpiry:
-    case EffectKind::kDelete:
-    case EffectKind::kMove:
-      return key_changing(effect.key, lsn, author);
-    case EffectKind::kRename:
-      key_changing(effect.key, lsn, author);
-      return key_changing(effect.other_key, lsn, author);
-    case EffectKind::kCopy:
-      return key_changing(effect.other_key, lsn, author);
-    case EffectKind::kSwapDatabases:
-    case EffectKind::kFlush:
-      if (!prefixes_.empty()) changes_.push_back({lsn, 0, std::nullopt});
-      return flush_table();
-    case EffectKind::kMerge:
-    case EffectKind::kForgetTombstones:
-      return;
-  }
+  storage::for_each_changed_key(effect,
+                                [&](int, std::string_view key) { key_changing(key, lsn, author); });
+  if (storage::replaced_databases(effect) == 0) return;
+  if (!prefixes_.empty()) changes_.push_back({lsn, 0, std::nullopt});
+  flush_table();
 }
 
 void Tracking::key_changing(std::string_view key, Lsn lsn, uint64_t author) {

@@ -4,6 +4,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/session.h"
+#include "storage/keyspace/changed_keys.h"
 
 namespace kvorum::server {
 
@@ -83,43 +84,19 @@ void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& 
         effect.event == kStreamAdd || effect.event == kStreamTrim || effect.event == kStreamDelete;
     if (!of_entries && keyspace.find(effect.database, effect.key) != nullptr) return;
   }
-  switch (effect.kind) {
-    case EffectKind::kSet:
-    case EffectKind::kSplice:
-    case EffectKind::kChange:
-    case EffectKind::kSetExpiry:
-    case EffectKind::kDelete:
-      touch_key(effect.database, effect.key);
-      return;
-    case EffectKind::kRename:
-      touch_key(effect.database, effect.key);
-      touch_key(effect.database, effect.other_key);
-      return;
-    case EffectKind::kMove:
-      touch_key(effect.database, effect.key);
-      touch_key(effect.other_database, effect.key);
-      return;
-    case EffectKind::kCopy:
-      touch_key(effect.other_database, effect.other_key);
-      return;
-    case EffectKind::kSwapDatabases:
-      // A swap changes a watched key if it exists on either side.
-      touch_where([&](const WatchedKey& key) {
-        return (key.first == effect.database || key.first == effect.other_database) &&
-               (keyspace.find(effect.database, key.second) != nullptr ||
-                keyspace.find(effect.other_database, key.second) != nullptr);
-      });
-      return;
-    case EffectKind::kFlush:
-      touch_where([&](const WatchedKey& key) {
-        return (effect.database == storage::kAllDatabases || key.first == effect.database) &&
-               keyspace.find(key.first, key.second) != nullptr;
-      });
-      return;
-    case EffectKind::kMerge:
-    case EffectKind::kForgetTombstones:
-      return;
-  }
+  storage::for_each_changed_key(
+      effect, [&](int database, std::string_view key) { touch_key(database, key); });
+  const uint32_t replaced = storage::replaced_databases(effect);
+  if (replaced == 0) return;
+  // A flush changes a watched key if it exists, a swap if it exists on either side.
+  touch_where([&](const WatchedKey& key) {
+    const auto exists_in = [&](int database) {
+      return keyspace.find(database, key.second) != nullptr;
+    };
+    if (!(replaced >> key.first & 1)) return false;
+    if (effect.kind == EffectKind::kFlush) return exists_in(key.first);
+    return exists_in(effect.database) || exists_in(effect.other_database);
+  });
 }
 
 }  // namespace kvorum::server

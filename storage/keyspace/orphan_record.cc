@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "storage/keyspace/changed_keys.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
@@ -39,40 +40,9 @@ class Changed {
   using Key = std::pair<uint8_t, std::string>;
 
   void add(const Effect& effect) {
-    switch (effect.kind) {
-      case EffectKind::kSet:
-      case EffectKind::kSplice:
-      case EffectKind::kChange:
-      case EffectKind::kSetExpiry:
-      case EffectKind::kDelete:
-        keys_.emplace(effect.database, effect.key);
-        return;
-      case EffectKind::kRename:
-        keys_.emplace(effect.database, effect.key);
-        keys_.emplace(effect.database, effect.other_key);
-        return;
-      case EffectKind::kMove:
-        keys_.emplace(effect.database, effect.key);
-        keys_.emplace(effect.other_database, effect.key);
-        return;
-      case EffectKind::kCopy:
-        keys_.emplace(effect.other_database, effect.other_key);
-        return;
-      case EffectKind::kSwapDatabases:
-        databases_.set(effect.database);
-        databases_.set(effect.other_database);
-        return;
-      case EffectKind::kFlush:
-        if (effect.database == kAllDatabases) {
-          databases_.set();
-        } else {
-          databases_.set(effect.database);
-        }
-        return;
-      case EffectKind::kMerge:
-      case EffectKind::kForgetTombstones:
-        return;
-    }
+    for_each_changed_key(
+        effect, [&](uint8_t database, std::string_view key) { keys_.emplace(database, key); });
+    databases_ |= replaced_databases(effect);
   }
 
   absl::flat_hash_set<Key> keys_;
