@@ -1,6 +1,7 @@
 // Commands on whole databases.
 #include "server/commands/generic/handlers.h"
 #include "server/engine/arguments.h"
+#include "server/engine/flush_mode.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -10,17 +11,9 @@ using storage::EffectKind;
 
 namespace {
 
-// ASYNC and SYNC are the same here: a flush drops whole tables, whose memory is freed in slices
-// later.
+// Drops whole tables. Their memory is freed later, in slices, even with SYNC.
 void flush(CommandContext& context, uint8_t database) {
-  const resp::Arguments arguments = context.arguments;
-  const bool known =
-      arguments.size() == 1 ||
-      (arguments.size() == 2 && (is_word(arguments[1], "ASYNC") || is_word(arguments[1], "SYNC")));
-  if (!known) {
-    context.reply.error(kSyntaxError);
-    return;
-  }
+  if (!has_valid_flush_mode(context.arguments, 1)) return context.reply.error(kSyntaxError);
   context.keys.change(Effect{.kind = EffectKind::kFlush, .database = database});
   context.reply.ok();
 }

@@ -9,6 +9,7 @@
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/scripts.h"
 #include "server/engine/arguments.h"
+#include "server/engine/flush_mode.h"
 #include "server/engine/glob.h"
 #include "server/engine/key_access.h"
 #include "storage/rdb/dump_payload.h"
@@ -83,9 +84,8 @@ void function_dump_command(CommandContext& context) {
 
 // FUNCTION FLUSH [ASYNC | SYNC]
 void function_flush_command(CommandContext& context) {
-  const resp::Arguments options = context.arguments.subspan(2);
-  if (options.size() > 1) return reply_subcommand_syntax(context);
-  if (!options.empty() && !is_word(options[0], "ASYNC") && !is_word(options[0], "SYNC")) {
+  if (context.arguments.size() > 3) return reply_subcommand_syntax(context);
+  if (!has_valid_flush_mode(context.arguments, 2)) {
     return context.reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   }
   libraries_of(context).flush();

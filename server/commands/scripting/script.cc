@@ -5,6 +5,7 @@
 #include "server/commands/scripting/scripts.h"
 #include "server/commands/scripting/stored_scripts.h"
 #include "server/engine/arguments.h"
+#include "server/engine/flush_mode.h"
 
 namespace kvorum::server {
 
@@ -48,9 +49,7 @@ void script_exists_command(CommandContext& context) {
 
 // SCRIPT FLUSH [ASYNC | SYNC]
 void script_flush_command(CommandContext& context) {
-  const resp::Arguments options = context.arguments.subspan(2);
-  if (options.size() > 1 ||
-      (!options.empty() && !is_word(options[0], "ASYNC") && !is_word(options[0], "SYNC"))) {
+  if (!has_valid_flush_mode(context.arguments, 2)) {
     return context.reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
   }
   Scripts::of(context.node).cache().flush();
