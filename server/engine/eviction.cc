@@ -19,7 +19,7 @@ namespace {
 
 constexpr size_t kEvictedPerRecord = 32;
 constexpr int64_t kEvictionSliceUs = 500;
-// A batch goes below the limit by this part of it, so that not every write needs one.
+// A batch frees 1/1024 of the limit more than necessary, so that not every write needs one.
 constexpr size_t kHeadroomPart = 1024;
 // The excess over a lowered limit is evicted only while less than this is uncommitted: the writes
 // of clients queue behind these records, and a commit frees all their entries at once.
@@ -94,33 +94,36 @@ bool Eviction::tick() {
   return unfinished_;
 }
 
-// Also brings `fitted_at_` and the ceiling up to date.
-bool Eviction::should_evict() {
-  const RecordLog& log = node_.log();
-  fitted_at_ = {};
-  if (order_ == Order::kNone || options_.maxmemory == 0 || !log.leading()) {
-    ceiling_bytes_ = SIZE_MAX;
-    return false;
-  }
+size_t Eviction::measure() {
   const size_t used = used_bytes();
   ceiling_bytes_ = std::max<size_t>(options_.maxmemory, std::min(ceiling_bytes_, used));
-  if (used <= options_.maxmemory) {
-    fitted_at_ = log.last();
-    return false;
-  }
+  fitted_at_ = used <= options_.maxmemory ? node_.log().last() : storage::Position();
+  return used;
+}
+
+bool Eviction::should_evict(size_t used) const {
+  if (used <= options_.maxmemory) return false;
   const uint64_t backlog = std::min(kEvictionBacklogBytes, options_.max_uncommitted_bytes / 2);
-  if (used <= ceiling_bytes_ && log.uncommitted_bytes() > backlog) return false;
+  if (used <= ceiling_bytes_ && node_.log().uncommitted_bytes() > backlog) return false;
   return node_.may_remove_keys() && has_candidates();
 }
 
 void Eviction::evict_slice(size_t enough_bytes) {
-  unfinished_ = should_evict();
+  if (order_ == Order::kNone || options_.maxmemory == 0 || !node_.log().leading()) {
+    ceiling_bytes_ = SIZE_MAX;
+    fitted_at_ = {};
+    unfinished_ = false;
+    return;
+  }
+  size_t used = measure();
+  unfinished_ = should_evict(used);
   if (!unfinished_) return;
   const int64_t end_us = node_.host().stopwatch_us() + kEvictionSliceUs;
   do {
     evict_batch();
-    unfinished_ = should_evict();
-  } while (unfinished_ && used_bytes() > enough_bytes && node_.host().stopwatch_us() < end_us);
+    used = measure();
+    unfinished_ = should_evict(used);
+  } while (unfinished_ && used > enough_bytes && node_.host().stopwatch_us() < end_us);
 }
 
 void Eviction::evict_batch() {

@@ -33,8 +33,8 @@ class Eviction {
 
   // Both evict for a short time at most, if this node leads and may make records now.
   // REQUIRES: no command is running.
-  // Call it before a command. False: what earlier commands have added is not made up for yet, and
-  // a write should wait for the next tick.
+  // Call it before a command. False: less has been evicted than earlier commands have added, and a
+  // write should wait for the next tick.
   [[nodiscard]] bool make_room();
   // True: there is more to evict at once.
   bool tick();
@@ -44,12 +44,14 @@ class Eviction {
   enum class Order : uint8_t { kNone, kLeastRecent, kLeastFrequent, kRandom, kSoonestExpiry };
 
   bool has_candidates() const;
-  bool should_evict();
+  // Returns used_bytes(), and updates `ceiling_bytes_` and `fitted_at_`.
+  size_t measure();
+  bool should_evict(size_t used) const;
   void evict_slice(size_t enough_bytes);
   void evict_batch();
   // The best one first. Empty only if there is no candidate.
   std::vector<storage::SampledKey> choose_victims();
-  // The higher, the sooner it goes.
+  // Keys with higher scores are evicted first.
   uint64_t score(const storage::Entry& entry);
   void count_exceeded_time();
 
