@@ -13,8 +13,8 @@ using storage::Entry;
 namespace {
 
 constexpr int64_t kUsageReportIntervalUs = 20'000;
-// A use that changes nothing in the entry is no news. One in so many is reported all the same, so
-// that busy keys are the first to be known where reports were full or lost.
+// Uses that leave the access bits unchanged are reported only once in this many times. That is
+// enough for other nodes to learn of hot keys after a report was full or lost.
 constexpr uint64_t kRepeatedUsesPerReport = 32;
 
 }  // namespace
@@ -56,8 +56,8 @@ void KeyUsage::note_reported(const storage::Keyspace& keyspace, std::span<const 
   for (const UsedKey& used : keys) {
     keyspace.table(used.database)->visit_at(used.prefix, [&](const Entry& entry) {
       if (!clock.counts_frequency()) return entry.touch(clock.seconds());
-      // A node that has missed reports catches up, but for one step: periods end at different times
-      // on different nodes, and they would otherwise undo each other's decay.
+      // A node that has missed reports catches up to one below the reported frequency. Nodes lower
+      // frequencies at different times, and would otherwise undo each other's decay.
       const int frequency =
           std::max(clock.frequency(entry) + (used.raised ? 1 : 0), used.frequency - 1);
       clock.set_frequency(entry, static_cast<uint8_t>(std::min(frequency, UINT8_MAX)));

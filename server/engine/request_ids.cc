@@ -34,12 +34,12 @@ std::string key_of_request(std::string_view id) {
 // Clients remove the cause of these errors, and then send the same request again.
 bool invites_retry(std::string_view reply) {
   if (!reply.starts_with('-')) return false;
-  // A transaction that was rolled back names the cause behind the first colon.
+  // A transaction that was rolled back names the cause after the first colon.
   reply.remove_prefix(reply.starts_with("-EXECABORT ") ? reply.find(": ") + 2 : 1);
   return reply.starts_with("NOSCRIPT ") || reply.starts_with("OOM ");
 }
 
-// That of the entry's record, or the commit if that is later.
+// The position of the record that wrote the entry, or the commit position if that is later.
 storage::Position position_with(Node& node, const storage::Entry& entry) {
   const RecordLog& log = node.log();
   if (entry.stamp().hlc <= log.commit_hlc()) return log.commit();

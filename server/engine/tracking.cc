@@ -16,8 +16,8 @@ namespace {
 bool is_script(const Command& command) { return (command.flags & command_flag::kScript) != 0; }
 
 bool caches_next_reply(const TrackingSettings& settings) {
-  if (settings.opt_in) return settings.caching_said;
-  return !(settings.opt_out && settings.caching_said);
+  if (settings.opt_in) return settings.caching_override;
+  return !(settings.opt_out && settings.caching_override);
 }
 
 // Only the leader knows whether a script reads, so all its keys count.
@@ -50,7 +50,7 @@ void Tracking::enable(Session& session, TrackingSettings settings) {
   client.session = &session;
   for (const std::string& prefix : settings.prefixes) prefixes_[prefix].insert(session.id);
   settings.prefixes.merge(client.settings.prefixes);
-  settings.caching_said = client.settings.caching_said;
+  settings.caching_override = client.settings.caching_override;
   client.settings = std::move(settings);
 }
 
@@ -87,8 +87,8 @@ const TrackingSettings* Tracking::settings_of(const Session& session) const {
   return row == clients_.end() ? nullptr : &row->second.settings;
 }
 
-void Tracking::caching_said(const Session& session) {
-  clients_.at(session.id).settings.caching_said = true;
+void Tracking::override_caching(const Session& session) {
+  clients_.at(session.id).settings.caching_override = true;
 }
 
 // --- Commands.
@@ -113,7 +113,7 @@ void Tracking::command_ran(const CommandContext& context) {
 
 void Tracking::command_refused(const Session& session) {
   Client* client = find(session.id);
-  if (client != nullptr && !session.in_transaction) client->settings.caching_said = false;
+  if (client != nullptr && !session.in_transaction) client->settings.caching_override = false;
 }
 
 std::unique_ptr<ForwardedRead> Tracking::command_forwarded(const Session& session,
@@ -150,7 +150,7 @@ void Tracking::reply_relayed(const Session& session, const ForwardedRead& read) 
     Awaited& awaited = row->second;
     const uint64_t last_message = awaited.last_message;
     if (std::max(last_message, client->last_flush) > read.messages_before) send(*client, {&key, 1});
-    awaited.last_message = last_message;  // the repetition is no news for later readers
+    awaited.last_message = last_message;  // a repeated message must not be repeated again
     if (--awaited.readers == 0) client->awaited.erase(row);
   }
 }
@@ -160,7 +160,7 @@ void Tracking::command_ended(Client& client, const Command& command) {
   client.has_read = false;
   // CLIENT CACHING holds for a whole transaction, and other CLIENT commands do not use it up.
   const bool queues = session.in_transaction && !(command.flags & command_flag::kExec);
-  if (!queues && !command.name.starts_with("client|")) client.settings.caching_said = false;
+  if (!queues && !command.name.starts_with("client|")) client.settings.caching_override = false;
   const ClusterStatus& cluster = node_.cluster_status();
   const size_t quorum = session.write_quorum.value_or(cluster.write_quorum).needed(cluster.voters);
   client.answered_early |= cluster.started && quorum <= cluster.voters / 2;

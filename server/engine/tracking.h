@@ -29,7 +29,7 @@ struct TrackingSettings {
   bool broadcast = false, opt_in = false, opt_out = false, no_loop = false;
   uint64_t redirect = 0;  // the session that gets the messages; 0: the client's own
   bool redirect_broken = false;
-  bool caching_said = false;                    // CLIENT CACHING, for the next command
+  bool caching_override = false;                // CLIENT CACHING, for the next command
   std::set<std::string, std::less<>> prefixes;  // of a broadcast
 };
 
@@ -54,7 +54,7 @@ class Tracking {
   // Null if it does not track.
   const TrackingSettings* settings_of(const Session& session) const;
   // CLIENT CACHING. REQUIRES: the session tracks.
-  void caching_said(const Session& session);
+  void override_caching(const Session& session);
 
   bool anyone() const { return !clients_.empty(); }
   size_t clients() const { return clients_.size(); }
@@ -86,7 +86,7 @@ class Tracking {
   // A key that forwarded commands read.
   struct Awaited {
     size_t readers = 0;
-    uint64_t last_message = 0;  // about it
+    uint64_t last_message = 0;  // number of the last invalidation of this key
   };
   struct Client {
     Session* session = nullptr;
@@ -94,7 +94,7 @@ class Tracking {
     bool has_read = false;        // in the running command
     bool answered_early = false;  // it has used a write quorum below a majority
     std::map<std::string, Awaited, std::less<>> awaited;
-    uint64_t last_flush = 0;  // the last message about all keys
+    uint64_t last_flush = 0;  // number of the last invalidation of all keys
   };
   // Waits to be broadcast.
   struct Change {
@@ -126,8 +126,8 @@ class Tracking {
   TrackedKeys table_;
   std::map<std::string, std::set<uint64_t>> prefixes_;  // and their clients
   std::deque<Change> changes_;
-  uint64_t messages_ = 0;   // numbers them
-  int64_t flushed_us_ = 0;  // no client has cached anything from before
+  uint64_t messages_ = 0;   // invalidations sent so far; gives each its number
+  int64_t flushed_us_ = 0;  // all caches were empty at this time
   storage::Term term_{0};   // of the commit, at the last tick
 };
 

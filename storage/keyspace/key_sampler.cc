@@ -12,8 +12,8 @@ namespace {
 
 // If fewer than one key in so many has an expiry, a walk through the table finds them too slowly.
 constexpr size_t kSparseExpiries = 8;
-// A stock has at least one in so many of the keys with an expiry. That bounds the steps through the
-// index for each key that is drawn.
+// A stock holds at least every 64th key with an expiry. So drawing a key costs at most that many
+// steps through the index, on average.
 constexpr size_t kMaxStockStride = 64;
 
 size_t population_of(const Keyspace& keyspace, int database, bool expiring) {

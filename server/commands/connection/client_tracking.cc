@@ -112,9 +112,9 @@ std::vector<std::string_view> tracking_flags(const TrackingSettings* settings) {
       {true, "on"},
       {settings->broadcast, "bcast"},
       {settings->opt_in, "optin"},
-      {settings->opt_in && settings->caching_said, "caching-yes"},
+      {settings->opt_in && settings->caching_override, "caching-yes"},
       {settings->opt_out, "optout"},
-      {settings->opt_out && settings->caching_said, "caching-no"},
+      {settings->opt_out && settings->caching_override, "caching-no"},
       {settings->no_loop, "noloop"},
       {settings->redirect_broken, "broken_redirect"}};
   std::vector<std::string_view> flags;
@@ -143,7 +143,7 @@ void client_caching_command(CommandContext& context) {
     context.reply.error(
         "ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.");
   } else {
-    context.node.tracking().caching_said(context.session);
+    context.node.tracking().override_caching(context.session);
     context.reply.ok();
   }
 }
