@@ -260,18 +260,22 @@ void Server::tick() {
   if (options().maxmemory_clients != 0 &&
       now_us - last_memory_check_us_ >= kClientMemoryIntervalUs) {
     last_memory_check_us_ = now_us;
-    for (const auto& [id, session] : node_->sessions()) {
-      auto* connection = reinterpret_cast<Connection*>(session->host_tag);
-      connection->release_memory();  // nobody is closed for an empty buffer
-      connection->update_figures();
-    }
-    evict_clients(*node_);
+    limit_client_memory();
   }
   if (now_us - last_idle_check_us_ >= kIdleCheckIntervalUs) {
     last_idle_check_us_ = now_us;
     look_at_idle_clients(now_us);
     node_->log().release_idle_buffers();
   }
+}
+
+void Server::limit_client_memory() {
+  for (const auto& [id, session] : node_->sessions()) {
+    auto* connection = reinterpret_cast<Connection*>(session->host_tag);
+    connection->release_memory();  // so that no client is closed for an empty buffer
+    connection->update_figures();
+  }
+  evict_clients(*node_);
 }
 
 void Server::look_at_idle_clients(int64_t now_us) {

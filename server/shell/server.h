@@ -113,6 +113,7 @@ class Server : public Host, private PeerEvents {
   void serve_ready();
   void serve_deferred();
   void tick();
+  void limit_client_memory();
   void look_at_idle_clients(int64_t now_us);
   void drain_output();
   void handle_signal(int number);

@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "tests/integration/cluster_fixture.h"
 #include "tests/integration/server_process.h"
@@ -35,6 +37,25 @@ TEST(ConfigSetTest, AnUnfinishedCommandCountsTowardsMaxmemoryClients) {
   EXPECT_TRUE(eventually([&] {
     return info_field(server.ask({"INFO", "stats"}), "evicted_clients") == "1";
   }));
+}
+
+TEST(ConfigSetTest, EmptyBuffersDoNotCountTowardsMaxmemoryClients) {
+  ServerProcess server;
+  ASSERT_TRUE(server.start()) << server.error();
+  const std::string text(20'000, 'x');
+  std::vector<std::unique_ptr<Client>> idle(20);  // their buffers together exceed the limit
+  for (auto& client : idle) {
+    client = server.connect();
+    ASSERT_EQ(client->ask({"SET", "k", text}), "OK");
+  }
+  // When this one is closed, the server has checked the limit.
+  RawConnection large(server.port());
+  ASSERT_TRUE(large.send("*2\r\n$4\r\nECHO\r\n$900000\r\n" + std::string(300'000, 'x')));
+  ASSERT_EQ(server.ask({"CONFIG", "SET", "maxmemory-clients", "200k"}), "OK");
+  ASSERT_TRUE(eventually([&] {
+    return info_field(server.ask({"INFO", "stats"}), "evicted_clients") != "0";
+  }));
+  for (const auto& client : idle) ASSERT_EQ(client->ask({"PING"}), "PONG");
 }
 
 }  // namespace
