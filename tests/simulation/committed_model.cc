@@ -37,6 +37,7 @@ std::string CommittedModel::apply(std::string_view payload, storage::Stamp stamp
     }
     storage::apply_to_model(effect, stamp, contents_);
     records_.back().merge |= effect.kind == EffectKind::kMerge;
+    records_.back().eviction |= effect.evicted;
     records_.back().system |= effect.database == storage::kSystemDatabase;
     if (effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones) continue;
     if (effect.database != 0) continue;  // other_databases.h

@@ -49,12 +49,13 @@ class CommittedModel {
   int64_t stamp_ms(uint64_t lsn) const { return records_[lsn - 1].stamp_ms; }
   // Whether the record brings back what a deposed leader had to drop.
   bool is_merge(uint64_t lsn) const { return records_[lsn - 1].merge; }
+  bool is_eviction(uint64_t lsn) const { return records_[lsn - 1].eviction; }
   bool changes_system_database(uint64_t lsn) const { return records_[lsn - 1].system; }
 
  private:
   struct RecordFacts {
     int64_t stamp_ms = 0;
-    bool merge = false, system = false;
+    bool merge = false, eviction = false, system = false;
   };
   struct Version {
     uint64_t lsn = 0;

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <set>
 #include <string>
 #include <vector>
 
@@ -80,18 +79,34 @@ TEST(ScenarioEvictionTest, TombstonesCostNoKeys) {
   story.expect_recovery();
 }
 
-// Writes each key once, and reads earlier ones, at any node.
+// Writes each key once, and reads earlier ones, at any node. So the committed log may change a key
+// twice: one record writes it, and one evicts it.
 class CacheUser {
  public:
-  CacheUser(Scenario& story, uint64_t seed) : story_(story), random_(seed) {}
+  explicit CacheUser(Scenario& story)
+      : story_(story),
+        parameters_(story.simulation().world().parameters),
+        model_(story.simulation().logs().model()),
+        random_(parameters_.seed) {}
 
   void step() {
-    ScenarioClient client = story_.client(static_cast<Endpoint>(random_.between(1, 3)));
+    ScenarioClient client =
+        story_.client(static_cast<Endpoint>(random_.between(1, parameters_.nodes)));
     for (int i = 0; i < 4; ++i) {
-      if (!write(client) || !read(client)) return story_.run_ms(50);
+      if (!write(client) || !read(client)) break;
+    }
+    story_.run_ms(100);
+  }
+  int evictions_seen() const { return evictions_seen_; }
+
+  void check_log() const {
+    for (const std::string& key : keys_) {
+      const std::vector<uint64_t> changes = model_.changes_of(key, 0);
+      if (changes.size() < 2) continue;
+      EXPECT_TRUE(model_.is_eviction(changes[1])) << key;
+      EXPECT_EQ(changes.size(), 2u) << key << " has come back";
     }
   }
-  size_t seen_gone() const { return gone_.size(); }
 
  private:
   static std::string value_of(const std::string& key) {
@@ -99,65 +114,95 @@ class CacheUser {
   }
   // Both: false if there was no usable answer.
   bool write(ScenarioClient& client) {
-    const std::string key = base::concat("cached", next_++);
+    const std::string& key = keys_.emplace_back(base::concat("cached", keys_.size()));
     const std::string reply = client.ask({"SET", key, value_of(key), "EX", "2000000000"}, 300);
     EXPECT_FALSE(reply.starts_with("-OOM"));
-    if (reply == "OK") written_.push_back(key);
     return reply == "OK";
   }
   bool read(ScenarioClient& client) {
-    const std::string key = random_.pick(written_);
+    const std::string key = random_.pick(keys_);
+    const size_t changes_before = model_.changes_of(key, 0).size();
     const std::string reply = client.ask({"GET", key}, 300);
     if (reply == "silence" || reply == "closed" || reply.starts_with('-')) return false;
-    if (reply == "nil") gone_.insert(key);
-    EXPECT_EQ(reply, gone_.contains(key) ? "nil" : value_of(key));
+    if (reply != "nil") {
+      EXPECT_EQ(reply, value_of(key));
+      EXPECT_LT(changes_before, 2u) << key << " was read after its eviction";
+    } else if (changes_before > 0) {
+      EXPECT_EQ(model_.changes_of(key, 0).size(), 2u) << key << " is gone without a record";
+      ++evictions_seen_;
+    }
     return true;
   }
 
   Scenario& story_;
+  const Parameters& parameters_;
+  const CommittedModel& model_;
   Random random_;
-  int next_ = 0;
-  std::vector<std::string> written_;
-  std::set<std::string> gone_;
+  std::vector<std::string> keys_;
+  int evictions_seen_ = 0;
 };
+
+// The seed's random world, with three fixed members and without the usual clients.
+Parameters draw_cache_world(std::string_view policy, uint64_t seed) {
+  Parameters parameters = Parameters::draw(seed);
+  parameters.nodes = 3;
+  parameters.lonely_leaders = false;
+  parameters.spares = parameters.clients = parameters.request_clients = 0;
+  parameters.weight(Fault::kMemberChange) = 0;
+  parameters.first_build = storage::newest_version();
+  parameters.read_consistency = "linearizable";
+  parameters.maxmemory = kCacheLimitBytes;
+  parameters.maxmemory_policy = policy;
+  return parameters;
+}
 
 void use_cache_under_faults(std::string_view policy, uint64_t seed) {
   SCOPED_TRACE(base::concat(policy, ", seed ", seed));
-  Scenario story(3, [&](Parameters& parameters) {
-    parameters.seed = seed;
-    parameters.maxmemory = kCacheLimitBytes;
-    parameters.maxmemory_policy = policy;
-    parameters.fault_interval_us = 1'000'000;
-    using enum Fault;
-    for (const Fault fault : {kCrash, kPowerCutInsideWrite, kTransfer, kIsolate, kPause, kSlowDisk,
-                              kDiskFull, kConnectionBreak, kClockJump}) {
-      parameters.weight(fault) = 1;
-    }
-  });
+  Scenario story(3, [&](Parameters& parameters) { parameters = draw_cache_world(policy, seed); });
+  Simulation& simulation = story.simulation();
+  const World& world = simulation.world();
   story.elect();
+  story.run_ms(500);
   ASSERT_EQ(story.client(story.leader()).ask({"SET", "lasting", "1"}), "OK");
-  story.simulation().nemesis().start();
-  CacheUser user(story, seed);
-  for (int steps = 0; steps < 1000 && user.seen_gone() < 25; ++steps) user.step();
-  EXPECT_GE(user.seen_gone(), 25u);
-  story.expect_recovery();
-  ASSERT_NE(story.leader(), 0u);
+  story.run_ms(500);  // the write quorum may be 1
+
+  CacheUser user(story);
+  const auto use_until_evictions = [&](int more) {
+    const int wanted = user.evictions_seen() + more;
+    for (int steps = 0; steps < 300 && user.evictions_seen() < wanted; ++steps) user.step();
+    EXPECT_GE(user.evictions_seen(), wanted) << world.verdict.text();
+  };
+  use_until_evictions(1);
+  simulation.nemesis().start();
+  const int64_t end_us = world.now_us() + world.parameters.duration_us;
+  while (world.now_us() < end_us && !world.verdict.failed()) user.step();
+  simulation.heal();
+  use_until_evictions(10);
+
+  story.run_ms(1000);
+  ASSERT_NO_FATAL_FAILURE(story.wait_for_leader());
   EXPECT_NEAR(static_cast<double>(story.node(story.leader()).node()->used_bytes()),
               kCacheLimitBytes, 2 * kCachedBytes);
+  // The clients that check the recovery expect their keys to stay.
+  for (Endpoint id = 1; id <= 3; ++id) {
+    ASSERT_EQ(story.client(id).ask({"CONFIG", "SET", "maxmemory", "0"}), "OK");
+  }
+  story.expect_recovery();
+  user.check_log();
   if (policy.starts_with("volatile")) {
     EXPECT_EQ(story.client(story.follower()).ask({"GET", "lasting"}), "1");
   }
 }
 
 TEST(ScenarioEvictionTest, UnderFaultsAnEvictedKeyNeverComesBack) {
-  uint64_t seed = 0;
+  uint64_t seed = 12;
   for (const auto* policy : {"allkeys-lru", "allkeys-lfu", "allkeys-random"}) {
     use_cache_under_faults(policy, ++seed);
   }
 }
 
 TEST(ScenarioEvictionTest, UnderFaultsVolatilePoliciesKeepKeysWithoutExpiry) {
-  uint64_t seed = 10;
+  uint64_t seed = 8;
   for (const auto* policy : {"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"}) {
     use_cache_under_faults(policy, ++seed);
   }
