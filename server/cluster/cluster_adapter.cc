@@ -19,6 +19,7 @@
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command_traits.h"
 #include "server/engine/eviction.h"
+#include "server/engine/flush_mode.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/script_interface.h"
@@ -156,6 +157,7 @@ class ClusterAdapter final : public ClusterInterface {
   std::string redirection(const Session& session, const Command& command,
                           resp::Arguments arguments) const;
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
+  void note_script_flushes(const Session& session, const Invocation& invocation);
   void tick_tracking();
   void report_used_keys();
 
@@ -224,6 +226,18 @@ std::string ClusterAdapter::redirection(const Session& session, const Command& c
                       leader.port);
 }
 
+// The script cache must count the same flushes as the leader will.
+void ClusterAdapter::note_script_flushes(const Session& session, const Invocation& invocation) {
+  const auto note = [&](const Command& command, const auto& arguments) {
+    if ((command.flags & command_flag::kFlushesScripts) && has_valid_flush_mode(arguments, 2)) {
+      node_.scripts().flush_forwarded();
+    }
+  };
+  const Invocation inner = without_request_id(node_, session, invocation);
+  note(inner.command, inner.arguments);
+  for (const QueuedCommand& queued : session.queued) note(*queued.command, queued.arguments);
+}
+
 Placement ClusterAdapter::forward(Session& session, const Command& command,
                                   resp::Arguments arguments) {
   CHECK(session.remote == nullptr) << "never forwarded twice";
@@ -237,7 +251,9 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
                          "' is not allowed in a transaction that goes to the leader")};
   }
   const Command& inner = without_request_id(node_, session, {command, arguments}).command;
-  if (has_flag(session, inner, command_flag::kFlushesScripts)) node_.scripts().flush_forwarded();
+  if (has_flag(session, inner, command_flag::kFlushesScripts)) {
+    note_script_flushes(session, {command, arguments});
+  }
   // A function that only reads here may have been replaced at the leader by one that writes.
   const bool acts =
       has_flag(session, command, command_flag::kPubSub | command_flag::kScriptByName) ||

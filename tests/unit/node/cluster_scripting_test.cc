@@ -139,6 +139,23 @@ TEST_F(ClusterScriptingTest, FlushEmptiesEveryCacheButSparesWhatComesAfterIt) {
   EXPECT_EQ(ask(connect(*third_), {"SCRIPT", "EXISTS", sha1_hex(kLooks)}), "*1\r\n:0\r\n");
 }
 
+TEST_F(ClusterScriptingTest, InvalidFlushNeitherEmptiesTheCacheNorHidesTheNextFlush) {
+  const Words exists = {"SCRIPT", "EXISTS", sha1_hex(kLooks)};
+  ask(*client_, {"EVAL_RO", kLooks, "0"});
+  EXPECT_THAT(ask(*client_, {"SCRIPT", "FLUSH", "now"}), StartsWith("-ERR"));
+  EXPECT_EQ(ask(*client_, exists), "*1\r\n:1\r\n");
+  ask(*client_, {"EVAL_RO", kLooks, "0"});
+  ask(connect(*old_), {"SCRIPT", "FLUSH"});
+  run_ms(100);
+  EXPECT_EQ(ask(*client_, exists), "*1\r\n:0\r\n");
+}
+
+TEST_F(ClusterScriptingTest, TwoFlushesInATransactionSpareWhatComesAfterIt) {
+  pipeline({{"MULTI"}, {"SCRIPT", "FLUSH"}, {"SCRIPT", "FLUSH"}, {"EXEC"}, {"EVAL", kCounts, "0"}});
+  fail_over_to_third();
+  EXPECT_EQ(ask(*client_, {"EVALSHA", sha1_hex(kCounts), "0"}), ":2\r\n");
+}
+
 TEST_F(ClusterScriptingTest, DeposedLeaderForgetsAFunctionThatWasNotCommitted) {
   ask(*client_, load("return 1"));
   held = {{old_->id, asked_->id}, {old_->id, third_->id}};
