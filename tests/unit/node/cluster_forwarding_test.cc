@@ -240,7 +240,8 @@ TEST_F(ForwardingTest, OnlyClientsThatUnderstandItAreRedirected) {
             base::concat("-REDIRECT 127.0.0.1:", 7000 + leader()->id.value(), "\r\n"));
 }
 
-TEST_F(ForwardingTest, ALostLeaderLeavesTheOutcomeOfAWriteUnknown) {
+TEST_F(ForwardingTest, BeforeVersion7ALostLeaderLeavesTheOutcomeOfAWriteUnknown) {
+  builds[3] = 6;
   start_three();
   Member& asked = follower();
   Member* old = leader();

@@ -147,6 +147,8 @@ std::vector<Golden> other_messages() {
                   .transaction = true};
   Forward rolled_back = forward;
   rolled_back.rolls_back = true;
+  Forward recorded = forward;
+  recorded.oldest_unanswered = 2;
   Members members{Lsn{41}, {}};
   members.membership.members.push_back({.id = NodeId{3}, .address = "a:1", .instance = kInstance});
   return {
@@ -166,12 +168,14 @@ std::vector<Golden> other_messages() {
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},
       {forward, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k"},
       {rolled_back, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k 0 1"},
+      {recorded, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k 0 0 2"},
       {Relay{8, 2, {Term{7}, Lsn{43}}, false, "+OK"}, "REPLCONF RELAY 8 2 7 43 0 +OK"},
       {Gone{8}, "REPLCONF GONE 8"},
       {Recall{8, 2}, "REPLCONF RECALL 8 2"},
       {ReadIndex{Term{7}, 12}, "REPLCONF READ-INDEX 7 12"},
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false}, "REPLCONF READ-INDEX-ACK 7 12 43 0"},
       {Published{"news", "flash"}, "REPLCONF PUBLISHED news flash"},
+      {Published{"news", "flash", {Term{7}, Lsn{43}}, 2}, "REPLCONF PUBLISHED news flash 7 43 2"},
       {Used{{{0x64636261, 15, 'f', true}}}, "REPLCONF USED abcd\017f\001"},
       {DigestReport{Lsn{41}, 0xfeed}, "REPLCONF DIGEST 41 000000000000feed"},
       {Differs{Lsn{41}, UINT64_MAX}, "REPLCONF DIFFERS 41 ffffffffffffffff"},
@@ -368,18 +372,24 @@ TEST(PeerMessageTest, ACountThatDoesNotFitTheFieldsIsAnError) {
   EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "0", "2", "0", "1", "0"}), "no error");
 }
 
+// Without so many of its last fields the message has an earlier form.
+bool may_lack(const Message& message, size_t fields) {
+  // The secret of version 1 is not in the answer.
+  if (const auto* hello = std::get_if<Hello>(&message)) return hello->version == 1 && fields == 1;
+  if (const auto* forward = std::get_if<Forward>(&message)) {
+    if (forward->oldest_unanswered != 0) return fields == 1 || fields == 3;
+    return forward->rolls_back && fields == 2;
+  }
+  const auto* published = std::get_if<Published>(&message);
+  return published != nullptr && published->number != 0 && fields == 3;
+}
+
 TEST(PeerMessageTest, FewerOrMoreFieldsThanThereAreIsAnError) {
   for (const Golden& one : golden()) {
     const Parsed parsed(array(one.words));
     std::vector<std::string_view> words(parsed.arguments().begin(), parsed.arguments().end());
-    // The secret of version 1 is not in the answer.
-    const auto* hello = std::get_if<Hello>(&one.message);
-    size_t optional = hello != nullptr && hello->version == 1 ? words.size() - 1 : 0;
-    // Without its last two fields it is the same message without rollback.
-    const auto* forward = std::get_if<Forward>(&one.message);
-    if (forward != nullptr && forward->rolls_back) optional = words.size() - 2;
     for (size_t count = 0; count < words.size(); ++count) {
-      if (count == optional && count > 0) continue;
+      if (may_lack(one.message, words.size() - count)) continue;
       EXPECT_FALSE(decode(kIncarnation, std::span(words).first(count)).ok()) << one.words;
     }
     words.push_back("more");

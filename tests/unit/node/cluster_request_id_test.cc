@@ -34,7 +34,7 @@ TEST_F(ClusterRequestIdTest, EveryNodeGivesTheAnswerThatWasLostWithTheLeader) {
   run_ms(20);
   kill(old);
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
-  EXPECT_THAT(client.take(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(client.take(), ":1\r\n");
   for (Member* member : alive()) EXPECT_EQ(ask(connect(*member), request_), ":1\r\n");
 }
 

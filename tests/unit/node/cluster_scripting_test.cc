@@ -179,8 +179,9 @@ TEST_F(ClusterScriptingTest, OnlyScriptsWithoutEffectAreSentAgain) {
   reader.send({"EVAL", "return redis.call('get', 'n')", "0"});
   run_ms(20);
   fail_over_to_third();
-  EXPECT_THAT(client_->take(), StartsWith("-TIMEOUT"));
-  EXPECT_THAT(publisher.take(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(client_->take(), ":1\r\n");
+  EXPECT_EQ(publisher.take(), ":0\r\n");
+  EXPECT_EQ(asked_->node->statistics().replies_from_log, 2u);
   EXPECT_EQ(reader.take(), "$1\r\n1\r\n");
 }
 

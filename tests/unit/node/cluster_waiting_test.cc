@@ -66,7 +66,7 @@ class ClusterWaitingTest : public ClusterFixture {
   Member *old_ = nullptr, *asked_ = nullptr, *third_ = nullptr;
 };
 
-TEST_F(ClusterWaitingTest, OnlyTheExecutedPartOfAPipelineIsUnknown) {
+TEST_F(ClusterWaitingTest, OnlyTheUnexecutedPartOfAPipelineIsSentAgain) {
   start_three();
   held = {{old_->id, asked_->id}};
   TestClient& client = begin(*asked_, {{"INCR", "n"}, {"INCR", "n"}});
@@ -74,7 +74,7 @@ TEST_F(ClusterWaitingTest, OnlyTheExecutedPartOfAPipelineIsUnknown) {
   for (const char* command : {"GET", "INCR", "INCR"}) client.send({command, "n"});
   run_ms(20);
   kill_leader();
-  EXPECT_EQ(client.take(), base::concat(kUnknown, kUnknown, "$1\r\n2\r\n:3\r\n:4\r\n"));
+  EXPECT_EQ(client.take(), ":1\r\n:2\r\n$1\r\n2\r\n:3\r\n:4\r\n");
 }
 
 TEST_F(ClusterWaitingTest, ANewLeaderFindsItsClientsCommandInWhatWasNotCommitted) {
@@ -84,11 +84,11 @@ TEST_F(ClusterWaitingTest, ANewLeaderFindsItsClientsCommandInWhatWasNotCommitted
   begin(*old_, {{"RPUSH", "q", "a", "b"}});
   kill_leader();
   ASSERT_EQ(leader(), asked_);
-  EXPECT_EQ(client.take(), kUnknown);
+  EXPECT_EQ(client.take(), job("a"));
   EXPECT_EQ(say({"LLEN", "q"}), ":1\r\n");
 }
 
-TEST_F(ClusterWaitingTest, TransactionsAreSentAgainUnlessTheyWatchOrPublish) {
+TEST_F(ClusterWaitingTest, TransactionsAreSentAgainUnlessTheyWatch) {
   for (const bool at_next_leader : {false, true}) {
     members.empty() ? start_three() : find_roles();
     say({"DEL", "n"});
@@ -105,7 +105,7 @@ TEST_F(ClusterWaitingTest, TransactionsAreSentAgainUnlessTheyWatchOrPublish) {
     ASSERT_EQ(leader() == asked_, at_next_leader);
     EXPECT_EQ(watching.take(), "*-1\r\n");
     EXPECT_EQ(plain.take(), "*1\r\n:1\r\n");
-    EXPECT_EQ(publishing.take(), kUnknown);
+    EXPECT_EQ(publishing.take(), "*2\r\n:0\r\n:0\r\n");
     open(*old_);
   }
 }
@@ -129,7 +129,7 @@ TEST_F(ClusterWaitingTest, ALeaderThatStaysDoesNotExecuteTwiceWhatWasNotCommitte
   run_ms(200);
   for (Member* member : alive()) member->disk_stuck = false;
   run_ms(100);
-  EXPECT_EQ(client.take(), kUnknown);
+  EXPECT_EQ(client.take(), ":1\r\n");
   EXPECT_EQ(say({"GET", "n"}), "$1\r\n1\r\n");
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "storage/disk/byte_order.h"
 #include "storage/disk/crc32c.h"
 
 namespace kvorum::storage {
@@ -127,6 +128,42 @@ TEST(RecordTest, NamesItsForwardedCommandBeforeTheTimeOfDay) {
     EXPECT_EQ(record.header.source.sequence, 9u);
     EXPECT_EQ(record.header.time_ms, header.time_ms);
     EXPECT_EQ(record.payload, "hello");
+  }
+}
+
+std::string encode_with_output(const RecordHeader& header, const RecordOutput& output) {
+  std::string bytes;
+  begin_record(bytes);
+  bytes += "hello";
+  seal_record(kIncarnation, header, bytes, &output);
+  return bytes;
+}
+
+TEST(RecordTest, HasMessagesAndRepliesBeforeItsSource) {
+  RecordHeader header = kHeader;
+  header.source = {.stream = 1, .sequence = 2};
+  header.time_ms = 3;
+  const std::string bytes = encode_with_output(header, {.replies = "re", .messages = "msg"});
+  EXPECT_EQ(bytes.substr(35, 20), "\17hellomsg\3\0\0\0re\2\0\0\0\1"s);
+  std::string_view view = bytes;
+  RecordView record;
+  ASSERT_EQ(decode_record(kIncarnation, view, record), RecordError::kNone);
+  EXPECT_EQ(record.payload, "hello");
+  EXPECT_EQ(output_of(record).replies, "re");
+  EXPECT_EQ(output_of(record).messages, "msg");
+  EXPECT_EQ(encode_with_output(kHeader, {}), encode("hello"));
+}
+
+TEST(RecordTest, OutputThatIsEmptyOrLongerThanTheRecordIsMalformed) {
+  for (const uint32_t size : {0u, 7u, 8u, UINT32_MAX}) {
+    std::string bytes = encode_with_output(kHeader, {.replies = "re", .messages = ""});
+    store_little_endian(&bytes[bytes.size() - 4], size);
+    store_little_endian(bytes.data(), crc32c(std::string(kIncarnation.begin(), kIncarnation.end()) +
+                                             bytes.substr(4)));
+    std::string_view view = bytes;
+    RecordView record;
+    EXPECT_EQ(decode_record(kIncarnation, view, record),
+              size == 7 ? RecordError::kNone : RecordError::kMalformed);
   }
 }
 

@@ -1,0 +1,173 @@
+// Replies and messages that are lost with the leader, and taken from the log.
+#include "server/engine/recorded_replies.h"
+#include "tests/unit/node/cluster_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+using testing::EndsWith;
+using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
+
+class ClusterRecordedOutputTest : public ClusterFixture {
+ protected:
+  using Pipeline = std::vector<std::vector<std::string>>;
+
+  void SetUp() override {
+    start(3);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    run_ms(20);
+    old_ = leader();
+    asked_ = &follower();
+    client_ = &connect(*asked_);
+  }
+  // The leader executes it and commits it with the third node; the client's node hears nothing.
+  void send_unheard(const Pipeline& pipeline) {
+    held.push_back({old_->id, asked_->id});
+    for (const auto& words : pipeline) client_->send(words);
+    run_ms(20);
+  }
+  std::string replies_after_failover(const Pipeline& pipeline) {
+    send_unheard(pipeline);
+    kill(*old_);
+    run_ms(2000);
+    return client_->take();
+  }
+  TestClient& subscriber(Member& at) {
+    TestClient& client = connect(at);
+    ask(client, {"SUBSCRIBE", "c"});
+    run_ms(20);
+    return client;
+  }
+  static std::string message(std::string_view letter) {
+    return base::concat("*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n", letter, "\r\n");
+  }
+  std::string newest_record() {
+    const storage::Lsn last = old_->node->log().last().lsn;
+    std::string bytes;
+    old_->node->log().recent().for_each(storage::Lsn{last.value() - 1}, last,
+                                        [&](const auto& record) {
+                                          bytes = record.bytes;
+                                          return true;
+                                        });
+    return bytes;
+  }
+
+  const Pipeline publishing_ = {
+      {"MULTI"}, {"PUBLISH", "c", "a"}, {"PUBLISH", "c", "b"}, {"INCR", "n"}, {"EXEC"}};
+  Member *old_ = nullptr, *asked_ = nullptr;
+  TestClient* client_ = nullptr;
+};
+
+TEST_F(ClusterRecordedOutputTest, APipelineGetsAllItsReplies) {
+  EXPECT_EQ(
+      replies_after_failover({{"INCR", "n"},
+                              {"GET", "n"},
+                              {"SETNX", "n", "9"},
+                              {"INCRBY", "n", "x"},
+                              {"INCR", "n"},
+                              {"GET", "n"}}),
+      ":1\r\n$1\r\n1\r\n:0\r\n-ERR value is not an integer or out of range\r\n:2\r\n$1\r\n2\r\n");
+  EXPECT_THAT(ask(*client_, {"INFO", "stats"}), HasSubstr("replies_from_log:5\r\n"));
+}
+
+TEST_F(ClusterRecordedOutputTest, LongRepliesAreLeftOut) {
+  ask(*client_, {"SET", "read", std::string(ReplyRecorder::kMaxEarlierBytes, 'v')});
+  ask(*client_, {"SET", "taken", std::string(ReplyRecorder::kMaxOwnBytes, 'v')});
+  EXPECT_THAT(
+      replies_after_failover({{"INCR", "n"}, {"GET", "read"}, {"GETDEL", "taken"}, {"INCR", "n"}}),
+      testing::MatchesRegex(":1\r\n-TRYAGAIN[^\n]*\n-TIMEOUT[^\n]*\n:2\r\n"));
+}
+
+TEST_F(ClusterRecordedOutputTest, ACommitDoesNotProveAQuorumOfAll) {
+  ask(*client_, {"CLIENT", "QUORUM", "all"});
+  EXPECT_THAT(replies_after_failover({{"INCR", "n"}}), StartsWith("-TIMEOUT"));
+}
+
+TEST_F(ClusterRecordedOutputTest, AWatchFromTheLogGuardsNothing) {
+  EXPECT_EQ(replies_after_failover({{"WATCH", "w"}, {"INCR", "n"}}), "+OK\r\n:1\r\n");
+  ask(*client_, {"MULTI"});
+  ask(*client_, {"INCR", "w"});
+  EXPECT_EQ(ask(*client_, {"EXEC"}), "*-1\r\n");
+}
+
+TEST_F(ClusterRecordedOutputTest, ATransactionFromTheLogSelectsItsDatabase) {
+  EXPECT_THAT(
+      replies_after_failover({{"MULTI"}, {"SELECT", "3"}, {"INCR", "n"}, {"EXEC"}, {"INCR", "n"}}),
+      EndsWith("*2\r\n+OK\r\n:1\r\n:2\r\n"));
+}
+
+TEST_F(ClusterRecordedOutputTest, RepliesThatTheFollowerHasAreNotRecorded) {
+  ask(*client_, {"EVAL", "return 'relayed'", "0"});
+  send_unheard({{"EVAL", "return 'unheard'", "0"}, {"INCR", "n"}});
+  EXPECT_THAT(newest_record(), HasSubstr("unheard"));
+  EXPECT_THAT(newest_record(), Not(HasSubstr("relayed")));
+}
+
+TEST_F(ClusterRecordedOutputTest, TheConfigurationIsNotRecorded) {
+  send_unheard({{"MULTI"}, {"CONFIG", "GET", "requirepass"}, {"INCR", "counter"}, {"EXEC"}});
+  EXPECT_THAT(newest_record(), HasSubstr("counter"));
+  EXPECT_THAT(newest_record(), Not(HasSubstr("requirepass")));
+}
+
+TEST_F(ClusterRecordedOutputTest, MessagesArriveOnceWhetherTheLeaderHasSentThemOrNot) {
+  std::vector<TestClient*> subscribers;
+  for (Member* member : alive()) {
+    if (member != old_) subscribers.push_back(&subscriber(*member));
+  }
+  EXPECT_THAT(replies_after_failover(publishing_), EndsWith(":1\r\n"));
+  for (TestClient* each : subscribers) EXPECT_EQ(each->take(), message("a") + message("b"));
+}
+
+TEST_F(ClusterRecordedOutputTest, ALateCopyOfAMessageIsDropped) {
+  TestClient &here = subscriber(*asked_), &there = subscriber(*old_);
+  send_unheard(publishing_);
+  for (Member* member : alive()) held.push_back({old_->id, member->id});
+  ASSERT_TRUE(wait_for([&] { return !here.output().empty(); }));
+  heal();
+  run_ms(1000);
+  EXPECT_EQ(here.take(), message("a") + message("b"));
+  EXPECT_EQ(there.take(), message("a") + message("b"));
+}
+
+TEST_F(ClusterRecordedOutputTest, AClientThatConnectsLaterGetsNoMessageFromTheLog) {
+  send_unheard(publishing_);
+  TestClient& late = subscriber(*asked_);
+  replies_after_failover({});
+  EXPECT_EQ(late.take(), "");
+}
+
+TEST_F(ClusterRecordedOutputTest, ATransactionThatOnlyPublishesIsNotSentAgain) {
+  TestClient& listener = subscriber(*asked_);
+  EXPECT_THAT(replies_after_failover({{"MULTI"}, {"PUBLISH", "c", "a"}, {"DEL", "none"}, {"EXEC"}}),
+              EndsWith(":0\r\n"));
+  EXPECT_EQ(listener.take(), message("a"));
+  EXPECT_EQ(asked_->node->statistics().replies_from_log, 1u);
+}
+
+TEST_F(ClusterRecordedOutputTest, AnUncommittedTransactionThatPublishesIsSentAgain) {
+  TestClient& listener = subscriber(*asked_);
+  for (Member* member : alive()) held.push_back({old_->id, member->id});
+  EXPECT_THAT(replies_after_failover(publishing_), EndsWith(":1\r\n"));
+  EXPECT_EQ(listener.take(), message("a") + message("b"));
+  EXPECT_EQ(asked_->node->statistics().replies_from_log, 0u);
+}
+
+class ClusterBeforeRecordedOutputTest : public ClusterRecordedOutputTest {
+ protected:
+  ClusterBeforeRecordedOutputTest() { builds[3] = 6; }
+};
+
+TEST_F(ClusterBeforeRecordedOutputTest, TheRecordHasNeitherRepliesNorMessages) {
+  send_unheard(publishing_);
+  const std::string record = newest_record();
+  std::string_view bytes = record;
+  const storage::RecordOutput output = storage::output_of(storage::take_record(bytes));
+  EXPECT_EQ(output.replies, "");
+  EXPECT_EQ(output.messages, "");
+  EXPECT_THAT(replies_after_failover({}), HasSubstr("-TIMEOUT"));
+}
+
+}  // namespace
+}  // namespace kvorum::server
