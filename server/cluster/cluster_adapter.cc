@@ -40,9 +40,10 @@ bool acts_beside_keys(const Session& session, const Command& command, uint32_t v
   const bool messages_recorded =
       version >= storage::kRecordOutputVersion && writes(session, command);
   const auto beside = [&](const Command& each) {
-    if ((each.flags & kPubSub) && messages_recorded) return false;
+    if (each.flags & kPubSub) return !messages_recorded;
+    // The fast commands that are not about keys change nothing: PING, ECHO, TIME.
     return (each.flags & (kOfMembers | kRaisesVersion | kAdmin)) != 0 ||
-           (each.flags & (kWrite | kReadOnly | kSelects)) == 0;
+           (each.flags & (kWrite | kReadOnly | kSelects | kFast)) == 0;
   };
   if (!(command.flags & kExec)) return beside(command);
   return std::any_of(session.queued.begin(), session.queued.end(),

@@ -226,7 +226,7 @@ class Forwarder {
 
   Node& node_;
   uint64_t newest_stream_;
-  bool sources_named_ = false;  // by the records of this and every later leader
+  uint32_t version_ = 0;  // of the cluster: says what the records of this and later leaders tell
   absl::btree_map<uint64_t, std::unique_ptr<Client>> clients_;  // by session id
   absl::flat_hash_map<uint64_t, Client*> streams_;
   std::vector<uint64_t> scheduled_;  // session ids: end_turn() looks at them

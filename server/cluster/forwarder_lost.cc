@@ -6,6 +6,7 @@
 
 #include "server/cluster/cluster.h"
 #include "server/cluster/forwarder.h"
+#include "server/cluster/reply_span.h"
 #include "server/engine/node.h"
 #include "server/engine/recorded_replies.h"
 #include "storage/disk/cluster_version.h"
@@ -32,7 +33,8 @@ constexpr std::string_view kLostWhileBusy =
 // command that waits changes a part of a collection, and such records are never merged.
 bool Forwarder::shows_in_log(const Item& item) const {
   const bool may_merge = node_.cluster().membership().divergence == replication::Divergence::kMerge;
-  return sources_named_ && !item.traits.unlogged && (!may_merge || waits_for_key(item));
+  return version_ >= storage::kRecordSourceVersion && !item.traits.unlogged &&
+         (!may_merge || waits_for_key(item));
 }
 
 void Forwarder::command_applied(const storage::RecordView& record) {
@@ -44,7 +46,8 @@ void Forwarder::command_applied(const storage::RecordView& record) {
   std::string_view replies = storage::output_of(record).replies;
   while (const auto reply = take_recorded_reply(replies)) {
     const uint64_t sequence = source.sequence - reply->commands_before;
-    if (sequence <= trace.relayed_through) continue;
+    if (sequence <= trace.relayed_through || sequence > row->second->sequence) continue;
+    if (reply_end(reply->bytes, 0) != reply->bytes.size()) continue;
     trace.answers[sequence] = {{record.header.term, record.header.lsn}, std::string(reply->bytes)};
   }
 }
@@ -80,8 +83,8 @@ void Forwarder::records_skipped() {
 }
 
 void Forwarder::look_at_version() {
-  if (sources_named_ || node_.cluster_status().version < storage::kRecordSourceVersion) return;
-  sources_named_ = true;
+  if (node_.cluster_status().version <= version_) return;
+  version_ = node_.cluster_status().version;
   recall_waiters();
 }
 

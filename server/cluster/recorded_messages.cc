@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kTermsOfMessages = 8;
 // In election timeouts. A node that catches up must not flood its subscribers with old messages.
 constexpr int64_t kMaxMessageAge = 20;
+constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 
 bool published_before(const peer::Published& a, const peer::Published& b) {
   return std::tie(a.record, a.number) < std::tie(b.record, b.number);
@@ -47,10 +48,12 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
   while (storage::take_sized(messages, channel) && storage::take_sized(messages, message)) {
     peer::Published published{{}, {}, {header.term, header.lsn}, ++number};
     if (delivered(published)) continue;
+    if (awaited_bytes_ > kMaxAwaitedBytes) return;
     published.channel = channel;
     published.message = message;
     awaited_.push_back({std::move(published), clock.monotonic_us() - 1000 * age_ms,
                         clock.patience_us() + 1000 * timeout_ms});
+    awaited_bytes_ += awaited_.back().bytes();
   }
 }
 
@@ -72,6 +75,7 @@ bool RecordedMessages::settle_oldest() {
   if (node_.cluster().replica().committed(record).value_or(false)) {
     deliver_once(oldest.published, oldest.published_us);
   }
+  awaited_bytes_ -= oldest.bytes();
   awaited_.pop_front();
   return true;
 }

@@ -32,6 +32,9 @@ class RecordedMessages {
     peer::Published published;
     int64_t published_us = 0;  // monotonic
     int64_t due_us = 0;        // TurnClock::patience_us()
+    size_t bytes() const {
+      return sizeof(Awaited) + published.channel.size() + published.message.size();
+    }
   };
 
   bool delivered(const peer::Published& published) const;
@@ -41,6 +44,7 @@ class RecordedMessages {
 
   Node& node_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
+  size_t awaited_bytes_ = 0;
   // Lsn and number of the newest message that was delivered, for each of the last terms: the next
   // leader's messages may come before this node has applied the records of the one before.
   std::map<storage::Term, std::pair<storage::Lsn, uint32_t>> newest_;

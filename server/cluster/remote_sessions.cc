@@ -16,16 +16,6 @@ using storage::NodeId;
 using storage::Position;
 using storage::Term;
 
-namespace {
-
-// A follower answers from the log once the record is committed. That proves a majority and no more,
-// and by then there may be one voter less.
-bool commit_proves_quorum(uint16_t write_quorum, size_t voters) {
-  return write_quorum == replication::WriteQuorum::kMajority || write_quorum <= (voters + 1) / 2;
-}
-
-}  // namespace
-
 RemoteSessions::~RemoteSessions() = default;
 
 bool RemoteSessions::may_execute(Term term) const {
@@ -181,9 +171,7 @@ void RemoteSessions::serve(RemoteClient& client) {
     const uint32_t version = node_.cluster().membership().version;
     session.source_version = version;
     if (version >= storage::kRecordSourceVersion) session.source = {client.stream, next.sequence};
-    const bool records_reply =
-        version >= storage::kRecordOutputVersion &&
-        commit_proves_quorum(next.write_quorum, node_.cluster_status().voters);
+    const bool records_reply = version >= storage::kRecordOutputVersion;
     client.reply_recorder.command_begins(next.sequence, records_reply ? next.oldest_unanswered : 0);
     if (execute_forwarded(node_, session, next) == Execution::kComeAgain) break;
     client.waiting.pop_front();

@@ -11,12 +11,28 @@ namespace kvorum::server {
 
 namespace {
 
+// Replies and messages together stay below this.
+constexpr size_t kRoomForOutputBytes = size_t{4} << 20;
+
+// A follower answers from the log once the record is committed. That proves a majority and no more,
+// and by then there may be one voter less.
+bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
+  return quorum.setting() == replication::WriteQuorum::kMajority ||
+         quorum.setting() <= (voters + 1) / 2;
+}
+
 [[gnu::noinline]] storage::Position seal_with_output(Node& node, Session& session, bool named) {
-  const std::string replies =
-      named ? session.reply_recorder->take_with(session.output.unsealed()) : "";
   const ClusterStatus& cluster = node.cluster_status();
-  const bool may_fail_over = cluster.version >= storage::kRecordOutputVersion && cluster.voters > 1;
-  const std::string messages = may_fail_over ? node.publications().record_messages() : "";
+  const bool has_room =
+      node.log().open_bytes() <= storage::kMaxRecordPayloadBytes - kRoomForOutputBytes;
+  std::string replies, messages;
+  if (named) {
+    replies = session.reply_recorder->take_with(session.output.unsealed());
+    if (!has_room || !commit_proves(*session.write_quorum, cluster.voters)) replies.clear();
+  }
+  if (has_room && cluster.version >= storage::kRecordOutputVersion && cluster.voters > 1) {
+    messages = node.publications().record_messages();
+  }
   const storage::RecordOutput output{replies, messages};
   return node.log().seal(named ? session.source : storage::RecordSource(), &output);
 }

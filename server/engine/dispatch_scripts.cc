@@ -47,7 +47,9 @@ const Command& Dispatch::prepare_scripts(Session& session, const Command& comman
     return command;
   }
   // After a write the transaction is one anyway, and that write may have replaced a function.
-  bool written = false;
+  // A follower that takes a script for a write relies on a record of what the transaction
+  // publishes.
+  bool written = session.remote != nullptr && any_queued_has(session, kPubSub);
   for (QueuedCommand& queued : session.queued) {
     if (queued.command->flags & kScript) {
       const Command& named = *find(queued.arguments[0]);

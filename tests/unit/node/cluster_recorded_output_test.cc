@@ -1,5 +1,6 @@
 // Replies and messages that are lost with the leader, and taken from the log.
 #include "server/engine/recorded_replies.h"
+#include "server/engine/script_interface.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -15,7 +16,10 @@ class ClusterRecordedOutputTest : public ClusterFixture {
   using Pipeline = std::vector<std::vector<std::string>>;
 
   void SetUp() override {
-    start(3);
+    start(nodes_);
+    find_roles();
+  }
+  void find_roles() {
     ASSERT_TRUE(wait_for([&] { return settled(); }));
     run_ms(20);
     old_ = leader();
@@ -56,6 +60,7 @@ class ClusterRecordedOutputTest : public ClusterFixture {
 
   const Pipeline publishing_ = {
       {"MULTI"}, {"PUBLISH", "c", "a"}, {"PUBLISH", "c", "b"}, {"INCR", "n"}, {"EXEC"}};
+  uint16_t nodes_ = 3;
   Member *old_ = nullptr, *asked_ = nullptr;
   TestClient* client_ = nullptr;
 };
@@ -154,6 +159,44 @@ TEST_F(ClusterRecordedOutputTest, AnUncommittedTransactionThatPublishesIsSentAga
   EXPECT_EQ(asked_->node->statistics().replies_from_log, 0u);
 }
 
+TEST_F(ClusterRecordedOutputTest, ATransactionPublishesOnceThoughOnlyTheLeaderKnowsThatItReads) {
+  const std::string script = "#!lua flags=no-writes\nreturn 1";
+  ask(connect(*old_), {"EVAL", script, "0"});
+  TestClient& listener = subscriber(*old_);
+  send_unheard({{"MULTI"},
+                {"EVALSHA", old_->node->scripts().sha_of(script), "0"},
+                {"PUBLISH", "c", "a"},
+                {"EXEC"}});
+  cut(old_->id, asked_->id);
+  heal();
+  run_ms(500);
+  EXPECT_EQ(listener.take(), message("a"));
+}
+
+TEST_F(ClusterRecordedOutputTest, PingDoesNotPutATransactionInDoubt) {
+  EXPECT_THAT(replies_after_failover({{"MULTI"}, {"PING"}, {"INCR", "n"}, {"EXEC"}}),
+              EndsWith("+PONG\r\n:1\r\n"));
+}
+
+class FiveNodesRecordedOutputTest : public ClusterRecordedOutputTest {
+ protected:
+  FiveNodesRecordedOutputTest() { nodes_ = 5; }
+};
+
+TEST_F(FiveNodesRecordedOutputTest, AQuorumMayOutgrowTheMajorityWhileItsCommandWaits) {
+  ask(*client_, {"CLIENT", "QUORUM", "3"});
+  client_->send({"BLPOP", "q", "0"});
+  run_ms(20);
+  for (Member* member : alive()) {
+    if (member == old_ || member == asked_ || alive().size() == 3) continue;
+    ASSERT_EQ(ask(connect(*old_), {"MEMBER", "REMOVE", std::to_string(member->id.value())}),
+              "+OK\r\n");
+    kill(*member);
+  }
+  connect(*old_).send({"RPUSH", "q", "job"});
+  EXPECT_THAT(replies_after_failover({}), StartsWith("-TIMEOUT"));
+}
+
 class ClusterBeforeRecordedOutputTest : public ClusterRecordedOutputTest {
  protected:
   ClusterBeforeRecordedOutputTest() { builds[3] = 6; }
@@ -167,6 +210,20 @@ TEST_F(ClusterBeforeRecordedOutputTest, TheRecordHasNeitherRepliesNorMessages) {
   EXPECT_EQ(output.replies, "");
   EXPECT_EQ(output.messages, "");
   EXPECT_THAT(replies_after_failover({}), HasSubstr("-TIMEOUT"));
+}
+
+TEST_F(ClusterBeforeRecordedOutputTest, AWorkerThatWaitsDuringTheUpgradeGetsItsJobFromTheLog) {
+  Member& upgraded = *members[2];
+  kill(upgraded);
+  upgraded.host.newest = 7;
+  open(upgraded);
+  find_roles();
+  client_->send({"BLPOP", "q", "0"});
+  run_ms(20);
+  ASSERT_EQ(ask(connect(*old_), {"MEMBER", "UPGRADE"}), "+OK\r\n");
+  run_ms(200);
+  connect(*old_).send({"RPUSH", "q", "job"});
+  EXPECT_THAT(replies_after_failover({}), EndsWith("job\r\n"));
 }
 
 }  // namespace
