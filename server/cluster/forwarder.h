@@ -170,7 +170,6 @@ class Forwarder {
   peer::Forward forward_of(const Session& session) const;
   Item make_item(peer::Forward forward, const Traits& traits) const;
   void added(Client& client, const Item& item);
-  static bool waits_for_key(const Item& item);
   // Until when a command that begins to wait now has to be sent, in TurnClock::patience_us().
   int64_t deadline_us() const;
   // Stops the deadline when the command is at a leader, and goes on with it when it is not any
@@ -180,11 +179,6 @@ class Forwarder {
   bool begin_stream(Client& client);
   void close_stream(Client& client);
   void send_again(Client& client, Item& item);
-  void shorten_wait(Item& item) const;
-  uint64_t waited_us(const Item& item) const;
-  void begin_wait(Item& item) const;
-  void note_oldest(Client& client);
-  void end_unblocked(Client& client);
   void end_wait_of_departed(Client& client);
   void send_waiting(Client& client);
   void run_here(Client& client);
@@ -201,6 +195,14 @@ class Forwarder {
   void refuse_waiting(Client& client);
   void look_at_deadlines(Client& client);
   void schedule(Client& client);
+
+  // forwarder_waits.cc
+  static bool waits_for_key(const Item& item);
+  void shorten_wait(Item& item) const;
+  uint64_t waited_us(const Item& item) const;
+  void begin_wait(Item& item) const;
+  void note_oldest(Client& client);
+  void end_unblocked(Client& client);
 
   // forwarder_lost.cc
   bool shows_in_log(const Item& item) const;
