@@ -58,7 +58,8 @@ Cluster::Cluster(Node& node)
       recorded_messages_(node),
       versions_(node),
       orphan_merge_(node),
-      orphan_offer_(node, orphan_merge_) {}
+      orphan_offer_(node, orphan_merge_),
+      subscriber_reports_(node) {}
 
 Cluster::~Cluster() = default;
 
@@ -159,6 +160,7 @@ void Cluster::tick() {
   }
   snapshots_.tick();
   read_index_.tick();
+  subscriber_reports_.tick();
   orphan_offer_.step();
   // Earlier records are neither in memory nor in the log's files: no follower can be sent them.
   const RecordLog& log = node_.log();
@@ -178,6 +180,7 @@ void Cluster::end_turn() {
   RecordLog& log = node_.log();
   propose_sealed();
   do_ready();
+  subscriber_reports_.end_turn();  // before records take all room on the links
   if (leads()) {
     log.recent().close_block();
     shipper_.ship(*replica_);

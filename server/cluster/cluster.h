@@ -29,6 +29,7 @@
 #include "server/cluster/recorded_messages.h"
 #include "server/cluster/shipper.h"
 #include "server/cluster/snapshot_transfer.h"
+#include "server/cluster/subscriber_reports.h"
 #include "server/cluster/version_keeper.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/output_queue.h"
@@ -301,6 +302,7 @@ class Cluster {
   void handle(Session& session, const peer::ReadIndex& request);
   void handle(Session& session, const peer::ReadIndexAck& ack);
   void handle(Session& session, const peer::Published& published);
+  void handle(Session& session, const peer::Subscribers& report);
   void handle(Session& session, const peer::Used& used);
   void handle(Session& session, const peer::DigestReport& report);
   void handle(Session& session, const peer::Differs& differs);
@@ -345,6 +347,7 @@ class Cluster {
   VersionKeeper versions_;
   OrphanMerge orphan_merge_;
   OrphanOffer orphan_offer_;
+  SubscriberReports subscriber_reports_;
   std::vector<replication::Message> held_;  // sent when the hard state is saved
   std::deque<FanOut> fan_outs_;             // wait for their gate
   size_t fan_out_bytes_ = 0;                // of them

@@ -80,12 +80,14 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   tell_members(peer);
   versions_.link_ready(peer);
   orphan_offer_.link_ready(peer);
+  subscriber_reports_.link_ready(peer);
   node_.forwarding().link_ready(peer);
   end_turn();
 }
 
 void Cluster::link_lost(NodeId peer) {
   hellos_.erase(peer);
+  subscriber_reports_.link_lost(peer);
   if (birth_ != nullptr) birth_->link_lost(peer);
   if (replica_ == nullptr) return;
   replica_->link_lost(peer);
@@ -184,7 +186,10 @@ void Cluster::handle_message(Session& session, resp::Arguments arguments) {
     session.close_when_sent();
     return;
   }
-  if (session.peer != NodeId{0}) heard_us_[session.peer] = node_.clock().monotonic_us();
+  // Reports of subscribers come all the time, so they are no sign that an election is under way.
+  if (session.peer != NodeId{0} && !std::holds_alternative<peer::Subscribers>(*message)) {
+    heard_us_[session.peer] = node_.clock().monotonic_us();
+  }
   std::visit([&](auto& each) { handle(session, each); }, *message);
   if (!std::holds_alternative<peer::Members>(*message)) members_before_vote_.erase(session.id);
 }
@@ -289,6 +294,7 @@ void Cluster::session_closed(Session& session) {
   node_.forwarding().peer_session_closed(session);
   read_index_.peer_session_closed(session);
   orphan_merge_.peer_session_closed(session);
+  subscriber_reports_.peer_session_closed(session);
 }
 
 void Cluster::handle(Session& session, replication::Message& message) {
@@ -389,6 +395,10 @@ void Cluster::handle(Session& session, const peer::ReadIndexAck& ack) {
 
 void Cluster::handle(Session&, const peer::Published& published) {
   recorded_messages_.receive(published);
+}
+
+void Cluster::handle(Session& session, const peer::Subscribers& report) {
+  subscriber_reports_.receive(session, report);
 }
 
 void Cluster::handle(Session&, const peer::Used& used) {

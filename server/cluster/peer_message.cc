@@ -274,6 +274,22 @@ Message decode_published(FieldReader& fields, const storage::Incarnation&) {
   return published;
 }
 
+Message decode_subscribers(FieldReader& fields, const storage::Incarnation&) {
+  constexpr uint8_t kLastKind = std::size(kSubscriptionKinds) - 1;
+  Subscribers report;
+  const auto counts = fields.number<uint64_t>("counts", Subscribers::kMaxCounts);
+  while (report.counts.size() < counts && !fields.failed()) {
+    const auto kind = static_cast<Subscription>(fields.number<uint8_t>("kind", kLastKind));
+    const std::string_view name = fields.bytes("name");
+    if (name.size() > Subscribers::kMaxNameBytes) {
+      fields.fail_bytes("name", base::concat("up to ", Subscribers::kMaxNameBytes, " bytes"), name);
+      break;
+    }
+    report.counts.push_back({kind, std::string(name), fields.number<uint32_t>("subscribers")});
+  }
+  return report;
+}
+
 Message decode_used(FieldReader& fields, const storage::Incarnation&) {
   Used used;
   std::string_view rest = fields.bytes("keys");
@@ -347,6 +363,7 @@ constexpr Word kWords[] = {
     {kReadIndex, decode_read_index},
     {kReadIndexAck, decode_read_index_ack},
     {kRecall, decode_recall},
+    {kSubscribers, decode_subscribers},
     {kUsed, decode_used},
     {kVote, decode_vote},
     {kVoted, decode_voted},

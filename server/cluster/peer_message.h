@@ -13,6 +13,7 @@
 #include "replication/membership.h"
 #include "replication/message.h"
 #include "resp/parser.h"
+#include "server/engine/subscription.h"
 #include "server/engine/used_key.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/types.h"
@@ -155,6 +156,21 @@ struct Published {
   uint32_t number = 0;
 };
 
+// How many subscribers these names have at the sender now. On a new connection all counts are 0.
+struct Subscribers {
+  static constexpr uint32_t kSince = 7;
+  static constexpr size_t kMaxCounts = 512;
+  // Longer names are not reported: with each new connection they would hold up the log's records.
+  static constexpr size_t kMaxNameBytes = 64 * 1024;
+
+  struct Count {
+    Subscription kind = Subscription::kChannel;
+    std::string name;
+    uint32_t subscribers = 0;
+  };
+  std::vector<Count> counts;
+};
+
 // A sample of the keys that were used at the sender, for eviction. Since version 6.
 struct Used {
   std::vector<UsedKey> keys;  // at most kMaxUsedKeys
@@ -199,7 +215,7 @@ struct Part {
 using Message =
     std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
                  SnapshotAck, SnapshotWanted, Forward, Relay, Gone, Recall, ReadIndex, ReadIndexAck,
-                 Published, Used, DigestReport, Differs, Orphans, OrphansAck, Part>;
+                 Published, Subscribers, Used, DigestReport, Differs, Orphans, OrphansAck, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

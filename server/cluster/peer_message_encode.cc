@@ -196,6 +196,14 @@ struct Encode {
     if (published.number != 0) out.position(published.record).number(published.number);
     return out.take();
   }
+  std::string operator()(const Subscribers& report) const {
+    FieldWriter out(kSubscribers, 1 + 3 * report.counts.size());
+    out.number(report.counts.size());
+    for (const Subscribers::Count& count : report.counts) {
+      out.number(static_cast<uint8_t>(count.kind)).bytes(count.name).number(count.subscribers);
+    }
+    return out.take();
+  }
   std::string operator()(const Used& used) const {
     std::string bytes(used.keys.size() * kUsedKeyBytes, '\0');
     char* to = bytes.data();

@@ -27,6 +27,7 @@ inline constexpr std::string_view kRecall = "RECALL";
 inline constexpr std::string_view kReadIndex = "READ-INDEX";
 inline constexpr std::string_view kReadIndexAck = "READ-INDEX-ACK";
 inline constexpr std::string_view kPublished = "PUBLISHED";
+inline constexpr std::string_view kSubscribers = "SUBSCRIBERS";
 inline constexpr std::string_view kUsed = "USED";
 inline constexpr std::string_view kDigest = "DIGEST";
 inline constexpr std::string_view kDiffers = "DIFFERS";

@@ -1,8 +1,9 @@
 #include "server/engine/pubsub.h"
 
-#include <algorithm>
 #include <array>
 
+#include "base/check.h"
+#include "base/long_work.h"
 #include "base/text.h"
 #include "resp/reply_writer.h"
 #include "server/engine/glob.h"
@@ -47,56 +48,50 @@ class Message {
   std::array<std::string, 2> encoded_;
 };
 
-template <class Registry>
-void remove(Registry& registry, std::string_view name, const Session& session) {
-  const auto row = registry.find(name);
-  if (row == registry.end()) return;
-  row->second.erase(session.id);
-  if (row->second.empty()) registry.erase(row);
-}
-
 }  // namespace
 
 bool PubSub::subscribe(Session& session, Subscription kind, std::string_view name) {
   if (!names_of(session, kind).emplace(name).second) return false;
-  std::string key(name);
-  switch (kind) {
-    case Subscription::kChannel:
-      channels_[key].emplace(session.id, &session);
-      break;
-    case Subscription::kPattern:
-      patterns_[key].emplace(session.id, &session);
-      break;
-    case Subscription::kShardChannel:
-      shard_channels_[key].emplace(session.id, &session);
-      break;
-  }
+  const size_t count = with_table(*this, kind, [&](auto& table) {
+    Listeners& listeners = table[std::string(name)];
+    listeners.emplace(session.id, &session);
+    return listeners.size();
+  });
+  if (reporter_ != nullptr) reporter_->changed(kind, name, count - 1, count);
   return true;
 }
 
 bool PubSub::unsubscribe(Session& session, Subscription kind, std::string_view name) {
   if (names_of(session, kind).erase(std::string(name)) == 0) return false;
-  switch (kind) {
-    case Subscription::kChannel:
-      remove(channels_, name, session);
-      break;
-    case Subscription::kPattern:
-      remove(patterns_, name, session);
-      break;
-    case Subscription::kShardChannel:
-      remove(shard_channels_, name, session);
-      break;
-  }
+  remove(session, kind, name);
   return true;
 }
 
 void PubSub::forget(Session& session) {
-  for (const std::string& name : session.channels) remove(channels_, name, session);
-  for (const std::string& name : session.patterns) remove(patterns_, name, session);
-  for (const std::string& name : session.shard_channels) remove(shard_channels_, name, session);
-  session.channels.clear();
-  session.patterns.clear();
-  session.shard_channels.clear();
+  base::LongLoop loop;
+  for (const Subscription kind : kSubscriptionKinds) {
+    for (const std::string& name : names_of(session, kind)) {
+      loop.step_over(name.size());
+      remove(session, kind, name);
+    }
+    names_of(session, kind).clear();
+  }
+}
+
+void PubSub::remove(const Session& session, Subscription kind, std::string_view name) {
+  const size_t count = with_table(*this, kind, [&](auto& table) {
+    const auto row = table.find(name);
+    CHECK(row != table.end());
+    row->second.erase(session.id);
+    const size_t left = row->second.size();
+    if (left == 0) table.erase(row);
+    return left;
+  });
+  if (reporter_ != nullptr) reporter_->changed(kind, name, count + 1, count);
+}
+
+void PubSub::report_now() {
+  if (reporter_ != nullptr) reporter_->report_now();
 }
 
 size_t PubSub::send(const Channels& channels, std::string_view kind, std::string_view channel,
@@ -156,18 +151,20 @@ void PubSub::deliver(std::string_view fanned_out, std::string_view message,
   if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, connected_by_us);
 }
 
-std::vector<std::string_view> PubSub::channels(Subscription kind, std::string_view pattern) const {
-  std::vector<std::string_view> names;
-  for (const auto& [name, listeners] : of(kind)) {
-    if (pattern.empty() || glob_matches(pattern, name)) names.push_back(name);
-  }
-  std::sort(names.begin(), names.end());
-  return names;
+std::vector<std::string_view> PubSub::names(Subscription kind) const {
+  return with_table(*this, kind, [](const auto& table) {
+    std::vector<std::string_view> all;
+    all.reserve(table.size());
+    for (const auto& row : table) all.push_back(row.first);
+    return all;
+  });
 }
 
-size_t PubSub::subscribers(Subscription kind, std::string_view channel) const {
-  const auto row = of(kind).find(channel);
-  return row == of(kind).end() ? 0 : row->second.size();
+size_t PubSub::subscribers(Subscription kind, std::string_view name) const {
+  return with_table(*this, kind, [&](const auto& table) -> size_t {
+    const auto row = table.find(name);
+    return row == table.end() ? 0 : row->second.size();
+  });
 }
 
 }  // namespace kvorum::server

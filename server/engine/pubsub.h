@@ -12,15 +12,14 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/text.h"
+#include "server/engine/remote_subscribers.h"
+#include "server/engine/subscription.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
 class ReplyGates;
 class Session;
-
-// What a session can subscribe to. Without a cluster a shard channel is a second set of channels.
-enum class Subscription : uint8_t { kChannel, kPattern, kShardChannel };
 
 class PubSub {
  public:
@@ -31,13 +30,27 @@ class PubSub {
   static std::string fanned_out_name(Subscription kind, std::string_view channel);
   static constexpr int64_t kAnyTime = INT64_MAX;
 
+  // Tells the other nodes how many subscribers there are here.
+  class Reporter {
+   public:
+    virtual void changed(Subscription kind, std::string_view name, size_t before, size_t now) = 0;
+    virtual void report_now() = 0;
+
+   protected:
+    ~Reporter() = default;
+  };
+
   PubSub(ReplyGates& gates, FanOut fan_out) : gates_(gates), fan_out_(std::move(fan_out)) {}
+  void report_to(Reporter& reporter) { reporter_ = &reporter; }
 
   // False: the session was subscribed already.
   bool subscribe(Session& session, Subscription kind, std::string_view name);
   // False: the session was not subscribed.
   bool unsubscribe(Session& session, Subscription kind, std::string_view name);
   void forget(Session& session);  // disconnect, RESET
+  // Changes are reported at the end of the turn, but replies leave earlier. A command calls this so
+  // that its report is ahead of whatever its client asks another node next.
+  void report_now();
 
   // Sends the message to every subscriber of the channel and of patterns that match it, at this
   // node and at the others, each copy gated on `gate`; returns how many got it here.
@@ -53,10 +66,13 @@ class PubSub {
   void deliver(std::string_view fanned_out, std::string_view message,
                int64_t connected_by_us = kAnyTime);
 
-  // Channels or shard channels with subscribers that match the glob, sorted.
-  std::vector<std::string_view> channels(Subscription kind, std::string_view pattern) const;
-  // Sessions that subscribed to exactly this channel or shard channel.
-  size_t subscribers(Subscription kind, std::string_view channel) const;
+  // The subscribers of the other nodes. Everything below is about this node alone.
+  RemoteSubscribers& remote() { return remote_; }
+  // Those that have subscribers, in no order. Valid until the next change.
+  std::vector<std::string_view> names(Subscription kind) const;
+  // Sessions that subscribed to exactly this name.
+  size_t subscribers(Subscription kind, std::string_view name) const;
+  bool anyone() const { return channel_count() + pattern_count() + shard_channel_count() > 0; }
   size_t channel_count() const { return channels_.size(); }
   size_t pattern_count() const { return patterns_.size(); }
   size_t shard_channel_count() const { return shard_channels_.size(); }
@@ -65,9 +81,13 @@ class PubSub {
   using Listeners = absl::btree_map<uint64_t, Session*>;  // by id
   using Channels = absl::flat_hash_map<std::string, Listeners, base::TextHash, std::equal_to<>>;
 
-  const Channels& of(Subscription kind) const {
-    return kind == Subscription::kShardChannel ? shard_channels_ : channels_;
+  // Calls `use` with the table of this kind; that of patterns has another type.
+  template <class Self, class Use>
+  static auto with_table(Self& self, Subscription kind, const Use& use) {
+    if (kind == Subscription::kPattern) return use(self.patterns_);
+    return use(kind == Subscription::kChannel ? self.channels_ : self.shard_channels_);
   }
+  void remove(const Session& session, Subscription kind, std::string_view name);
   size_t send(const Channels& channels, std::string_view kind, std::string_view channel,
               std::string_view message, storage::Position gate, int64_t connected_by_us);
 
@@ -75,6 +95,8 @@ class PubSub {
   const FanOut fan_out_;
   Channels channels_, shard_channels_;
   absl::btree_map<std::string, Listeners, std::less<>> patterns_;
+  Reporter* reporter_ = nullptr;
+  RemoteSubscribers remote_;
 };
 
 }  // namespace kvorum::server

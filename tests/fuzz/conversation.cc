@@ -103,7 +103,7 @@ const std::vector<ArgumentDocumentation>& arguments_of(const Command& command) {
 // --- Messages between nodes.
 
 // The fields behind each word: i a number, p a position, f a flag, o an id, d a digest, b bytes,
-// r records, c commands.
+// r records, c commands, s counts of subscribers.
 constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"BIRTH", "odr"},
     {"MEMBERS", "ib"},
@@ -132,6 +132,7 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"PART", "fb"},
     {"RECALL", "ii"},
     {"USED", "b"},
+    {"SUBSCRIBERS", "s"},
 };
 
 std::string number(Input& input, const Knowledge& knowledge) {
@@ -196,6 +197,10 @@ void add_field(Input& input, const Knowledge& knowledge, char kind, Words& words
       return;
     case 'd':
       words.push_back(server::peer::hex(input.number<uint64_t>()));
+      return;
+    case 's':
+      words.emplace_back("1");
+      for (const char each : {'i', 'b', 'i'}) add_field(input, knowledge, each, words);
       return;
     case 'r':
       words.push_back(records(input, knowledge));

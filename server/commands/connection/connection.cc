@@ -181,6 +181,7 @@ void reset_command(CommandContext& context) {
   context.node.transactions().discard(session);
   context.node.cluster_interface().unwatch(session);
   context.node.pubsub().forget(session);
+  context.node.pubsub().report_now();
   session.database = 0;
   session.protocol = resp::Protocol::kResp2;
   session.reply_mode = ReplyMode::kOn;

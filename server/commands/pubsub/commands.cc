@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/long_work.h"
 #include "server/commands/pubsub/handlers.h"
 #include "server/engine/node.h"
 #include "server/engine/session.h"
@@ -47,10 +48,13 @@ void confirm(CommandContext& context, Subscription kind, std::optional<std::stri
 }
 
 void subscribe(CommandContext& context, Subscription kind) {
+  base::LongLoop loop;
   for (const std::string_view name : context.arguments.subspan(1)) {
+    loop.step_over(name.size());
     context.node.pubsub().subscribe(context.session, kind, name);
     confirm(context, kind, name);
   }
+  context.node.pubsub().report_now();
 }
 
 void unsubscribe(CommandContext& context, Subscription kind) {
@@ -61,11 +65,14 @@ void unsubscribe(CommandContext& context, Subscription kind) {
     all.assign(subscribed.begin(), subscribed.end());
     names.assign(all.begin(), all.end());
   }
+  base::LongLoop loop;
   for (const std::string_view name : names) {
+    loop.step_over(name.size());
     context.node.pubsub().unsubscribe(context.session, kind, name);
     confirm(context, kind, name);
   }
   if (names.empty()) confirm(context, kind, std::nullopt);
+  context.node.pubsub().report_now();
 }
 
 // The message is sent when what its publisher wrote before it, or in the same transaction, is
@@ -80,6 +87,9 @@ void publish(CommandContext& context, Subscription kind) {
     node.publications().add(kind, std::string(channel), message);
   } else {
     receivers = node.pubsub().publish(kind, channel, message, context.session.last_write);
+  }
+  if (counts_remote_subscribers(context)) {
+    receivers += node.pubsub().remote().receivers(kind, channel);
   }
   context.reply.integer(static_cast<int64_t>(receivers));
 }

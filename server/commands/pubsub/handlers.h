@@ -5,6 +5,9 @@
 
 namespace kvorum::server {
 
+// False if the nodes appear as a Redis Cluster: its clients ask every node and add up the counts.
+bool counts_remote_subscribers(const CommandContext& context);
+
 // commands.cc
 void psubscribe_command(CommandContext& context);
 void publish_command(CommandContext& context);

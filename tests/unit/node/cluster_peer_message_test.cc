@@ -176,6 +176,8 @@ std::vector<Golden> other_messages() {
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false}, "REPLCONF READ-INDEX-ACK 7 12 43 0"},
       {Published{"news", "flash"}, "REPLCONF PUBLISHED news flash"},
       {Published{"news", "flash", {Term{7}, Lsn{43}}, 2}, "REPLCONF PUBLISHED news flash 7 43 2"},
+      {Subscribers{{{Subscription::kPattern, "n*", 3}, {Subscription::kShardChannel, "s", 0}}},
+       "REPLCONF SUBSCRIBERS 2 1 n* 3 2 s 0"},
       {Used{{{0x64636261, 15, 'f', true}}}, "REPLCONF USED abcd\017f\001"},
       {DigestReport{Lsn{41}, 0xfeed}, "REPLCONF DIGEST 41 000000000000feed"},
       {Differs{Lsn{41}, UINT64_MAX}, "REPLCONF DIFFERS 41 ffffffffffffffff"},
@@ -203,6 +205,15 @@ TEST(PeerMessageTest, EveryMessageReadsBackAsItWas) {
     EXPECT_EQ(message->index(), one.message.index()) << one.words;
     EXPECT_EQ(encode(*message), encode(one.message)) << one.words;
   }
+}
+
+TEST(PeerMessageTest, MalformedCountsOfSubscribersAreRefused) {
+  const std::string too_long(Subscribers::kMaxNameBytes + 1, 'x');
+  EXPECT_EQ(error_of({"SUBSCRIBERS", "0"}), "no error");
+  EXPECT_THAT(error_of({"SUBSCRIBERS", "513"}), testing::HasSubstr("counts:"));
+  EXPECT_THAT(error_of({"SUBSCRIBERS", "1", "3", "c", "1"}), testing::HasSubstr("kind:"));
+  EXPECT_THAT(error_of({"SUBSCRIBERS", "1", "0", too_long, "1"}), testing::HasSubstr("name:"));
+  EXPECT_THAT(error_of({"SUBSCRIBERS", "1", "0", "c", "-1"}), testing::HasSubstr("subscribers:"));
 }
 
 TEST(PeerMessageTest, MalformedUsedKeysAreRefused) {
