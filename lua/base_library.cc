@@ -77,6 +77,10 @@ int base_tostring(lua_State* state) {
   luaL_checkany(state, 1);
   lua_settop(state, 1);
   if (lua_tostring(state, 1) != nullptr) return 1;
+  if (lua_islightuserdata(state, 1)) {  // cjson.null, which some scripts recognize by this text
+    lua_pushliteral(state, "userdata: (nil)");
+    return 1;
+  }
   const Nesting nesting(state);
   return luaL_callmeta(state, 1, "__tostring") ? 1 : call_wrapped(state);
 }

@@ -50,9 +50,9 @@ void push_globals(lua_State* state) {
   add_library(state, "table", adapt_table, {"foreach", "foreachi", "getn", "maxn", "sort"});
   add_library(state, "string", adapt_string, {"char", "dump", "len", "lower", "reverse", "upper"});
   add_library(state, "math", adapt_math,
-              {"abs",   "acos", "asin",  "atan", "atan2", "ceil", "cos",   "cosh", "deg", "exp",
-               "floor", "fmod", "frexp", "huge", "ldexp", "log",  "log10", "max",  "min", "modf",
-               "pi",    "pow",  "rad",   "sin",  "sinh",  "sqrt", "tan",   "tanh"});
+              {"abs", "acos",  "asin", "atan",  "atan2", "ceil",  "cos",   "cosh", "deg",
+               "exp", "floor", "fmod", "frexp", "huge",  "ldexp", "log10", "modf", "pi",
+               "pow", "rad",   "sin",  "sinh",  "sqrt",  "tan",   "tanh"});
   add_library(state, "bit", adapt_bit,
               {"arshift", "band", "bnot", "bor", "bswap", "bxor", "lshift", "rol", "ror", "rshift",
                "tobit"});
@@ -61,7 +61,8 @@ void push_globals(lua_State* state) {
   add_library(state, "struct", fill_struct);
 }
 
-// ("a"):find() has to reach the adapted library too.
+// ("a"):find() has to reach the adapted library too. The helpers of rewritten source are looked up
+// before it, in a table that scripts cannot get.
 void protect_string_metatable(lua_State* state) {
   const auto push_metatable = [state] {
     lua_newtable(state);
@@ -69,7 +70,11 @@ void protect_string_metatable(lua_State* state) {
     lua_setfield(state, -2, "__index");
   };
   lua_pushliteral(state, "");
+  lua_newtable(state);
+  push_source_helpers(state);
   push_metatable();
+  lua_setmetatable(state, -2);
+  lua_setfield(state, -2, "__index");
   push_metatable();
   replace_by_view(state);
   lua_setfield(state, -2, "__metatable");

@@ -2,10 +2,12 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "lua/libraries.h"
 #include "lua/stack.h"
+#include "lua/supervisor.h"
 
 namespace kvorum::lua {
 namespace {
@@ -39,6 +41,27 @@ int math_random(lua_State* state) {
   return 1;
 }
 
+// The first argument wins unless a later one is better. In LuaJIT the last one does, so that
+// math.max(0, math.ceil(-0.5)) is -0, which no command takes as an integer, and math.max(0, 0/0) is
+// NaN.
+template <class IsBetter>
+int math_extreme(lua_State* state) {
+  double best = luaL_checknumber(state, 1);
+  for (int i = 2, count = lua_gettop(state); i <= count; ++i) {
+    Supervisor::of(state).count_work(state);
+    const double number = luaL_checknumber(state, i);
+    if (IsBetter()(number, best)) best = number;
+  }
+  lua_pushnumber(state, best);
+  return 1;
+}
+
+// LuaJIT's takes a second argument as the base.
+int math_log(lua_State* state) {
+  lua_pushnumber(state, std::log(luaL_checknumber(state, 1)));
+  return 1;
+}
+
 // LuaJIT's writes more than eight digits.
 int bit_tohex(lua_State* state) {
   const auto bits_of = [](double number) {
@@ -58,6 +81,9 @@ int bit_tohex(lua_State* state) {
 }  // namespace
 
 void adapt_math(lua_State* state) {
+  set_functions(state, {{"log", math_log},
+                        {"max", math_extreme<std::greater<>>},
+                        {"min", math_extreme<std::less<>>}});
   lua_getfield(state, -1, "fmod");
   lua_setfield(state, -2, "mod");
   *static_cast<uint64_t*>(lua_newuserdata(state, sizeof(uint64_t))) = seeded_state(0x1234ABCD);

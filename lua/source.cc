@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <utility>
 #include <vector>
 
 #include "lua/buffer.h"
@@ -19,6 +20,22 @@ bool needs_callers_line(std::string_view name) {
          name == "cjson.decode" || name == "cmsgpack.pack" || name == "struct.pack";
 }
 
+// A table with exactly one slot for each argument, so that its length is the one in Lua 5.1 even if
+// some are nil. LuaJIT's {...} has a spare slot, and often ends at a nil.
+template <bool kWithCount>
+int pack_varargs(lua_State* state) {
+  const int count = lua_gettop(state);
+  Supervisor::of(state).count_work(state, count);
+  lua_createtable(state, count, kWithCount ? 1 : 0);
+  lua_insert(state, 1);
+  for (int i = count; i > 0; --i) lua_rawseti(state, 1, i);
+  if (kWithCount) {
+    lua_pushinteger(state, count);
+    lua_setfield(state, 1, "n");
+  }
+  return 1;
+}
+
 class Rewriter {
  public:
   Rewriter(std::string_view source, Buffer& out) : rest_(source), out_(out) {}
@@ -26,29 +43,46 @@ class Rewriter {
   void run() {
     out_.add(' ');  // at the very start LuaJIT would skip a line with '#', or a byte order mark
     while (!rest_.empty()) {
-      const unsigned char next = peek(0);
-      if (next == '"' || next == '\'') {
-        quoted_string();
+      if (std::isspace(peek(0))) {
+        copy(span_spaces(0));
       } else if (rest_.starts_with("--")) {
         copy(2);
         if (!long_bracket()) copy(span(0, [](char c) { return c != '\n' && c != '\r'; }));
-      } else if (std::isdigit(next)) {
-        number();
-      } else if (is_name_byte(next)) {
-        name();
-      } else if (!long_bracket()) {
-        punctuation();
+      } else {
+        token();
       }
     }
   }
 
  private:
+  enum class Token {
+    kBeforeValue,  // a '{' after it is not the argument of a call, as it is in f{...}
+    kDots,
+    kVarargList,
+    kOther,
+  };
+
+  void token() {
+    const Token previous = std::exchange(last_token_, Token::kOther);
+    const unsigned char next = peek(0);
+    if (next == '"' || next == '\'') return quoted_string();
+    if (std::isdigit(next)) return number();
+    if (is_name_byte(next)) return name();
+    if (next == '(') return open_parenthesis(previous);
+    if (next == ')') return close_parenthesis(previous);
+    if (previous == Token::kBeforeValue && vararg_list()) return;
+    if (!long_bracket()) punctuation();
+  }
+
   unsigned char peek(size_t at) const { return at < rest_.size() ? rest_[at] : 0; }
 
   template <class Accepts>
   size_t span(size_t from, Accepts accepts) {
     for (; from < rest_.size() && accepts(peek(from)); ++from) loop_.step();
     return from;
+  }
+  size_t span_spaces(size_t from) {
+    return span(from, [](unsigned char c) { return std::isspace(c); });
   }
   size_t span_dotted_name(size_t from) {
     return span(from, [](char c) { return is_name_byte(c) || c == '.'; });
@@ -98,9 +132,11 @@ class Rewriter {
   void name() {
     const size_t size = span(0, is_name_byte);
     const bool returns = rest_.substr(0, size) == "return";
+    if (rest_.substr(0, size) == "function") in_function_head_ = true;
     copy(size);
     if (!returns) return;
-    copy(span(0, [](unsigned char c) { return std::isspace(c); }));
+    last_token_ = Token::kBeforeValue;
+    copy(span_spaces(0));
     if (!is_name_byte(peek(0))) return;
     const size_t end = span_dotted_name(0);
     const std::string_view callee = rest_.substr(0, end);
@@ -109,11 +145,43 @@ class Rewriter {
     open_calls_.push_back(depth_);
   }
 
+  // Turns {...} into a call of pack_varargs().
+  bool vararg_list() {
+    if (peek(0) != '{') return false;
+    const size_t dots = span_spaces(1);
+    if (rest_.substr(dots, 3) != "...") return false;
+    const size_t end = span_spaces(dots + 3);
+    if (peek(end) != '}') return false;
+    out_.add("('').__list(");
+    out_.add(rest_.substr(1, end - 1));
+    out_.add(')');
+    rest_.remove_prefix(end + 1);
+    last_token_ = Token::kVarargList;
+    return true;
+  }
+
   void punctuation() {
-    const char next = rest_.front();
+    if (rest_.starts_with("...")) {
+      last_token_ = Token::kDots;
+      return copy(3);
+    }
+    if (std::string_view("=,#{").find(rest_.front()) != rest_.npos)
+      last_token_ = Token::kBeforeValue;
     copy(1);
-    if (next == '(') ++depth_;
-    if (next != ')') return;
+  }
+
+  void open_parenthesis(Token previous) {
+    if (previous == Token::kVarargList) out_.add(';');  // a new statement, not a call of the list
+    copy(1);
+    ++depth_;
+    last_token_ = Token::kBeforeValue;
+  }
+
+  void close_parenthesis(Token previous) {
+    copy(1);
+    // In Lua 5.1 a function with ... also finds these arguments in the table `arg`.
+    if (std::exchange(in_function_head_, false) && previous == Token::kDots)
+      out_.add("local arg=('').__arg(...);");
     --depth_;
     if (open_calls_.empty() || open_calls_.back() != depth_) return;
     open_calls_.pop_back();
@@ -123,7 +191,9 @@ class Rewriter {
   std::string_view rest_;
   Buffer& out_;
   base::LongLoop loop_;
-  ptrdiff_t depth_ = 0;  // of parentheses
+  Token last_token_ = Token::kOther;
+  bool in_function_head_ = false;  // between `function` and the end of its parameters
+  ptrdiff_t depth_ = 0;            // of parentheses
   std::vector<ptrdiff_t> open_calls_;
 };
 
@@ -150,6 +220,11 @@ const char* read_source(lua_State* state, void* data, size_t* size) {
 int load_source(lua_State* state, std::string_view source, const char* chunk_name) {
   SourceReader reader{source, Buffer(state)};
   return lua_loadx(state, read_source, &reader, chunk_name, "t");
+}
+
+void push_source_helpers(lua_State* state) {
+  lua_newtable(state);
+  set_functions(state, {{"__arg", pack_varargs<true>}, {"__list", pack_varargs<false>}});
 }
 
 }  // namespace kvorum::lua

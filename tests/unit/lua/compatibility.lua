@@ -46,6 +46,21 @@ case('(string.format("%s", {}))', "s:1: bad argument #2 to 'format' (string expe
 case('("hello"):sub(2, 2^31), ("hello"):sub(-2^40, 2), ("ab"):byte(1, 2^53)', 'ello he 97 98')
 case('tonumber("0b11"), tonumber(" 0x1b "), tonumber(""), tonumber({})', 'nil 27 nil nil')
 case('tonumber("ffffffffff", 16), tonumber(11, 2), tonumber("2", 2)', '1099511627775 3 nil')
+case('math.max(0, math.ceil(-0.5)), math.min(0, math.ceil(-0.5))', '0 0')
+case('math.max(0, 0 / 0), math.min(10, 0 / 0), math.max(1, "3", 2), math.min(2, 1, 3)', '0 10 3 1')
+case('(math.max())', "s:1: bad argument #1 to 'max' (number expected, got no value)")
+case('math.log(8, 2), tostring(cjson.null)', '2.0794415416798 userdata: (nil)')
+
+local function vararg_case(body, expected)
+  case('(function(first, ... --[[ ) ]] )' .. body .. ' end)(0, 1, nil, 3)', expected)
+end
+vararg_case('return arg.n, #arg, unpack(arg)', '3 3 1 nil 3')
+vararg_case('return (function(a) return arg.n end)(), (function(...) return arg.n end)()', '3 0')
+vararg_case('local select, string; (type)(...) return #{...}, unpack({ ... })', '3 1 nil 3')
+vararg_case('local list = {...} -- ends here\n(table.insert)(list, 4) return #list, list.n', '4 nil')
+vararg_case('return type\n{...}, #{..., 2}, "{...}"', 'table 2 {...}')
+vararg_case('local list = {\n...\n} error("here")', 's:3: here')
+case('#(function(...) return{...}end)(nil, nil, 3)', '3')
 
 -- Random calls, of whose results and errors only a checksum is kept.
 local function sample(name, expected, draw)
