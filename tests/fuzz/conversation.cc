@@ -219,7 +219,8 @@ Words command_words(Input& input) {
     return {"RESTORE", std::string(input.pick(kKeys)), "0", sample_dump(input), "REPLACE"};
   }
   const Command* command = input.pick(server::all_commands());
-  if (command->name == "shutdown") return {"PING"};
+  // PFSELFTEST has no arguments to vary, and takes as long as hundreds of other commands.
+  if (command->name == "shutdown" || command->name == "pfselftest") return {"PING"};
   Words words = {std::string(command->name)};
   if (!command->subcommands.empty()) {
     command = &input.pick(command->subcommands);
