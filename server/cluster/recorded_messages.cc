@@ -71,7 +71,7 @@ bool RecordedMessages::settle_oldest() {
   const Awaited& oldest = awaited_.front();
   const storage::Position record = oldest.published.record;
   if (record > node_.log().commit()) return false;
-  // A client that has connected since may have had the message on its earlier connection.
+  // A client that has subscribed since may have had the message at another node.
   if (node_.cluster().replica().committed(record).value_or(false)) {
     deliver_once(oldest.published, oldest.published_us);
   }
@@ -87,11 +87,11 @@ bool RecordedMessages::delivered(const peer::Published& published) const {
   return newest_.size() == kTermsOfMessages && published.record.term < newest_.begin()->first;
 }
 
-void RecordedMessages::deliver_once(const peer::Published& published, int64_t connected_by_us) {
+void RecordedMessages::deliver_once(const peer::Published& published, int64_t subscribed_by_us) {
   if (delivered(published)) return;
   newest_[published.record.term] = {published.record.lsn, published.number};
   if (newest_.size() > kTermsOfMessages) newest_.erase(newest_.begin());
-  node_.pubsub().deliver(published.channel, published.message, connected_by_us);
+  node_.pubsub().deliver(published.channel, published.message, subscribed_by_us);
 }
 
 }  // namespace kvorum::server

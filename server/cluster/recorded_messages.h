@@ -38,7 +38,7 @@ class RecordedMessages {
   };
 
   bool delivered(const peer::Published& published) const;
-  void deliver_once(const peer::Published& published, int64_t connected_by_us);
+  void deliver_once(const peer::Published& published, int64_t subscribed_by_us);
   // False: it is not known yet whether its record is committed.
   bool settle_oldest();
 

@@ -54,7 +54,7 @@ bool PubSub::subscribe(Session& session, Subscription kind, std::string_view nam
   if (!names_of(session, kind).emplace(name).second) return false;
   const size_t count = with_table(*this, kind, [&](auto& table) {
     Listeners& listeners = table[std::string(name)];
-    listeners.emplace(session.id, &session);
+    listeners.emplace(session.id, Listener{&session, session.last_interaction_us});
     return listeners.size();
   });
   if (reporter_ != nullptr) reporter_->changed(kind, name, count - 1, count);
@@ -95,26 +95,26 @@ void PubSub::report_now() {
 }
 
 size_t PubSub::send(const Channels& channels, std::string_view kind, std::string_view channel,
-                    std::string_view message, storage::Position gate, int64_t connected_by_us) {
+                    std::string_view message, storage::Position gate, int64_t subscribed_by_us) {
   const auto row = channels.find(channel);
   if (row == channels.end()) return 0;
   Message push({kind, channel, message});
-  for (const auto& [id, session] : row->second) {
-    if (session->created_us > connected_by_us) continue;
-    gates_.push(*session, push.encoded(session->protocol), gate);
+  for (const auto& [id, listener] : row->second) {
+    if (listener.since_us > subscribed_by_us) continue;
+    gates_.push(*listener.session, push.encoded(listener.session->protocol), gate);
   }
   return row->second.size();
 }
 
 size_t PubSub::send_here(std::string_view channel, std::string_view message, storage::Position gate,
-                         int64_t connected_by_us) {
-  size_t receivers = send(channels_, "message", channel, message, gate, connected_by_us);
+                         int64_t subscribed_by_us) {
+  size_t receivers = send(channels_, "message", channel, message, gate, subscribed_by_us);
   for (const auto& [pattern, listeners] : patterns_) {
     if (!glob_matches(pattern, channel)) continue;
     Message push({"pmessage", pattern, channel, message});
-    for (const auto& [id, session] : listeners) {
-      if (session->created_us > connected_by_us) continue;
-      gates_.push(*session, push.encoded(session->protocol), gate);
+    for (const auto& [id, listener] : listeners) {
+      if (listener.since_us > subscribed_by_us) continue;
+      gates_.push(*listener.session, push.encoded(listener.session->protocol), gate);
     }
     receivers += listeners.size();
   }
@@ -144,11 +144,11 @@ size_t PubSub::receivers(Subscription kind, std::string_view channel) const {
 }
 
 void PubSub::deliver(std::string_view fanned_out, std::string_view message,
-                     int64_t connected_by_us) {
+                     int64_t subscribed_by_us) {
   if (fanned_out.empty()) return;
   const std::string_view kind = fanned_out.substr(0, 1), channel = fanned_out.substr(1);
-  if (kind == kPlain) send_here(channel, message, {}, connected_by_us);
-  if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, connected_by_us);
+  if (kind == kPlain) send_here(channel, message, {}, subscribed_by_us);
+  if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, subscribed_by_us);
 }
 
 std::vector<std::string_view> PubSub::names(Subscription kind) const {

@@ -60,11 +60,11 @@ class PubSub {
                  storage::Position gate, uint32_t number = 0);
   // The same for this node's subscribers of a plain channel alone.
   size_t send_here(std::string_view channel, std::string_view message, storage::Position gate,
-                   int64_t connected_by_us = kAnyTime);
+                   int64_t subscribed_by_us = kAnyTime);
   size_t receivers(Subscription kind, std::string_view channel) const;  // of publish()
-  // Sends a message from another node to the subscribers that had connected by then (monotonic).
+  // Sends a message from another node to the sessions that had subscribed by then (monotonic).
   void deliver(std::string_view fanned_out, std::string_view message,
-               int64_t connected_by_us = kAnyTime);
+               int64_t subscribed_by_us = kAnyTime);
 
   // The subscribers of the other nodes. Everything below is about this node alone.
   RemoteSubscribers& remote() { return remote_; }
@@ -78,7 +78,11 @@ class PubSub {
   size_t shard_channel_count() const { return shard_channels_.size(); }
 
  private:
-  using Listeners = absl::btree_map<uint64_t, Session*>;  // by id
+  struct Listener {
+    Session* session;
+    int64_t since_us;  // monotonic
+  };
+  using Listeners = absl::btree_map<uint64_t, Listener>;  // by id
   using Channels = absl::flat_hash_map<std::string, Listeners, base::TextHash, std::equal_to<>>;
 
   // Calls `use` with the table of this kind; that of patterns has another type.
@@ -89,7 +93,7 @@ class PubSub {
   }
   void remove(const Session& session, Subscription kind, std::string_view name);
   size_t send(const Channels& channels, std::string_view kind, std::string_view channel,
-              std::string_view message, storage::Position gate, int64_t connected_by_us);
+              std::string_view message, storage::Position gate, int64_t subscribed_by_us);
 
   ReplyGates& gates_;
   const FanOut fan_out_;

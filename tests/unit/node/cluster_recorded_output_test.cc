@@ -136,9 +136,11 @@ TEST_F(ClusterRecordedOutputTest, ALateCopyOfAMessageIsDropped) {
   EXPECT_EQ(there.take(), message("a") + message("b"));
 }
 
-TEST_F(ClusterRecordedOutputTest, AClientThatConnectsLaterGetsNoMessageFromTheLog) {
+TEST_F(ClusterRecordedOutputTest, AClientThatSubscribesLaterGetsNoMessageFromTheLog) {
+  TestClient& late = connect(*asked_);
+  run_ms(20);
   send_unheard(publishing_);
-  TestClient& late = subscriber(*asked_);
+  ask(late, {"SUBSCRIBE", "c"});
   replies_after_failover({});
   EXPECT_EQ(late.take(), "");
 }
