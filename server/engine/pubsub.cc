@@ -109,7 +109,9 @@ size_t PubSub::send(const Channels& channels, std::string_view kind, std::string
 size_t PubSub::send_here(std::string_view channel, std::string_view message, storage::Position gate,
                          int64_t subscribed_by_us) {
   size_t receivers = send(channels_, "message", channel, message, gate, subscribed_by_us);
+  base::LongLoop loop;
   for (const auto& [pattern, listeners] : patterns_) {
+    loop.step_over(pattern.size() * channel.size());
     if (!glob_matches(pattern, channel)) continue;
     Message push({"pmessage", pattern, channel, message});
     for (const auto& [id, listener] : listeners) {
@@ -137,7 +139,9 @@ size_t PubSub::publish(Subscription kind, std::string_view channel, std::string_
 size_t PubSub::receivers(Subscription kind, std::string_view channel) const {
   size_t count = subscribers(kind, channel);
   if (kind == Subscription::kShardChannel) return count;
+  base::LongLoop loop;
   for (const auto& [pattern, listeners] : patterns_) {
+    loop.step_over(pattern.size() * channel.size());
     if (glob_matches(pattern, channel)) count += listeners.size();
   }
   return count;

@@ -42,7 +42,7 @@ size_t RemoteSubscribers::receivers(Subscription kind, std::string_view channel)
   if (kind == Subscription::kShardChannel) return count;
   base::LongLoop loop;
   for (const auto& [pattern, counts] : of(Subscription::kPattern)) {
-    loop.step_over(channel.size());
+    loop.step_over(pattern.size() * channel.size());
     if (glob_matches(pattern, channel)) count += sum(counts);
   }
   return count;
