@@ -1,5 +1,6 @@
 """Three servers of our own that are one cluster, each of which can be stopped and started again."""
 
+import contextlib
 import random
 import shlex
 import shutil
@@ -8,7 +9,7 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Callable, List, Optional
+from typing import Callable, List, Optional, Set
 
 from harness.connection import Connection
 from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, Endpoint, ServerFailure
@@ -18,15 +19,14 @@ NODES = 3
 LOWEST_PORT, HIGHEST_PORT = 10_000, 32_000
 
 
-def lasting_port() -> int:
-    while True:
+def lasting_ports() -> Set[int]:
+    ports: Set[int] = set()
+    while len(ports) < NODES:
         port = random.randint(LOWEST_PORT, HIGHEST_PORT)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-                return port
-            except OSError:
-                pass
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            ports.add(port)
+    return ports
 
 
 def eventually(condition: Callable[[], bool], what: str, timeout_s: float) -> None:
@@ -44,7 +44,7 @@ class StartedCluster:
         self._template = command_template
         self._directory = Path(tempfile.mkdtemp(prefix="redis-tests-cluster-"))
         self._processes: List[Optional[subprocess.Popen]] = [None] * NODES
-        self.endpoints = [Endpoint("127.0.0.1", lasting_port()) for _ in range(NODES)]
+        self.endpoints = [Endpoint("127.0.0.1", port) for port in lasting_ports()]
         try:
             for node in range(NODES):
                 self._launch(node)
