@@ -1,6 +1,7 @@
 """All applications side by side: on one node, on a follower, and while leaders are killed."""
 
 import contextlib
+import re
 import tempfile
 import time
 from pathlib import Path
@@ -14,7 +15,9 @@ from harness.cluster import NODES, StartedCluster
 from harness.report import Report
 from harness.servers import Endpoint, ServerFailure, StartedServer
 
-KILLS = 3
+# For each kill: whether the writes in flight have reached the followers' logs.
+KILLS = (True, False, True, True)
+STEPS = 30  # in all, where no node is killed
 TIMEOUT_S = 120.0
 
 
@@ -26,12 +29,12 @@ class Trial(contextlib.ExitStack):
         self._applications = applications
         self.running: List[Running] = []
 
-    def start(self, nodes: Sequence[Endpoint], failovers: bool = False) -> None:
+    def start(self, nodes: Sequence[Endpoint], own_nodes_die: bool = False) -> None:
         folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="redis-tests-")))
         for application in self._applications:
             first = APPLICATIONS.index(application)
             pair = [nodes[index % len(nodes)] for index in (first, first + 1)]
-            self.running.append(Running(application, pair, folder, failovers))
+            self.running.append(Running(application, pair, folder, own_nodes_die))
             self.callback(self.running[-1].end)
 
     def _wait_until_none(self, problems_of: Callable[[Running], List[str]]) -> None:
@@ -57,20 +60,24 @@ class Trial(contextlib.ExitStack):
             each.mark_progress()
         self._wait_until_none(Running.lacks_progress)
 
-    def wait_for_promises(self, leader_changes: int = 0) -> None:
-        self._wait_until_none(lambda each: each.unmet(leader_changes))
+    def finish(self, steps: int = 0) -> None:
+        """Ends each program once it has taken so many steps, and waits for the promises."""
+        for each in self.running:
+            each.finish_after(steps)
+        self._wait_until_none(Running.unmet)
 
 
 def on_one_node(trial: Trial, server_command: str) -> None:
     server = StartedServer("applications", server_command)
     trial.callback(server.stop)
     trial.start([server.endpoint])
-    trial.wait_for_promises()
+    trial.finish(STEPS)
 
 
 def start_cluster(trial: Trial, server_command: str) -> StartedCluster:
-    # The promises depend on when leaders change, so a busy machine must not cause an election.
-    cluster = StartedCluster(f"{server_command} --election-timeout-ms 1500")
+    # Long enough for a busy machine, while two elections still take less than the 5 s after which
+    # Sidekiq's client gives up.
+    cluster = StartedCluster(f"{server_command} --election-timeout-ms 1000")
     trial.callback(cluster.end)
     return cluster
 
@@ -78,30 +85,65 @@ def start_cluster(trial: Trial, server_command: str) -> StartedCluster:
 def on_a_follower(trial: Trial, server_command: str) -> None:
     cluster = start_cluster(trial, server_command)
     trial.start([cluster.endpoints[(cluster.leader() + 1) % NODES]])
-    trial.wait_for_promises()
+    trial.finish(STEPS)
 
 
-def through_failovers(trial: Trial, server_command: str) -> None:
-    """At least two different nodes die, so every application loses one of its own."""
+def error_replies(cluster: StartedCluster, node: int) -> List[str]:
+    """Includes those that a library hides. NOSCRIPT only asks it for its script, and a FAILOVER
+    that was refused is the trial's own."""
+    statistics = cluster.ask(node, "INFO", "errorstats", "commandstats")
+    if statistics is None:
+        raise ServerFailure(f"node {node} does not answer\n{cluster.log_tail()}")
+    text = statistics.decode()
+    own = re.findall(r"cmdstat_failover:.*failed_calls=(\d+)", text) or ["0"]
+    errors = re.findall(r"errorstat_(?!NOSCRIPT)(\S+)", text)
+    return [error for error in errors if error != f"ERR:count={own[0]}"]
+
+
+def while_leaders_die(trial: Trial, server_command: str) -> None:
+    """The applications use two nodes, and must not notice that the third dies as the leader."""
     cluster = start_cluster(trial, server_command)
-    trial.start(cluster.endpoints, failovers=True)
-    trial.wait_for_progress()
-    for _ in range(KILLS):
-        leader = cluster.leader()
-        cluster.kill(leader)
-        cluster.leader()  # waits for the next one
-        cluster.start(leader)
+    victim = cluster.leader()
+    survivors = [node for node in range(NODES) if node != victim]
+    trial.start([cluster.endpoints[node] for node in survivors])
+    for replicated in KILLS:
+        cluster.make_leader(victim)
         trial.wait_for_progress()
-    for each in trial.running:
-        each.finish()
-    trial.wait_for_promises(KILLS)
+        cluster.kill_with_writes_in_flight(victim, replicated)
+        cluster.leader()  # waits for the next one
+        cluster.start(victim)
+    trial.wait_for_progress()
+    trial.finish()
+    if errors := [error for node in survivors for error in error_replies(cluster, node)]:
+        for each in trial.running:
+            each.fail([f"some application got error replies: {errors}"])
+
+
+def while_own_nodes_die(trial: Trial, server_command: str) -> None:
+    """Each node dies once, as the leader. So each connection of an application breaks once."""
+    cluster = start_cluster(trial, server_command)
+    trial.start(cluster.endpoints, own_nodes_die=True)
+    trial.wait_for_progress()
+    for victim in range(NODES):
+        cluster.make_leader(victim)
+        cluster.kill(victim)
+        for each in trial.running:
+            each.last_killed = cluster.endpoints[victim]
+        cluster.leader()  # waits for the next one
+        cluster.start(victim)
+        trial.wait_for_progress()
+    trial.finish()
 
 
 def run(report: Report, server_command: str) -> None:
     report.run("harness/promises", promises_test.check)
     settings = {"one-node": on_one_node}
     if "kvorum-server" in server_command:
-        settings |= {"follower": on_a_follower, "failover": through_failovers}
+        settings |= {
+            "follower": on_a_follower,
+            "leader-dies": while_leaders_die,
+            "own-node-dies": while_own_nodes_die,
+        }
     for setting, play in settings.items():
         prefix = f"applications/{setting}/"
         wanted = [each for each in APPLICATIONS if report.wants(prefix + each.name)]

@@ -17,7 +17,9 @@ class Application(NamedTuple):
     # Whether steps are done while the program runs, and not only verified at its end.
     delivers: bool = False
     worker: Optional[str] = None
-    worker_exits_on_errors: bool = False
+    options_if_own_nodes_die: str = ""  # of the worker
+    # When its connection breaks; it is started again then.
+    worker_may_exit: bool = False
 
 
 APPLICATIONS = [
@@ -27,25 +29,27 @@ APPLICATIONS = [
         f"{RUBY} sidekiq_jobs.rb",
         Promise(lost=1, backlog=True),
         delivers=True,
-        worker="/usr/bin/sidekiq --require ./sidekiq_jobs.rb --concurrency 1 --queue $QUEUE",
+        worker="/usr/bin/sidekiq --require ./sidekiq_jobs.rb --queue $QUEUE",
+        options_if_own_nodes_die="--concurrency 1",
     ),
     Application(
         "celery",
         f"{PYTHON} celery_jobs.py",
         Promise(lost=1, repeated=4, backlog=True),
         delivers=True,
-        worker=f"{PYTHON} -m celery --app celery_jobs worker --pool solo --concurrency 1"
-        " --queues $QUEUE --hostname $QUEUE --without-mingle --without-gossip --without-heartbeat",
-        worker_exits_on_errors=True,
+        worker=f"{PYTHON} -m celery --app celery_jobs worker --queues $QUEUE --hostname $QUEUE",
+        options_if_own_nodes_die="--pool solo --concurrency 1"
+        " --without-mingle --without-gossip --without-heartbeat",
+        worker_may_exit=True,
     ),
     Application(
         "rq",
         f"{PYTHON} rq_jobs.py",
         Promise(lost=1, backlog=True),
         delivers=True,
-        worker=f"{PYTHON} /usr/bin/rq worker --worker-class rq.SimpleWorker --quiet"
-        " --url $SECOND_URL $QUEUE",
-        worker_exits_on_errors=True,
+        worker=f"{PYTHON} /usr/bin/rq worker --quiet --url $SECOND_URL $QUEUE",
+        options_if_own_nodes_die="--worker-class rq.SimpleWorker",  # quick with the backlog
+        worker_may_exit=True,
     ),
     Application("django-cache", f"{PYTHON} django_cache.py"),
     Application("rails-cache", f"{RUBY} rails_cache.rb"),

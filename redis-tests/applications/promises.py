@@ -39,7 +39,8 @@ class Ledger:
 
 
 class Promise(NamedTuple):
-    """How many steps may be lost, and done twice, per change of leader. None: any number."""
+    """How many steps may be lost, and done twice, when each of the application's own nodes dies
+    once. None: any number. While they live nothing may be, and there may be no error."""
 
     lost: Optional[int] = 0
     repeated: int = 0
@@ -47,18 +48,18 @@ class Promise(NamedTuple):
     # cannot affect them, so each has to run exactly once.
     backlog: bool = False
 
-    def unmet(self, ledger: Ledger, leader_changes: int) -> List[str]:
+    def unmet(self, ledger: Ledger, own_nodes_die: bool) -> List[str]:
         problems = ledger.wrong[:5]
         missing, repeated = sorted(ledger.missing()), ledger.repeated()
-        may_lose = len(missing) if self.lost is None else self.lost
-        if len(missing) > may_lose * leader_changes:
+        may_lose, may_repeat = (self.lost, self.repeated) if own_nodes_die else (0, 0)
+        if may_lose is not None and len(missing) > may_lose:
             problems.append(f"{len(missing)} lost: {missing[:20]}")
         if not ledger.done.issuperset(sorted(ledger.accepted)[-2:]):
             problems.append("the last steps, taken after all failovers, are not done")
-        if len(repeated) > self.repeated * leader_changes:
+        if len(repeated) > may_repeat:
             problems.append(f"{len(repeated)} done twice: {repeated[:20]}")
         if self.backlog and (waited := [job for job in missing + repeated if int(job) % 2]):
             problems.append(f"jobs of the backlog lost or done twice: {waited[:20]}")
-        if leader_changes == 0:
+        if not own_nodes_die:
             problems += ledger.errors[:5]
         return problems

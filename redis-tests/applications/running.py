@@ -2,10 +2,11 @@
 
 Its program takes numbered steps until its input is closed, then verifies them and ends. From the
 environment it has two nodes (FIRST_URL to write or enqueue, SECOND_URL to read or work), the path
-of its LEDGER, and whether there will be FAILOVERS.
+of its LEDGER, and whether these OWN_NODES_DIE. It is not told whether another node dies.
 """
 
 import contextlib
+import math
 import os
 import signal
 import subprocess
@@ -20,7 +21,6 @@ from harness.servers import Endpoint
 PROGRAMS = Path(__file__).resolve().parent / "programs"
 # So many new steps between two events, so that each event finds the application at work.
 PROGRESS = 10
-STEPS = 30  # in all, where there are no failovers
 
 
 def kill_with_children(process: subprocess.Popen) -> None:
@@ -31,11 +31,14 @@ def kill_with_children(process: subprocess.Popen) -> None:
 
 class Running:
     def __init__(
-        self, application: Application, nodes: Sequence[Endpoint], folder: Path, failovers: bool
+        self, application: Application, nodes: Sequence[Endpoint], folder: Path, own_nodes_die: bool
     ) -> None:
         self.application = application
         self.problem: Optional[str] = None
-        self._failovers = failovers
+        self.last_killed: Optional[Endpoint] = None
+        self._node_of_worker = nodes[1]
+        self._steps = math.inf
+        self._own_nodes_die = own_nodes_die
         self._log = folder / f"{application.name}.log"
         self._ledger = folder / f"{application.name}.ledger"
         self._ledger.touch()
@@ -44,7 +47,7 @@ class Running:
             "FIRST_URL": f"redis://{nodes[0].host}:{nodes[0].port}",
             "SECOND_URL": f"redis://{nodes[1].host}:{nodes[1].port}",
             "LEDGER": str(self._ledger),
-            "FAILOVERS": "yes" if failovers else "no",
+            "OWN_NODES_DIE": "yes" if own_nodes_die else "no",
         }
         self._mark = self.ledger()
         self._workers: Dict[str, subprocess.Popen] = {}
@@ -67,7 +70,8 @@ class Running:
 
     def _start_worker(self, queue: str) -> None:
         if self.application.worker:
-            self._workers[queue] = self._start(self.application.worker, queue)
+            options = self.application.options_if_own_nodes_die if self._own_nodes_die else ""
+            self._workers[queue] = self._start(f"{self.application.worker} {options}", queue)
 
     def ledger(self) -> Ledger:
         return Ledger(self._ledger.read_text())
@@ -83,14 +87,14 @@ class Running:
         ledger = self.ledger()
         if ledger.wrong:
             self.fail(ledger.wrong[:5])
-        if not self._failovers and ledger.errors:
+        if not self._own_nodes_die and ledger.errors:
             self.fail(ledger.errors[:5])
-        if not self._failovers and len(ledger.accepted) >= STEPS:
+        if len(ledger.accepted) >= self._steps:
             self._program.stdin.close()
         for queue, worker in self._workers.items():
             if worker.poll() is None:
                 continue
-            if self._failovers and self.application.worker_exits_on_errors:
+            if self.application.worker_may_exit and self.last_killed == self._node_of_worker:
                 kill_with_children(worker)
                 self._start_worker(queue)
             else:
@@ -106,13 +110,14 @@ class Running:
             return []
         return [f"no progress: {len(accepted)} more steps accepted, {len(done)} done"]
 
-    def finish(self) -> None:
-        self._program.stdin.close()
-        self._start_worker("backlog")
+    def finish_after(self, steps: int) -> None:
+        self._steps = steps
+        if self._own_nodes_die:
+            self._start_worker("backlog")
 
-    def unmet(self, leader_changes: int) -> List[str]:
+    def unmet(self) -> List[str]:
         problems = [] if self._program.poll() == 0 else ["the program has not ended"]
-        return problems + self.application.promise.unmet(self.ledger(), leader_changes)
+        return problems + self.application.promise.unmet(self.ledger(), self._own_nodes_die)
 
     def end(self) -> None:
         for process in (self._program, *self._workers.values()):

@@ -4,6 +4,7 @@ import contextlib
 import random
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -17,6 +18,7 @@ from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, Endpoint, ServerFai
 NODES = 3
 # Below the ports that the system gives to connections: a node comes back to its own.
 LOWEST_PORT, HIGHEST_PORT = 10_000, 32_000
+STALL_S = 0.15
 
 
 def lasting_ports() -> Set[int]:
@@ -110,6 +112,34 @@ class StartedCluster:
         process.kill()
         process.wait()
         self._processes[node] = None
+
+    def kill_with_writes_in_flight(self, leader: int, replicated: bool) -> None:
+        """The leader is suspended first, so that forwarded writes pile up in its sockets. If they
+        are to be `replicated`, it then runs while the followers are suspended: it sends them the
+        records, and dies before it can commit and answer any."""
+        followers = [self._processes[node] for node in range(NODES) if node != leader]
+        self._processes[leader].send_signal(signal.SIGSTOP)
+        time.sleep(STALL_S)
+        if replicated:
+            for follower in followers:
+                follower.send_signal(signal.SIGSTOP)
+            self._processes[leader].send_signal(signal.SIGCONT)
+            time.sleep(STALL_S)
+        self.kill(leader)
+        for follower in followers:
+            follower.send_signal(signal.SIGCONT)
+
+    def make_leader(self, node: int) -> None:
+        """FAILOVER is refused until the node has caught up."""
+        target = self.endpoints[node]
+
+        def leads() -> bool:
+            leader = self.leader()
+            if leader != node:
+                self.ask(leader, "FAILOVER", "TO", target.host, str(target.port))
+            return leader == node
+
+        eventually(leads, f"node {node} does not become the leader", START_TIMEOUT_S)
 
     def leader(self) -> int:
         """Waits until there is one."""

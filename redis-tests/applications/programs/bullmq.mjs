@@ -1,8 +1,8 @@
-// Plain, delayed and prioritized jobs, each added twice under one id. A job runs again only after
-// BullMQ has declared it stalled or failed, and is completed once.
+// Plain, delayed and prioritized jobs, each added twice under one id. A job runs again only if its
+// node dies and BullMQ declares it stalled or failed, and is completed once.
 import assert from "node:assert/strict";
 import { FlowProducer, Queue, QueueEvents, Worker } from "bullmq";
-import { FAILOVERS, URLS, connect, note, noteError, run, until } from "./steps.mjs";
+import { OWN_NODES_DIE, URLS, connect, note, noteError, run, until } from "./steps.mjs";
 
 const [first, second] = URLS.map((url) => ({
   connection: connect(url, { maxRetriesPerRequest: null }),
@@ -19,10 +19,11 @@ async function runFlowWithRetries() {
   const flow = await new FlowProducer(first).add({ ...add(1), children: [add(2), add(4)] });
   assert.equal(await flow.job.waitUntilFinished(events), 7);
 }
-if (!FAILOVERS) await runFlowWithRetries();
+if (!OWN_NODES_DIE) await runFlowWithRetries();
 
 async function work(job) {
-  note("done", `${job.data.number} after ${job.stalledCounter} stalls, ${job.attemptsMade} failures`);
+  const attempt = `after ${job.stalledCounter} stalls, ${job.attemptsMade} failures`;
+  note("done", OWN_NODES_DIE ? `${job.data.number} ${attempt}` : job.data.number);
   return job.data.number;
 }
 const quickRecovery = {
@@ -32,9 +33,10 @@ const quickRecovery = {
   runRetryDelay: 200,
   drainDelay: 1,
 };
-const options = { ...second, concurrency: 4, ...(FAILOVERS && quickRecovery) };
+const options = { ...second, concurrency: 4, ...(OWN_NODES_DIE && quickRecovery) };
 new Worker("jobs", work, options).on("error", noteError);
-const queue = new Queue("jobs", { ...first, defaultJobOptions: { attempts: FAILOVERS ? 5 : 1 } });
+const defaultJobOptions = OWN_NODES_DIE ? { attempts: 5 } : {};
+const queue = new Queue("jobs", { ...first, defaultJobOptions });
 queue.on("error", noteError);
 
 await run(

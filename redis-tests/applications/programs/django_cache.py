@@ -3,27 +3,8 @@
 import steps
 from django.conf import settings
 from django.core.cache import caches
-from redis import Redis, exceptions
 
-
-class Client(Redis):
-    """django-redis takes any error reply to incr()'s script for "not an integer", and counts again
-    with GET and SET. After -TIMEOUT the script may have counted already."""
-
-    def eval(self, *arguments):
-        try:
-            return super().eval(*arguments)
-        except exceptions.ResponseError as error:
-            if str(error).startswith("TIMEOUT"):
-                raise exceptions.TimeoutError(error) from error
-            raise
-
-
-BACKEND = {
-    "BACKEND": "django_redis.cache.RedisCache",
-    "TIMEOUT": 3600,
-    "OPTIONS": {"REDIS_CLIENT_CLASS": "__main__.Client"},
-}
+BACKEND = {"BACKEND": "django_redis.cache.RedisCache", "TIMEOUT": 3600}
 settings.configure(CACHES={url: {**BACKEND, "LOCATION": url} for url in steps.URLS})
 first, second = (caches[url] for url in steps.URLS)
 
@@ -34,6 +15,8 @@ def is_cached(number):
 
 
 def step(number):
+    # First, to be in flight at a kill: after any error reply django-redis counts again.
+    assert first.incr("visits", version=number, ignore_key_check=True) == 1, "counted twice"
     first.set_many({"page": {"number": number}, "views": 1, "stale": "x"}, version=number)
     assert not second.add("page", "other", version=number), "added twice"
     assert second.incr("views", 2, version=number) == 3, "counted wrongly"

@@ -3,8 +3,9 @@ require "sidekiq"
 require_relative "steps"
 
 Redis.silence_deprecations = true
-# Sending again after a lost reply would enqueue the job twice.
-Sidekiq.configure_client { |config| config.redis = { url: Steps::URLS[0], reconnect_attempts: 0 } }
+# Sending again after a lost connection would enqueue the job twice.
+retries = Steps::OWN_NODES_DIE ? { reconnect_attempts: 0 } : {}
+Sidekiq.configure_client { |config| config.redis = { url: Steps::URLS[0], **retries } }
 Sidekiq.configure_server do |config|
   config.redis = { url: Steps::URLS[1] }
   config.logger.level = Logger::WARN
@@ -24,7 +25,7 @@ unless Sidekiq.server?
   Steps.run do |job|
     if job.even?
       Count.set(queue: "live").perform_async(job)
-    elsif Steps::FAILOVERS
+    elsif Steps::OWN_NODES_DIE
       Count.set(queue: "backlog").perform_async(job)
     else
       Count.set(queue: "live").perform_in(0.1, job)

@@ -5,7 +5,7 @@ import { setTimeout } from "node:timers/promises";
 import Redis from "ioredis";
 
 export const URLS = [process.env.FIRST_URL, process.env.SECOND_URL];
-export const FAILOVERS = process.env.FAILOVERS === "yes";
+export const OWN_NODES_DIE = process.env.OWN_NODES_DIE === "yes";
 const PAUSE_MS = 50;
 
 export function note(kind, text) {
@@ -14,8 +14,8 @@ export function note(kind, text) {
 
 export const noteError = (error) => note("error", error);
 
-// By default ioredis sends a command again whose reply was lost, and it may be executed twice.
-export function connect(url, options = { maxRetriesPerRequest: 0 }) {
+// By default ioredis sends a command again after a lost connection, and it may be executed twice.
+export function connect(url, options = OWN_NODES_DIE ? { maxRetriesPerRequest: 0 } : {}) {
   return new Redis(url, options).on("error", noteError);
 }
 

@@ -5,7 +5,7 @@ import select
 import sys
 
 URLS = [os.environ["FIRST_URL"], os.environ["SECOND_URL"]]
-FAILOVERS = os.environ["FAILOVERS"] == "yes"
+OWN_NODES_DIE = os.environ["OWN_NODES_DIE"] == "yes"
 
 
 def note(kind, text):
@@ -14,7 +14,7 @@ def note(kind, text):
 
 
 def queue_of(job):
-    return "backlog" if FAILOVERS and job % 2 else "live"
+    return "backlog" if OWN_NODES_DIE and job % 2 else "live"
 
 
 def run(step, verify=None, pause_s=0.05):

@@ -1,7 +1,7 @@
 # The loop of a Ruby program; ../running.py and ../promises.py say what is expected of it.
 module Steps
   URLS = [ENV.fetch("FIRST_URL"), ENV.fetch("SECOND_URL")].freeze
-  FAILOVERS = ENV.fetch("FAILOVERS") == "yes"
+  OWN_NODES_DIE = ENV.fetch("OWN_NODES_DIE") == "yes"
   PAUSE_S = 0.05
 
   # Passes through a library that rescues StandardError.
