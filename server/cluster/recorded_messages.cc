@@ -12,7 +12,7 @@ namespace kvorum::server {
 
 namespace {
 
-constexpr size_t kTermsOfMessages = 8;
+constexpr size_t kRememberedMessages = 65'536;
 // In election timeouts. A node that catches up must not flood its subscribers with old messages.
 constexpr int64_t kMaxMessageAge = 20;
 constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
@@ -81,16 +81,16 @@ bool RecordedMessages::settle_oldest() {
 }
 
 bool RecordedMessages::delivered(const peer::Published& published) const {
-  const auto row = newest_.find(published.record.term);
-  if (row != newest_.end()) return std::pair(published.record.lsn, published.number) <= row->second;
-  // Of a term that may be forgotten: rather never than twice.
-  return newest_.size() == kTermsOfMessages && published.record.term < newest_.begin()->first;
+  const std::pair id(published.record, published.number);
+  // One that may be forgotten: rather never than twice.
+  if (delivered_.size() == kRememberedMessages && id < *delivered_.begin()) return true;
+  return delivered_.contains(id);
 }
 
 void RecordedMessages::deliver_once(const peer::Published& published, int64_t subscribed_by_us) {
   if (delivered(published)) return;
-  newest_[published.record.term] = {published.record.lsn, published.number};
-  if (newest_.size() > kTermsOfMessages) newest_.erase(newest_.begin());
+  delivered_.emplace(published.record, published.number);
+  if (delivered_.size() > kRememberedMessages) delivered_.erase(delivered_.begin());
   node_.pubsub().deliver(published.channel, published.message, subscribed_by_us);
 }
 

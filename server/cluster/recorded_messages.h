@@ -5,10 +5,10 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <string>
 #include <utility>
 
+#include "absl/container/btree_set.h"
 #include "server/cluster/peer_message.h"
 #include "storage/log/record.h"
 
@@ -45,9 +45,9 @@ class RecordedMessages {
   Node& node_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;
-  // Lsn and number of the newest message that was delivered, for each of the last terms: the next
-  // leader's messages may come before this node has applied the records of the one before.
-  std::map<storage::Term, std::pair<storage::Lsn, uint32_t>> newest_;
+  // Record and number of the newest messages that were delivered. There are gaps: after a broken
+  // connection, later messages may come before this node has applied the records of the lost ones.
+  absl::btree_set<std::pair<storage::Position, uint32_t>> delivered_;
 };
 
 }  // namespace kvorum::server
