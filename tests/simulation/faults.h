@@ -67,6 +67,8 @@ enum class Fault : uint8_t {
   kScriptAnswered,
   kRolledBack,
   kRetryAnswered,  // after an unknown outcome
+  kReplyFromLog,
+  kMessageHeard,  // of a script or transaction
   kCount,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
@@ -129,6 +131,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "script answered",
     "rolled back",
     "retry with a request id answered",
+    "reply from the log",
+    "message of a script or transaction heard",
 };
 
 struct FaultCounters {

@@ -76,6 +76,10 @@ void NodeObserver::turn_ended(SimulatedNode& machine) {
   }
   if (replica.leading()) follow_members(replica);
   follow_log(machine, seen);
+  const uint64_t replies = machine.node()->statistics().replies_from_log;
+  for (; seen.replies_from_log < replies; ++seen.replies_from_log) {
+    world_.faults.count(Fault::kReplyFromLog);
+  }
 }
 
 void NodeObserver::follow_members(const replication::Replica& replica) {

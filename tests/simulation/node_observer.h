@@ -38,6 +38,7 @@ class NodeObserver {
     // When the voters were last compared.
     storage::Lsn voters_of{0};
     storage::Position voters_in;
+    uint64_t replies_from_log = 0;
     bool may_have_lost = false;
     bool keyspace_damaged = false, damage_found = false;
   };

@@ -23,6 +23,7 @@ if not ARGV[1] then
   local values = redis.call('MGET', unpack(KEYS))
   return {values[1] or 0, values[2], values[3] or 0}
 end
+if ARGV[3] then redis.call('PUBLISH', ARGV[3], ARGV[1]) end
 local begun = redis.call('INCR', KEYS[1])
 redis.call('SET', KEYS[2], ARGV[1])
 if ARGV[2] == 'raise' then redis.call('LPOP', KEYS[1]) end
@@ -184,7 +185,9 @@ void RequestClient::draw_request() {
   const std::string number = std::to_string(history_.size());
   AskedRequest& request = *(request_ = &history_.emplace_back());
   request.form = random_.pick(kForms);
-  request.fails = (request.form == kTransaction || request.form == kScript) && random_.one_in(3);
+  const bool has_steps = request.form == kTransaction || request.form == kScript;
+  request.fails = has_steps && random_.one_in(3);
+  request.publishes = has_steps && !random_.one_in(3);
   request.rolls_back = random_.one_in(2);
   request.has_id = request.form != kRead && !random_.one_in(3);
   request.asked_at = logs_.committed();
@@ -193,6 +196,7 @@ void RequestClient::draw_request() {
   if (request.form == kTransaction) {
     commands_.push_back({"MULTI"});
     if (request.has_id) commands_.push_back({"ONCE", number});
+    if (request.publishes) commands_.push_back({"PUBLISH", kRequestChannel, number});
     commands_.push_back({"INCR", kBegunKey});
     commands_.push_back({"SET", kSignedKey, number});
     if (request.fails) commands_.push_back({"LPOP", kBegunKey});
@@ -207,6 +211,7 @@ void RequestClient::draw_request() {
     constexpr const char* kSuccesses[] = {"catch", "plain"};
     words.push_back(number);
     words.push_back(random_.pick(request.fails ? kFailures : kSuccesses));
+    if (request.publishes) words.push_back(kRequestChannel);
   }
   if (request.has_id) words.insert(words.begin(), {"ONCE", number});
   commands_.push_back(std::move(words));
@@ -221,13 +226,18 @@ void RequestClient::attempt() {
   if (!request_->has_id) commands_.clear();
 }
 
-void RequestClient::attempt_ended(const Reply& reply, bool was_in_doubt) {
+void RequestClient::attempt_ended(Reply reply, bool was_in_doubt) {
   AskedRequest& request = *request_;
   if (!is_outcome(reply)) {
     request.in_doubt = was_in_doubt || reply.text.starts_with("TIMEOUT");
     if (!request.in_doubt && random_.one_in(2)) commands_.clear();
     if (random_.one_in(2)) reconnect();
     return;
+  }
+  // The log does not tell how many subscribers PUBLISH has counted.
+  if (request.form == AskedRequest::Form::kTransaction && request.publishes &&
+      reply.elements.size() > 1) {
+    reply.elements.erase(reply.elements.begin() + (request.has_id ? 1 : 0));
   }
   const std::string answer = text_of_request_reply(reply);
   if (!request.answer.has_value()) {

@@ -44,7 +44,7 @@ class RequestClient {
   void draw_request();
   CommandWords draw_script_call(bool reads);
   void attempt();
-  void attempt_ended(const resp::Reply& reply, bool was_in_doubt);
+  void attempt_ended(resp::Reply reply, bool was_in_doubt);
 
   World& world_;
   RequestHistory& history_;

@@ -80,6 +80,15 @@ std::string judge_request(const AskedRequest& request, const std::vector<uint64_
   return base::concat("was answered ", *request.answer, " instead of ", expected);
 }
 
+std::string judge_request_message(const AskedRequest& request,
+                                  const std::vector<uint64_t>& records) {
+  if (!request.heard_at.has_value()) return {};
+  if (is_taken_back(request)) return "was rolled back, and its message was delivered";
+  if (records.empty()) return "has no committed record, and its message was delivered";
+  if (*request.heard_at >= records[0]) return {};
+  return base::concat("had its message delivered before the commit of lsn ", records[0]);
+}
+
 }  // namespace
 
 std::string judge_requests(const RequestHistory& history, const CommittedModel& model) {
@@ -100,7 +109,8 @@ std::string judge_requests(const RequestHistory& history, const CommittedModel& 
     return base::concat("lsn ", *unsigned_records.begin(), " has only a part of a request");
   }
   for (size_t number = 0; number < history.size(); ++number) {
-    const std::string error = judge_request(history[number], records[number], model);
+    std::string error = judge_request(history[number], records[number], model);
+    if (error.empty()) error = judge_request_message(history[number], records[number]);
     if (!error.empty()) return base::concat("request ", number, " ", error);
   }
   return {};

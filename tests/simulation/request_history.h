@@ -3,7 +3,7 @@
 //
 // Every script or transaction that writes does the same: it increments kBegunKey, sets kSignedKey
 // to its own number, perhaps fails, and increments kEndedKey. So each record says whose it is, and
-// whether it is whole.
+// whether it is whole. Some begin by publishing their number on kRequestChannel.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@
 namespace kvorum::simulation {
 
 inline constexpr char kBegunKey[] = "t:begun", kSignedKey[] = "t:signed", kEndedKey[] = "t:ended";
+inline constexpr char kRequestChannel[] = "t:news";
 // In an answer, in place of the error of the step that fails.
 inline constexpr char kFailedStep[] = "failed";
 
@@ -28,10 +29,11 @@ struct AskedRequest {
   };
 
   Form form = Form::kCommand;
-  bool fails = false, rolls_back = false, has_id = false;
+  bool fails = false, rolls_back = false, has_id = false, publishes = false;
   bool in_doubt = false;  // the outcome of an attempt is unknown
   std::optional<std::string> answer = {};
   uint64_t asked_at = 0, answered_at = 0;  // the commit at these times
+  std::optional<uint64_t> heard_at = {};   // and when the first subscriber got its message
 };
 
 // The index is the request's number.

@@ -57,6 +57,17 @@ TEST_F(RequestHistoryTest, AnAnswerIsThatOfACommittedRecord) {
   EXPECT_THAT(verdict(), HasSubstr("no record explains"));
 }
 
+TEST_F(RequestHistoryTest, AMessageIsThatOfACommittedRecord) {
+  history_[0].heard_at = 0;
+  EXPECT_THAT(verdict(), HasSubstr("delivered before the commit"));
+  history_[0].heard_at = 1;
+  EXPECT_EQ(verdict(), "");
+  history_.push_back({.in_doubt = true, .heard_at = 1});
+  EXPECT_THAT(verdict(), HasSubstr("no committed record"));
+  history_[1].fails = history_[1].rolls_back = true;
+  EXPECT_THAT(verdict(), HasSubstr("was rolled back"));
+}
+
 TEST_F(RequestHistoryTest, AReadIsNotOlderThanItsQuestion) {
   history_.push_back({.form = AskedRequest::Form::kRead, .answer = "0 nil 0", .answered_at = 1});
   EXPECT_EQ(verdict(), "");

@@ -46,6 +46,11 @@ Simulation::Simulation(const Parameters& parameters, bool print)
     request_clients_.push_back(
         std::make_unique<RequestClient>(world_, records_.requests, logs(), number));
   }
+  if (request_clients_.empty()) return;
+  for (const Endpoint id : world_.members.all) {
+    subscribers_.push_back(
+        std::make_unique<RequestSubscriber>(world_, records_.requests, logs(), id));
+  }
 }
 
 Simulation::~Simulation() = default;
@@ -58,6 +63,7 @@ void Simulation::start_nodes() {
 
 void Simulation::start_clients() {
   for (const auto& client : request_clients_) client->start();
+  for (const auto& subscriber : subscribers_) subscriber->connect();
   if (world_.parameters.caching_client) caching_client_.connect();
   for (const auto& client : clients_) {
     world_.queue.after(world_.random.between(0, 1'000'000), [&client] { client->start(); });

@@ -13,6 +13,7 @@
 #include "tests/simulation/nemesis.h"
 #include "tests/simulation/node_observer.h"
 #include "tests/simulation/request_client.h"
+#include "tests/simulation/request_subscriber.h"
 #include "tests/simulation/simulated_client.h"
 #include "tests/simulation/simulated_node.h"
 #include "tests/simulation/version_checker.h"
@@ -101,6 +102,7 @@ class Simulation final : public Observer {
   std::vector<std::unique_ptr<SimulatedClient>> clients_;
   std::vector<std::unique_ptr<SimulatedClient>> probes_;
   std::vector<std::unique_ptr<RequestClient>> request_clients_;
+  std::vector<std::unique_ptr<RequestSubscriber>> subscribers_;
   CachingClient caching_client_{world_, observer_.logs().model()};
   std::vector<LeavingReply> leaving_;
   std::set<std::pair<Endpoint, std::string>> judged_files_;
