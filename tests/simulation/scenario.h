@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "resp/reply_reader.h"
 #include "resp/request.h"
@@ -32,7 +33,13 @@ class ScenarioClient {
       : simulation_(&simulation), state_(std::make_shared<State>()) {
     ConnectionEnd end;
     end.connected = [] {};
-    end.received = [state = state_](std::string bytes) { state->reader.feed(bytes); };
+    end.received = [state = state_](std::string bytes) {
+      state->reader.feed(bytes);
+      resp::Reply reply;
+      while (state->listener && state->reader.next(reply) == resp::ReplyReader::Result::kReply) {
+        state->listener(text_of(reply));
+      }
+    };
     end.closed = [state = state_](std::string_view) { state->closed = true; };
     state_->id = simulation.world().network.dial(endpoint, node, std::move(end));
     simulation.run_for(5000);
@@ -41,9 +48,7 @@ class ScenarioClient {
   // The reply as text: "OK", "12", "nil", "[OK OK]", "-TRYAGAIN …"; "closed", or "silence" after
   // `ms`.
   std::string ask(std::initializer_list<std::string_view> words, int64_t ms = 6000) {
-    std::string request;
-    resp::append_request(request, {words.begin(), words.size()});
-    simulation_->world().network.send(state_->id, Side::kDialler, std::move(request));
+    send(std::vector<std::string>(words.begin(), words.end()));
     return answer(ms);
   }
   // The same for a command that was asked before, and met silence.
@@ -59,10 +64,21 @@ class ScenarioClient {
     return answered ? text_of(reply) : state_->closed ? "closed" : "silence";
   }
 
+  // For pipelines: neither lets time pass. The listener gets all replies and pushes from now on.
+  void send(const std::vector<std::string>& words) {
+    std::string request;
+    resp::append_request(request, std::vector<std::string_view>(words.begin(), words.end()));
+    simulation_->world().network.send(state_->id, Side::kDialler, std::move(request));
+  }
+  void listen(std::function<void(const std::string&)> listener) {
+    state_->listener = std::move(listener);
+  }
+
  private:
   struct State {
     SimulatedNetwork::ConnectionId id = 0;
     resp::ReplyReader reader;
+    std::function<void(const std::string&)> listener;
     bool closed = false;
   };
 
@@ -71,7 +87,7 @@ class ScenarioClient {
     if (reply.type == Type::kNull) return "nil";
     if (reply.type == Type::kInteger) return std::to_string(reply.integer);
     if (reply.type == Type::kError) return "-" + reply.text;
-    if (reply.type != Type::kArray) return reply.text;
+    if (reply.type != Type::kArray && reply.type != Type::kPush) return reply.text;
     std::string text = "[";
     for (const resp::Reply& element : reply.elements) {
       text += (text.size() > 1 ? " " : "") + text_of(element);

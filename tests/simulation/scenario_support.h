@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string_view>
 
 #include "tests/simulation/scenario.h"
 
@@ -37,6 +38,15 @@ inline SimulatedNetwork& network_of(Scenario& story) { return story.simulation()
 inline void cut_off(Scenario& story, Endpoint one, Endpoint other) {
   network_of(story).block(one, other);
   network_of(story).block(other, one);
+}
+
+// With RESP3: a simulated connection takes everything but a push for the reply to a command.
+inline ScenarioClient subscriber_at(Scenario& story, Endpoint node, std::string_view channel) {
+  ScenarioClient client = story.client(node);
+  client.send({"HELLO", "3"});
+  client.ask({"SUBSCRIBE", channel});
+  EXPECT_EQ(client.answer(), base::concat("[subscribe ", channel, " 1]"));
+  return client;
 }
 
 // A node that is neither of the two; 0: none is excluded.

@@ -67,6 +67,18 @@ TEST_F(ScenarioVersionTest, AClusterBeginsWithTheVersionThatAllFoundersKnow) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioVersionTest, RecordsOfVersion6HaveNeitherRepliesNorMessages) {
+  Scenario story(3, [](Parameters& parameters) { parameters.first_build = 6; });
+  story.elect();
+  ASSERT_NO_FATAL_FAILURE(replace_builds(story));
+  ASSERT_TRUE(all_have(story, 6));
+  ScenarioClient subscriber = subscriber_at(story, story.follower(1), "news");
+  constexpr char kScript[] = "redis.call('PUBLISH', 'news', 'm') return redis.call('INCR', 'n')";
+  EXPECT_EQ(story.client(story.follower(0)).ask({"EVAL", kScript, "0"}), "1");
+  EXPECT_EQ(subscriber.answer(), "[message news m]");
+  story.expect_recovery();  // earlier_readers.cc has read every record
+}
+
 // Otherwise the build before could be started there again, and find records that it cannot read.
 TEST_F(ScenarioVersionTest, TheVersionDoesNotRiseWhileADiskIsStuck) {
   Scenario story(3, with_old_builds);
