@@ -75,9 +75,9 @@ def on_one_node(trial: Trial, server_command: str) -> None:
 
 
 def start_cluster(trial: Trial, server_command: str) -> StartedCluster:
-    # Long enough for a busy machine, while two elections still take less than the 5 s after which
-    # Sidekiq's client gives up.
-    cluster = StartedCluster(f"{server_command} --election-timeout-ms 1000")
+    # Long enough for a busy machine, and for an election that takes several rounds.
+    patient = "--election-timeout-ms 1000 --write-timeout-ms 30000"
+    cluster = StartedCluster(f"{server_command} {patient}")
     trial.callback(cluster.end)
     return cluster
 
@@ -114,9 +114,14 @@ def while_leaders_die(trial: Trial, server_command: str) -> None:
         cluster.start(victim)
     trial.wait_for_progress()
     trial.finish()
-    if errors := [error for node in survivors for error in error_replies(cluster, node)]:
-        for each in trial.running:
-            each.fail([f"some application got error replies: {errors}"])
+    problems = [f"error {each}" for node in survivors for each in error_replies(cluster, node)]
+    # A few applications alone may all be idle at each kill.
+    if len(trial.running) == len(APPLICATIONS) and all(
+        b"replies_from_log:0" in cluster.ask(node, "INFO", "stats") for node in survivors
+    ):
+        problems.append("no kill has met a write in flight")
+    for each in trial.running if problems else []:
+        each.fail(problems)
 
 
 def while_own_nodes_die(trial: Trial, server_command: str) -> None:

@@ -5,9 +5,10 @@ require_relative "steps"
 Redis.silence_deprecations = true
 # Sending again after a lost connection would enqueue the job twice.
 retries = Steps::OWN_NODES_DIE ? { reconnect_attempts: 0 } : {}
-Sidekiq.configure_client { |config| config.redis = { url: Steps::URLS[0], **retries } }
+patient = { network_timeout: 30 } # elections are slow in the tests
+Sidekiq.configure_client { |config| config.redis = { url: Steps::URLS[0], **patient, **retries } }
 Sidekiq.configure_server do |config|
-  config.redis = { url: Steps::URLS[1] }
+  config.redis = { url: Steps::URLS[1], **patient }
   config.logger.level = Logger::WARN
   config.options[:poll_interval_average] = 0.2
   config.error_handlers << ->(error, _context) { Steps.note("error", error.inspect) }

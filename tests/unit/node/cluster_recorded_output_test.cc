@@ -137,11 +137,11 @@ TEST_F(ClusterRecordedOutputTest, ALateCopyOfAMessageIsDropped) {
 }
 
 TEST_F(ClusterRecordedOutputTest, AClientThatSubscribesLaterGetsNoMessageFromTheLog) {
-  TestClient& late = connect(*asked_);
-  run_ms(20);
+  TestClient &late = connect(*asked_), &early = subscriber(*asked_);
   send_unheard(publishing_);
   ask(late, {"SUBSCRIBE", "c"});
   replies_after_failover({});
+  EXPECT_EQ(early.take(), message("a") + message("b"));
   EXPECT_EQ(late.take(), "");
 }
 
@@ -172,6 +172,7 @@ TEST_F(ClusterRecordedOutputTest, ATransactionPublishesOnceThoughOnlyTheLeaderKn
   cut(old_->id, asked_->id);
   heal();
   run_ms(500);
+  EXPECT_THAT(client_->take(), EndsWith("*2\r\n:1\r\n:1\r\n"));
   EXPECT_EQ(listener.take(), message("a"));
 }
 
