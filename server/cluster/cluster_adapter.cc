@@ -34,8 +34,8 @@ using storage::Lsn;
 using storage::NodeId;
 using storage::Position;
 
-// It may take effect without a record: MEMBER ADD, or EXEC with CONFIG SET in it.
-bool acts_beside_keys(const Session& session, const Command& command, uint32_t version) {
+// MEMBER ADD, or EXEC with CONFIG SET in it.
+bool may_act_without_record(const Session& session, const Command& command, uint32_t version) {
   using namespace command_flag;
   const bool messages_recorded =
       version >= storage::kRecordOutputVersion && writes(session, command);
@@ -234,8 +234,7 @@ void ClusterAdapter::note_script_flushes(const Session& session, const Invocatio
       node_.scripts().flush_forwarded();
     }
   };
-  const Invocation inner = without_request_id(node_, session, invocation);
-  note(inner.command, inner.arguments);
+  note(invocation.command, invocation.arguments);
   for (const QueuedCommand& queued : session.queued) note(*queued.command, queued.arguments);
 }
 
@@ -251,9 +250,9 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
             base::concat("ERR '", queued.command->name,
                          "' is not allowed in a transaction that goes to the leader")};
   }
-  const Command& inner = without_request_id(node_, session, {command, arguments}).command;
-  if (has_flag(session, inner, command_flag::kFlushesScripts)) {
-    note_script_flushes(session, {command, arguments});
+  const Invocation inner = without_request_id(node_, session, {command, arguments});
+  if (has_flag(session, inner.command, command_flag::kFlushesScripts)) {
+    note_script_flushes(session, inner);
   }
   // A function that only reads here may have been replaced at the leader by one that writes.
   const bool acts =
@@ -262,9 +261,9 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   Forwarder::Traits traits{
       .command = &command,
       .at_most_once = writes(session, command) || acts,
-      .unlogged = acts_beside_keys(session, command, node_.cluster_status().version),
+      .unlogged = may_act_without_record(session, command, node_.cluster_status().version),
       .watches = (command.flags & command_flag::kWatches) != 0,
-      .runs_scripts = has_flag(session, inner, command_flag::kScript),
+      .runs_scripts = has_flag(session, inner.command, command_flag::kScript),
       .silent = session.must_drop_reply()};
   forwarder.find_timeout(session, command, arguments, traits);
   forwarder.take(session, arguments, traits);

@@ -245,7 +245,7 @@ void Forwarder::send_waiting(Client& client) {
     forward.client = client.stream;
     forward.sequence = ++client.sequence;
     forward.term = client.term;
-    // Not of transactions that administer the node: CONFIG GET may show a password.
+    // A reply about the node is not recorded: CONFIG GET in a transaction may show a password.
     const bool records_reply = node_.cluster_status().version >= storage::kRecordOutputVersion &&
                                !(item.traits.unlogged && item.traits.at_most_once);
     forward.oldest_unanswered = records_reply ? client.trace.relayed_through + 1 : 0;

@@ -71,8 +71,8 @@ bool RecordedMessages::settle_oldest() {
   const Awaited& oldest = awaited_.front();
   const storage::Position record = oldest.published.record;
   if (record > node_.log().commit()) return false;
-  // A client that has subscribed since may have had the message at another node.
   if (node_.cluster().replica().committed(record).value_or(false)) {
+    // A client that has subscribed since may have had the message at another node.
     deliver_once(oldest.published, oldest.published_us);
   }
   awaited_bytes_ -= oldest.bytes();
@@ -82,7 +82,7 @@ bool RecordedMessages::settle_oldest() {
 
 bool RecordedMessages::delivered(const peer::Published& published) const {
   const std::pair id(published.record, published.number);
-  // One that may be forgotten: rather never than twice.
+  // It is older than all that are remembered, so it may have been delivered.
   if (delivered_.size() == kRememberedMessages && id < *delivered_.begin()) return true;
   return delivered_.contains(id);
 }

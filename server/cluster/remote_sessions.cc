@@ -16,6 +16,8 @@ using storage::NodeId;
 using storage::Position;
 using storage::Term;
 
+static_assert(ReplyRecorder::kMaxEarlier >= Forwarder::kMaxCommands);
+
 RemoteSessions::~RemoteSessions() = default;
 
 bool RemoteSessions::may_execute(Term term) const {

@@ -21,6 +21,7 @@ bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
          quorum.setting() <= (voters + 1) / 2;
 }
 
+// Apart, so that a plain write at the leader pays nothing for it.
 [[gnu::noinline]] storage::Position seal_with_output(Node& node, Session& session, bool named) {
   const ClusterStatus& cluster = node.cluster_status();
   const bool has_room =

@@ -47,8 +47,8 @@ const Command& Dispatch::prepare_scripts(Session& session, const Command& comman
     return command;
   }
   // After a write the transaction is one anyway, and that write may have replaced a function.
-  // A follower that takes a script for a write relies on a record of what the transaction
-  // publishes.
+  // A forwarded transaction that publishes counts as a write too: the follower may not know that
+  // its script only reads, and would send it again unless a record names it.
   bool written = session.remote != nullptr && any_queued_has(session, kPubSub);
   for (QueuedCommand& queued : session.queued) {
     if (queued.command->flags & kScript) {

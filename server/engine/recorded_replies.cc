@@ -15,7 +15,6 @@ void ReplyRecorder::command_begins(uint64_t sequence, uint64_t oldest_unanswered
 
 void ReplyRecorder::keep(std::string_view reply) {
   if (reply.empty() || !std::exchange(wants_reply_, false)) return;
-  constexpr size_t kMaxEarlier = 1024;  // no follower has more commands under way
   if (reply.size() > kMaxEarlierBytes || earlier_.size() == kMaxEarlier) return;
   earlier_.push_back({sequence_, log_.undone_records(), std::string(reply)});
 }

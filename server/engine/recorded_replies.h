@@ -22,6 +22,7 @@ class ReplyRecorder {
   // that a pipeline reads would go to the disks.
   static constexpr size_t kMaxOwnBytes = size_t{1} << 20;
   static constexpr size_t kMaxEarlierBytes = 256;
+  static constexpr size_t kMaxEarlier = 1024;  // no follower has more commands under way
 
   explicit ReplyRecorder(const RecordLog& log) : log_(log) {}
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::storage {
@@ -149,14 +150,6 @@ bool take_database(std::string_view& bytes, uint8_t& database) {
   return take_byte(bytes, database) && database < kDatabaseCount;
 }
 
-bool take_string(std::string_view& bytes, std::string_view& text) {
-  uint64_t size = 0;
-  if (!take_varint(bytes, size) || size > bytes.size()) return false;
-  text = bytes.substr(0, size);
-  bytes.remove_prefix(size);
-  return true;
-}
-
 bool take_expiry(std::string_view& bytes, ExpiryMs& expiry_ms) {
   if (bytes.size() < sizeof(expiry_ms)) return false;
   expiry_ms = load_little_endian<ExpiryMs>(bytes.data());
@@ -190,25 +183,25 @@ bool take_type_and_flags(std::string_view& bytes, Effect& effect, uint8_t& flags
 bool take_set(std::string_view& bytes, Effect& effect) {
   uint8_t flags = 0;
   if (!take_type_and_flags(bytes, effect, flags)) return false;
-  if (!take_string(bytes, effect.key)) return false;
+  if (!take_sized(bytes, effect.key)) return false;
   if ((flags & kExpiryFlag) != 0 &&
       (!take_expiry(bytes, effect.expiry_ms) || effect.expiry_ms == 0)) {
     return false;
   }
-  if (!take_string(bytes, effect.value)) return false;
+  if (!take_sized(bytes, effect.value)) return false;
   return effect.type == ValueType::kString || are_rows(effect.type, effect.value);
 }
 
 bool take_change(std::string_view& bytes, Effect& effect) {
   uint8_t flags = 0;
   return take_type_and_flags(bytes, effect, flags) && (flags & kExpiryFlag) == 0 &&
-         take_string(bytes, effect.key) && take_string(bytes, effect.value) &&
+         take_sized(bytes, effect.key) && take_sized(bytes, effect.value) &&
          is_change(effect.type, effect.value);
 }
 
 bool take_splice(std::string_view& bytes, Effect& effect) {
-  return take_string(bytes, effect.key) && take_varint(bytes, effect.offset) &&
-         take_varint(bytes, effect.length) && take_string(bytes, effect.value) &&
+  return take_sized(bytes, effect.key) && take_varint(bytes, effect.offset) &&
+         take_varint(bytes, effect.length) && take_sized(bytes, effect.value) &&
          effect.offset <= effect.length && effect.value.size() <= effect.length - effect.offset;
 }
 
@@ -221,16 +214,16 @@ bool take_body(std::string_view& bytes, Effect& effect) {
     case EffectKind::kSplice:
       return take_splice(bytes, effect);
     case EffectKind::kSetExpiry:
-      return take_string(bytes, effect.key) && take_expiry(bytes, effect.expiry_ms);
+      return take_sized(bytes, effect.key) && take_expiry(bytes, effect.expiry_ms);
     case EffectKind::kDelete:
-      return take_string(bytes, effect.key);
+      return take_sized(bytes, effect.key);
     case EffectKind::kRename:
-      return take_string(bytes, effect.key) && take_string(bytes, effect.other_key);
+      return take_sized(bytes, effect.key) && take_sized(bytes, effect.other_key);
     case EffectKind::kMove:
-      return take_database(bytes, effect.other_database) && take_string(bytes, effect.key);
+      return take_database(bytes, effect.other_database) && take_sized(bytes, effect.key);
     case EffectKind::kCopy:
-      return take_database(bytes, effect.other_database) && take_string(bytes, effect.key) &&
-             take_string(bytes, effect.other_key);
+      return take_database(bytes, effect.other_database) && take_sized(bytes, effect.key) &&
+             take_sized(bytes, effect.other_key);
     case EffectKind::kSwapDatabases:
       return take_database(bytes, effect.other_database);
     case EffectKind::kFlush:

@@ -78,8 +78,8 @@ void ScriptCache::flush() {
   set_system_key(node_.keys(), storage::kScriptFlushesKey, std::to_string(flushes_));
 }
 
-// Takes the next flush in the log for this one. If that is wrong, a script is cached for too long
-// or has to be sent again; a wrong script never runs.
+// Assumes that the next flush in the log is the one being forwarded. If that is wrong, a script is
+// cached for too long or has to be sent again; a wrong script never runs.
 void ScriptCache::flush_ahead() {
   follow_log();
   clear();
