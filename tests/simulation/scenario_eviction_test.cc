@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -97,7 +98,7 @@ class CacheUser {
     }
     story_.run_ms(100);
   }
-  int evictions_seen() const { return evictions_seen_; }
+  int evictions_seen() const { return static_cast<int>(seen_gone_.size()); }
 
   void check_log() const {
     for (const std::string& key : keys_) {
@@ -129,7 +130,7 @@ class CacheUser {
       EXPECT_LT(changes_before, 2u) << key << " was read after its eviction";
     } else if (changes_before > 0) {
       EXPECT_EQ(model_.changes_of(key, 0).size(), 2u) << key << " is gone without a record";
-      ++evictions_seen_;
+      seen_gone_.insert(key);
     }
     return true;
   }
@@ -139,7 +140,7 @@ class CacheUser {
   const CommittedModel& model_;
   Random random_;
   std::vector<std::string> keys_;
-  int evictions_seen_ = 0;
+  std::set<std::string> seen_gone_;
 };
 
 // The seed's random world, with three fixed members and without the usual clients.
@@ -177,7 +178,7 @@ void use_cache_under_faults(std::string_view policy, uint64_t seed) {
   const int64_t end_us = world.now_us() + world.parameters.duration_us;
   while (world.now_us() < end_us && !world.verdict.failed()) user.step();
   simulation.heal();
-  use_until_evictions(10);
+  use_until_evictions(25);
 
   story.run_ms(1000);
   ASSERT_NO_FATAL_FAILURE(story.wait_for_leader());
