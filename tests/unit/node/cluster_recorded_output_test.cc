@@ -90,7 +90,7 @@ TEST_F(ClusterRecordedOutputTest, ACommitDoesNotProveAQuorumOfAll) {
   EXPECT_THAT(replies_after_failover({{"INCR", "n"}}), StartsWith("-TIMEOUT"));
 }
 
-TEST_F(ClusterRecordedOutputTest, AWatchFromTheLogGuardsNothing) {
+TEST_F(ClusterRecordedOutputTest, ExecAnswersNilAfterAWatchThatWasAnsweredFromTheLog) {
   EXPECT_EQ(replies_after_failover({{"WATCH", "w"}, {"INCR", "n"}}), "+OK\r\n:1\r\n");
   ask(*client_, {"MULTI"});
   ask(*client_, {"INCR", "w"});
