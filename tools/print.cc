@@ -1,11 +1,14 @@
 #include "tools/print.h"
 
 #include <cstdio>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "storage/disk/hlc.h"
 #include "storage/log/identity.h"
+#include "storage/log/record_output.h"
 #include "tools/json.h"
 #include "tools/print_stream.h"
 
@@ -187,6 +190,42 @@ std::string describe(const Effect& effect) {
 
 namespace {
 
+// The command that has published it, and its channel.
+std::pair<std::string_view, std::string_view> published_by(
+    const storage::RecordedMessage& message) {
+  const std::string_view name = message.channel;
+  return {name.starts_with('s') ? "spublish" : "publish", name.substr(name.empty() ? 0 : 1)};
+}
+
+std::string describe_output(const storage::RecordView& record) {
+  storage::RecordOutput output = storage::output_of(record);
+  std::string text;
+  while (const auto reply = storage::take_reply(output.replies)) {
+    const uint64_t sequence = record.header.source.sequence - reply->commands_before;
+    text += base::concat(" reply ", sequence, " ", quoted(reply->bytes));
+  }
+  while (const auto message = storage::take_message(output.messages)) {
+    const auto [command, channel] = published_by(*message);
+    text += base::concat(" ", command, " ", quoted(channel), " ", quoted(message->text));
+  }
+  return text;
+}
+
+void add_output(const storage::RecordView& record, JsonObject& object) {
+  storage::RecordOutput output = storage::output_of(record);
+  std::vector<std::string> replies, messages;
+  while (const auto reply = storage::take_reply(output.replies)) {
+    const uint64_t sequence = record.header.source.sequence - reply->commands_before;
+    replies.push_back(JsonObject().number("sequence", sequence).text("reply", reply->bytes).str());
+  }
+  while (const auto message = storage::take_message(output.messages)) {
+    const auto [command, channel] = published_by(*message);
+    messages.push_back(JsonObject().text(command, channel).text("text", message->text).str());
+  }
+  if (!replies.empty()) object.json("replies", json_list(replies));
+  if (!messages.empty()) object.json("messages", json_list(messages));
+}
+
 class TextPrinter final : public LogVisitor {
  public:
   void frame(const storage::FrameHeader& header) override { print_line(describe(header)); }
@@ -195,7 +234,7 @@ class TextPrinter final : public LogVisitor {
     print_line("  " + describe(state, membership));
   }
   void record(const storage::RecordView& record) override {
-    print_line("  " + describe(record.header, record.payload.size()));
+    print_line("  " + describe(record.header, record.payload.size()) + describe_output(record));
   }
   void effect(const Effect& effect) override { print_line("    " + describe(effect)); }
   void end(uint64_t offset, std::string_view tail) override {
@@ -242,6 +281,10 @@ class JsonPrinter final : public LogVisitor {
     object.number("unix_ms", header.unix_ms());
     object.number("hlc", header.stamp.hlc.value()).number("origin", header.stamp.origin.value());
     object.text("kind", name_of(header.kind)).number("bytes", record.payload.size());
+    if (header.source.stream != 0) {
+      object.number("stream", header.source.stream).number("sequence", header.source.sequence);
+    }
+    add_output(record, object);
     print_line(object.str());
   }
   void effect(const Effect& effect) override;

@@ -8,8 +8,8 @@
 #include "server/cluster/forwarder.h"
 #include "server/cluster/reply_span.h"
 #include "server/engine/node.h"
-#include "server/engine/recorded_replies.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/log/record_output.h"
 
 namespace kvorum::server {
 
@@ -44,7 +44,7 @@ void Forwarder::command_applied(const storage::RecordView& record) {
   Trace& trace = row->second->trace;
   trace.in_doubt_through = std::max(trace.in_doubt_through, source.sequence);
   std::string_view replies = storage::output_of(record).replies;
-  while (const auto reply = take_recorded_reply(replies)) {
+  while (const auto reply = storage::take_reply(replies)) {
     const uint64_t sequence = source.sequence - reply->commands_before;
     if (sequence <= trace.relayed_through || sequence > row->second->sequence) continue;
     if (reply_end(reply->bytes, 0) != reply->bytes.size()) continue;

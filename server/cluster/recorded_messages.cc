@@ -6,7 +6,7 @@
 
 #include "server/cluster/cluster.h"
 #include "server/engine/node.h"
-#include "storage/disk/sized_bytes.h"
+#include "storage/log/record_output.h"
 
 namespace kvorum::server {
 
@@ -43,14 +43,13 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
   const auto age_ms = static_cast<int64_t>(now_ms - std::min(now_ms, header.unix_ms()));
   if (age_ms > kMaxMessageAge * timeout_ms) return;
 
-  std::string_view channel, message;
   uint32_t number = 0;
-  while (storage::take_sized(messages, channel) && storage::take_sized(messages, message)) {
+  while (const auto message = storage::take_message(messages)) {
     peer::Published published{{}, {}, {header.term, header.lsn}, ++number};
     if (delivered(published)) continue;
     if (awaited_bytes_ > kMaxAwaitedBytes) return;
-    published.channel = channel;
-    published.message = message;
+    published.channel = message->channel;
+    published.message = message->text;
     awaited_.push_back({std::move(published), clock.monotonic_us() - 1000 * age_ms,
                         clock.patience_us() + 1000 * timeout_ms});
     awaited_bytes_ += awaited_.back().bytes();

@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "server/engine/keyspace_events.h"
-#include "storage/disk/sized_bytes.h"
 #include "storage/keyspace/effect.h"
+#include "storage/log/record_output.h"
 
 namespace kvorum::server {
 
@@ -36,8 +36,8 @@ std::string Publications::record_messages() {
   for (Publication& each : pending_) {
     if (!each.everywhere) continue;
     if (bytes.size() + each.channel.size() + each.message.size() > kMaxBytes) break;
-    storage::append_sized(PubSub::fanned_out_name(each.kind, each.channel), bytes);
-    storage::append_sized(each.message, bytes);
+    storage::append_message({PubSub::fanned_out_name(each.kind, each.channel), each.message},
+                            bytes);
     each.number = ++number;
   }
   return bytes;

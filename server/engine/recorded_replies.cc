@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/engine/record_log.h"
-#include "storage/disk/sized_bytes.h"
+#include "storage/log/record_output.h"
 
 namespace kvorum::server {
 
@@ -21,28 +21,16 @@ void ReplyRecorder::keep(std::string_view reply) {
 
 std::string ReplyRecorder::take_with(std::string_view reply) {
   std::string replies;
-  const auto add = [&](uint64_t sequence, std::string_view bytes) {
-    storage::append_varint(sequence_ - sequence, replies);
-    storage::append_sized(bytes, replies);
-  };
   for (const Earlier& each : earlier_) {
-    // Otherwise it may show a write that was undone because the disk was full.
-    if (each.undone_records == log_.undone_records()) add(each.sequence, each.reply);
+    // It may show a write that was undone because the disk was full.
+    if (each.undone_records != log_.undone_records()) continue;
+    storage::append_reply({sequence_ - each.sequence, each.reply}, replies);
   }
   earlier_.clear();
   if (!reply.empty() && std::exchange(wants_reply_, false) && reply.size() <= kMaxOwnBytes) {
-    add(sequence_, reply);
+    storage::append_reply({0, reply}, replies);
   }
   return replies;
-}
-
-std::optional<RecordedReply> take_recorded_reply(std::string_view& replies) {
-  RecordedReply reply;
-  if (!storage::take_varint(replies, reply.commands_before) ||
-      !storage::take_sized(replies, reply.bytes)) {
-    return std::nullopt;
-  }
-  return reply;
 }
 
 }  // namespace kvorum::server

@@ -1,13 +1,12 @@
 // Replies of forwarded commands, kept in the log: the client's node finds them there if the leader
 // is lost before it has relayed them. A record has the reply of its own command, and those of
 // earlier commands of the pipeline that have made no record. docs/replication.md, Commands without
-// an answer; docs/wal-format.md has the bytes. Belongs to the loop.
+// an answer. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -46,12 +45,5 @@ class ReplyRecorder {
   bool wants_reply_ = false;
   std::deque<Earlier> earlier_;
 };
-
-struct RecordedReply {
-  uint64_t commands_before = 0;  // 0: of the command that has made the record
-  std::string_view bytes;
-};
-// From the front of a record's replies; nullopt at their end, or if they are malformed.
-std::optional<RecordedReply> take_recorded_reply(std::string_view& replies);
 
 }  // namespace kvorum::server

@@ -35,7 +35,7 @@ struct RecordSource {
 };
 
 // What the command has said to clients, so that other nodes can pass it on if the leader is lost.
-// Only the server reads these bytes; each may be empty.
+// Each may be empty; record_output.h reads and writes them.
 struct RecordOutput {
   std::string_view replies;
   std::string_view messages;
