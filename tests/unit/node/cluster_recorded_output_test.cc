@@ -6,6 +6,7 @@
 namespace kvorum::server {
 namespace {
 
+using testing::AllOf;
 using testing::EndsWith;
 using testing::HasSubstr;
 using testing::Not;
@@ -43,6 +44,10 @@ class ClusterRecordedOutputTest : public ClusterFixture {
     ask(client, {"SUBSCRIBE", "c"});
     run_ms(20);
     return client;
+  }
+  void publish_in_a_record(const std::string& text) {
+    const std::string script = "redis.call('PUBLISH', 'c', ARGV[1]) return redis.call('INCR', 'n')";
+    ASSERT_THAT(ask(connect(*old_), {"EVAL", script, "0", text}), StartsWith(":"));
   }
   static std::string message(std::string_view letter) {
     return base::concat("*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n", letter, "\r\n");
@@ -110,6 +115,21 @@ TEST_F(ClusterRecordedOutputTest, RepliesThatTheFollowerHasAreNotRecorded) {
   EXPECT_THAT(newest_record(), Not(HasSubstr("relayed")));
 }
 
+TEST_F(ClusterRecordedOutputTest, AReplyFromBeforeAnUndoIsNotRecorded) {
+  ReplyRecorder recorder(old_->node->log());
+  recorder.command_begins(1, 1);
+  recorder.keep("+before\r\n");
+  isolate(*old_);
+  old_->host.disk.set_capacity(old_->host.disk.used_bytes());
+  // More than the room by which the log's file has grown ahead.
+  connect(*old_).send({"SET", "k", std::string(400'000, 'x')});
+  ASSERT_TRUE(wait_for([&] { return old_->node->log().undone_records() > 0; }));
+  recorder.command_begins(2, 1);
+  recorder.keep("+after\r\n");
+  recorder.command_begins(3, 1);
+  EXPECT_THAT(recorder.take_with(":1\r\n"), AllOf(HasSubstr("after"), Not(HasSubstr("before"))));
+}
+
 TEST_F(ClusterRecordedOutputTest, TheConfigurationIsNotRecorded) {
   send_unheard({{"MULTI"}, {"CONFIG", "GET", "requirepass"}, {"INCR", "counter"}, {"EXEC"}});
   EXPECT_THAT(newest_record(), HasSubstr("counter"));
@@ -143,6 +163,35 @@ TEST_F(ClusterRecordedOutputTest, AClientThatSubscribesLaterGetsNoMessageFromThe
   replies_after_failover({});
   EXPECT_EQ(early.take(), message("a") + message("b"));
   EXPECT_EQ(late.take(), "");
+}
+
+TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpDeliversOnlyRecentMessages) {
+  TestClient& listener = subscriber(*asked_);
+  isolate(*asked_);
+  publish_in_a_record("a");
+  run_ms(20 * old_->node->cluster().membership().election_timeout_ms);
+  publish_in_a_record("b");
+  heal();
+  run_ms(3000);
+  EXPECT_EQ(listener.take(), message("b"));
+}
+
+TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpKeepsAbout16MiBOfMessages) {
+  TestClient& listener = subscriber(*asked_);
+  isolate(*asked_);
+  constexpr size_t kBytes = 1'000'000;
+  for (int i = 0; i < 20; ++i) publish_in_a_record(std::string(kBytes, 'm'));
+  heal();
+  run_ms(3000);
+  EXPECT_EQ(listener.take().size() / kBytes, 17u);
+}
+
+TEST_F(ClusterRecordedOutputTest, AMessageOfMoreThanOneMiBIsSentButNotRecorded) {
+  TestClient& listener = subscriber(*asked_);
+  publish_in_a_record(std::string(1 << 20, 'm'));
+  run_ms(20);
+  EXPECT_LT(newest_record().size(), 1000u);
+  EXPECT_EQ(listener.take().size() >> 20, 1u);
 }
 
 TEST_F(ClusterRecordedOutputTest, ATransactionThatOnlyPublishesIsNotSentAgain) {

@@ -1,4 +1,5 @@
 // PUBSUB and PUBLISH count the subscribers of all nodes that can be reached.
+#include "base/long_work.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -217,6 +218,20 @@ TEST_F(ClusterSubscribersTest, AnOlderBuildIsSentNoReports) {
   EXPECT_EQ(members[0]->host.unsent[NodeId{3}], "");
   run_ms(5);
   EXPECT_EQ(count(*members[1]), 1);
+}
+
+TEST_F(ClusterSubscribersTest, HeartbeatsGoOnWhilePatternsAreMatched) {
+  start_three();
+  std::vector<std::string> words = {"PSUBSCRIBE"};
+  for (int i = 0; i < 2048; ++i) words.push_back(base::concat(i, "*"));
+  subscribe(*there_, words);
+  run_ms(20);
+  for (Member* member : {here_, there_}) {
+    int beats = 0;
+    const base::KeepAlive alive([&] { ++beats; });
+    EXPECT_EQ(at_once(connect(*member), {"PUBLISH", "7", "m"}), ":1\r\n");
+    EXPECT_GE(beats, 2);
+  }
 }
 
 }  // namespace
