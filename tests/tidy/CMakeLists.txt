@@ -12,4 +12,10 @@ endforeach()
 add_test(NAME tidy.planted_violations_are_found
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 list(APPEND tests tidy.planted_violations_are_found)
+
+# No other test starts these, and they import modules of other folders.
+foreach(script IN ITEMS bench redis-suite)
+  add_test(NAME tidy.${script}_starts COMMAND ${CMAKE_SOURCE_DIR}/scripts/${script} --help)
+  list(APPEND tests tidy.${script}_starts)
+endforeach()
 set_tests_properties(${tests} PROPERTIES LABELS tidy TIMEOUT 300)
