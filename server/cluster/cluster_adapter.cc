@@ -201,6 +201,8 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
       return forward(session, command, arguments);
     case Route::kReadOnly:
       return {Kind::kRefused, "READONLY You can't write against a read only replica."};
+    case Route::kNoScript:
+      return {Kind::kRefused, std::string(kNoSuchScript)};
     case Route::kRedirect:
       return {Kind::kRefused, redirection(session, command, arguments)};
     case Route::kUnreadable:

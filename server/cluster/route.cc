@@ -10,6 +10,7 @@
 #include "server/engine/command_traits.h"
 #include "server/engine/named_keys.h"
 #include "server/engine/node.h"
+#include "server/engine/script_interface.h"
 
 namespace kvorum::server {
 
@@ -169,6 +170,21 @@ Route route_of_exec(Node& node, Session& session, Route here, const Command& com
   return any_read ? route_of_read(node, session, /*ordered=*/true, command, arguments) : here;
 }
 
+// For a write that follower-writes does not let this node forward. A script may turn out to only
+// read: it is being queued, or has been loaded so recently that this node does not have it yet.
+Route route_of_refused(Node& node, Session& session, Route refusal, const Command& command,
+                       resp::Arguments arguments) {
+  if (session.forwarded != 0) return Route::kLater;
+  if (!(command.flags & kScript)) return refusal;
+  if (session.in_transaction && node.scripts().prepare(command, arguments[1])) return Route::kHere;
+  const bool unknown_sha = (command.flags & kScriptBySha) && !node.scripts().knows(arguments[1]);
+  if (unknown_sha || (command.flags & kScriptByName)) {
+    const Route read = route_of_local_read(node, session);
+    if (read == Route::kIndexed || read == Route::kLater) return read;
+  }
+  return unknown_sha && refusal == Route::kReadOnly ? Route::kNoScript : refusal;
+}
+
 // The leader's build is older than this one: it would answer that there is no newer version.
 bool leader_is_older(Node& node) {
   const PeerLink* link = node.cluster().ready_link(node.cluster().leader());
@@ -197,11 +213,13 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   // MEMBER and SCRIPT may be sent to any node.
   if (writing && !changes_membership(command) && !(command.flags & kOfScripts)) {
     const std::string& mode = node.options().values().follower_writes;
-    if (mode == "readonly") return here == Route::kHere ? Route::kReadOnly : here;
+    if (mode == "readonly") {
+      return route_of_refused(node, session, Route::kReadOnly, command, arguments);
+    }
     const bool understood =
         session.capability_redirect || node.options().values().emulate_redis_cluster;
     if (mode == "redirect" && understood && cluster.leader() != storage::NodeId{0}) {
-      return here == Route::kHere ? Route::kRedirect : here;
+      return route_of_refused(node, session, Route::kRedirect, command, arguments);
     }
   }
   const bool exec = (command.flags & kExec) != 0;

@@ -1,5 +1,5 @@
-// Where a command runs: here, at the leader, later, or not at all. Looks, and changes nothing but
-// what a session's next read waits for. Belongs to the loop.
+// Where a command runs: here, at the leader, later, or not at all. Changes nothing but what a
+// session's next read waits for, and the cache of scripts. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@ enum class Route : uint8_t {
   kLater,       // once what is under way is answered, or this node has caught up
   kIndexed,     // once the leader's commit position is known and applied here (read_index.h)
   kReadOnly,    // refused: follower-writes is "readonly"
+  kNoScript,    // refused: the same, and only the script's text can tell whether it writes
   kRedirect,    // refused with the leader's address
   kUnreadable,  // refused: this node's keyspace may not be read, and nobody else is known
   kBehind,      // refused: what the read has to see has not come here in time

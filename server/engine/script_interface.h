@@ -11,6 +11,8 @@
 
 namespace kvorum::server {
 
+inline constexpr std::string_view kNoSuchScript = "NOSCRIPT No matching script. Please use EVAL.";
+
 class ScriptInterface {
  public:
   virtual ~ScriptInterface() = default;
@@ -19,6 +21,7 @@ class ScriptInterface {
   // first argument; if that is a body, it is cached. True: the script has the flag no-writes.
   // The time limits count from the last call, so the scripts of a transaction share them.
   virtual bool prepare(const Command& command, std::string_view script) = 0;
+  virtual bool knows(std::string_view sha) = 0;
   virtual std::string sha_of(std::string_view body) const = 0;
 
   // --- After long scripts (script_pace.h).

@@ -15,8 +15,6 @@ namespace kvorum::server {
 
 namespace {
 
-constexpr std::string_view kNoSuchScript = "NOSCRIPT No matching script. Please use EVAL.";
-
 bool read_script_key_count(CommandContext& context, size_t& keys,
                            std::string_view error = kNotAnInteger) {
   int64_t count = 0;

@@ -25,6 +25,7 @@ class Scripts final : public ScriptInterface {
   ScriptRun* running() const;
 
   bool prepare(const Command& command, std::string_view script) override;
+  bool knows(std::string_view sha) override { return cache_.find(sha) || cache_.find_logged(sha); }
   std::string sha_of(std::string_view body) const override { return sha1_hex(body); }
   void tick() override { pace_.tick(); }
   // Waiters come first, or a series of long scripts would starve them.

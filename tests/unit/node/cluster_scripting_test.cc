@@ -271,5 +271,28 @@ TEST_F(ClusterScriptVersionTest, AtVersion5EveryNodeRefusesScriptsThatRead) {
   }
 }
 
+TEST_F(ClusterScriptingTest, AReadOnlyFollowerQueuesScriptsThatOnlyRead) {
+  ask(*client_, load("return 7"));
+  set(*asked_, "follower-writes", "readonly");
+  EXPECT_THAT(pipeline({{"MULTI"}, {"FCALL", "f", "0"}, {"EXEC"}}), EndsWith("*1\r\n:7\r\n"));
+  EXPECT_THAT(pipeline({{"MULTI"}, {"EVAL", kCounts, "0"}}), StartsWith("+OK\r\n-READONLY"));
+}
+
+TEST_F(ClusterScriptingTest, AReadOnlyFollowerWaitsForAFunctionThatWasJustLoaded) {
+  set(*asked_, "follower-writes", "readonly");
+  held.push_back({old_->id, asked_->id});
+  ask(connect(*old_), load("return 7"));
+  EXPECT_EQ(pipeline({{"FCALL", "f", "0"}}), "");
+  heal();
+  EXPECT_EQ(pipeline({}), ":7\r\n");
+}
+
+TEST_F(ClusterScriptingTest, AReadOnlyFollowerAsksForAScriptThatItDoesNotKnow) {
+  set(*asked_, "follower-writes", "readonly");
+  EXPECT_THAT(ask(*client_, {"EVALSHA", sha1_hex(kCounts), "0"}), StartsWith("-NOSCRIPT"));
+  ask(connect(*old_), {"SCRIPT", "LOAD", kCounts});
+  EXPECT_THAT(ask(*client_, {"EVALSHA", sha1_hex(kCounts), "0"}), StartsWith("-READONLY"));
+}
+
 }  // namespace
 }  // namespace kvorum::server
