@@ -521,6 +521,7 @@ void Cluster::log_tail_lost(Position kept) {
     lost_membership_ = replica_->committed_membership();
   }
   replica_->lost_tail(kept);
+  read_index_.wake_all();  // what these reads wait for cannot be applied any more
   do_ready();
 }
 

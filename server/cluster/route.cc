@@ -38,8 +38,8 @@ Route route_of_local_read(Node& node, Session& session) {
   const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
                        cluster.read_index().ready(session);
   if (indexed && session.seen <= node.log().applied()) return Route::kHere;
-  const bool may_ask = cluster.read_index().started();
-  if (!may_ask && cluster.leader() != storage::NodeId{0}) return Route::kLeader;
+  const bool can_catch_up = cluster.read_index().started() && !node.log().disk_full();
+  if (!can_catch_up && cluster.leader() != storage::NodeId{0}) return Route::kLeader;
   if (cluster.outage()) return Route::kLeaderless;
   const int64_t waited_us = read_waited_us(node, session);
   if (waited_us >= int64_t{1000} * node.options().values().write_timeout_ms) return Route::kBehind;

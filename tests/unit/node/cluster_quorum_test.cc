@@ -196,5 +196,28 @@ TEST_F(QuorumTest, AnIsolatedLeaderAnswersNoReadBeyondItsLease) {
   EXPECT_FALSE(old->node->cluster().leads());
 }
 
+TEST_F(QuorumTest, AFollowerWithAFullDiskLetsTheLeaderRead) {
+  start_three();
+  Member& full = follower();
+  full.host.disk.set_capacity(full.host.disk.used_bytes());
+  full.disk_stuck = true;
+  // More than the room by which the log's file has grown ahead.
+  ask(connect(*leader()), {"SET", "k", std::string(400'000, 'x')});
+  held.push_back({leader()->id, full.id});
+  ask(connect(*leader()), {"INCR", "n"});
+  TestClient& reader = connect(full);
+  reader.send({"GET", "n"});  // it is waiting when the disk turns out to be full
+  run_ms(10);
+  full.disk_stuck = false;
+  run_ms(10);
+  heal();
+  run_ms(20);
+  EXPECT_EQ(reader.take(), "$1\r\n1\r\n");
+  reader.send({"STRLEN", "k"});
+  run_ms(20);
+  EXPECT_EQ(reader.take(), ":400000\r\n");
+  EXPECT_TRUE(full.node->log().disk_full());
+}
+
 }  // namespace
 }  // namespace kvorum::server
