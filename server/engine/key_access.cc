@@ -15,8 +15,8 @@ using storage::Entry;
 
 namespace {
 
-// Keys deleted by one expiry record; more wait for the next turn of the loop.
-constexpr int kExpiredPerTurn = 64;
+// Keys deleted by one expiry record.
+constexpr int kExpiredPerRecord = 64;
 
 }  // namespace
 
@@ -147,15 +147,17 @@ bool KeyAccess::expire_some() {
   // First the keys that were hidden from clients as expired: if the clock was set back since, the
   // loop below does not find them.
   told_expired_.committed(log_.commit().lsn);
-  for (; expired_keys < kExpiredPerTurn && room_in_record() > 0; ++expired_keys) {
+  for (; expired_keys < kExpiredPerRecord && room_in_record() > 0; ++expired_keys) {
     const ToldExpired::Key* key = told_expired_.next(log_.next().lsn);
     if (key == nullptr) break;
     const Entry* entry = keyspace_->find(key->database, key->name);
     if (entry != nullptr) without_expired(key->database, *entry);
   }
-  const bool told_remain = expired_keys == kExpiredPerTurn;
-  for (int database = 0; database < storage::kTableCount; ++database) {
-    while (expired_keys < kExpiredPerTurn && room_in_record() > 0) {
+  const bool told_remain = expired_keys == kExpiredPerRecord;
+  // Request ids go first: new ones are refused while expired ones take their room.
+  for (int i = 0; i < storage::kTableCount; ++i) {
+    const int database = (storage::kSystemDatabase + i) % storage::kTableCount;
+    while (expired_keys < kExpiredPerRecord && room_in_record() > 0) {
       const Entry* entry = keyspace_->next_to_expire(database);
       if (entry == nullptr || !expired(*entry)) break;
       expire(database, *entry);
@@ -166,7 +168,7 @@ bool KeyAccess::expire_some() {
   // first.
   const bool fields_remain = !told_remain && expire_some_fields();
   if (log_.record_open()) publications_.publish(log_.seal());
-  return expired_keys == kExpiredPerTurn || fields_remain;
+  return expired_keys == kExpiredPerRecord || fields_remain;
 }
 
 void KeyAccess::merge(storage::Stamp stamp, std::string_view effects) {

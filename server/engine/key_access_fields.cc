@@ -46,25 +46,25 @@ const Entry* KeyAccess::expire_fields(int database, const Entry& hash, DueFields
 }
 
 bool KeyAccess::expire_some_fields() {
-  // The work of one turn of the loop, counted in fields: about a third of a millisecond.
-  constexpr uint64_t kFieldsPerTurn = 256;
+  // The work for one record, counted in fields: about a third of a millisecond.
+  constexpr uint64_t kFieldsPerRecord = 256;
   constexpr uint64_t kFieldsPerHash = 3;     // what a change costs by itself
   constexpr uint64_t kBytesPerField = 4096;  // a longer one counts as several
   uint64_t work = 0;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    while (work < kFieldsPerTurn && room_in_record() > 0) {
+    while (work < kFieldsPerRecord && room_in_record() > 0) {
       const Entry* hash = keyspace_->next_with_expiring_field(database);
       if (hash == nullptr || !hash->has_due_fields(clock_.now_ms())) break;
       DueFields due{clock_.now_ms()};
       const uint64_t fields = hash->elements(keyspace_->hash_seed()).size();
       const uint64_t weight = 1 + hash->value_bytes() / fields / kBytesPerField;
       // A hash that goes as a whole does so at once, and is freed in slices like any other.
-      if (!hash->all_fields_due(due)) due.most = std::max<uint64_t>(kFieldsPerTurn / weight, 1);
+      if (!hash->all_fields_due(due)) due.most = std::max<uint64_t>(kFieldsPerRecord / weight, 1);
       work += kFieldsPerHash + weight * hash->count_due_fields(due);
       expire_fields(database, *hash, due);
     }
   }
-  return work >= kFieldsPerTurn;
+  return work >= kFieldsPerRecord;
 }
 
 }  // namespace kvorum::server

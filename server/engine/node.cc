@@ -257,7 +257,7 @@ bool Node::tick() {
   cluster_interface_->tick();
   bool more = use_spare_time();
   keys_.tick();
-  more |= may_remove_keys() && expire_some();
+  more |= active_expiry_.tick();
   more |= eviction_->tick();
   if (scripts_ != nullptr) scripts_->tick();
   if (scripts_ == nullptr || !scripts_->holds_waiters()) {
@@ -286,15 +286,6 @@ bool Node::may_remove_keys() const {
          !cluster_status_.transferring &&
          log_.uncommitted_bytes() <= options_.values().max_uncommitted_bytes &&
          client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
-}
-
-bool Node::expire_some() {
-  if (options_.values().latency_monitor_threshold_ms == 0) return keys_.expire_some();
-  const int64_t begin_us = host_.stopwatch_us();
-  const bool more = keys_.expire_some();
-  latency_.sample("expire-cycle", (host_.stopwatch_us() - begin_us) / 1000,
-                  clock_.now_us() / 1'000'000);
-  return more;
 }
 
 // True: more of it is due.

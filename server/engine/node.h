@@ -13,6 +13,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "resp/parser.h"
+#include "server/engine/active_expiry.h"
 #include "server/engine/client_pause.h"
 #include "server/engine/cluster_interface.h"
 #include "server/engine/command.h"
@@ -178,7 +179,6 @@ class Node {
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
   void on_fatal(const absl::Status& reason);
   bool use_spare_time();
-  bool expire_some();
   void close_dismissed();
   void sample_rates();
 
@@ -200,6 +200,7 @@ class Node {
   SlowLog slow_log_;
   LatencyMonitor latency_;
   SpareTime spare_time_;
+  ActiveExpiry active_expiry_{*this};
   Dispatch dispatch_;
   ClusterStatus cluster_status_;
   Cluster* cluster_ = nullptr;
