@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "server/engine/node.h"
+#include "server/engine/request_ids.h"
+#include "storage/keyspace/table.h"
 
 namespace kvorum::server {
 
@@ -24,6 +26,7 @@ size_t count_expiring(const storage::Keyspace& keyspace) {
 bool ActiveExpiry::tick() {
   const std::optional<Behind> behind = std::exchange(behind_, std::nullopt);
   if (!node_.may_remove_keys()) return false;
+  delete_old_request_ids();
   Host& host = node_.host();
   const bool monitored = node_.options().values().latency_monitor_threshold_ms != 0;
   const int64_t begin_us = monitored ? host.stopwatch_us() : 0;
@@ -48,6 +51,29 @@ bool ActiveExpiry::catch_up(const Behind& behind) {
     if (enough || node_.host().stopwatch_us() >= end_us || !node_.may_remove_keys()) return true;
   }
   return false;
+}
+
+// An id made while the clock was a year ahead would stay for a year, and no command deletes it. The
+// clock may instead be behind now, so age is measured in monotonic time.
+void ActiveExpiry::delete_old_request_ids() {
+  constexpr int kIdsPerRecord = 256;
+  const Options& options = node_.options().values();
+  const TurnClock& clock = node_.clock();
+  const int64_t ttl_ms = 1000 * options.request_id_ttl_s;
+  for (int i = 0; i < kIdsPerRecord; ++i) {
+    const storage::Entry* id = node_.keyspace().table(storage::kSystemDatabase)->expiries().last();
+    if (id == nullptr || id->expiry_ms() <= clock.now_ms() + ttl_ms) break;
+    if (!checkpoint_.has_value() || id->stamp().hlc > checkpoint_->committed) {
+      checkpoint_ = Checkpoint{node_.log().commit_hlc(), clock.monotonic_us()};
+    }
+    if (clock.monotonic_us() - checkpoint_->monotonic_us <= 1000 * ttl_ms) break;
+    // The option may have been lowered: then ids keep their time while there is room.
+    if (request_id_bytes(node_.keyspace()) <= options.request_id_memory / 2) break;
+    node_.keys().change({.kind = storage::EffectKind::kDelete,
+                         .database = storage::kSystemDatabase,
+                         .key = id->key()});
+  }
+  if (node_.log().record_open()) node_.log().seal();
 }
 
 }  // namespace kvorum::server

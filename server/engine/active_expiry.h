@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "storage/disk/types.h"
+
 namespace kvorum::server {
 
 class Node;
@@ -22,11 +24,18 @@ class ActiveExpiry {
     size_t expiring_keys = 0;
     int64_t stopwatch_us = 0;
   };
+  // Records up to this stamp existed at that time.
+  struct Checkpoint {
+    storage::Hlc committed{0};
+    int64_t monotonic_us = 0;
+  };
 
   bool catch_up(const Behind& behind);
+  void delete_old_request_ids();
 
   Node& node_;
   std::optional<Behind> behind_;
+  std::optional<Checkpoint> checkpoint_;
 };
 
 }  // namespace kvorum::server

@@ -33,6 +33,9 @@ class ExpiryIndex {
   [[nodiscard]] const Entry* first() const {
     return entries_.empty() ? nullptr : entries_.begin()->entry;
   }
+  [[nodiscard]] const Entry* last() const {
+    return entries_.empty() ? nullptr : entries_.rbegin()->entry;
+  }
   [[nodiscard]] size_t size() const { return entries_.size(); }
   template <typename Visit>
   void for_each(Visit visit) const {

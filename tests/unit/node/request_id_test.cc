@@ -236,5 +236,40 @@ TEST_F(RequestIdTest, ARetryNeedsNoDisk) {
   EXPECT_THAT(take(waiter), StartsWith("-MISCONF"));
 }
 
+TEST_F(RequestIdTest, IdsOfAClockThatWasAheadDoNotKeepTheRoom) {
+  constexpr int64_t kYearUs = int64_t{365} * 86'400 * 1'000'000;
+  set_option("request-id-memory", "1mb");
+  const auto request = [&](const char* id) {
+    return run({"ONCE", id, "EVAL", "return {redis.call('incr', 'n'), ('x'):rep(6e5)}", "0"})
+        .substr(0, 8);
+  };
+  host.wall_now_us += kYearUs;
+  pass_ms(1000);
+  EXPECT_EQ(request("a"), "*2\r\n:1\r\n");
+  host.wall_now_us -= kYearUs;
+  pass_ms(1000);
+  pass_ms(299'000);
+  EXPECT_EQ(request("a"), "*2\r\n:1\r\n");
+  EXPECT_THAT(request("b"), StartsWith("-OOM"));
+  pass_ms(2000);
+  EXPECT_EQ(request("b"), "*2\r\n:2\r\n");
+}
+
+TEST_F(RequestIdTest, AClockThatIsBehindForAMomentEndsNoId) {
+  constexpr int64_t kHourUs = int64_t{3600} * 1'000'000;
+  set_option("request-id-memory", "1mb");
+  for (const std::string id : {"a", "b"}) {
+    run({"ONCE", "large " + id, "EVAL", "return ('x'):rep(6e5)", "0"});
+    pass_ms(1);
+    const std::string reply = count(id);
+    host.wall_now_us -= kHourUs;
+    pass_ms(1000);
+    host.wall_now_us += kHourUs;
+    pass_ms(1000);
+    EXPECT_EQ(count(id), reply);
+    pass_ms(400'000);
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::server
