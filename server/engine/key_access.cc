@@ -72,7 +72,9 @@ inline const Entry* KeyAccess::without_expired(int database, const Entry& entry)
 const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mode) {
   const Entry* entry = keyspace_->find(database, key);
   if (entry != nullptr && entry->anything_expires()) {
+    const bool changed = basis_.changed;
     entry = without_expired(database, *entry);
+    basis_.changed = changed;
   }
   if (entry == nullptr) {
     depend_on(log_.newest_removal());
@@ -99,6 +101,7 @@ const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mod
 bool KeyAccess::apply(const Effect& effect) {
   transactions_.touch(effect, *keyspace_);
   waiters_.touch(effect);
+  basis_.changed = true;
   return log_.change(effect, static_cast<uint64_t>(clock_.now_ms()));
 }
 

@@ -39,6 +39,7 @@ struct ReplyBasis {
   storage::Position made_record;  // made by it without effects (a membership)
   bool reads = false;             // it shows something of the keyspace
   bool expired_unlogged = false;  // it hides an expired key that no record deletes
+  bool changed = false;           // the command has done more than remove what had expired
   bool answers_retry = false;     // the first attempt is in `made_record` or before it
 };
 

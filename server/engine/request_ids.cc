@@ -156,9 +156,8 @@ void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
     return;
   }
   const std::string_view reply = session.output.unsealed();
-  // After a rollback the record can only delete expired keys.
   const bool acted = !session.rolls_back &&
-                     (context_.node.log().record_open() || context_.node.publications().any());
+                     (context_.keys.basis().changed || context_.node.publications().any_message());
   if (context_.keys.refused() || (!acted && invites_retry(reply))) return;
   if (has_room(reply.size())) store(reply);
 }

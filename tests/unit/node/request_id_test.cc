@@ -271,5 +271,20 @@ TEST_F(RequestIdTest, AClockThatIsBehindForAMomentEndsNoId) {
   }
 }
 
+TEST_F(RequestIdTest, ARefusalIsNotKeptBecauseTheScriptHasMetAnExpiredKey) {
+  set_option("notify-keyspace-events", "EA");
+  run({"SET", "stays", "v"});
+  run({"SET", "key", "v", "PX", "1"});
+  run({"HSETEX", "hash", "PX", "1", "FIELDS", "1", "f", "v"});
+  advance_ms(2);
+  const std::vector<std::string> request = {
+      "ONCE", "a", "EVAL", "redis.call('exists', 'key', 'hash') return redis.call('incr', 'n')",
+      "0"};
+  set_option("maxmemory", "1");
+  EXPECT_THAT(run(request), StartsWith("-OOM"));
+  set_option("maxmemory", "0");
+  EXPECT_EQ(run(request), ":1\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
