@@ -406,6 +406,7 @@ bool Dispatch::must_come_again(const Session& session, const Command& command,
   const ClientPause::Mode pause = node_.client_pause().mode(now_us);
   if (pause == ClientPause::Mode::kAll) return true;
   if (session.in_transaction && !(command.flags & kExec)) return false;  // queued
+  if (stopping && has_flag(session, command, kScript)) return true;      // it might never end
   const bool of_keys = has_flag(session, command, kWrite | kReadOnly | kKeyspaceWide);
   if (of_keys && cluster.time_unknown) return true;
   const bool changes = has_flag(session, command, kWrite | kMayReplicate);

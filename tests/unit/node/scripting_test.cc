@@ -292,5 +292,10 @@ TEST_F(Scripting, WaiterThatLeftDuringALongScriptGetsNothing) {
   EXPECT_THAT(take(stays), HasSubstr("job"));
 }
 
+TEST_F(Scripting, NoScriptBeginsWhileTheNodeStops) {
+  execute(connect(), {"SHUTDOWN", "NOSAVE"});
+  EXPECT_EQ(execute(connect(), {"EVAL_RO", "return 1", "0"}), Execution::kComeAgain);
+}
+
 }  // namespace
 }  // namespace kvorum::server
