@@ -79,8 +79,9 @@ class Host : public SessionOwner {
   // Closes the connection (or stops opening one); the node is told nothing more about it.
   virtual void hang_up(storage::NodeId peer) = 0;
   // A script of `running` takes long: gives what other clients have sent to
-  // Dispatch::execute_while_busy, and sends their replies. It may connect sessions, but must tell
-  // the node nothing else, as the script's record is open.
+  // Dispatch::execute_while_busy, and sends their replies. It may connect sessions, and disconnect
+  // those that Node::execute has never seen. It must tell the node nothing else, as the script's
+  // record is open.
   virtual void serve_while_busy(const Session& /*running*/) {}
   virtual ProcessFigures process_figures() = 0;
   // An option was changed by CONFIG SET: the host re-reads those it cares about.

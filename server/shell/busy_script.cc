@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <cerrno>
 #include <utility>
 #include <vector>
 
@@ -27,7 +28,9 @@ void Server::serve_while_busy(const Session& running) {
   script_busy_ = false;
 }
 
-// The end of the input and all errors are left to the loop, which will meet them again.
+// The end of the input and all errors are left to the loop, which will meet them again. Only new
+// clients are closed here: those that reconnect on -BUSY would use up maxclients, and keep SCRIPT
+// KILL out.
 void Connection::serve_while_busy(bool readable) {
   if (readable && session_->open() && !command_waits_ && parser_.error().empty()) {
     const std::span<char> room = parser_.reserve(4096);
@@ -38,6 +41,8 @@ void Connection::serve_while_busy(bool readable) {
       ++session_->inputs;
       session_->last_interaction_us = server_.monotonic_us();
       session_->make_ready();
+    } else if (!served_by_loop_ && !deferred_ && (bytes == 0 || errno == ECONNRESET)) {
+      session_->close_when_sent();
     }
   }
   while (session_->open()) {

@@ -246,6 +246,7 @@ void Connection::look_after_input() {
 
 void Connection::execute_buffered() {
   Node& node = server_.node();
+  served_by_loop_ = true;
   while (session_->open()) {
     if (!std::exchange(command_waits_, false)) {
       const resp::Parser::Result result = parser_.next();
@@ -380,7 +381,10 @@ void Connection::write_finished(int status) {
 
 void Connection::close() {
   if (closing_) return;
-  if (session_ != nullptr && server_.script_busy()) return close_after_script();
+  if (server_.script_busy()) {
+    if (served_by_loop_) return close_after_script();
+    release_memory();  // this object lives until the loop turns again
+  }
   closing_ = true;
   if (session_ != nullptr) {
     set_standing(Standing::kNone);

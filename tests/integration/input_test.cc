@@ -142,5 +142,21 @@ TEST_F(InputTest, AnIdleClientIsDisconnectedAndABusyOneIsNot) {
   EXPECT_EQ(busy->ask({"PUBLISH", "news", "hello"}), "1");
 }
 
+TEST_F(InputTest, ClientsThatComeAndGoDuringAScriptLeaveRoomForScriptKill) {
+  ASSERT_TRUE(server_.start({"--maxclients", "20", "--busy-reply-threshold", "10"}));
+  const std::unique_ptr<Client> busy = server_.connect(), watcher = server_.connect();
+  busy->append({"EVAL", "while true do end", "0"});
+  busy->send();
+  ASSERT_TRUE(eventually([&] { return watcher->ask({"PING"}).starts_with("-BUSY"); }));
+  for (int i = 0; i < 60; ++i) {
+    const std::unique_ptr<Client> passing = server_.connect();
+    ASSERT_EQ(passing->ask({"PING"}).substr(0, 5), "-BUSY") << i;
+    if (i % 2 == 0) passing->ask({"QUIT"});
+  }
+  EXPECT_EQ(server_.ask({"SCRIPT", "KILL"}), "OK");
+  EXPECT_TRUE(busy->read().value().is_error());
+  EXPECT_EQ(server_.ask({"PING"}), "PONG");
+}
+
 }  // namespace
 }  // namespace kvorum::integration
