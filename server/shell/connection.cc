@@ -350,6 +350,8 @@ void Connection::flush() {
     }
     server_.count_output(static_cast<size_t>(sent));
     output.sent(static_cast<size_t>(sent));
+    if (!session_->subscribed())
+      session_->last_interaction_us = server_.node().clock().monotonic_us();
   }
   if (session_->closing() && !write_out_ && output.size() == 0) close();
 }
@@ -397,6 +399,8 @@ void Connection::close() {
 }
 
 bool Connection::idle_since(int64_t monotonic_us) const {
+  // With a write under way, it is the client that does not read.
+  if (session_->output.size() > 0 && !write_out_) return false;
   return session_->last_interaction_us < monotonic_us && !session_->waits() &&
          session_->forwarded == 0 && !session_->subscribed() && !session_->monitor &&
          standing_ != Standing::kPeer;

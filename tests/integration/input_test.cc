@@ -158,5 +158,13 @@ TEST_F(InputTest, ClientsThatComeAndGoDuringAScriptLeaveRoomForScriptKill) {
   EXPECT_EQ(server_.ask({"PING"}), "PONG");
 }
 
+TEST_F(InputTest, AClientThatWaitsForItsReplyIsNotIdle) {
+  ASSERT_TRUE(server_.start({"--timeout", "1", "--script-time-limit-ms", "1200"}));
+  const std::unique_ptr<Client> client = server_.connect();
+  client->append({"INCR", "n"});  // it goes to the disk when the script has ended
+  client->append({"EVAL", "while true do end", "0"});
+  EXPECT_EQ(client->read().value_or(Reply()).integer, 1);
+}
+
 }  // namespace
 }  // namespace kvorum::integration
