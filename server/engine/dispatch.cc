@@ -362,6 +362,9 @@ void Dispatch::find_refusal(const Session& session, const Command& command,
   } else if (leads && node_.log().disk_full() && writing && !(command.flags & kScript) &&
              !is_retry(node_, session, {command, arguments})) {
     error = kDiskFull;  // a script may turn out to only read: it asks write_refusal() itself
+  } else if (!leads && cluster.only_voter && node_.log().disk_full() && writing &&
+             !(session.in_transaction && (command.flags & kScript))) {
+    error = kDiskFull;  // it cannot begin a term, and there is no other leader to ask
   } else if (session.protocol == resp::Protocol::kResp2 && session.subscribed() &&
              !(command.flags & kWhileSubscribed)) {
     error = base::concat(

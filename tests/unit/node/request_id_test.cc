@@ -286,5 +286,19 @@ TEST_F(RequestIdTest, ARefusalIsNotKeptBecauseTheScriptHasMetAnExpiredKey) {
   EXPECT_EQ(run(request), ":1\r\n");
 }
 
+TEST_F(RequestIdTest, AfterAStartOnAFullDiskTheErrorNamesTheDisk) {
+  count("a");
+  fill_disk();
+  host.disk.set_capacity(0);
+  restart();
+  EXPECT_THAT(count("a"), StartsWith("-MISCONF"));
+  EXPECT_THAT(run({"SET", "k", "v"}), StartsWith("-MISCONF"));
+  EXPECT_EQ(exec({{"EVAL", "#!lua flags=no-writes\nreturn 7", "0"}}), "*1\r\n:7\r\n");
+  host.disk.set_capacity(UINT64_MAX);
+  pass_ms(1000);
+  pass_ms(1000);
+  EXPECT_EQ(count("a"), ":1\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
