@@ -28,8 +28,8 @@ absl::Status verify_snapshots(storage::FileSystem& files, const std::string& dir
       continue;
     }
     cut = report->info.position;
-    line(base::concat(name.path, ": ok, up to lsn ", cut.lsn.value(), ", ", report->footer.keys,
-                      " keys, ", report->bytes, " bytes"));
+    line(base::concat(name.path, ": ok, up to lsn ", cut.lsn.value(), ", ",
+                      report->info.client_keys(), " keys, ", report->bytes, " bytes"));
   }
   return result;
 }

@@ -19,10 +19,10 @@ absl::StatusOr<SnapshotOutput> write_snapshot(storage::FileSystem& files,
                                               Progress& progress) {
   storage::SnapshotWriter writer(keyspace, std::move(info));
   SnapshotOutput output;
-  output.keys = writer.info().total_keys();
+  output.keys = writer.info().client_keys();
   auto file = storage::SnapshotFile::create(files, directory, writer.info().position.lsn);
   if (!file.ok()) return file.status();
-  progress.begin(std::move(what), output.keys, Unit::kKeys);
+  progress.begin(std::move(what), writer.info().total_keys(), Unit::kKeys);
   while (!writer.complete()) {
     writer.step(kStepEntries);
     if (absl::Status status = (*file)->write(writer.take_blocks()); !status.ok()) return status;

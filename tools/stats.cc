@@ -131,8 +131,8 @@ std::string Stats::text() const {
                    "effects:   ", list(effects_), "\n");
   for (const Snapshot& snapshot : snapshots_) {
     text += base::concat("snapshot:  ", snapshot.path, ": lsn ", snapshot.info.position.lsn.value(),
-                         ", ", snapshot.info.total_keys(), " keys, ", snapshot.bytes, " bytes, of ",
-                         time_text(snapshot.info.wall_ms), "\n");
+                         ", ", snapshot.info.client_keys(), " keys, ", snapshot.bytes,
+                         " bytes, of ", time_text(snapshot.info.wall_ms), "\n");
   }
   if (record_count_ == 0) return text + "span:      no records";
   const auto batches = frames_.find(name_of(storage::FrameKind::kRecords));
@@ -153,7 +153,7 @@ JsonObject Stats::json() const {
   for (const Snapshot& snapshot : snapshots_) {
     JsonObject object;
     object.text("path", snapshot.path).number("lsn", snapshot.info.position.lsn.value());
-    object.number("keys", snapshot.info.total_keys()).number("bytes", snapshot.bytes);
+    object.number("keys", snapshot.info.client_keys()).number("bytes", snapshot.bytes);
     snapshots.push_back(object.number("unix_ms", snapshot.info.wall_ms).str());
   }
   JsonObject object;

@@ -191,7 +191,7 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
     return node_.persistence().snapshot_refused(path);
   }
   node_.host().log(LogLevel::kInfo, base::concat("installed the snapshot at lsn ", cut.value(),
-                                                 ": ", info.total_keys(), " keys"));
+                                                 ": ", info.client_keys(), " keys"));
   cluster_.snapshot_installed(std::move(keyspace), info, keyspace_only);
   node_.persistence().snapshot_installed({path, cut, info.wall_ms, bytes});
 }

@@ -414,7 +414,7 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   if (outcome.info.position.lsn > node_.log().last().lsn) cluster().log_replaced(outcome.info);
   node_.host().log(LogLevel::kInfo,
                    base::concat("snapshot at lsn ", outcome.info.position.lsn.value(), ": ",
-                                outcome.info.total_keys(), " keys, ", outcome.bytes, " bytes, ",
+                                outcome.info.client_keys(), " keys, ", outcome.bytes, " bytes, ",
                                 last_seconds_, " s"));
   retention_.retire();
 }

@@ -50,6 +50,8 @@ struct SnapshotInfo {
   std::string membership;                    // in force at the cut, in the encoding of its record
 
   [[nodiscard]] uint64_t total_keys() const;
+  // Without scripts and request ids: what operators are shown.
+  [[nodiscard]] uint64_t client_keys() const { return total_keys() - keys[kSystemDatabase]; }
   bool operator==(const SnapshotInfo&) const = default;
 };
 

@@ -66,6 +66,7 @@ TEST_F(RestoreTest, ARestoreToBeforeADeletionHasTheDeletedKeys) {
   write_keys(server_, 0, kKeys / 2);
   ASSERT_EQ(server_.ask({"SAVE"}), "OK");
   write_keys(server_, kKeys / 2, kKeys);
+  ASSERT_EQ(server_.ask({"ONCE", "an id is no key", "DEL", "none"}), "0");
   const uint64_t before = a_moment(server_);
   delete_half(server_);
   // A snapshot after the mistake neither helps nor harms the restore.
