@@ -21,8 +21,6 @@ namespace {
 
 constexpr int64_t kSampleIntervalUs = 100'000;
 constexpr int64_t kProbeIntervalUs = 1'000'000;
-// Entries of dropped tables freed between two looks at the clock.
-constexpr size_t kReclaimedAtATime = 100;
 
 std::string random_hex(Host& host, size_t digits) {
   std::string text;
@@ -295,19 +293,11 @@ bool Node::use_spare_time() {
   spare_time_.begin_tick(clock_.monotonic_us(),
                          commands != seen_commands_ || applied != seen_applied_,
                          persistence_->writes_wait());
-  // True: there is more.
-  const auto free_flushed = [this] {
-    const size_t before = keyspace().unreclaimed();
-    bool more = keyspace().reclaim(0);
-    while (more && spare_time_.left()) more = keyspace().reclaim(kReclaimedAtATime);
-    statistics_.lazily_freed += before - std::min(before, keyspace().unreclaimed());
-    return more;
-  };
   // The first of the two may need the whole slice. So they take turns at being the first.
   const bool frees_first = spare_time_.slices() % 2 == 0;
-  work_waits_ = frees_first && free_flushed();
+  work_waits_ = frees_first && reclaimer_.step(spare_time_);
   work_waits_ |= persistence_->step(spare_time_);
-  if (!frees_first) work_waits_ |= free_flushed();
+  if (!frees_first) work_waits_ |= reclaimer_.step(spare_time_);
   return work_waits_ && spare_time_.more_at_once();
 }
 

@@ -25,6 +25,7 @@
 #include "server/engine/options.h"
 #include "server/engine/publications.h"
 #include "server/engine/pubsub.h"
+#include "server/engine/reclaimer.h"
 #include "server/engine/record_log.h"
 #include "server/engine/reply_gates.h"
 #include "server/engine/session.h"
@@ -201,6 +202,7 @@ class Node {
   LatencyMonitor latency_;
   SpareTime spare_time_;
   ActiveExpiry active_expiry_{*this};
+  Reclaimer reclaimer_{*this};
   Dispatch dispatch_;
   ClusterStatus cluster_status_;
   Cluster* cluster_ = nullptr;

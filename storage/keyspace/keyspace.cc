@@ -498,6 +498,12 @@ size_t Keyspace::unreclaimed() const {
   return count;
 }
 
+size_t Keyspace::unreclaimed_bytes() const {
+  size_t bytes = dropped_->memory_bytes();
+  for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
+  return bytes;
+}
+
 bool Keyspace::reclaim(size_t max_entries) {
   auto& tables = graveyard_->tables;
   size_t freed = 0;

@@ -114,6 +114,7 @@ class Keyspace {
   bool reclaim(size_t max_entries);
   // How many keys of dropped tables, and how many trees, wait for that.
   size_t unreclaimed() const;
+  size_t unreclaimed_bytes() const;
 
   // For snapshots (snapshot_writer.h, snapshot_loader.h). At most one observer at a time; null:
   // none.
