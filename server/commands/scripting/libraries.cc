@@ -66,7 +66,7 @@ void Libraries::follow_log() {
 void Libraries::load_stored(std::string_view name, std::string_view code) {
   Library& library = libraries_[std::string(name)];
   library.code = base::copy_of_long(code);
-  absl::StatusOr<RegisteredFunctions> functions = load(code, ScriptMachine::Origin::kStored);
+  absl::StatusOr<RegisteredFunctions> functions = load(code, {.stored = true});
   if (functions.ok()) {
     library.functions = *std::move(functions);
   } else {
@@ -103,12 +103,13 @@ absl::Status Libraries::check_names(const ByName& added, Policy policy) const {
 absl::Status Libraries::add(CommandContext& context, std::span<const std::string> codes,
                             Policy policy) {
   follow_log();
+  const ScriptMachine::Origin origin{.begin_us = node_.host().stopwatch_us()};
   ByName added;
   for (const std::string& code : codes) {
     const absl::StatusOr<std::string> name = name_of_library(code);
     if (!name.ok()) return name.status();
     if (added.contains(*name)) return script_error("ERR Library '", *name, "' already exists");
-    absl::StatusOr<RegisteredFunctions> functions = load(code, ScriptMachine::Origin::kClient);
+    absl::StatusOr<RegisteredFunctions> functions = load(code, origin);
     if (!functions.ok()) return functions.status();
     added.emplace(*name, Library{base::copy_of_long(code), *std::move(functions)});
   }

@@ -33,7 +33,10 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
   if (const CachedScript* script = use(by_sha_, sha)) return script;  // collisions can be made
   if (machine_ == nullptr)
     machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kScripts);
-  absl::StatusOr<LuaReference> function = machine_->compile(body);
+  const int64_t begin_us = node_.host().stopwatch_us() - compiled_us_;
+  absl::StatusOr<LuaReference> function =
+      machine_->compile(body, {.stored = find_logged(sha).has_value(), .begin_us = begin_us});
+  compiled_us_ = node_.host().stopwatch_us() - begin_us;
   if (!function.ok()) return function.status();
 
   // Compiled scripts must leave most of the interpreter's memory to the running one.

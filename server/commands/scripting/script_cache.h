@@ -33,6 +33,8 @@ class ScriptCache {
 
   // Compiles the script unless it is there.
   absl::StatusOr<const CachedScript*> add(std::string_view body);
+  // The scripts between two ticks share one time limit for compiling: a transaction may have many.
+  void tick() { compiled_us_ = 0; }
   // Null if it is not cached. The SHA-1 may be in upper case.
   const CachedScript* find(std::string_view sha);
   // The body of a script of SCRIPT LOAD.
@@ -65,6 +67,7 @@ class ScriptCache {
   Order scripts_;
   Index by_sha_, by_body_;
   size_t bytes_ = 0;
+  int64_t compiled_us_ = 0;
   uint64_t newest_serial_ = 0;
   uint64_t flushes_ = 0;        // that the cache has obeyed
   int64_t ahead_until_us_ = 0;  // a forwarded flush that is not in the log by then has failed

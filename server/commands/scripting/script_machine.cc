@@ -15,7 +15,8 @@ namespace {
 
 // The error handler always lies at the bottom of the stack.
 constexpr int kErrorHandlerIndex = 1;
-// For a library that a client sends. The time is for instructions that work on long strings.
+// For code that a client sends. The time is for instructions that work on long strings, and for the
+// compiler, which takes quadratic time on some input.
 constexpr uint64_t kMaxLoadInstructions = 50'000'000;
 constexpr int64_t kMaxLoadUs = 5'000'000;
 // A stored library has been acknowledged and must load on every node, however slow, and although
@@ -38,17 +39,19 @@ ScriptMachine::ScriptMachine(Node& node, Kind kind)
 
 bool ScriptMachine::may_continue() {
   if (running_ != nullptr) return running_->may_continue();
-  if (loading_ == nullptr) return true;
-  if (load_origin_ == Origin::kStored) return lua_.instructions_run() <= kMaxStoredLoadInstructions;
-  return lua_.instructions_run() <= kMaxLoadInstructions &&
-         node_.host().stopwatch_us() - load_begin_us_ <= kMaxLoadUs;
+  if (!origin_.stored && node_.host().stopwatch_us() - origin_.begin_us > kMaxLoadUs) return false;
+  const uint64_t limit = origin_.stored ? kMaxStoredLoadInstructions : kMaxLoadInstructions;
+  return loading_ == nullptr || lua_.instructions_run() <= limit;
 }
 
-absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code, size_t extra_bytes) {
+absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code, Origin origin,
+                                                    size_t extra_bytes) {
+  origin_ = origin;
   lua_.set_memory_limit(node_.options().values().script_memory_limit + extra_bytes);
   const lua::Outcome outcome = lua_.compile(without_shebang(code), chunk_name());
   if (outcome == lua::Outcome::kOk) return LuaReference(state_);
-  const std::string message(text_at(state_, -1));
+  const std::string message(outcome == lua::Outcome::kStopped ? "it takes more than 5 seconds"
+                                                              : text_at(state_, -1));
   lua_pop(state_, 1);
   if (outcome == lua::Outcome::kOutOfMemory) return script_error(kScriptMemoryError);
   return script_error("ERR Error compiling ",
@@ -59,7 +62,7 @@ absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view
                                                                 Origin origin) {
   // Whether a stored library loads must not depend on what the others hold.
   const absl::StatusOr<LuaReference> chunk =
-      compile(code, origin == Origin::kStored ? memory_used() : 0);
+      compile(code, origin, origin.stored ? memory_used() : 0);
   if (!chunk.ok()) return chunk.status();
   push_basic_redis_table(state_, *this);
   push_register_function(state_, &loading_);
@@ -70,8 +73,6 @@ absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view
 
   RegisteredFunctions functions;
   loading_ = &functions;
-  load_origin_ = origin;
-  load_begin_us_ = node_.host().stopwatch_us();
   chunk->push();
   const lua::Outcome outcome = lua_.call(0, 0);
   loading_ = nullptr;

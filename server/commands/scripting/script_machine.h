@@ -19,7 +19,10 @@ namespace kvorum::server {
 class ScriptMachine {
  public:
   enum class Kind : uint8_t { kScripts, kFunctions };
-  enum class Origin : uint8_t { kClient, kStored };  // of a library
+  struct Origin {
+    bool stored = false;   // the code is in the log: it has to load however long that takes
+    int64_t begin_us = 0;  // otherwise: from when its time counts, by the stopwatch
+  };
 
   ScriptMachine(Node& node, Kind kind);
 
@@ -29,7 +32,8 @@ class ScriptMachine {
   // Whether a run has ever ended for that reason.
   bool ran_out_of_memory() const { return ran_out_of_memory_; }
 
-  absl::StatusOr<LuaReference> compile(std::string_view code) { return compile(code, 0); }
+  absl::StatusOr<LuaReference> compile(std::string_view code, Origin origin,
+                                       size_t extra_bytes = 0);
   // Runs the code of a library, and returns the functions that it registers.
   absl::StatusOr<RegisteredFunctions> load_library(std::string_view code, Origin origin);
   // Runs a script or function and writes its reply, unless it is stopped. `keys`: how many of its
@@ -39,7 +43,6 @@ class ScriptMachine {
  private:
   static int note_error_place(lua_State* state);
   bool may_continue();
-  absl::StatusOr<LuaReference> compile(std::string_view code, size_t extra_bytes);
   void release_values();
   void push_strings(resp::Arguments strings);
   std::string pop_error();
@@ -54,8 +57,7 @@ class ScriptMachine {
   lua_State* const state_;
   ScriptRun* running_ = nullptr;
   RegisteredFunctions* loading_ = nullptr;
-  Origin load_origin_ = Origin::kClient;
-  int64_t load_begin_us_ = 0;
+  Origin origin_;  // of what is being compiled or loaded
   bool ran_out_of_memory_ = false;
   std::string error_place_;  // ", on @user_script:3"; empty: not known
 };

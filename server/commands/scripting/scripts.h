@@ -27,7 +27,10 @@ class Scripts final : public ScriptInterface {
   bool prepare(const Command& command, std::string_view script) override;
   bool knows(std::string_view sha) override { return cache_.find(sha) || cache_.find_logged(sha); }
   std::string sha_of(std::string_view body) const override { return sha1_hex(body); }
-  void tick() override { pace_.tick(); }
+  void tick() override {
+    pace_.tick();
+    cache_.tick();
+  }
   // Waiters come first, or a series of long scripts would starve them.
   bool holds_scripts() const override { return pace_.tick_due() || holds_waiters(); }
   bool holds_waiters() const override;

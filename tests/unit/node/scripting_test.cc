@@ -297,5 +297,27 @@ TEST_F(Scripting, NoScriptBeginsWhileTheNodeStops) {
   EXPECT_EQ(execute(connect(), {"EVAL_RO", "return 1", "0"}), Execution::kComeAgain);
 }
 
+TEST_F(Scripting, ScriptsOfATransactionShareTheTimeForCompiling) {
+  const std::string body = std::string(100'000, ' ') + "return ";
+  host.us_per_look = 300'000;
+  run({"MULTI"});
+  for (const char* result : {"1", "2"}) eval(body + result);
+  EXPECT_THAT(run({"EXEC"}), StartsWith("*2\r\n:1\r\n-ERR Error compiling"));
+  tick();
+  EXPECT_EQ(eval(body + "2"), ":2\r\n");
+}
+
+TEST_F(Scripting, CompilingHasATimeLimitUnlessTheCodeIsStored) {
+  const std::string body = std::string(100'000, ' ') + "return 1";
+  run({"SCRIPT", "LOAD", body});
+  load(body);
+  restart();
+  host.us_per_look = 1'000'000;
+  EXPECT_THAT(eval(body + "0"), HasSubstr("more than 5 seconds"));
+  EXPECT_THAT(load(body + "0"), HasSubstr("more than 5 seconds"));
+  EXPECT_EQ(run({"EVALSHA", sha1_hex(body), "0"}), ":1\r\n");
+  EXPECT_EQ(run({"FCALL", "f", "0"}), ":1\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
