@@ -48,14 +48,13 @@ void push_globals(lua_State* state) {
   add_library(state, "coroutine", adapt_coroutine,
               {"create", "resume", "running", "status", "wrap", "yield"});
   add_library(state, "table", adapt_table, {"foreach", "foreachi", "getn", "maxn", "sort"});
-  add_library(state, "string", adapt_string, {"char", "dump", "len", "lower", "reverse", "upper"});
+  add_library(state, "string", adapt_string, {"dump", "len", "lower", "reverse", "upper"});
   add_library(state, "math", adapt_math,
               {"abs", "acos",  "asin", "atan",  "atan2", "ceil",  "cos",   "cosh", "deg",
                "exp", "floor", "fmod", "frexp", "huge",  "ldexp", "log10", "modf", "pi",
                "pow", "rad",   "sin",  "sinh",  "sqrt",  "tan",   "tanh"});
   add_library(state, "bit", adapt_bit,
-              {"arshift", "band", "bnot", "bor", "bswap", "bxor", "lshift", "rol", "ror", "rshift",
-               "tobit"});
+              {"arshift", "bnot", "bswap", "lshift", "rol", "ror", "rshift", "tobit"});
   add_library(state, "cjson", fill_cjson);
   add_library(state, "cmsgpack", fill_cmsgpack);
   add_library(state, "struct", fill_struct);

@@ -1,5 +1,6 @@
 // `math` and `bit`.
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <cstdint>
 #include <functional>
@@ -62,6 +63,23 @@ int math_log(lua_State* state) {
   return 1;
 }
 
+// LuaJIT's converts any number of long strings within one instruction.
+template <class Operation>
+int bit_combine(lua_State* state) {
+  const auto bits_at = [state](int index) {
+    // The sum has the rounded number in the lowest bits of its mantissa.
+    const double sum = luaL_checknumber(state, index) + 0x1.8p52;
+    return static_cast<int32_t>(std::bit_cast<uint64_t>(sum));
+  };
+  int32_t result = bits_at(1);
+  for (int i = 2, count = lua_gettop(state); i <= count; ++i) {
+    Supervisor::of(state).count_work(state);
+    result = Operation()(result, bits_at(i));
+  }
+  lua_pushnumber(state, result);
+  return 1;
+}
+
 // LuaJIT's writes more than eight digits.
 int bit_tohex(lua_State* state) {
   const auto bits_of = [](double number) {
@@ -92,6 +110,11 @@ void adapt_math(lua_State* state) {
   luaL_setfuncs(state, kFunctions, 1);
 }
 
-void adapt_bit(lua_State* state) { set_functions(state, {{"tohex", bit_tohex}}); }
+void adapt_bit(lua_State* state) {
+  set_functions(state, {{"band", bit_combine<std::bit_and<>>},
+                        {"bor", bit_combine<std::bit_or<>>},
+                        {"bxor", bit_combine<std::bit_xor<>>},
+                        {"tohex", bit_tohex}});
+}
 
 }  // namespace kvorum::lua

@@ -185,10 +185,24 @@ int string_byte(lua_State* state) {
   return count;
 }
 
+// LuaJIT's converts any number of long strings within one instruction.
+int string_char(lua_State* state) {
+  Buffer text(state);
+  for (int i = 1, count = lua_gettop(state); i <= count; ++i) {
+    Supervisor::of(state).count_work(state);
+    const int code = luaL_checkint(state, i);
+    luaL_argcheck(state, code >= 0 && code <= 255, i, "invalid value");
+    text.add(static_cast<char>(code));
+  }
+  push_string(state, text.view());
+  return 1;
+}
+
 }  // namespace
 
 void adapt_string(lua_State* state) {
   set_functions(state, {{"byte", string_byte},
+                        {"char", string_char},
                         {"find", string_find},
                         {"format", string_format},
                         {"gfind", string_gmatch},

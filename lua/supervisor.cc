@@ -13,7 +13,7 @@ namespace {
 // Smaller blocks are never refused: the next instruction is a safer place to stop than the middle
 // of LuaJIT's own bookkeeping.
 constexpr size_t kRefusableBytes = size_t{64} << 10;
-constexpr size_t kLargeBlockBytes = size_t{128} << 10;
+constexpr size_t kLargeBlockBytes = size_t{32} << 10;
 constexpr int kMaxNesting = 200;  // as in Lua 5.1
 
 const char* stop_message(Outcome reason) {
@@ -119,7 +119,7 @@ void Supervisor::check_limits(lua_State* state) {
 // One instruction can copy the longest string there is, or scan the largest table. So the larger
 // that is, the fewer instructions run between two checks.
 size_t Supervisor::instructions_between_checks() const {
-  constexpr size_t kBytesBetweenChecks = size_t{1} << 30;
+  constexpr size_t kBytesBetweenChecks = size_t{256} << 20;
   for (size_t i = large_blocks_.size(); i-- > 0;) {
     if (large_blocks_[i] > 0)
       return std::max<size_t>(kBytesBetweenChecks / kLargeBlockBytes >> i, 8);

@@ -76,7 +76,7 @@ class Supervisor {
   size_t limit_bytes_;
   size_t used_bytes_ = 0;
   size_t live_bytes_ = 0;  // as collect_if_grown() last found them
-  // How many blocks have from 128 KiB, from 256 KiB, and so on.
+  // How many blocks have from 32 KiB, from 64 KiB, and so on.
   std::array<uint32_t, 16> large_blocks_{};
   uint64_t instructions_run_ = 0;
   size_t unchecked_instructions_ = 0;

@@ -16,6 +16,9 @@ local function case(source, expected)
   compare(source, chunk and show(select(2, pcall(chunk))) or 'syntax error', expected)
 end
 
+case('bit.band(0xff, "60", 0x1e), bit.bor(1, 2^31, 2^32), bit.bxor(-1, 5, 1)', '28 -2147483647 -5')
+case('bit.bor(1.5), bit.bor(2.5), bit.bor(-1.7), bit.bxor(2^53 + 6, 0)', '2 2 -2 3')
+case('string.char(65, "66", 67.9), #string.char(), (pcall(string.char, 256))', 'ABC 0 false')
 case([["\.\x41\z\65\\\""]], [[.x41zA\"]])
 case([==[[=[]]"\.]=] --[[ ' ]] .. '\-' -- "]==], [=[]]"\.-]=])
 case([['return error(1i)']], 'return error(1i)')

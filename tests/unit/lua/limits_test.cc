@@ -59,6 +59,21 @@ TEST_F(Limits, ChecksAreMoreFrequentWhenStringsCanBeLong) {
   EXPECT_EQ(run("for i = 1, 5000 do end"), "<stopped>");
 }
 
+TEST_F(Limits, ConvertingManyLongArgumentsCanBeStopped) {
+  lua_createtable(state_, 2000, 0);
+  lua_pushstring(state_, std::string(1 << 20, '0').c_str());
+  for (int i = 1; i <= 2000; ++i) {
+    lua_pushvalue(state_, -1);
+    lua_rawseti(state_, -3, i);
+  }
+  lua_pop(state_, 1);
+  lua_.set_global("many");
+  for (const std::string function : {"bit.bor", "bit.band", "bit.bxor", "string.char"}) {
+    checks_left_ = 1;
+    EXPECT_EQ(run(function + "(unpack(many))"), "<stopped>") << function;
+  }
+}
+
 TEST_F(Limits, SmallObjectsDoNotMakeChecksMoreFrequent) {
   checks_left_ = 50;
   EXPECT_EQ(run("local t for i = 1, 5e4 do t = {t} end for i = 1, 1e5 do end"), "nil");
