@@ -11,6 +11,20 @@
 
 namespace kvorum::server {
 
+namespace {
+
+// What the interpreter does not count.
+size_t bytes_outside_lua(const RegisteredFunctions& functions) {
+  size_t bytes = 0;
+  for (const auto& [key, function] : functions) {
+    bytes += sizeof(function) + key.size() + function.name.size();
+    if (function.description) bytes += function.description->size();
+  }
+  return bytes;
+}
+
+}  // namespace
+
 const Libraries::ByName& Libraries::all() {
   follow_log();
   return libraries_;
@@ -104,6 +118,7 @@ absl::Status Libraries::add(CommandContext& context, std::span<const std::string
                             Policy policy) {
   follow_log();
   const ScriptMachine::Origin origin{.begin_us = node_.host().stopwatch_us()};
+  size_t bytes = 0;
   ByName added;
   for (const std::string& code : codes) {
     const absl::StatusOr<std::string> name = name_of_library(code);
@@ -111,8 +126,15 @@ absl::Status Libraries::add(CommandContext& context, std::span<const std::string
     if (added.contains(*name)) return script_error("ERR Library '", *name, "' already exists");
     absl::StatusOr<RegisteredFunctions> functions = load(code, origin);
     if (!functions.ok()) return functions.status();
+    bytes += bytes_outside_lua(*functions);
+    if (bytes > memory_limit_) return script_error(kScriptMemoryError);
     added.emplace(*name, Library{base::copy_of_long(code), *std::move(functions)});
   }
+  for (const auto& [name, library] : libraries_) {
+    const bool stays = policy != Policy::kFlush && !added.contains(name);
+    if (stays) bytes += bytes_outside_lua(library.functions);
+  }
+  if (bytes > memory_limit_) return script_error(kScriptMemoryError);
   if (absl::Status status = check_names(added, policy); !status.ok()) return status;
   if (policy == Policy::kFlush) flush();
   stamp_.reset();

@@ -319,5 +319,18 @@ TEST_F(Scripting, CompilingHasATimeLimitUnlessTheCodeIsStored) {
   EXPECT_EQ(run({"FCALL", "f", "0"}), ":1\r\n");
 }
 
+TEST_F(Scripting, DescriptionsOfFunctionsAreLimited) {
+  set_option("script-memory-limit", "16mb");
+  const auto describe = [&](std::string_view name) {
+    return run({"FUNCTION", "LOAD", "REPLACE",
+                base::concat("#!lua name=", name, "\nlocal text = ('x'):rep(1e6) for i = 1, 10 do ",
+                             "redis.register_function{function_name = '", name,
+                             "' .. i, description = text, callback = function() end} end")});
+  };
+  EXPECT_EQ(describe("a"), "$1\r\na\r\n");
+  EXPECT_THAT(describe("b"), HasSubstr("script-memory-limit"));
+  EXPECT_EQ(describe("a"), "$1\r\na\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
