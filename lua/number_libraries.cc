@@ -49,7 +49,7 @@ template <class IsBetter>
 int math_extreme(lua_State* state) {
   double best = luaL_checknumber(state, 1);
   for (int i = 2, count = lua_gettop(state); i <= count; ++i) {
-    Supervisor::of(state).count_work(state);
+    count_conversion(state, i);
     const double number = luaL_checknumber(state, i);
     if (IsBetter()(number, best)) best = number;
   }
@@ -73,7 +73,7 @@ int bit_combine(lua_State* state) {
   };
   int32_t result = bits_at(1);
   for (int i = 2, count = lua_gettop(state); i <= count; ++i) {
-    Supervisor::of(state).count_work(state);
+    count_conversion(state, i);
     result = Operation()(result, bits_at(i));
   }
   lua_pushnumber(state, result);

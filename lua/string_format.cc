@@ -7,6 +7,7 @@
 
 #include "lua/buffer.h"
 #include "lua/libraries.h"
+#include "lua/supervisor.h"
 
 namespace kvorum::lua {
 namespace {
@@ -109,6 +110,7 @@ int string_format(lua_State* state) {
       continue;
     }
     if (++argument > lua_gettop(state)) luaL_argerror(state, argument, "no value");
+    count_conversion(state, argument);
     add_converted(state, argument, take_conversion(state, format), out);
   }
   out.add(format);

@@ -189,7 +189,7 @@ int string_byte(lua_State* state) {
 int string_char(lua_State* state) {
   Buffer text(state);
   for (int i = 1, count = lua_gettop(state); i <= count; ++i) {
-    Supervisor::of(state).count_work(state);
+    count_conversion(state, i);
     const int code = luaL_checkint(state, i);
     luaL_argcheck(state, code >= 0 && code <= 255, i, "invalid value");
     text.add(static_cast<char>(code));

@@ -125,7 +125,8 @@ int struct_pack(lua_State* state) {
       out.add(field->size == 0 ? text : text.substr(0, field->size));
       if (field->letter == 's') out.add('\0');
     } else {
-      const uint64_t bits = field_bits(*field, luaL_checknumber(state, ++argument));
+      count_conversion(state, ++argument);
+      const uint64_t bits = field_bits(*field, luaL_checknumber(state, argument));
       for (size_t i = 0; i < field->size; ++i) {
         out.add(static_cast<char>(field->shift(i) < 64 ? bits >> field->shift(i) : 0));
       }

@@ -89,6 +89,12 @@ class Supervisor {
   Outcome verdict_ = Outcome::kOk;
 };
 
+// For functions that take any number of numbers: each may be a long string that has to be read.
+inline void count_conversion(lua_State* state, int argument) {
+  const bool is_string = lua_type(state, argument) == LUA_TSTRING;
+  Supervisor::of(state).count_work(state, is_string ? 1 + lua_objlen(state, argument) / 64 : 1);
+}
+
 // Held by every C function while it calls back into Lua. LuaJIT does not limit such recursion, and
 // would overflow the thread's stack.
 class Nesting {

@@ -59,18 +59,13 @@ TEST_F(Limits, ChecksAreMoreFrequentWhenStringsCanBeLong) {
   EXPECT_EQ(run("for i = 1, 5000 do end"), "<stopped>");
 }
 
-TEST_F(Limits, ConvertingManyLongArgumentsCanBeStopped) {
-  lua_createtable(state_, 2000, 0);
+TEST_F(Limits, ConvertingLongArgumentsCanBeStopped) {
   lua_pushstring(state_, std::string(1 << 20, '0').c_str());
-  for (int i = 1; i <= 2000; ++i) {
-    lua_pushvalue(state_, -1);
-    lua_rawseti(state_, -3, i);
-  }
-  lua_pop(state_, 1);
-  lua_.set_global("many");
-  for (const std::string function : {"bit.bor", "bit.band", "bit.bxor", "string.char"}) {
-    checks_left_ = 1;
-    EXPECT_EQ(run(function + "(unpack(many))"), "<stopped>") << function;
+  lua_.set_global("s");
+  for (const std::string call : {"bit.bor(", "bit.band(", "bit.bxor(", "math.max(", "string.char(",
+                                 "struct.pack('bbb', ", "('%d%f%x'):format("}) {
+    checks_left_ = 2;
+    EXPECT_EQ(run(call + "s, s, s)"), "<stopped>") << call;
   }
 }
 
