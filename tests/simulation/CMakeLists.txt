@@ -29,9 +29,13 @@ target_compile_options(simulation_test PRIVATE -O0) # they spend their time in t
 kvorum_build_together(simulation_test ${simulation_tests})
 target_link_libraries(simulation_test PRIVATE kvorum_simulation GTest::gmock GTest::gtest_main)
 kvorum_precompile(simulation_test <gtest/gtest.h> ${CMAKE_SOURCE_DIR}/server/engine/node.h)
+set(timeout_s 300)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  set(timeout_s 3600) # a campaign takes many times as long, above all with sanitizers
+endif()
 gtest_discover_tests(
   simulation_test
   TEST_PREFIX "simulation_test."
   DISCOVERY_MODE PRE_TEST
   DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS simulation TIMEOUT 300)
+  PROPERTIES LABELS simulation TIMEOUT ${timeout_s})
