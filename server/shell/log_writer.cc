@@ -32,7 +32,10 @@ std::string_view first_lines(std::string_view lines) {
 
 absl::Status LogWriter::start(LogFile::Settings settings, LogWriter*& writer) {
   auto* made = new LogWriter(std::move(settings));
-  if (absl::Status status = made->file_.open(); !status.ok()) return status;
+  if (absl::Status status = made->file_.open(); !status.ok()) {
+    delete made;
+    return status;
+  }
   // Signals are handled by the main thread.
   sigset_t all, before;
   sigfillset(&all);

@@ -38,7 +38,7 @@ class LogWriter {
   enum class State : uint8_t { kIdle, kWriting, kFailing };
 
   explicit LogWriter(LogFile::Settings settings) : file_(std::move(settings)) {}
-  ~LogWriter() = delete;
+  ~LogWriter() = default;
 
   void serve();
   void write_all(std::string_view lines, std::unique_lock<std::mutex>& lock);
