@@ -90,7 +90,7 @@ class WrongClockTest : public testing::Test {
 
 // This happened to an operator: all keys with an hour to live were gone on all nodes.
 TEST_F(WrongClockTest, ALeadersClockTwoHoursAheadExpiresNoKey) {
-  start(3);
+  ASSERT_NO_FATAL_FAILURE(start(3));
   write_keys_for_an_hour();
   const int leader = cluster_->leader();
   clock(leader).shift(2 * kHourMs);
@@ -102,7 +102,7 @@ TEST_F(WrongClockTest, ALeadersClockTwoHoursAheadExpiresNoKey) {
 }
 
 TEST_F(WrongClockTest, OnePermanentlyWrongClockExpiresNoKeyWhoeverLeads) {
-  start(3);
+  ASSERT_NO_FATAL_FAILURE(start(3));
   write_keys_for_an_hour();
   for (const int64_t wrong_ms : {-30 * kYearMs, 70 * kYearMs}) {
     const int wrong = cluster_->a_follower();
@@ -128,7 +128,7 @@ TEST_F(WrongClockTest, OnePermanentlyWrongClockExpiresNoKeyWhoeverLeads) {
 class WrongClockRestoreTest : public WrongClockTest {
  protected:
   void SetUp() override {
-    start(1);
+    ASSERT_NO_FATAL_FAILURE(start(1));
     ASSERT_EQ(cluster_->ask(1, {"FLUSHALL"}), "OK");
   }
   void write(const char* key, int times = 1) {

@@ -27,6 +27,7 @@ class MemoryTest : public ::testing::Test {
   ServerProcess server_{{"--fsync", "never"}};
 };
 
+#if !KVORUM_SANITIZED  // this tests the settings of jemalloc, which a sanitizer replaces
 TEST_F(MemoryTest, FlushedMemoryIsReturnedToTheSystemWhileTheServerIsIdle) {
   ASSERT_TRUE(server_.start()) << server_.error();
   const uint64_t empty_bytes = resident_bytes();
@@ -40,6 +41,7 @@ TEST_F(MemoryTest, FlushedMemoryIsReturnedToTheSystemWhileTheServerIsIdle) {
   EXPECT_TRUE(eventually([&] { return resident_bytes() < empty_bytes + 20 * kMegabyte; }))
       << resident_bytes() / kMegabyte << " MB, " << empty_bytes / kMegabyte << " when empty";
 }
+#endif
 
 }  // namespace
 }  // namespace kvorum::integration
