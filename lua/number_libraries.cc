@@ -63,7 +63,7 @@ int math_log(lua_State* state) {
   return 1;
 }
 
-// LuaJIT's converts any number of long strings within one instruction.
+// LuaJIT's own functions cannot be stopped while they convert many long strings to numbers.
 template <class Operation>
 int bit_combine(lua_State* state) {
   const auto bits_at = [state](int index) {

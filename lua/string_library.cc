@@ -185,7 +185,7 @@ int string_byte(lua_State* state) {
   return count;
 }
 
-// LuaJIT's converts any number of long strings within one instruction.
+// LuaJIT's own char() cannot be stopped while it converts many long strings to numbers.
 int string_char(lua_State* state) {
   Buffer text(state);
   for (int i = 1, count = lua_gettop(state); i <= count; ++i) {

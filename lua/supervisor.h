@@ -76,7 +76,7 @@ class Supervisor {
   size_t limit_bytes_;
   size_t used_bytes_ = 0;
   size_t live_bytes_ = 0;  // as collect_if_grown() last found them
-  // How many blocks have from 32 KiB, from 64 KiB, and so on.
+  // The number of allocated blocks by size: 32 to 64 KiB, 64 to 128 KiB, and so on.
   std::array<uint32_t, 16> large_blocks_{};
   uint64_t instructions_run_ = 0;
   size_t unchecked_instructions_ = 0;
@@ -89,7 +89,8 @@ class Supervisor {
   Outcome verdict_ = Outcome::kOk;
 };
 
-// For functions that take any number of numbers: each may be a long string that has to be read.
+// Counts the work of converting an argument to a number: it may be a long string. For functions
+// that take any number of arguments.
 inline void count_conversion(lua_State* state, int argument) {
   const bool is_string = lua_type(state, argument) == LUA_TSTRING;
   Supervisor::of(state).count_work(state, is_string ? 1 + lua_objlen(state, argument) / 64 : 1);

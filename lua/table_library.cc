@@ -44,7 +44,7 @@ int table_remove(lua_State* state) {
   return 1;
 }
 
-// The upvalue is the script's order, or nil.
+// The upvalue is the script's comparison function, or nil.
 int compare_and_count(lua_State* state) {
   Supervisor::of(state).count_work(state);
   if (lua_isnil(state, lua_upvalueindex(1))) {
@@ -61,7 +61,7 @@ int table_sort(lua_State* state) {
   length_of_writable(state);
   lua_settop(state, 2);
   if (!lua_isnil(state, 2)) luaL_checktype(state, 2, LUA_TFUNCTION);
-  // The hook interrupts only an order that is written in Lua.
+  // The hook interrupts only a comparison function that is written in Lua.
   if (lua_isnil(state, 2) || lua_iscfunction(state, 2))
     lua_pushcclosure(state, compare_and_count, 1);
   const Nesting nesting(state);
@@ -73,7 +73,7 @@ int table_setn(lua_State* state) {
   fail(state, "'setn' is obsolete");
 }
 
-// LuaJIT's formats millions of numbers without a pause.
+// LuaJIT's own concat() cannot be stopped while it formats millions of numbers.
 int table_concat(lua_State* state) {
   const std::string_view separator = lua_isnoneornil(state, 2) ? "" : check_string(state, 2);
   luaL_checktype(state, 1, LUA_TTABLE);

@@ -34,7 +34,8 @@ using storage::Lsn;
 using storage::NodeId;
 using storage::Position;
 
-// MEMBER ADD, or EXEC with CONFIG SET in it.
+// True if the command can have an effect that no record shows: for example MEMBER ADD, or EXEC with
+// CONFIG SET in it.
 bool may_act_without_record(const Session& session, const Command& command, uint32_t version) {
   using namespace command_flag;
   const bool messages_recorded =

@@ -118,7 +118,7 @@ class Forwarder {
     int64_t came_us = 0;             // when the commands before it were done
     bool keeps_its_place = false;    // among the waiters: it has been at a leader
     bool to_recall = false;          // as soon as it is the oldest
-    bool recalled_for_good = false;  // as its client may be gone
+    bool recalled_for_good = false;  // recalled because its client may be gone
     int losses = 0;                  // how often it was sent and neither answered nor refused
     std::optional<int> selects;      // EXEC: the session's database once it is executed
     State state = State::kWaiting;

@@ -189,7 +189,8 @@ void Forwarder::count_loss(Client& client) {
   }
 }
 
-// Such a script may never end, or somebody may have killed it and been told OK.
+// A script that ran for so long is not sent again: it may never end, or a client may have killed it
+// and been told OK.
 bool Forwarder::may_have_been_busy(const Item& item) const {
   const int64_t threshold_ms = node_.options().values().busy_reply_threshold_ms;
   return item.traits.runs_scripts && threshold_ms != 0 &&

@@ -52,7 +52,7 @@ void Forwarder::end_unblocked(Client& client) {
   deliver(client);
 }
 
-// What has passed of a command's timeout is not waited again.
+// Subtracts the time that the command has already waited from its timeout argument.
 void Forwarder::shorten_wait(Item& item) const {
   const TimeoutForm form = item.traits.timeout;
   if (form == TimeoutForm::kNone) return;

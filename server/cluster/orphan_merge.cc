@@ -155,8 +155,8 @@ void OrphanMerge::tick(bool own_files) {
   if (tombstones == nullptr || own_files || !may_write()) return;
   const replication::Replica& replica = node_.cluster().replica();
   if (tombstones->size() == 0) {
-    // Followers may have some all the same: they begin to keep them when a membership arrives,
-    // before they have applied the records before it.
+    // Followers may have tombstones although the leader has none: they begin to keep them when a
+    // membership arrives, before they have applied the earlier records.
     if (replica.membership_lsn() <= horizon_told_for_) return;
     horizon_told_for_ = replica.membership_lsn();
     return node_.keys().forget_tombstones(tombstones->horizon());

@@ -35,7 +35,7 @@ void RecordedMessages::receive(const peer::Published& published) {
 void RecordedMessages::command_applied(const storage::RecordView& record) {
   const storage::RecordHeader& header = record.header;
   std::string_view messages = storage::output_of(record).messages;
-  // The node that made the record has given the messages to its subscribers then, with a gate.
+  // If this node made the record, it queued the messages for its subscribers at that time.
   if (messages.empty() || header.stamp.origin == node_.cluster().identity().node) return;
   const TurnClock& clock = node_.clock();
   const int64_t timeout_ms = node_.cluster().membership().election_timeout_ms;

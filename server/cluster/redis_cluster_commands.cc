@@ -39,7 +39,8 @@ ShardNode shard_node_of(Node& node, const replication::Member& member) {
   Cluster& cluster = node.cluster();
   ShardNode shown{shard_node_name(node, member.id), address_of(member.address)};
   shown.myself = member.id == cluster.identity().node;
-  // Clients give up on slots without a master, and this node holds their commands for the next one.
+  // Without a leader this node calls itself the master: clients give up on slots that have none,
+  // and this node can hold their commands until there is a new leader.
   const bool has_leader = cluster.membership().find(cluster.leader()) != nullptr;
   shown.master = has_leader ? member.id == cluster.leader() : shown.myself;
   shown.reachable = shown.myself || shown.master || cluster.ready_link(member.id) != nullptr;

@@ -152,7 +152,8 @@ Route route_of_stream_read(Node& node, Session& session, const Command& command,
   return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kBehind;
 }
 
-// Only the leader can refuse it for that: this node may not have heard of an upgrade yet.
+// True if the cluster's version, as known here, is too old for scripts. The leader has to decide
+// then: this node may not have heard of an upgrade yet.
 bool script_lacks_version(Node& node, const Session& session, const Command& command) {
   return has_flag(session, command, kScript) &&
          node.cluster().membership().version < needed_version(session, command);

@@ -19,8 +19,8 @@ class Node;
 
 class SubscriberReports final : private PubSub::Reporter {
  public:
-  // Followers have nothing else to say to each other. So a node with subscribers reports this
-  // often, also if nothing has changed.
+  // A node with subscribers reports at this interval even if nothing has changed. That shows that
+  // it is alive: followers send each other no heartbeats.
   static constexpr int64_t kIntervalUs = 500'000;
   // The subscribers of a node that has sent nothing for so long are not counted.
   static constexpr int64_t kSilenceUs = 3'000'000;

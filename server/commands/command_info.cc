@@ -51,7 +51,8 @@ std::string_view category_of_group(std::string_view group) {
   return group == "pubsub" ? "" : group;
 }
 
-// The commands of scripts are routed as reads or writes, though Redis does not call them so.
+// EVAL, SCRIPT and their like have kWrite or kReadOnly for routing. Hide the flags that Redis does
+// not show for them.
 uint64_t shown_flags(const Command& command) {
   using namespace command_flag;
   if (command.flags & kOfScripts) return command.flags & ~(kWrite | kReadOnly);

@@ -53,8 +53,9 @@ bool ActiveExpiry::catch_up(const Behind& behind) {
   return false;
 }
 
-// An id made while the clock was a year ahead would stay for a year, and no command deletes it. The
-// clock may instead be behind now, so age is measured in monotonic time.
+// Deletes ids that have more than request-id-ttl left. An id made while the clock was a year ahead
+// would otherwise stay for a year. But the clock may instead be behind now, so an id goes only
+// after this node has known it for request-id-ttl of monotonic time.
 void ActiveExpiry::delete_old_request_ids() {
   constexpr int kIdsPerRecord = 256;
   const Options& options = node_.options().values();
@@ -67,7 +68,7 @@ void ActiveExpiry::delete_old_request_ids() {
       checkpoint_ = Checkpoint{node_.log().commit_hlc(), clock.monotonic_us()};
     }
     if (clock.monotonic_us() - checkpoint_->monotonic_us <= 1000 * ttl_ms) break;
-    // The option may have been lowered: then ids keep their time while there is room.
+    // request-id-ttl may have been lowered: older ids keep their expiry while there is room.
     if (request_id_bytes(node_.keyspace()) <= options.request_id_memory / 2) break;
     node_.keys().change({.kind = storage::EffectKind::kDelete,
                          .database = storage::kSystemDatabase,

@@ -19,12 +19,12 @@ class ActiveExpiry {
   bool tick();
 
  private:
-  // The end of the last tick, if it has left expired keys.
+  // The state at the end of the last tick, if that could not delete all expired keys.
   struct Behind {
     size_t expiring_keys = 0;
     int64_t stopwatch_us = 0;
   };
-  // Records up to this stamp existed at that time.
+  // The records up to `committed` already existed at `monotonic_us`.
   struct Checkpoint {
     storage::Hlc committed{0};
     int64_t monotonic_us = 0;

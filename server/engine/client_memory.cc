@@ -8,9 +8,9 @@
 namespace kvorum::server {
 namespace {
 
-// 0: there is none.
+// 0: no limit.
 uint64_t limit_of_client_buffers(const Options& options) {
-  // A mistaken limit must leave room for the client that corrects it.
+  // If the limit was set too low by mistake, a client must still be able to raise it.
   constexpr uint64_t kLeastBytes = 128 << 10;
   const int64_t setting = options.maxmemory_clients;
   const uint64_t bytes = setting >= 0 ? static_cast<uint64_t>(setting)

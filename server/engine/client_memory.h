@@ -8,7 +8,7 @@ namespace kvorum::server {
 class Node;
 class Session;
 
-// Its input, its queued transaction and its unsent replies.
+// Bytes of the session's input buffer, queued transaction and unsent replies.
 size_t buffer_bytes_of(const Session& session);
 
 // Closes clients, those with the largest buffers first, until the rest is within the limit. Those

@@ -14,14 +14,14 @@ namespace {
 // Replies and messages together stay below this.
 constexpr size_t kRoomForOutputBytes = size_t{4} << 20;
 
-// A follower answers from the log once the record is committed. That proves a majority and no more,
-// and by then there may be one voter less.
+// True if the commit of a record implies this write quorum. A follower answers from the log as soon
+// as the record is committed, which only proves a majority, possibly after a voter was removed.
 bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
   return quorum.setting() == replication::WriteQuorum::kMajority ||
          quorum.setting() <= (voters + 1) / 2;
 }
 
-// Apart, so that a plain write at the leader pays nothing for it.
+// Not inlined, to keep plain writes fast. `named`: the record names its forwarded command.
 [[gnu::noinline]] storage::Position seal_with_output(Node& node, Session& session, bool named) {
   const ClusterStatus& cluster = node.cluster_status();
   const bool has_room =
@@ -50,7 +50,7 @@ void open_record_if_published(Node& node, const Session& session) {
 
 storage::Position seal_command_record(Node& node, Session& session, bool writing) {
   // A read, or a command that goes on waiting, may delete an expired key. That record does not name
-  // it: it may be executed again.
+  // the command, because the command may safely be executed again.
   const bool named = session.remote != nullptr && writing && !session.awaits_key_here();
   if (!named && !node.publications().any()) return node.log().seal();
   return seal_with_output(node, session, named);

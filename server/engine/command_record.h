@@ -11,7 +11,7 @@ class Session;
 // For a forwarded write that has published and changed nothing. Without a record the client's node
 // would send it again after a failover.
 void open_record_if_published(Node& node, const Session& session);
-// Seals the open record. `writing`: the command is a write, and has not merely met an expired key.
+// Seals the open record. `writing`: the command is a write, not a read that deleted an expired key.
 // REQUIRES: its reply is the session's unsealed output.
 storage::Position seal_command_record(Node& node, Session& session, bool writing);
 

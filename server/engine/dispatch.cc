@@ -549,7 +549,8 @@ void Dispatch::wait_for_voters(const Session& session, Gate& gate) const {
   if (gate.may_open_before_commit()) node_.gates().early_write(gate.lsn);
 }
 
-// A retry waits for the write quorum of its own connection, and as a read does for the commit.
+// The reply to a retry waits for the commit of `record`, and for the write quorum of the retry's
+// connection if that is more than half of the voters.
 std::optional<Gate> Dispatch::retry_gate(const Session& session, Position record) const {
   Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node_.gates().deadline_us()};
   const size_t voters = node_.cluster_status().voters;

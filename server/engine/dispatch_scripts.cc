@@ -46,9 +46,10 @@ const Command& Dispatch::prepare_scripts(Session& session, const Command& comman
     if (inner.command.flags & kScript) node_.scripts().prepare(inner.command, inner.arguments[1]);
     return command;
   }
-  // After a write the transaction is one anyway, and that write may have replaced a function.
-  // A forwarded transaction that publishes counts as a write too: the follower may not know that
-  // its script only reads, and would send it again unless a record names it.
+  // EXEC. A script that follows a write keeps its writing form: the transaction writes anyway, and
+  // the earlier write may have replaced the function. A forwarded transaction that publishes counts
+  // as a write too: the follower may not know that its script only reads, and would send it again
+  // unless a record names it.
   bool written = session.remote != nullptr && any_queued_has(session, kPubSub);
   for (QueuedCommand& queued : session.queued) {
     if (queued.command->flags & kScript) {

@@ -63,9 +63,10 @@ void Eviction::options_changed() {
   fitted_at_ = {};
 }
 
-// An evicted entry stays in memory until its record is committed, and may leave a tombstone. If
-// those counted, each eviction would call for the next one, and a slow disk would cost all keys.
-// So would request ids, which cannot be evicted and have a limit of their own.
+// With an eviction policy only the clients' live keys count. An evicted entry stays in memory until
+// its record is committed, and may leave a tombstone. If that counted, evicting would free nothing,
+// and with a slow disk all keys would be evicted. Request ids are left out too: they cannot be
+// evicted, and have a limit of their own.
 size_t Eviction::used_bytes() const {
   if (order_ != Order::kNone) return node_.keyspace().live_bytes();
   return node_.keyspace().memory_bytes() + node_.log().uncommitted_bytes();
@@ -149,7 +150,7 @@ void Eviction::evict_batch() {
   if (node_.log().record_open()) node_.publications().publish(node_.log().seal());
 }
 
-// The best of one large sample are better than the best of each of many small ones.
+// Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
   if (order_ == Order::kSoonestExpiry) return soonest_to_expire(node_.keyspace());
   const auto samples = static_cast<size_t>(options_.maxmemory_samples);

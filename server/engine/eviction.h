@@ -31,12 +31,12 @@ class Eviction {
   // For how long the limit has been exceeded at this leader; 0: it is not.
   int64_t exceeded_us() const;
 
-  // Both evict for a short time at most, if this node leads and may make records now.
+  // make_room() and tick() evict for a short time, if this node leads and may make records now.
   // REQUIRES: no command is running.
   // Call it before a command. False: less has been evicted than earlier commands have added, and a
   // write should wait for the next tick.
   [[nodiscard]] bool make_room();
-  // True: there is more to evict at once.
+  // True: there is more to evict, and the next tick should come at once.
   bool tick();
   bool tick_wanted() const { return unfinished_; }
 
@@ -66,7 +66,7 @@ class Eviction {
   // used memory down, so that writes need not wait until all the excess is gone.
   size_t ceiling_bytes_ = SIZE_MAX;
   storage::Position fitted_at_;  // the end of the log when the keys last were within the limit
-  bool unfinished_ = false;
+  bool unfinished_ = false;      // the last slice has left more to evict
   std::optional<int64_t> exceeded_since_us_;
   int64_t counted_until_us_ = 0;
 };

@@ -78,8 +78,8 @@ class Host : public SessionOwner {
   virtual void flush_peers() {}
   // Closes the connection (or stops opening one); the node is told nothing more about it.
   virtual void hang_up(storage::NodeId peer) = 0;
-  // A script of `running` takes long: gives what other clients have sent to
-  // Dispatch::execute_while_busy, and sends their replies. It may connect sessions, and disconnect
+  // Called while the session `running` runs a long script. Passes the commands of other clients to
+  // Dispatch::execute_while_busy, and sends the replies. It may connect sessions, and disconnect
   // those that Node::execute has never seen. It must tell the node nothing else, as the script's
   // record is open.
   virtual void serve_while_busy(const Session& /*running*/) {}

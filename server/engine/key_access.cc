@@ -43,7 +43,7 @@ std::unique_ptr<storage::Keyspace> KeyAccess::replace(std::unique_ptr<storage::K
   return keyspace;
 }
 
-// If not, the key only looks deleted. During CLIENT PAUSE a read changes nothing, unless another
+// False: an expired key is only hidden. During CLIENT PAUSE a read deletes nothing, unless another
 // node could become the leader and, with a clock that is behind, show the key again.
 bool KeyAccess::may_delete_expired() const {
   if (!log_.leading() || log_.disk_full()) return false;

@@ -68,7 +68,7 @@ class KeyAccess {
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
-  // Who is told of each use of a key. Null: a use only sets the access time.
+  // `usage` is told of each use of a key. Null: a use only sets the access time.
   void set_usage(KeyUsage* usage) { usage_ = usage; }
   // Whether even a plain SET has to look its key up.
   void set_looks_up_before_set(bool look) { looks_up_before_set_ = look; }
@@ -121,7 +121,8 @@ class KeyAccess {
   // The running command has made this record, which has no effects: the reply waits until it is
   // committed.
   void made_record(storage::Position record) { basis_.made_record = record; }
-  // The running command answers for a write in this record or before it, and waits as a write does.
+  // The running command is a retry of a write in this record or before it. Its reply waits for that
+  // record.
   void repeats_write(storage::Position record) {
     basis_.made_record = record;
     basis_.answers_retry = true;
@@ -190,7 +191,7 @@ class KeyAccess {
   const Session* session_ = nullptr;  // of the running command
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
   std::string_view refusal_;
-  std::optional<std::vector<std::string>> expired_in_attempt_;  // keys, or fields of them
+  std::optional<std::vector<std::string>> expired_in_attempt_;  // expired, or lost fields
   ReplyBasis basis_;
   ToldExpired told_expired_;
   HiddenFields hidden_fields_;

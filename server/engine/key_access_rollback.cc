@@ -28,8 +28,9 @@ void KeyAccess::roll_back() {
   transactions_.roll_back();
   ++statistics_.rollbacks;
 
-  // The error may show that a key has expired, and the next leader's clock may be a little behind.
-  // So these keys are deleted again. In any database: a SWAPDB may have been taken back.
+  // The error reply may show that a key has expired, and the next leader, whose clock may be a
+  // little behind, must not show it again. So look these keys up, which deletes them again. Try
+  // every database, because a SWAPDB may have been taken back.
   const std::vector<std::string> keys = *std::exchange(expired_in_attempt_, std::nullopt);
   const std::pair counted(statistics_.expired_keys, statistics_.expired_fields);
   base::LongLoop loop;

@@ -42,7 +42,7 @@ void KeyUsage::note(const storage::Keyspace& keyspace, int database, const Entry
   if (!reporting_) return;
   if (entry.access_bits() == before && random_.below(kRepeatedUsesPerReport) != 0) return;
 
-  // Reservoir sampling: all that are offered have the same chance to be in the report.
+  // Reservoir sampling: each use that gets here has the same chance to be in the report.
   ++offered_;
   const uint64_t place = offered_ <= kMaxUsedKeys ? sample_.size() : random_.below(offered_);
   if (place >= kMaxUsedKeys) return;

@@ -36,7 +36,7 @@ class KeyUsage {
   const Options& options_;
   bool reporting_ = false;
   std::vector<UsedKey> sample_;
-  uint64_t offered_ = 0;  // to the sample
+  uint64_t offered_ = 0;  // uses offered to the sample since the last report
   int64_t next_report_us_ = 0;
 };
 

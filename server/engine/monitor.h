@@ -24,7 +24,8 @@ class Monitors {
   void remove(Session& session);  // RESET, disconnect; nothing if it is none
 
   bool anyone() const { return !sessions_.empty(); }
-  // Tracking has to see all commands, too. Dispatch makes one check for both.
+  // Client tracking has to see all commands, too. With commands_observed() Dispatch needs only one
+  // check for monitors and tracking.
   void set_tracking_active(bool present) {
     tracking_active_ = present;
     observed_ = present || anyone();

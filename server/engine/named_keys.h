@@ -11,7 +11,7 @@
 
 namespace kvorum::server {
 
-// Calls `visit` with each, except for those behind an option such as STORE.
+// Calls `visit` with each key, except for those that follow an option such as STORE.
 template <class Arguments, class Visit>
 void for_each_key(const Command& command, const Arguments& arguments, const Visit& visit) {
   base::LongLoop loop;

@@ -28,7 +28,7 @@ class Publications {
   }
 
   bool any() const { return !pending_.empty(); }
-  // Other than keyspace notifications.
+  // Like any(), but keyspace notifications do not count.
   bool any_message() const;
   // The messages for the command's record (docs/wal-format.md), as many as fit into 1 MiB.
   std::string record_messages();

@@ -62,13 +62,14 @@ class PubSub {
   size_t send_here(std::string_view channel, std::string_view message, storage::Position gate,
                    int64_t subscribed_by_us = kAnyTime);
   size_t receivers(Subscription kind, std::string_view channel) const;  // of publish()
-  // Sends a message from another node to the sessions that had subscribed by then (monotonic).
+  // Sends a message from another node to the sessions that had subscribed by `subscribed_by_us`
+  // (monotonic).
   void deliver(std::string_view fanned_out, std::string_view message,
                int64_t subscribed_by_us = kAnyTime);
 
   // The subscribers of the other nodes. Everything below is about this node alone.
   RemoteSubscribers& remote() { return remote_; }
-  // Those that have subscribers, in no order. Valid until the next change.
+  // The channels or patterns that have subscribers, in no order. Valid until the next change.
   std::vector<std::string_view> names(Subscription kind) const;
   // Sessions that subscribed to exactly this name.
   size_t subscribers(Subscription kind, std::string_view name) const;

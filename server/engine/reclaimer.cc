@@ -11,7 +11,7 @@ namespace {
 
 // Keys, or nodes of trees, freed between two looks at the clock.
 constexpr size_t kReclaimedAtATime = 100;
-// Once so much waits to be freed, it must not grow any further.
+// Once this much waits to be freed, catch_up() keeps the backlog from growing.
 constexpr size_t kLargeBacklogBytes = size_t{64} << 20;
 
 }  // namespace

@@ -53,8 +53,8 @@ class RecordLog {
     std::function<void(storage::Position kept, const absl::Status& reason)> tail_lost;
     // A digest record was applied; the keyspace's digest with everything up to it.
     std::function<void(storage::Lsn lsn, storage::Digest digest)> digest_reached;
-    // If tell_records() has asked for it: a record of effects is about to be applied, other than by
-    // making it. Also one that was applied before, and undone.
+    // If tell_records() has asked for it: a record of effects from the log is about to be applied,
+    // perhaps again after an undo. Not called while the leader makes a record.
     std::function<void(const storage::RecordView& record)> applying_record;
     // At a follower, if tell_effects() has asked for it: the effect is about to be applied.
     // `record`: its record, if that is not committed yet. `unix_ms`: the time of day when that was
@@ -63,8 +63,8 @@ class RecordLog {
         applying;
     // After `applying`: the effect has taken the last element of its key.
     std::function<void(const storage::Effect& effect, storage::Position record)> emptied;
-    // A record with a source or output is applied, other than by making it. It is committed,
-    // or this node begins to lead.
+    // A record from the log is applied that names a forwarded command or has published messages. It
+    // is committed, or this node begins to lead. Not called while the leader makes a record.
     std::function<void(const storage::RecordView& record)> command_applied;
     // What was dropped from the log is in this file (orphan_file.h).
     std::function<void(const std::string& path)> orphans_saved;

@@ -14,7 +14,7 @@ namespace kvorum::server {
 
 class RecordLog;
 
-// Of one stream, at the leader.
+// Collects the replies of one forwarded stream, at the leader.
 class ReplyRecorder {
  public:
   // Longer replies are left out. The limit for commands without a record is low, as otherwise all
@@ -28,7 +28,7 @@ class ReplyRecorder {
   // The client's node has the replies before `oldest_unanswered`. 0: this command's reply must not
   // be recorded.
   void command_begins(uint64_t sequence, uint64_t oldest_unanswered);
-  // For the record of the current command.
+  // Returns the replies to store in the current command's record: the kept ones, and `reply`.
   std::string take_with(std::string_view reply);
   // Keeps the reply for the next record, unless take_with() has seen it.
   void keep(std::string_view reply);

@@ -25,11 +25,11 @@ class RemoteSubscribers {
   void set(const Source& source, Subscription kind, std::string_view name, uint32_t count);
   void forget(const Source& source);
 
-  // Of exactly this name.
+  // Subscribers of exactly this name.
   size_t subscribers(Subscription kind, std::string_view name) const;
-  // Of the channel or shard channel, and of the patterns that match a channel.
+  // Subscribers of the channel or shard channel, and of the patterns that match a channel.
   size_t receivers(Subscription kind, std::string_view channel) const;
-  // Those that have subscribers. Valid until the next change.
+  // The channels or patterns that have subscribers. Valid until the next change.
   std::vector<std::string_view> names(Subscription kind) const;
 
  private:

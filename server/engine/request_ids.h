@@ -32,8 +32,8 @@ Invocation without_request_id(Node& node, const Session& session, const Invocati
 // The id of a transaction whose first command is ONCE id.
 std::optional<std::string_view> request_id_of(std::span<const QueuedCommand> transaction);
 
-// The command, or the transaction that it is queued in or ends, has an id that is known. So it
-// will change nothing, and needs neither memory nor disk.
+// True if the command, or its transaction, has a request id that is already stored. Such a retry
+// changes nothing, and needs neither memory nor disk.
 bool is_retry(Node& node, const Session& session, const Invocation& invocation);
 
 // One attempt at a request, at the leader.
@@ -41,9 +41,10 @@ class IdentifiedRequest {
  public:
   IdentifiedRequest(CommandContext& context, std::string_view id);
 
-  // Call it for each command of the request, before anything else. A retry must have the same.
+  // Adds a command to the request's fingerprint, which a retry must match. Call it for each
+  // command, before the other methods.
   void add(const Invocation& invocation);
-  // False: the id is new. True: the first reply is written, or why it cannot be given.
+  // False: the id is new. True: it has written the stored reply, or the error -USEDID.
   [[nodiscard]] bool answer_retry();
   // Calls `run`, and stores the reply that it writes. If there is no room for that, the request is
   // refused (KeyAccess::refuse). A command that waits for keys has no reply yet. REQUIRES: the id

@@ -13,7 +13,7 @@ void run_or_roll_back(CommandContext& context, absl::FunctionRef<void()> run) {
   const size_t reply_begin = session.output.unsealed().size();
   context.keys.begin_attempt();
   run();
-  // Dispatch takes back what has met a limit.
+  // A command that was refused (KeyAccess::refuse) is taken back by Dispatch.
   if (session.output.unsealed().substr(reply_begin).starts_with('-') && !context.keys.refused()) {
     context.keys.roll_back();
   }

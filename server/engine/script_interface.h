@@ -33,11 +33,11 @@ class ScriptInterface {
   struct Cached {
     std::string_view body;
     uint64_t serial;  // new each time that a script enters the cache
-    bool logged;      // by SCRIPT LOAD
+    bool logged;      // SCRIPT LOAD has stored it in the system database
   };
   // A script that this node has cached. The leader may lack it.
   virtual std::optional<Cached> find_cached(std::string_view sha) = 0;
-  // A client's SCRIPT FLUSH goes to the leader.
+  // Called when this node forwards a SCRIPT FLUSH to the leader.
   virtual void flush_forwarded() = 0;
 
   // --- REQUIRES: a script is running.

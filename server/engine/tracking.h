@@ -65,8 +65,8 @@ class Tracking {
   // After each handler, also inside a transaction or a script.
   void command_ran(const CommandContext& context);
   void command_refused(const Session& session);
-  // The command goes to the leader; EXEC, with what is queued. `again`: it has begun here and
-  // waits for a key. Null: it reads nothing that is tracked.
+  // The command goes to the leader; for EXEC the queued commands count too. `again`: it has already
+  // run here and could not finish. Returns null if it reads nothing that is tracked.
   std::unique_ptr<ForwardedRead> command_forwarded(const Session& session, const Command& command,
                                                    resp::Arguments arguments, bool again);
   // Its reply is in the session's output now. Messages that have overtaken it are repeated.
@@ -79,7 +79,8 @@ class Tracking {
   void invalidate_all();
   // Tells the clients with BCAST of the changes that are committed by now.
   void broadcast();
-  // The keyspace has all that was committed before `current_us` (monotonic).
+  // Invalidates everything if this node may have missed changes for kUnsureTimeouts. `current_us`:
+  // the keyspace has all that was committed before this time (monotonic).
   void tick(int64_t current_us, int64_t election_timeout_us);
 
  private:
@@ -116,7 +117,7 @@ class Tracking {
   void flush_table();
   void flush_broadcasts();
   void broadcast_prefix(const std::string& prefix, const Authors& changed, Client& client);
-  // Without keys: about all keys.
+  // Sends one invalidation. Empty `keys`: all keys are invalid.
   void send(Client& client, std::span<const std::string_view> keys);
   // Null if the session that it redirects to is gone; the client is told so.
   Session* receiver_for(Client& client);

@@ -125,8 +125,8 @@ void Tracking::tick(int64_t current_us, int64_t election_timeout_us) {
 
 // --- Broadcasts.
 
-// They wait for the commit, because these clients may read at any node: told earlier, one could
-// read the old value again at a follower, and keep it.
+// Broadcasts wait for the commit, because clients with BCAST may read at any node. A client that is
+// told earlier could read the old value again at a follower, and keep it.
 void Tracking::broadcast() {
   const RecordLog& log = node_.log();
   if (changes_.empty() || log.record_open()) return;

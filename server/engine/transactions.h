@@ -56,7 +56,7 @@ class Transactions {
   absl::flat_hash_map<WatchedKey, std::vector<Session*>> watchers_;
   std::optional<std::vector<Session*>> touched_in_attempt_;
   Observer observer_;
-  bool effects_wanted_ = false;  // by either of the two
+  bool effects_wanted_ = false;  // there is a watcher or an observer
 };
 
 }  // namespace kvorum::server

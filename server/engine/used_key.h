@@ -1,4 +1,4 @@
-// That a key was used, as one node tells the others (key_usage.h).
+// One use of a key, as a node reports it to the others (key_usage.h).
 #pragma once
 
 #include <cstddef>
@@ -8,11 +8,11 @@
 
 namespace kvorum::server {
 
-// In one report.
+// The most keys in one report.
 inline constexpr size_t kMaxUsedKeys = 2048;
 
 struct UsedKey {
-  // In place of its name, which may be long. Another key with the same prefix counts as used too.
+  // Stands for the key's name, which may be long. A key with the same prefix counts as used too.
   storage::HashPrefix prefix = 0;
   uint8_t database = 0;
   // Only with an LFU policy:

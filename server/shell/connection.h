@@ -88,8 +88,8 @@ class Connection {
   bool reading_ = false;
   bool input_ended_ = false;  // the client sends nothing more, but may wait for replies
   bool closing_ = false;
-  // The loop has executed its commands. Until then nothing that a script uses refers to the
-  // session.
+  // The loop, not only serve_while_busy(), has executed commands of this client. While this is
+  // false, nothing that a running script uses refers to the session, so it can be closed at once.
   bool served_by_loop_ = false;
   Standing standing_ = Standing::kNone;
   std::string_view refusal_;  // why it is not served as a client; empty: it is

@@ -1,4 +1,4 @@
-// Varints, and strings behind their length, in a growing byte string. Any thread.
+// Varints and length-prefixed strings, in a growing byte string. Any thread.
 #pragma once
 
 #include <cstdint>

@@ -34,7 +34,7 @@ class AccessClock {
   void changed(const Entry& entry) const {
     if (!counts_frequency_) entry.touch(seconds_);
   }
-  // `entry`, just created, goes on where `old` has ended: the key was overwritten or renamed.
+  // The key was overwritten or renamed: the new `entry` inherits the frequency of `old`.
   void replaced(const Entry& old, const Entry& entry) const {
     if (counts_frequency_) entry.set_access_bits(old.access_bits());
   }

@@ -36,7 +36,8 @@ std::vector<SampledKey> KeySampler::draw(const Keyspace& keyspace, bool expiring
   if (all == 0) return sample;
   count = std::min(count, all);
   sample.reserve(count);
-  // Shares are rounded at random, or a small database would never have one.
+  // Each database's share of the sample is rounded at random. Always rounding down would never draw
+  // a key from a small database.
   size_t shares = random_.below(all);
   for (int database = 0; database < kDatabaseCount; ++database) {
     const size_t keys = population_of(keyspace, database, expiring);

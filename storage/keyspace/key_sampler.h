@@ -40,7 +40,7 @@ class KeySampler {
 
   base::RandomNumbers& random_;
   std::array<HashPrefix, kDatabaseCount> cursors_{};
-  // Where few keys have an expiry: some that had one lately, in random order.
+  // For databases where few keys have an expiry: keys that recently had one, in random order.
   std::array<std::vector<HashPrefix>, kDatabaseCount> stocks_;
 };
 

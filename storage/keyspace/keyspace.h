@@ -70,7 +70,8 @@ class Keyspace {
   void apply_record(std::string_view payload, Stamp stamp, Inverse& inverse);
   // Restores exactly what was there, digest included.
   void undo(Inverse&& inverse);
-  // The same, but a snapshot goes on. REQUIRES: none was cut or has made a step since the changes.
+  // Like undo(), but a running snapshot stays valid. REQUIRES: no snapshot has begun or made a step
+  // since the changes.
   void take_back(Inverse&& inverse);
 
   // Turns tombstones (tombstones.h) on or off. `horizon`: the newest record applied, for when they

@@ -12,7 +12,8 @@ inline constexpr std::string_view kScriptsKey = "scripts";
 inline constexpr std::string_view kFunctionsKey = "functions";
 // A string: how often SCRIPT FLUSH was executed, in decimal.
 inline constexpr std::string_view kScriptFlushesKey = "script-flushes";
-// An empty string, set by a script or transaction that needs a record and has changed nothing.
+// An empty string. A forwarded script or transaction that has only published sets it, so that it
+// has a record.
 inline constexpr std::string_view kScriptRanKey = "script-ran";
 
 }  // namespace kvorum::storage

@@ -75,7 +75,7 @@ class SnapshotWriter final : public KeyspaceObserver {
     uint32_t entries = 0;
   };
 
-  // The database of an entry of the cut whose turn is still to come; nullopt for any other.
+  // The entry's database if the snapshot includes the entry and has not reached it; else nullopt.
   std::optional<size_t> awaited_in(const Table& table, HashPrefix prefix, const Entry& entry) const;
   void add_entry(size_t database, const Entry& entry);
   void close_block(size_t database, LargeValue::Reference value);

@@ -75,8 +75,9 @@ std::string tracking_mode_conflict(const TrackingSettings& wanted, const Trackin
   return {};
 }
 
-// One of the client's prefixes that begins with `prefix`, or the other way round; null: none.
-// They are sorted and do not overlap, except for the empty one. So only neighbours can.
+// One of the client's prefixes that begins with `prefix`, or the other way round; null: none. They
+// are sorted and do not overlap, except for the empty one. So only the two neighbours of `prefix`
+// have to be checked.
 const std::string* overlapping_prefix(const TrackingSettings& settings, std::string_view prefix) {
   const auto& known = settings.prefixes;
   if (known.contains("")) return &*known.begin();
@@ -172,7 +173,8 @@ void client_tracking_command(CommandContext& context) {
   std::string error = tracking_mode_conflict(wanted, old);
   if (error.empty() && wanted.broadcast) error = add_tracking_prefixes(prefixes, old, wanted);
   if (!error.empty()) return context.reply.error(error);
-  // What a leader has changed so far is not broadcast, so reads at any node have to show it.
+  // Earlier changes are not broadcast to this client. So the reply waits for their commit: after
+  // that, reads at any node show them.
   if (wanted.broadcast) context.keys.depend_on(context.node.log().last().lsn);
   tracking.enable(context.session, std::move(wanted));
   context.reply.ok();

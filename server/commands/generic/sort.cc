@@ -170,8 +170,8 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
   const uint64_t count = options.count < 0
                              ? size - begin
                              : std::min(static_cast<uint64_t>(options.count), size - begin);
-  // BY without an asterisk: the order stays. But that of a set is none, and must not be stored
-  // or given to a script.
+  // BY without an asterisk keeps the order. But a set has no defined order, so it is sorted anyway
+  // if the result is stored or given to a script.
   const bool keeps_order = options.by && !options.by->varies();
   if (keeps_order && type == ValueType::kSet &&
       (options.store || context.session.executes_script)) {

@@ -25,7 +25,7 @@ bool read_script_key_count(CommandContext& context, size_t& keys,
          fail_with(context, "ERR Number of keys can't be greater than number of args");
 }
 
-// It has only read, so it can begin again there.
+// The script has only read so far, so the leader can run it again from the start.
 void send_script_to_leader(CommandContext& context) {
   Blocked wait;
   // A function that only reads here may have been replaced at the leader by one that writes.

@@ -56,9 +56,10 @@ class Libraries {
   std::unique_ptr<ScriptMachine> machine_;
   ByName libraries_;
   absl::flat_hash_map<std::string, const RegisteredFunction*> functions_;  // by name in lower case
-  // Of the key as it was loaded. Reset by each change: those of one record have the same stamp.
+  // The stamp of kFunctionsKey when it was loaded. Each change here resets it, because two changes
+  // in one record have the same stamp.
   std::optional<storage::Stamp> stamp_;
-  uint64_t memory_limit_ = 0;  // with another one, libraries that have failed are tried again
+  uint64_t memory_limit_ = 0;  // when it changes, libraries that failed to load are tried again
 };
 
 }  // namespace kvorum::server

@@ -45,7 +45,7 @@ void replace_number_by_text(lua_State* state, int index) {
   lua_replace(state, index);
 }
 
-// They point into Lua's strings. Returns an error, or nothing.
+// Fills `arguments` with views of Lua's strings. Returns the error, or empty.
 std::string_view read_script_arguments(lua_State* state, ScriptArguments& arguments) {
   const int count = lua_gettop(state);
   if (count == 0) return "ERR Please specify at least one argument for this redis lib call";
@@ -88,7 +88,7 @@ int redis_pcall(lua_State* state) {
   return 1;
 }
 
-// The only user may run every command.
+// There is only one user, and it may run every command.
 int redis_acl_check_cmd(lua_State* state) {
   ScriptArguments arguments;
   const std::string_view error = read_script_arguments(state, arguments);
@@ -100,7 +100,7 @@ int redis_acl_check_cmd(lua_State* state) {
   return 1;
 }
 
-// Pushes an error if not.
+// True if the only argument is a string. Otherwise pushes an error.
 bool has_one_string(lua_State* state) {
   if (lua_gettop(state) == 1 && lua_type(state, 1) == LUA_TSTRING) return true;
   push_error_table(state, "ERR wrong number or type of arguments");

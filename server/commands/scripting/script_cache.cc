@@ -12,7 +12,7 @@ namespace kvorum::server {
 
 namespace {
 
-// What a short script takes besides its text, roughly.
+// Roughly the memory of a short compiled script, without its text.
 constexpr size_t kBytesPerScript = 512;
 
 }  // namespace
@@ -30,7 +30,7 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
   const absl::StatusOr<ScriptFlags> flags = flags_of_script(body);
   if (!flags.ok()) return flags.status();
   std::string sha = sha1_hex(body);
-  if (const CachedScript* script = use(by_sha_, sha)) return script;  // collisions can be made
+  if (const CachedScript* script = use(by_sha_, sha)) return script;  // a SHA-1 collision
   if (machine_ == nullptr)
     machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kScripts);
   const int64_t begin_us = node_.host().stopwatch_us() - compiled_us_;

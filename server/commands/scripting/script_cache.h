@@ -69,7 +69,7 @@ class ScriptCache {
   size_t bytes_ = 0;
   int64_t compiled_us_ = 0;
   uint64_t newest_serial_ = 0;
-  uint64_t flushes_ = 0;        // that the cache has obeyed
+  uint64_t flushes_ = 0;        // how many SCRIPT FLUSHes the cache reflects
   int64_t ahead_until_us_ = 0;  // a forwarded flush that is not in the log by then has failed
 };
 

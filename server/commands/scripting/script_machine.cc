@@ -15,12 +15,13 @@ namespace {
 
 // The error handler always lies at the bottom of the stack.
 constexpr int kErrorHandlerIndex = 1;
-// For code that a client sends. The time is for instructions that work on long strings, and for the
-// compiler, which takes quadratic time on some input.
+// Limits for loading code that a client sends. Counting instructions is not enough: one may work on
+// a long string, and the compiler takes quadratic time on some input.
 constexpr uint64_t kMaxLoadInstructions = 50'000'000;
 constexpr int64_t kMaxLoadUs = 5'000'000;
-// A stored library has been acknowledged and must load on every node, however slow, and although
-// the count is not exact. It has a limit only because an import stores code without running it.
+// A stored library has been acknowledged and must load on every node. So it has no time limit, and
+// far more instructions, as their count is not exact. It has a limit at all only because an import
+// stores code without running it.
 constexpr uint64_t kMaxStoredLoadInstructions = 10 * kMaxLoadInstructions;
 
 }  // namespace

@@ -29,9 +29,10 @@ class ScriptMachine {
   Node& node() const { return node_; }
   ScriptRun* running() const { return running_; }
   size_t memory_used() const { return lua_.memory_used(); }
-  // Whether a run has ever ended for that reason.
+  // True once any run has ended at the memory limit.
   bool ran_out_of_memory() const { return ran_out_of_memory_; }
 
+  // `extra_bytes` is added to the memory limit.
   absl::StatusOr<LuaReference> compile(std::string_view code, Origin origin,
                                        size_t extra_bytes = 0);
   // Runs the code of a library, and returns the functions that it registers.

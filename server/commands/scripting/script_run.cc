@@ -96,7 +96,7 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
 
 bool ScriptRun::stopped() const { return needs_leader_ || context_.keys.refused(); }
 
-// Most scripts end before the first call of this, and read no clock.
+// The stopwatch is first read here, not in begin(): most scripts end before this is called.
 int64_t ScriptRun::elapsed_ms() {
   Host& host = context_.node.host();
   const int64_t now_us = host.stopwatch_us();
@@ -121,7 +121,8 @@ bool ScriptRun::has_allocated_too_much(int64_t now_ms) {
 void ScriptRun::become_busy() {
   Node& node = context_.node;
   node.host().log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_));
-  // It hears of no changes now. Even a leader may have been replaced without knowing it.
+  // While the script runs this node learns of no changes, so the clients' caches may go stale. That
+  // holds for a leader too: it may be replaced without noticing.
   if (!node.cluster_status().only_voter) node.tracking().invalidate_all();
 }
 

@@ -32,11 +32,11 @@ class ScriptRun {
   CommandContext& context() const { return context_; }
   std::string_view name() const { return name_; }
   bool is_function() const { return (context_.command.flags & command_flag::kScriptByName) != 0; }
-  // In which its commands answer.
+  // The protocol of the replies that the script gets from its commands (redis.setresp).
   resp::Protocol protocol() const { return protocol_; }
   void set_protocol(resp::Protocol protocol) { protocol_ = protocol; }
 
-  // Why it must not begin; empty: it may.
+  // The error if the script must not begin; empty: it may.
   [[nodiscard]] std::string_view refusal() const;
   // Between these two, the client's session is the script's.
   void begin();
@@ -69,7 +69,7 @@ class ScriptRun {
   ScriptUsage& usage_;
   size_t replies_begin_ = 0;  // in the session's output
   resp::Protocol protocol_ = resp::Protocol::kResp2;
-  bool lacks_memory_;  // ends with the first write, so that no script is refused half-way
+  bool lacks_memory_;  // cleared by the first write, so that no script is refused half-way
   bool needs_leader_ = false;
 };
 

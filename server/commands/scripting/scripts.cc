@@ -32,7 +32,7 @@ bool Scripts::prepare(const Command& command, std::string_view script) {
     return added.ok() && (*added)->flags.no_writes();
   }
   if (const CachedScript* cached = cache_.find(script)) return cached->flags.no_writes();
-  // It is not cached here: a SCRIPT FLUSH that this node has forwarded may be about to remove it.
+  // Do not add it to the cache: a SCRIPT FLUSH that this node has forwarded may soon remove it.
   const std::string_view body = cache_.find_logged(script).value_or("");
   return flags_of_script(body).value_or(ScriptFlags()).no_writes();
 }

@@ -26,7 +26,7 @@ struct ScriptFlags {
 
 absl::StatusOr<ScriptFlags> flags_of_script(std::string_view body);
 absl::StatusOr<std::string> name_of_library(std::string_view code);
-// The line end stays, so that line numbers do.
+// Keeps the newline, so that line numbers in errors stay right.
 [[nodiscard]] std::string_view without_shebang(std::string_view code);
 
 // For libraries and functions.

@@ -9,7 +9,8 @@
 
 namespace kvorum::server {
 
-// Valid until the key changes. The reply of the running command does not come to depend on it.
+// The body of a script of SCRIPT LOAD, valid until kScriptsKey changes. Does not make the reply
+// wait for the commit of that key: see depend_on_system_key().
 [[nodiscard]] std::optional<std::string_view> stored_script(const storage::Keyspace& keyspace,
                                                             std::string_view sha);
 

@@ -206,7 +206,7 @@ void config_set_command(CommandContext& context) {
   }
   for (const Option& option : OptionTable::options()) {
     const std::string value = table.get(option);
-    // Background threads may be reading the others.
+    // Do not write unchanged options: background threads may be reading them.
     if (value == context.node.options().get(option)) continue;
     const absl::Status status = context.node.options().set(option, value);
     CHECK(status.ok()) << option.name;

@@ -11,8 +11,8 @@ namespace kvorum::server {
 
 namespace {
 
-// SELECT, HELLO, SUBSCRIBE, CONFIG SET and their like. A retry would say that they have run, to a
-// connection or on a node that they have not changed.
+// SELECT, HELLO, SUBSCRIBE, CONFIG SET and their like. A retry on another connection or node would
+// get the stored reply, although the command has never run there.
 bool is_about_connection_or_node(const Command& command) {
   using namespace command_flag;
   if (command.flags & (kSelects | kAdmin)) return true;

@@ -122,7 +122,7 @@ void exec(CommandContext& context) {
   }
   std::optional<IdentifiedRequest> request;
   if (!identify_transaction(context, queued, request)) return;
-  // Before WATCH counts: the first attempt may be what has changed the key.
+  // Check for a retry before WATCH: the first attempt itself may have changed the watched key.
   if (request.has_value() && request->answer_retry()) return;
   const auto run = [&] { run_or_roll_back(context, [&] { run_queued(context, queued); }); };
   if (touched) {
