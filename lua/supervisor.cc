@@ -147,13 +147,13 @@ void Supervisor::collect_if_grown() {
 }
 
 void Supervisor::collect_garbage(lua_State* state) {
-  const bool refused = std::exchange(may_refuse_, false);
+  const bool could_refuse = std::exchange(may_refuse_, false);
   size_t before = 0;
   do {  // each cycle only halves LuaJIT's buffer for strings
     before = used_bytes_;
     lua_gc(state, LUA_GCCOLLECT, 0);
   } while (used_bytes_ < before - before / 16);
-  may_refuse_ = refused;
+  may_refuse_ = could_refuse;
 }
 
 Nesting::Nesting(lua_State* state) : supervisor_(Supervisor::of(state)) {

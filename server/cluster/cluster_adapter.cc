@@ -40,15 +40,16 @@ bool may_act_without_record(const Session& session, const Command& command, uint
   using namespace command_flag;
   const bool messages_recorded =
       version >= storage::kRecordOutputVersion && writes(session, command);
-  const auto beside = [&](const Command& each) {
+  const auto acts_outside_log = [&](const Command& each) {
     if (each.flags & kPubSub) return !messages_recorded;
     // The fast commands that are not about keys change nothing: PING, ECHO, TIME.
     return (each.flags & (kOfMembers | kRaisesVersion | kAdmin)) != 0 ||
            (each.flags & (kWrite | kReadOnly | kSelects | kFast)) == 0;
   };
-  if (!(command.flags & kExec)) return beside(command);
-  return std::any_of(session.queued.begin(), session.queued.end(),
-                     [&](const QueuedCommand& queued) { return beside(*queued.command); });
+  if (!(command.flags & kExec)) return acts_outside_log(command);
+  return std::any_of(
+      session.queued.begin(), session.queued.end(),
+      [&](const QueuedCommand& queued) { return acts_outside_log(*queued.command); });
 }
 
 class ClusterAdapter final : public ClusterInterface {

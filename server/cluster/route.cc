@@ -217,9 +217,9 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
     if (mode == "readonly") {
       return route_of_refused(node, session, Route::kReadOnly, command, arguments);
     }
-    const bool understood =
+    const bool client_can_follow =
         session.capability_redirect || node.options().values().emulate_redis_cluster;
-    if (mode == "redirect" && understood && cluster.leader() != storage::NodeId{0}) {
+    if (mode == "redirect" && client_can_follow && cluster.leader() != storage::NodeId{0}) {
       return route_of_refused(node, session, Route::kRedirect, command, arguments);
     }
   }

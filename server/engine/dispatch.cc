@@ -132,7 +132,7 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   if (error.empty()) {
     if (command->flags &
         (command_flag::kScript | command_flag::kExec | command_flag::kGivesRequestId)) {
-      if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().holds_scripts())
+      if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().delays_scripts())
         return come_again(session);
       command = &prepare_scripts(session, *command, arguments);
     }
@@ -220,7 +220,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   gates.reply_ended(session);
   // A waiter that is being tried again is still listed at its keys: the others come after it.
   if (node_.waits().key_waiters().any_filled() && !node_.waits().tries_again(session) &&
-      !node_.scripts().holds_waiters()) {
+      !node_.scripts().delays_waiters()) {
     serve_key_waiters();
   }
 }

@@ -26,9 +26,9 @@ class Monitors {
   bool anyone() const { return !sessions_.empty(); }
   // Client tracking has to see all commands, too. With commands_observed() Dispatch needs only one
   // check for monitors and tracking.
-  void set_tracking_active(bool present) {
-    tracking_active_ = present;
-    observed_ = present || anyone();
+  void set_tracking_active(bool active) {
+    tracking_active_ = active;
+    observed_ = active || anyone();
   }
   bool commands_observed() const { return observed_; }
   // Notes the command for the monitors, passwords left out. The caller leaves out commands marked

@@ -258,7 +258,7 @@ bool Node::tick() {
   more |= active_expiry_.tick();
   more |= eviction_->tick();
   if (scripts_ != nullptr) scripts_->tick();
-  if (scripts_ == nullptr || !scripts_->holds_waiters()) {
+  if (scripts_ == nullptr || !scripts_->delays_waiters()) {
     dispatch_.serve_key_waiters();
     dispatch_.end_expired_waits();
   }

@@ -26,8 +26,8 @@ class ScriptInterface {
 
   // --- After long scripts (script_pace.h).
   virtual void tick() = 0;
-  virtual bool holds_scripts() const = 0;
-  virtual bool holds_waiters() const = 0;
+  virtual bool delays_scripts() const = 0;
+  virtual bool delays_waiters() const = 0;
 
   // --- For forwarding.
   struct Cached {

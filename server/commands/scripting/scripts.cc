@@ -37,7 +37,7 @@ bool Scripts::prepare(const Command& command, std::string_view script) {
   return flags_of_script(body).value_or(ScriptFlags()).no_writes();
 }
 
-bool Scripts::holds_waiters() const {
+bool Scripts::delays_waiters() const {
   return pace_.input_unread() && node_.waits().key_waiters().any_filled();
 }
 

@@ -32,8 +32,8 @@ class Scripts final : public ScriptInterface {
     cache_.tick();
   }
   // Waiters come first, or a series of long scripts would starve them.
-  bool holds_scripts() const override { return pace_.tick_due() || holds_waiters(); }
-  bool holds_waiters() const override;
+  bool delays_scripts() const override { return pace_.tick_due() || delays_waiters(); }
+  bool delays_waiters() const override;
   std::optional<Cached> find_cached(std::string_view sha) override;
   void flush_forwarded() override { cache_.flush_ahead(); }
   std::string_view busy_error() const override;
