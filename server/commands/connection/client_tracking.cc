@@ -17,16 +17,14 @@ namespace {
 // False if it has replied with an error.
 bool read_tracking_redirect(CommandContext& context, std::string_view text, uint64_t& redirect) {
   if (redirect != 0) {
-    context.reply.error("ERR A client can only redirect to a single other client");
-    return false;
+    return fail_with(context, "ERR A client can only redirect to a single other client");
   }
   int64_t id = 0;
   if (!read_integer(context, text, id)) return false;
   redirect = static_cast<uint64_t>(id);
   const auto row = context.node.sessions().find(redirect);
   if (row != context.node.sessions().end() && row->second->peer == storage::NodeId{0}) return true;
-  context.reply.error("ERR The client ID you want redirect to does not exist");
-  return false;
+  return fail_with(context, "ERR The client ID you want redirect to does not exist");
 }
 
 // False if it has replied with an error.
@@ -49,8 +47,7 @@ bool read_tracking_options(CommandContext& context, TrackingSettings& settings,
     } else if (has_value && is_word(word, "redirect")) {
       if (!read_tracking_redirect(context, arguments[++i], settings.redirect)) return false;
     } else {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     }
   }
   return true;

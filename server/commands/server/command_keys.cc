@@ -94,12 +94,12 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
     context.reply.error("ERR The command has no key arguments");
     return false;
   }
-  const auto count = static_cast<int>(arguments.size());
-  if (command->arity >= 0 ? count != command->arity : count < -command->arity) {
+  if (!arity_fits(*command, arguments.size())) {
     context.reply.error("ERR Invalid number of arguments specified for command");
     return false;
   }
   if (command->keys.streams_from != 0) return find_stream_keys(context, specs[0], arguments, keys);
+  const auto count = static_cast<int>(arguments.size());
   for (const KeySpec& spec : specs) {
     if (spec.first == 0 || !spec.keyword.empty()) {
       const size_t destination = find_optional_key(spec, arguments);
