@@ -72,7 +72,7 @@ void notify_effect(Publications& publications, const storage::Keyspace& keyspace
       return;
     case EffectKind::kDelete: {
       if (effect.evicted) return publications.notify('e', "evicted", effect.key, effect.database);
-      const bool expired = old->expiry_ms() != 0 && old->expiry_ms() <= unix_ms;
+      const bool expired = old->expires_by(unix_ms);
       publications.notify(expired ? 'x' : 'g', expired ? "expired" : "del", effect.key,
                           effect.database);
       return;

@@ -22,7 +22,7 @@ constexpr int kExpiredPerRecord = 64;
 
 KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, Transactions& transactions,
                      KeyWaiters& waiters, Publications& publications, Statistics& statistics,
-                     Alone alone)
+                     const ClientPause& pause, Alone alone)
     : keyspace_(std::make_unique<storage::Keyspace>(0)),
       log_(log),
       clock_(clock),
@@ -30,6 +30,7 @@ KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, Transactions& trans
       waiters_(waiters),
       publications_(publications),
       statistics_(statistics),
+      pause_(pause),
       alone_(std::move(alone)) {}
 
 void KeyAccess::reset(uint64_t hash_seed) {
@@ -47,9 +48,7 @@ std::unique_ptr<storage::Keyspace> KeyAccess::replace(std::unique_ptr<storage::K
 // node could become the leader and, with a clock that is behind, show the key again.
 bool KeyAccess::may_delete_expired() const {
   if (!log_.leading() || log_.disk_full()) return false;
-  if (pause_ == nullptr || pause_->mode(clock_.monotonic_us()) == ClientPause::Mode::kNone) {
-    return true;
-  }
+  if (pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone) return true;
   const bool reads =
       session_ != nullptr && (session_->last_command->flags & command_flag::kReadOnly);
   return !reads || !alone_();

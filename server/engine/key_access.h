@@ -56,15 +56,14 @@ class KeyAccess {
   using Alone = std::function<bool()>;
 
   KeyAccess(RecordLog& log, const TurnClock& clock, Transactions& transactions, KeyWaiters& waiters,
-            Publications& publications, Statistics& statistics, Alone alone);
+            Publications& publications, Statistics& statistics, const ClientPause& pause,
+            Alone alone);
 
   storage::Keyspace& keyspace() { return *keyspace_; }
   const storage::Keyspace& keyspace() const { return *keyspace_; }
   // Begins with an empty keyspace that has the data directory's hash seed. REQUIRES: nothing is
   // loaded yet.
   void reset(uint64_t hash_seed);
-  // `pause` outlives this.
-  void set_client_pause(const ClientPause& pause) { pause_ = &pause; }
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
@@ -184,7 +183,7 @@ class KeyAccess {
   KeyWaiters& waiters_;
   Publications& publications_;
   Statistics& statistics_;
-  const ClientPause* pause_ = nullptr;
+  const ClientPause& pause_;
   const Alone alone_;
   KeyUsage* usage_ = nullptr;
   bool looks_up_before_set_ = false;

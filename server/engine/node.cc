@@ -46,7 +46,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                 cluster_interface_->fan_out(channel, message, record, number);
               }),
       publications_(pubsub_),
-      keys_(log_, clock_, transactions_, key_waiters_, publications_, statistics_,
+      keys_(log_, clock_, transactions_, key_waiters_, publications_, statistics_, client_pause_,
             [this] { return cluster_status_.only_voter; }),
       waits_(clock_, client_pause_, gates_, key_waiters_,
              [this](Session& session, Blocked wait, bool silent) {
@@ -66,7 +66,6 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
           host, clock_, log_, *persistence_,
           [this](bool patient) { return cluster_interface_->may_stop(patient); })),
       run_id_(random_hex(host, 40)) {
-  keys_.set_client_pause(client_pause_);
   refresh_clock();
   started_us_ = clock_.monotonic_us();
   apply_options();

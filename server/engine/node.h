@@ -193,8 +193,8 @@ class Node {
   PubSub pubsub_;
   Publications publications_;
   KeyWaiters key_waiters_;
-  KeyAccess keys_;
   ClientPause client_pause_;
+  KeyAccess keys_;
   WaitingSessions waits_;
   Monitors monitors_;
   std::unique_ptr<Tracking> tracking_;

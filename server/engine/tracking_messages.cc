@@ -20,7 +20,7 @@ bool removes_expired(const Effect& effect, const storage::Keyspace& keyspace, in
   if (effect.event == storage::CollectionEvent::kHashExpired) return true;
   if (effect.kind != EffectKind::kDelete) return false;
   const storage::Entry* entry = keyspace.find(effect.database, effect.key);
-  return entry != nullptr && entry->expiry_ms() != 0 && entry->expiry_ms() <= unix_ms;
+  return entry != nullptr && entry->expires_by(unix_ms);
 }
 
 std::string invalidation_message(resp::Protocol protocol, std::span<const std::string_view> keys) {
@@ -110,7 +110,7 @@ void Tracking::invalidate_all() {
 }
 
 void Tracking::tick(int64_t current_us, int64_t election_timeout_us) {
-  // Again and again while it lasts: reads on the weaker levels go on filling caches.
+  // Repeated while the node is unsure, because reads on the weaker levels refill the caches.
   const int64_t unsure_us = node_.clock().monotonic_us() - std::max(current_us, flushed_us_);
   if (unsure_us >= kUnsureTimeouts * election_timeout_us) invalidate_all();
   // A reply that left before its commit may have shown what was then lost with its leader.

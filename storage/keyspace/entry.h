@@ -66,6 +66,7 @@ class Entry {
     std::memcpy(&expiry_ms, bytes() + kHeaderBytes, sizeof(expiry_ms));
     return expiry_ms;
   }
+  bool expires_by(ExpiryMs time_ms) const { return expiry_ms() != 0 && expiry_ms() <= time_ms; }
   // The key expires, or some of its fields do. One test for both, as most entries have neither.
   bool anything_expires() const { return (flags_ & (kHasExpiry | kFieldsExpire)) != 0; }
   // It is a hash, and at least one field has an expiry.
