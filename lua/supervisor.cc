@@ -13,7 +13,9 @@ namespace {
 // Smaller blocks are never refused: the next instruction is a safer place to stop than the middle
 // of LuaJIT's own bookkeeping.
 constexpr size_t kRefusableBytes = size_t{64} << 10;
-constexpr size_t kLargeBlockBytes = size_t{32} << 10;
+constexpr size_t kLargeBlockBytes = size_t{4} << 10;
+// `s + s` may read four times this much, which takes about 100 ms.
+constexpr size_t kBytesBetweenChecks = size_t{32} << 20;
 constexpr int kMaxNesting = 200;  // as in Lua 5.1
 
 const char* stop_message(Outcome reason) {
@@ -41,8 +43,8 @@ void Supervisor::begin_run() {
   CHECK(!running_);
   running_ = may_refuse_ = true;
   ++run_number_;
-  instructions_run_ = unchecked_instructions_ = 0;
-  check_after_instructions(instructions_between_checks());
+  instructions_run_ = asked_at_instructions_ = unchecked_instructions_ = 0;
+  check_after_instructions(instructions_for(kBytesBetweenChecks));
 }
 
 Outcome Supervisor::end_run(int status, int base) {
@@ -91,7 +93,7 @@ void Supervisor::note_resized_block(size_t old_bytes, size_t bytes) {
   };
   if (old_bytes >= kLargeBlockBytes) --count_of(old_bytes);
   if (bytes >= kLargeBlockBytes) ++count_of(bytes);
-  if (running_ && instructions_between_checks() < instructions_per_check_)
+  if (running_ && instructions_for(kBytesBetweenChecks) < instructions_per_check_)
     check_after_instructions(1);
 }
 
@@ -112,17 +114,23 @@ void Supervisor::check_limits(lua_State* state) {
   if (used_bytes_ > limit_bytes_) collect_garbage(state);
   if (used_bytes_ > limit_bytes_) stop(state, Outcome::kOutOfMemory);
   base::keep_alive();
+  const size_t next = instructions_for(kBytesBetweenChecks);
+  const bool unchanged = next == instructions_per_check_;
+  if (!unchanged) check_after_instructions(next);
+  // Asking costs more than keep_alive() and is less urgent, so very frequent checks leave it out.
+  constexpr size_t kChecksPerQuestion = 8, kMaxInstructionsUnasked = 256;
+  const size_t between_questions =
+      std::min(instructions_for(kChecksPerQuestion * kBytesBetweenChecks), kMaxInstructionsUnasked);
+  if (unchanged && instructions_run_ - asked_at_instructions_ < between_questions) return;
+  asked_at_instructions_ = instructions_run_;
   if (!may_continue_()) stop(state, Outcome::kStopped);
-  check_after_instructions(instructions_between_checks());
 }
 
-// One instruction can copy the longest string there is, or scan the largest table. So the larger
-// that is, the fewer instructions run between two checks.
-size_t Supervisor::instructions_between_checks() const {
-  constexpr size_t kBytesBetweenChecks = size_t{256} << 20;
+// One instruction can scan the largest table, or convert the longest string to a number twice
+// (s + s). So the larger that is, the fewer instructions may run.
+size_t Supervisor::instructions_for(size_t bytes) const {
   for (size_t i = large_blocks_.size(); i-- > 0;) {
-    if (large_blocks_[i] > 0)
-      return std::max<size_t>(kBytesBetweenChecks / kLargeBlockBytes >> i, 8);
+    if (large_blocks_[i] > 0) return std::max<size_t>(bytes / kLargeBlockBytes >> i, 8);
   }
   return 10'000;
 }

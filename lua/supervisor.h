@@ -64,7 +64,8 @@ class Supervisor {
   }
   void check_limits(lua_State* state);
   void note_resized_block(size_t old_bytes, size_t bytes);
-  [[nodiscard]] size_t instructions_between_checks() const;
+  // So many instructions work on about `bytes`, if each uses the largest block there is.
+  [[nodiscard]] size_t instructions_for(size_t bytes) const;
   void check_after_instructions(size_t instructions);
   void collect_garbage(lua_State* state);
 
@@ -76,9 +77,10 @@ class Supervisor {
   size_t limit_bytes_;
   size_t used_bytes_ = 0;
   size_t live_bytes_ = 0;  // as collect_if_grown() last found them
-  // The number of allocated blocks by size: 32 to 64 KiB, 64 to 128 KiB, and so on.
+  // The number of allocated blocks by size: 4 to 8 KiB, 8 to 16 KiB, and so on.
   std::array<uint32_t, 16> large_blocks_{};
   uint64_t instructions_run_ = 0;
+  uint64_t asked_at_instructions_ = 0;  // instructions_run_ when may_continue_ was last called
   size_t unchecked_instructions_ = 0;
   size_t instructions_per_check_ = 0;
   base::LongLoop allocations_;

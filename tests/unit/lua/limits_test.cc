@@ -59,6 +59,23 @@ TEST_F(Limits, ChecksAreMoreFrequentWhenStringsCanBeLong) {
   EXPECT_EQ(run("for i = 1, 5000 do end"), "<stopped>");
 }
 
+// Arithmetic reads both operands at about a nanosecond for each byte, and nothing counts that.
+TEST_F(Limits, ArithmeticOnLongStringsKeepsTheNodeAliveEvery128MiB) {
+  std::string sums;
+  for (int i = 0; i < 100; ++i) sums += "a = s + s ";
+  for (const int bytes : {16'000, 60'000, 1'000'000}) {
+    lua_pushstring(state_, std::string(bytes, '0').c_str());
+    lua_.set_global("digits");
+    const int rounds = (128 << 20) / (200 * bytes) + 1;
+    const std::string loop = "for i = 1, " + std::to_string(rounds) + " do " + sums + "end";
+    ASSERT_EQ(lua_.compile("local s, a = digits " + loop, "@user_script"), Outcome::kOk);
+    int beats = 0;
+    const base::KeepAlive keep_alive([&] { ++beats; });
+    EXPECT_EQ(take_result(lua_.call(0, 1)), "nil");
+    EXPECT_GE(beats, 1) << bytes;
+  }
+}
+
 TEST_F(Limits, ConvertingLongArgumentsCanBeStopped) {
   lua_pushstring(state_, std::string(1 << 20, '0').c_str());
   lua_.set_global("s");
