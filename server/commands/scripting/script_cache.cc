@@ -31,12 +31,7 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
   if (!flags.ok()) return flags.status();
   std::string sha = sha1_hex(body);
   if (const CachedScript* script = use(by_sha_, sha)) return script;  // a SHA-1 collision
-  if (machine_ == nullptr)
-    machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kScripts);
-  const int64_t begin_us = node_.host().stopwatch_us() - compiled_us_;
-  absl::StatusOr<LuaReference> function =
-      machine_->compile(body, {.stored = find_logged(sha).has_value(), .begin_us = begin_us});
-  compiled_us_ = node_.host().stopwatch_us() - begin_us;
+  absl::StatusOr<LuaReference> function = compile(sha, body);
   if (!function.ok()) return function.status();
 
   // Compiled scripts must leave most of the interpreter's memory to the running one.
@@ -53,6 +48,32 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
       {std::move(sha), base::copy_of_long(body), ++newest_serial_, *flags, *std::move(function)});
   by_sha_[scripts_.front().sha] = by_body_[scripts_.front().body] = scripts_.begin();
   return &scripts_.front();
+}
+
+// A postponed command is prepared again at each tick. If its script takes seconds to fail, the node
+// would do nothing else. So a failure is remembered for ten times as long as it took.
+absl::StatusOr<LuaReference> ScriptCache::compile(const std::string& sha, std::string_view body) {
+  const bool stored = find_logged(sha).has_value();
+  const int64_t begin_us = node_.host().stopwatch_us();
+  const auto failure = failures_.find(sha);
+  if (!stored && failure != failures_.end() && begin_us < failure->second.until_us) {
+    return failure->second.status;
+  }
+  if (machine_ == nullptr)
+    machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kScripts);
+  absl::StatusOr<LuaReference> function =
+      machine_->compile(body, {.stored = stored, .begin_us = begin_us - compiled_us_});
+  const int64_t end_us = node_.host().stopwatch_us();
+  compiled_us_ += end_us - begin_us;
+  if (!function.ok()) failures_[sha] = {function.status(), end_us + 10 * (end_us - begin_us)};
+  return function;
+}
+
+void ScriptCache::tick() {
+  compiled_us_ = 0;
+  if (failures_.empty()) return;
+  const int64_t now_us = node_.host().stopwatch_us();
+  std::erase_if(failures_, [now_us](const auto& row) { return row.second.until_us <= now_us; });
 }
 
 const CachedScript* ScriptCache::find(std::string_view sha) {

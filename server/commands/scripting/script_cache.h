@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,7 +35,7 @@ class ScriptCache {
   // Compiles the script unless it is there.
   absl::StatusOr<const CachedScript*> add(std::string_view body);
   // The scripts between two ticks share one time limit for compiling: a transaction may have many.
-  void tick() { compiled_us_ = 0; }
+  void tick();
   // Null if it is not cached. The SHA-1 may be in upper case.
   const CachedScript* find(std::string_view sha);
   // The body of a script of SCRIPT LOAD.
@@ -58,6 +59,12 @@ class ScriptCache {
   using Index =
       absl::flat_hash_map<std::string_view, Order::iterator, base::TextHash, std::equal_to<>>;
 
+  struct Failure {
+    absl::Status status;
+    int64_t until_us;  // by the stopwatch
+  };
+
+  absl::StatusOr<LuaReference> compile(const std::string& sha, std::string_view body);
   const CachedScript* use(const Index& index, std::string_view key);
   uint64_t logged_flushes() const;
   void clear();
@@ -68,6 +75,7 @@ class ScriptCache {
   Index by_sha_, by_body_;
   size_t bytes_ = 0;
   int64_t compiled_us_ = 0;
+  std::map<std::string, Failure> failures_;  // of compiling, by SHA-1
   uint64_t newest_serial_ = 0;
   uint64_t flushes_ = 0;        // how many SCRIPT FLUSHes the cache reflects
   int64_t ahead_until_us_ = 0;  // a forwarded flush that is not in the log by then has failed

@@ -51,9 +51,9 @@ absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code, Origi
   lua_.set_memory_limit(node_.options().values().script_memory_limit + extra_bytes);
   const lua::Outcome outcome = lua_.compile(without_shebang(code), chunk_name());
   if (outcome == lua::Outcome::kOk) return LuaReference(state_);
-  const std::string message(outcome == lua::Outcome::kStopped ? "it takes more than 5 seconds"
-                                                              : text_at(state_, -1));
+  const std::string message(text_at(state_, -1));
   lua_pop(state_, 1);
+  if (outcome == lua::Outcome::kStopped) return script_error(kCompileTimeError);
   if (outcome == lua::Outcome::kOutOfMemory) return script_error(kScriptMemoryError);
   return script_error("ERR Error compiling ",
                       kind_ == Kind::kScripts ? "script (new function): " : "function: ", message);
@@ -80,9 +80,9 @@ absl::StatusOr<RegisteredFunctions> ScriptMachine::load_library(std::string_view
   lua_.restore_globals();
   lua_.collect_if_grown();
   if (outcome != lua::Outcome::kOk) {
-    std::string error = pop_error();
+    const std::string error = pop_error();
     if (outcome == lua::Outcome::kOutOfMemory) return script_error(kScriptMemoryError);
-    if (outcome == lua::Outcome::kStopped) error = "ERR FUNCTION LOAD timeout";
+    if (outcome == lua::Outcome::kStopped) return script_error(kLoadTimeError);
     return script_error("ERR Error registering functions: ", error);
   }
   if (functions.empty()) return script_error("ERR No functions registered");

@@ -6,6 +6,7 @@
 namespace kvorum::server {
 namespace {
 
+using testing::AllOf;
 using testing::HasSubstr;
 using testing::StartsWith;
 
@@ -119,6 +120,12 @@ TEST_F(Scripting, NewLibraryWithSlowInstructionsTimesOut) {
   host.us_per_look = 1'000'000;
   EXPECT_THAT(run({"FUNCTION", "LOAD", "#!lua name=l\nfor i = 1, 1e6 do end"}),
               HasSubstr("FUNCTION LOAD timeout"));
+  const std::vector<std::string> request = {
+      "ONCE", "id", "FUNCTION", "LOAD",
+      "#!lua name=l\nfor i = 1, 1e6 do end redis.register_function('f', function() end)"};
+  EXPECT_THAT(run(request), HasSubstr("FUNCTION LOAD timeout"));
+  host.us_per_look = 50;
+  EXPECT_EQ(run(request), "$1\r\nl\r\n") << "the id has not kept the error";
 }
 
 TEST_F(Scripting, FunctionThatKeepsAllMemoryDoesNotDisableOthers) {
@@ -302,9 +309,36 @@ TEST_F(Scripting, ScriptsOfATransactionShareTheTimeForCompiling) {
   host.us_per_look = 300'000;
   run({"MULTI"});
   for (const char* result : {"1", "2"}) eval(body + result);
-  EXPECT_THAT(run({"EXEC"}), StartsWith("*2\r\n:1\r\n-ERR Error compiling"));
+  EXPECT_THAT(run({"EXEC"}), AllOf(StartsWith("-EXECABORT"), HasSubstr("more than 5 seconds")));
+  host.stopwatch_now_us += 60'000'000;
   tick();
   EXPECT_EQ(eval(body + "2"), ":2\r\n");
+}
+
+TEST_F(Scripting, TimeLimitOfCompilingIsNotKeptUnderARequestId) {
+  const std::string body = std::string(100'000, ' ') + "return redis.call('incr', 'n')";
+  const int64_t us_per_look = std::exchange(host.us_per_look, 1'000'000);
+  EXPECT_THAT(run({"ONCE", "id", "EVAL", body, "0"}), HasSubstr("more than 5 seconds"));
+  host.us_per_look = us_per_look;
+  host.stopwatch_now_us += 100'000'000;
+  tick();
+  EXPECT_EQ(run({"ONCE", "id", "EVAL", body, "0"}), ":1\r\n");
+}
+
+TEST_F(Scripting, PostponedScriptThatFailsToCompileIsNotCompiledAtEachTick) {
+  const std::string body = std::string(100'000, ' ') + "return return";
+  run({"CLIENT", "PAUSE", "100000", "WRITE"});
+  Session& session = connect();
+  const auto compile_us = [&] {
+    const int64_t begin_us = host.stopwatch_now_us;
+    const int64_t us_per_look = std::exchange(host.us_per_look, 100'000);
+    EXPECT_EQ(execute(session, {"EVAL", body, "0"}), Execution::kComeAgain);
+    host.us_per_look = us_per_look;
+    return host.stopwatch_now_us - begin_us;
+  };
+  const int64_t first_us = compile_us();
+  tick();
+  EXPECT_LT(compile_us(), first_us / 4);
 }
 
 TEST_F(Scripting, CompilingHasATimeLimitUnlessTheCodeIsStored) {
