@@ -141,6 +141,12 @@ void Parser::release_memory() {
   std::vector<std::string_view>().swap(arguments_);
 }
 
+void Parser::discard_input() {
+  position_ = buffer_.size();
+  drop_command();
+  release_memory();
+}
+
 // Forgets the current command, which ends at position_.
 inline void Parser::drop_command() {
   buffer_.consume(position_);

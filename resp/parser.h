@@ -83,6 +83,8 @@ class Parser {
   // empty buffer larger than QueryBuffer::kKeptBytes is freed even without this call. Invalidates
   // arguments().
   void release_memory();
+  // Frees all input, whole commands too. REQUIRES: the parser is not used afterwards.
+  void discard_input();
 
  private:
   using FewArguments = std::array<std::string_view, 8>;

@@ -53,6 +53,8 @@ class Dispatch {
   // Like execute(), for other clients while a script runs (Host::serve_while_busy): most commands
   // get -BUSY. kComeAgain: it has to wait for the end of the script; the session stays open.
   Execution execute_while_busy(Session& session, resp::Arguments arguments);
+  // Answers -BUSY to a command that got kComeAgain there, and will not come again.
+  void refuse_while_busy(Session& session);
   // The error for a write of this session: a full disk or too few voters. Empty: it may write. Does
   // not check maxmemory. REQUIRES: this node leads.
   std::string_view write_refusal(const Session& session) const;

@@ -94,4 +94,8 @@ Execution Dispatch::execute_while_busy(Session& session, resp::Arguments argumen
   return Execution::kDone;
 }
 
+void Dispatch::refuse_while_busy(Session& session) {
+  refuse(session, nullptr, node_.scripts().busy_error());
+}
+
 }  // namespace kvorum::server

@@ -21,18 +21,24 @@ void Server::serve_while_busy(const Session& running) {
     auto* connection = reinterpret_cast<Connection*>(session->host_tag);
     if (session.get() == &running || connection->standing() != Standing::kClient) continue;
     clients.push_back(connection);
-    sockets.push_back({session->file_descriptor, POLLIN, 0});
+    sockets.push_back({session->file_descriptor, POLLIN | POLLRDHUP, 0});
   }
   ::poll(sockets.data(), sockets.size(), 0);
-  for (size_t i = 0; i < clients.size(); ++i) clients[i]->serve_while_busy(sockets[i].revents != 0);
+  for (size_t i = 0; i < clients.size(); ++i) clients[i]->serve_while_busy(sockets[i].revents);
   script_busy_ = false;
 }
 
 // The end of the input and all errors are left to the loop, which will meet them again. Only new
 // clients are closed here: those that reconnect on -BUSY would use up maxclients, and keep SCRIPT
 // KILL out.
-void Connection::serve_while_busy(bool readable) {
-  if (readable && session_->open() && !command_waits_ && parser_.error().empty()) {
+void Connection::serve_while_busy(short events) {
+  // Nothing is read behind a command that waits, such as WATCH, so recv() would not see the end.
+  if (command_waits_ && !served_by_loop_ && !deferred_ && (events & POLLRDHUP)) {
+    command_waits_ = false;
+    server_.node().dispatch().refuse_while_busy(*session_);
+    session_->close_when_sent();
+  }
+  if (events != 0 && session_->open() && !command_waits_ && parser_.error().empty()) {
     const std::span<char> room = parser_.reserve(4096);
     const ssize_t bytes = ::recv(session_->file_descriptor, room.data(), room.size(), MSG_DONTWAIT);
     if (bytes > 0) {

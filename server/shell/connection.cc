@@ -385,7 +385,7 @@ void Connection::close() {
   if (closing_) return;
   if (server_.script_busy()) {
     if (served_by_loop_) return close_after_script();
-    release_memory();  // this object lives until the loop turns again
+    parser_.discard_input();  // this object lives until the loop turns again
   }
   closing_ = true;
   if (session_ != nullptr) {

@@ -34,8 +34,8 @@ class Connection {
   void handle_ready();
   // Executes input that was left over by an earlier turn, as that one had taken too long.
   void handle_deferred();
-  // See Host::serve_while_busy.
-  void serve_while_busy(bool readable);
+  // See Host::serve_while_busy. `events`: what poll() has reported for the socket.
+  void serve_while_busy(short events);
   void close();
 
   Session& session() { return *session_; }

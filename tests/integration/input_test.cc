@@ -151,8 +151,16 @@ TEST_F(InputTest, ClientsThatComeAndGoDuringAScriptLeaveRoomForScriptKill) {
   for (int i = 0; i < 60; ++i) {
     const std::unique_ptr<Client> passing = server_.connect();
     ASSERT_EQ(passing->ask({"PING"}).substr(0, 5), "-BUSY") << i;
-    if (i % 2 == 0) passing->ask({"QUIT"});
+    if (i % 3 == 0) passing->ask({"QUIT"});
+    if (i % 3 == 1) {  // it leaves while its command waits for the end of the script
+      passing->append({"WATCH", "k"});
+      passing->send();
+    }
   }
+  RawConnection half_closed(server_.port());
+  half_closed.send("WATCH k\r\n");
+  half_closed.end_sending();
+  EXPECT_THAT(half_closed.read_to_end().value_or("(not closed)"), StartsWith("-BUSY"));
   EXPECT_EQ(server_.ask({"SCRIPT", "KILL"}), "OK");
   EXPECT_TRUE(busy->read().value().is_error());
   EXPECT_EQ(server_.ask({"PING"}), "PONG");

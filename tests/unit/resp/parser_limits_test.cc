@@ -250,6 +250,10 @@ TEST(ParserLimits, AnIdleParserCanHoldNothing) {
   EXPECT_EQ(parser.held_bytes(), 0U);
   put(parser, "PING\r\n");
   EXPECT_EQ(parser.next(), Parser::Result::kCommand);
+  put(parser, "PING\r\n*2\r\n$3\r\nGE");
+  EXPECT_EQ(parser.next(), Parser::Result::kCommand);
+  parser.discard_input();
+  EXPECT_EQ(parser.held_bytes(), 0U);
 }
 
 }  // namespace
