@@ -63,13 +63,11 @@ void Eviction::options_changed() {
   fitted_at_ = {};
 }
 
-// With an eviction policy only the clients' live keys count. An evicted entry stays in memory until
-// its record is committed, and may leave a tombstone. If that counted, evicting would free nothing,
-// and with a slow disk all keys would be evicted. Request ids are left out too: they cannot be
-// evicted, and have a limit of their own.
+// A deleted entry stays in memory until its record is committed, or longer. If it counted, a write
+// right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. With an
+// eviction policy, tombstones and request ids do not count either: evicting cannot remove them.
 size_t Eviction::used_bytes() const {
-  if (order_ != Order::kNone) return node_.keyspace().live_bytes();
-  return node_.keyspace().memory_bytes() + node_.log().uncommitted_bytes();
+  return order_ == Order::kNone ? node_.keyspace().kept_bytes() : node_.keyspace().live_bytes();
 }
 
 bool Eviction::has_candidates() const {

@@ -422,10 +422,14 @@ size_t Keyspace::live_bytes() const {
   return bytes;
 }
 
+size_t Keyspace::kept_bytes() const {
+  return live_bytes() + databases_[kSystemDatabase]->memory_bytes() +
+         (tombstones_ == nullptr ? 0 : tombstones_->memory_bytes());
+}
+
 size_t Keyspace::memory_bytes() const {
-  size_t bytes = live_bytes() + databases_[kSystemDatabase]->memory_bytes();
+  size_t bytes = kept_bytes();
   for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
-  if (tombstones_ != nullptr) bytes += tombstones_->memory_bytes();
   return bytes;
 }
 

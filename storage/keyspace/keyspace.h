@@ -84,6 +84,8 @@ class Keyspace {
   int64_t average_ttl_ms(int database, int64_t now_ms) const;
   // Entries, tables, tombstones and what is waiting to be reclaimed.
   size_t memory_bytes() const;
+  // The same without what is waiting to be reclaimed.
+  size_t kept_bytes() const;
   // Only the tables of the clients' databases, with their entries.
   size_t live_bytes() const;
   Digest digest() const;

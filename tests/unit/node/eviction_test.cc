@@ -64,6 +64,19 @@ TEST_F(EvictionTest, NothingIsEvictedByDefault) {
       HasSubstr("total_eviction_exceeded_time:50\r\ncurrent_eviction_exceeded_time:50\r\n"));
 }
 
+TEST_F(EvictionTest, WithoutAPolicyDeletingMakesRoomAtOnce) {
+  for (const std::vector<std::string>& removal :
+       {std::vector<std::string>{"FLUSHALL"}, {"DEL", "k0", "k1", "k2"}}) {
+    begin_with("noeviction");
+    fill("k", 1000);
+    limit_to(node->used_bytes() - 1);
+    ASSERT_THAT(run({"SET", "a", "v"}), StartsWith("-OOM"));
+    ASSERT_EQ(execute(*client, removal), Execution::kDone);
+    EXPECT_THAT(run({"SET", "a", "v"}), testing::EndsWith("\r\n+OK\r\n")) << "in a pipeline";
+    EXPECT_EQ(run({"SET", "a", "w"}), kOk) << "before the memory is freed";
+  }
+}
+
 TEST_F(EvictionTest, RequestIdsCostNoKeys) {
   use_policy("allkeys-lru");
   fill("k", 10);
