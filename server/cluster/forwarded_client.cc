@@ -290,6 +290,7 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
                                    storage::Position reflects, bool counted) {
   const size_t new_bytes = bytes.size();
   session.see(reflects);
+  node_.cluster().read_index().reply_relayed(reflects);
   session.held_output_bytes -= reply_part_.size();
   std::string all = std::exchange(reply_part_, {});
   if (!all.empty()) {

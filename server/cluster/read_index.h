@@ -5,6 +5,7 @@
 // docs/replication.md, Lease and reads. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -41,6 +42,9 @@ class ReadIndex {
   bool behind() const;
   // It is behind until it has applied this record.
   void fell_behind(storage::Lsn lsn);
+  // The newest record that a reply reflects which this node has passed on from a leader.
+  storage::Position relayed() const { return relayed_; }
+  void reply_relayed(storage::Position reflects) { relayed_ = std::max(relayed_, reflects); }
   // Requests sent since the start.
   uint64_t requests() const { return requests_; }
 
@@ -95,6 +99,7 @@ class ReadIndex {
   bool refused_ = false;  // asked again with the next tick, or when somebody else leads
   uint64_t requests_ = 0;
   storage::Lsn behind_until_{0};
+  storage::Position relayed_;
   bool probe_due_ = false;  // a request is to be sent though no read waits
   // The oldest answer that current_us_ does not reflect yet.
   struct Answer {

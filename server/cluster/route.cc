@@ -213,14 +213,22 @@ Route route_of_refused(Node& node, Session& session, Route refusal, const Comman
   return unknown_sha && refusal == Route::kReadOnly ? Route::kNoScript : refusal;
 }
 
-// INFO should show what the client has just written, and a client that begins to listen should not
-// be told of that. But these commands have to work at a node that lags, so they do not wait long.
-bool waits_for_own_writes(Node& node, Session& session, const Command& command) {
+// INFO should show what this node's clients have just written, and a client that begins to listen
+// should not be told of that. But these commands have to work at a node that lags, so they do not
+// wait long.
+bool waits_for_answered_writes(Node& node, Session& session, const Command& command) {
   const bool shows = has_flag(session, command, kShowsOptions);
   if (shows && node.shared_options().behind()) return true;
+  if (!shows && !changes_subscriptions(command) && command.name != "client|tracking") return false;
   Cluster& cluster = node.cluster();
-  if (session.seen <= node.log().applied() || cluster.read_index().behind()) return false;
-  return (shows || changes_subscriptions(command) || command.name == "client|tracking") &&
+  const storage::Position applied = node.log().applied();
+  const storage::Position answered = std::max(session.seen, cluster.read_index().relayed());
+  if (answered <= applied || cluster.read_index().behind()) return false;
+  // Writes that are answered during the wait do not prolong it.
+  if (!session.read_wait.has_value()) {
+    session.read_wait = ReadWait{.since_us = node.clock().patience_us(), .lsn = answered.lsn};
+  }
+  return (session.seen > applied || session.read_wait->lsn > applied.lsn) &&
          read_waited_us(node, session) < int64_t{2000} * cluster.membership().heartbeat_ms;
 }
 
@@ -255,7 +263,7 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
     if (command.flags & kBlocking) return route_of_stream_read(node, session, command, arguments);
     return route_of_read(node, session, command, arguments);
   }
-  if (waits_for_own_writes(node, session, command)) return Route::kLater;
+  if (waits_for_answered_writes(node, session, command)) return Route::kLater;
   const bool writing = writes(session, command);
   // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
   if (writing && !changes_membership(command) && !of_scripts_or_options(session, command)) {

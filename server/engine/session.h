@@ -90,8 +90,8 @@ struct ReadWait {
 
   int64_t since_us = 0;  // TurnClock::patience_us()
   // For a linearizable read at a follower (read_index.h). `round`: the round of requests that it
-  // waits for. `inputs`: Session::inputs when it began to wait. `lsn`: once confirmed, the record
-  // that has to be applied first.
+  // waits for. `inputs`: Session::inputs when it began to wait. `lsn`: the record that has to
+  // be applied first; of an index, once that is confirmed.
   Index index = Index::kNotAsked;
   uint64_t round = 0, inputs = 0;
   storage::Lsn lsn{0};

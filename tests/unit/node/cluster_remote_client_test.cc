@@ -193,6 +193,23 @@ TEST_F(RemoteClientTest, InfoShowsWhatTheClientHasJustWritten) {
   EXPECT_THAT(all_replies(send(*asked, commands)), HasSubstr("db0:keys=1,"));
 }
 
+TEST_F(RemoteClientTest, ANewListenerIsNotToldOfAWriteThatAnotherClientWasAnsweredBefore) {
+  start_three();
+  // The follower relays the reply of `write` before its own disk lets it apply the record.
+  const auto replies_after = [&](const Words& write, const std::vector<Words>& pipeline) {
+    asked->disk_stuck = true;
+    EXPECT_EQ(say(*asked, write), "+OK\r\n");
+    EXPECT_LT(asked->node->log().applied(), leads->node->log().applied());
+    TestClient& other = send(*asked, pipeline);
+    asked->disk_stuck = false;
+    run_ms(200);
+    return all_replies(other);
+  };
+  EXPECT_THAT(replies_after({"SET", "k", "v"}, {{"INFO", "keyspace"}}), HasSubstr("db0:keys=1,"));
+  EXPECT_THAT(replies_after({"FLUSHALL"}, {{"HELLO", "3"}, {"CLIENT", "TRACKING", "on"}}),
+              testing::EndsWith("+OK\r\n"));
+}
+
 TEST_F(RemoteClientTest, KillingAllClientsLeavesTheLinksBetweenNodes) {
   start_three();
   connect(*asked);
