@@ -1,4 +1,4 @@
-// The messages between replicas. server/cluster/peer_message.h has their encoding. Plain
+// The messages between replicas. server/cluster/wire/peer_message.h has their encoding. Plain
 // values.
 #pragma once
 

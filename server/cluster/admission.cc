@@ -5,10 +5,10 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/birth.h"
-#include "server/cluster/birth_file.h"
-#include "server/engine/cluster_options.h"
+#include "server/cluster/members/birth.h"
+#include "server/cluster/members/birth_file.h"
 #include "server/engine/node.h"
+#include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "server/cluster/cluster.h"
-#include "server/cluster/peer_message.h"
-#include "server/engine/cluster_storage.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/persistence/cluster_storage.h"
 
 namespace kvorum::server {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string_view>
 
-#include "server/engine/command.h"
-#include "server/engine/session.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
 #include "storage/values/value_type.h"
 
 namespace kvorum::server {

@@ -9,8 +9,8 @@
 #include "base/long_work.h"
 #include "server/commands/scan_options.h"
 #include "server/engine/arguments.h"
-#include "server/engine/keyspace_events.h"
 #include "server/engine/node.h"
+#include "server/engine/options/keyspace_events.h"
 
 namespace kvorum::server {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/command.h"
-#include "server/engine/key_access.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/session/command.h"
 #include "storage/keyspace/entry.h"
 #include "storage/values/collection.h"
 

@@ -32,7 +32,7 @@
 
 #include "absl/status/statusor.h"
 #include "resp/reply_writer.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

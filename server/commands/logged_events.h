@@ -1,9 +1,9 @@
-// Whether records tell the other nodes every keyspace event (engine/effect_events.h). This does not
-// depend on notify-keyspace-events, which each node sets for itself. Belongs to the loop.
+// Whether records tell the other nodes every keyspace event (engine/replies/effect_events.h). This
+// does not depend on notify-keyspace-events, which each node sets for itself. Belongs to the loop.
 #pragma once
 
-#include "server/engine/command.h"
 #include "server/engine/node.h"
+#include "server/engine/session/command.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/values/collection_event.h"
 

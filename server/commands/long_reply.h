@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/long_work.h"
-#include "server/engine/command.h"
-#include "server/engine/session.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 

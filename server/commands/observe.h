@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "server/engine/command.h"
 #include "server/engine/node.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

@@ -8,7 +8,7 @@
 #include "server/commands/collections.h"
 #include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {

@@ -7,8 +7,8 @@
 
 #include "base/long_work.h"
 #include "server/commands/logged_events.h"
-#include "server/engine/key_access.h"
-#include "server/engine/session.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 

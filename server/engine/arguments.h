@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {

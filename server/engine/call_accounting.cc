@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/engine/call_report.h"
 #include "server/engine/node.h"
+#include "server/engine/stats/call_report.h"
 
 namespace kvorum::server {
 

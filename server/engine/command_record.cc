@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "server/engine/log/recorded_replies.h"
 #include "server/engine/node.h"
-#include "server/engine/recorded_replies.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 

@@ -9,10 +9,10 @@
 
 #include "replication/membership.h"
 #include "resp/parser.h"
-#include "server/engine/command.h"
-#include "server/engine/key_waiters.h"
-#include "server/engine/output_queue.h"
-#include "server/engine/session.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/key_waiters.h"
+#include "server/engine/session/output_queue.h"
+#include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

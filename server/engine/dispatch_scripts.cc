@@ -6,11 +6,11 @@
 #include "base/text.h"
 #include "server/engine/arguments.h"
 #include "server/engine/call_accounting.h"
-#include "server/engine/command_traits.h"
 #include "server/engine/dispatch.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
-#include "server/engine/script_interface.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/script_interface.h"
 #include "server/engine/shared_options.h"
 
 namespace kvorum::server {

@@ -4,16 +4,16 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/client_ids.h"
 #include "server/engine/client_memory.h"
-#include "server/engine/effect_events.h"
-#include "server/engine/eviction.h"
-#include "server/engine/keyspace_events.h"
-#include "server/engine/persistence.h"
-#include "server/engine/script_interface.h"
+#include "server/engine/keys/eviction.h"
+#include "server/engine/options/client_ids.h"
+#include "server/engine/options/keyspace_events.h"
+#include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/effect_events.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/script_interface.h"
 #include "server/engine/shared_options.h"
-#include "server/engine/shut_down.h"
-#include "server/engine/tracking.h"
 
 namespace kvorum::server {
 

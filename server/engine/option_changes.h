@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "resp/parser.h"
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 

@@ -4,9 +4,9 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
-#include "server/engine/command_traits.h"
 #include "server/engine/node.h"
-#include "server/engine/script_interface.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/script_interface.h"
 #include "storage/disk/byte_order.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"

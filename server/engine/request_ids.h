@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "server/engine/command.h"
-#include "server/engine/session.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {

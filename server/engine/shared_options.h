@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "resp/parser.h"
-#include "server/engine/command.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/session/command.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

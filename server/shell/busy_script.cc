@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "server/shell/connection.h"
 #include "server/shell/server.h"
 

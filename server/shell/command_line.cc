@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/engine/cluster_options.h"
-#include "server/engine/version.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/options/version.h"
 #include "server/shell/config_file.h"
 
 namespace kvorum::server {

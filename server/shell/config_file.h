@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/forwarding.h"
+#include "server/cluster/forwarding/forwarding.h"
 #include "server/shell/address.h"
 #include "server/shell/dead_peer.h"
 #include "server/shell/server.h"

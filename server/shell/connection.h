@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "resp/parser.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 #include "server/shell/held_input.h"
 
 namespace kvorum::server {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 

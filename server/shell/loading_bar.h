@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "server/engine/loading_progress.h"
+#include "server/engine/host/loading_progress.h"
 
 namespace kvorum::server {
 

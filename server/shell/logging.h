@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "server/engine/host.h"
-#include "server/engine/options.h"
+#include "server/engine/host/host.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/engine/cluster_options.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/shell/dead_peer.h"
 
 namespace kvorum::server {

@@ -1,7 +1,7 @@
 // What the system and the allocator say of this process, for INFO. Any thread.
 #pragma once
 
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
 
 namespace kvorum::server {
 

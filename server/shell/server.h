@@ -17,9 +17,9 @@
 
 #include "absl/status/status.h"
 #include "resp/limits.h"
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
 #include "server/engine/node.h"
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 #include "server/shell/connection.h"
 #include "server/shell/lane.h"
 #include "server/shell/listener.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/cluster/peer_fields.h"
+#include "server/cluster/wire/peer_fields.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/crc32c.h"
 #include "storage/log/frame.h"

@@ -10,8 +10,8 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/engine/cluster_options.h"
-#include "server/engine/options.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/options/options.h"
 #include "server/shell/command_line.h"
 #include "server/shell/config_file.h"
 

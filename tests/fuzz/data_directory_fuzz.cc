@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/birth_file.h"
+#include "server/cluster/members/birth_file.h"
 #include "storage/keyspace/orphan_record.h"
 #include "storage/log/identity.h"
 #include "storage/log/orphan_file.h"

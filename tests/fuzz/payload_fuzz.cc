@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "replication/membership.h"
-#include "server/engine/session_token.h"
+#include "server/engine/session/session_token.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/snapshot/snapshot_entry.h"

@@ -13,7 +13,7 @@
 
 #include "base/check.h"
 #include "resp/parser.h"
-#include "server/cluster/peer_message.h"
+#include "server/cluster/wire/peer_message.h"
 
 namespace kvorum::server::peer {
 namespace {

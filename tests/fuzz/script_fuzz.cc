@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/reply_span.h"
+#include "server/cluster/forwarding/reply_span.h"
 #include "server/commands/whole_node.h"
 #include "server/engine/node.h"
 #include "storage/rdb/dump_payload.h"

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 
 namespace kvorum::simulation {
 

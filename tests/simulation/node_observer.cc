@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
+#include "server/engine/log/record_log.h"
 #include "server/engine/node.h"
-#include "server/engine/record_log.h"
 #include "tests/simulation/earlier_readers.h"
 
 namespace kvorum::simulation {

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "tests/simulation/simulation.h"
 
 namespace kvorum::simulation {

@@ -21,7 +21,7 @@
 
 #include "resp/reply_reader.h"
 #include "resp/request.h"
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "tests/simulation/simulation.h"
 
 namespace kvorum::simulation {

@@ -11,7 +11,7 @@
 
 #include "resp/reply_reader.h"
 #include "resp/request.h"
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {

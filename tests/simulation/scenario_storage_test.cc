@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 #include "storage/log/frame.h"
 #include "tests/simulation/scenario_damage.h"
 #include "tests/simulation/scenario_support.h"

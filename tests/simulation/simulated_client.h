@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "resp/reply_reader.h"
-#include "server/engine/consistency.h"
+#include "server/engine/options/consistency.h"
 #include "tests/simulation/client_records.h"
 #include "tests/simulation/log_checker.h"
 #include "tests/simulation/other_databases.h"

@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/cluster.h"
-#include "server/cluster/forwarding.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/node.h"
 #include "tests/simulation/simulated_node.h"
 

@@ -8,7 +8,7 @@
 
 #include "resp/parser.h"
 #include "resp/reply_reader.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 #include "tests/simulation/simulated_network.h"
 #include "tests/simulation/world.h"
 

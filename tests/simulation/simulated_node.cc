@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "server/commands/whole_node.h"
-#include "server/engine/shut_down.h"
+#include "server/engine/persistence/shut_down.h"
 
 namespace kvorum::simulation {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "server/engine/node.h"
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 #include "tests/simulation/simulated_connection.h"
 #include "tests/simulation/simulated_host.h"
 #include "tests/simulation/virtual_clock.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/log/orphan_file.h"
 

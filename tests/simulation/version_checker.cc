@@ -1,6 +1,6 @@
 #include "tests/simulation/version_checker.h"
 
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "server/engine/node.h"
 #include "storage/log/identity.h"
 

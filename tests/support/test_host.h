@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
 #include "tests/support/simulated_disk.h"
 
 namespace kvorum::server {

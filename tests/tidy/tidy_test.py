@@ -95,7 +95,7 @@ class Tidy(unittest.TestCase):
         planted = {
             "server/cluster/a.h": "#pragma once\n",
             "server/engine/gates.cc": '#include "server/cluster/a.h"\n',
-            "server/cluster/route.cc": '#include "server/cluster/a.h"\n',
+            "server/cluster/forwarding/route.cc": '#include "server/cluster/a.h"\n',
         }
         self.expect_found(planted, "server/engine/gates.cc", 1, "layering")
 

@@ -2,12 +2,12 @@
 #include <optional>
 
 #include "base/text.h"
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 namespace {

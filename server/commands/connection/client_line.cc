@@ -5,8 +5,8 @@
 #include "base/text.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
-#include "server/engine/tracking.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 namespace {

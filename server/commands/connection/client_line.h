@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

@@ -6,7 +6,7 @@
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 

@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/command_help.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 namespace {

@@ -1,4 +1,4 @@
-// The commands of client-side caching (server/engine/tracking.h).
+// The commands of client-side caching (server/engine/replies/tracking.h).
 #include <iterator>
 #include <string>
 #include <utility>
@@ -6,11 +6,11 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/tracking.h"
+#include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
 namespace {

@@ -7,11 +7,11 @@
 #include "server/commands/connection/client_line.h"
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
-#include "server/engine/cluster_interface.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
-#include "server/engine/tracking.h"
-#include "server/engine/version.h"
+#include "server/engine/options/version.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 namespace {

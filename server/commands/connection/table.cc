@@ -1,8 +1,8 @@
 // The rows of the connection commands; command.h says what each column is.
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/command_help.h"
 #include "server/commands/connection/handlers.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 namespace {

@@ -8,8 +8,8 @@
 #include "server/commands/scan_options.h"
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
-#include "server/engine/glob.h"
 #include "server/engine/node.h"
+#include "server/engine/options/glob.h"
 
 namespace kvorum::server {
 

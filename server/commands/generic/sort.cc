@@ -14,7 +14,7 @@
 #include "server/commands/long_reply.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 

@@ -1,6 +1,6 @@
 // The rows of the hash commands; command.h says what each column is.
 #include "server/commands/hash/handlers.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 namespace {

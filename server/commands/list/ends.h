@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "server/commands/list/range.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

@@ -6,7 +6,7 @@
 #include "base/long_work.h"
 #include "server/commands/pubsub/handlers.h"
 #include "server/engine/node.h"
-#include "server/engine/session.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 namespace {

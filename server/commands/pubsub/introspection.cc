@@ -7,8 +7,8 @@
 #include "server/commands/command_help.h"
 #include "server/commands/pubsub/handlers.h"
 #include "server/engine/arguments.h"
-#include "server/engine/glob.h"
 #include "server/engine/node.h"
+#include "server/engine/options/glob.h"
 
 namespace kvorum::server {
 namespace {

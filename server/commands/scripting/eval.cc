@@ -8,8 +8,8 @@
 #include "server/commands/scripting/sha1.h"
 #include "server/commands/scripting/stored_scripts.h"
 #include "server/engine/arguments.h"
+#include "server/engine/keys/rollback.h"
 #include "server/engine/node.h"
-#include "server/engine/rollback.h"
 
 namespace kvorum::server {
 

@@ -5,14 +5,14 @@
 #include <vector>
 
 #include "base/long_work.h"
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/scripting/handlers.h"
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/scripts.h"
 #include "server/engine/arguments.h"
 #include "server/engine/flush_mode.h"
-#include "server/engine/glob.h"
-#include "server/engine/key_access.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/options/glob.h"
 #include "storage/rdb/dump_payload.h"
 
 namespace kvorum::server {

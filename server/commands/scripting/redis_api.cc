@@ -13,7 +13,7 @@
 #include "server/commands/scripting/script_machine.h"
 #include "server/commands/scripting/sha1.h"
 #include "server/engine/node.h"
-#include "server/engine/version.h"
+#include "server/engine/options/version.h"
 
 namespace kvorum::server {
 

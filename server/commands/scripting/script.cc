@@ -1,6 +1,6 @@
 // The subcommands of SCRIPT, and FUNCTION KILL.
 #include "base/long_work.h"
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/scripting/handlers.h"
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/scripts.h"

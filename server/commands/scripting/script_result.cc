@@ -6,7 +6,7 @@
 
 #include "server/commands/long_reply.h"
 #include "server/commands/scripting/lua_values.h"
-#include "server/engine/key_access.h"
+#include "server/engine/keys/key_access.h"
 
 namespace kvorum::server {
 

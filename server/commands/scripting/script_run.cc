@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/handlers.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/scripting/scripts.h"
 #include "server/engine/call_accounting.h"
-#include "server/engine/command_traits.h"
-#include "server/engine/eviction.h"
+#include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
-#include "server/engine/tracking.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 

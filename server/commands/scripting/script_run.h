@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "server/commands/scripting/shebang.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

@@ -2,8 +2,8 @@
 
 #include "server/commands/scripting/handlers.h"
 #include "server/commands/scripting/stored_scripts.h"
-#include "server/engine/info_lines.h"
 #include "server/engine/node.h"
+#include "server/engine/stats/info_lines.h"
 
 namespace kvorum::server {
 

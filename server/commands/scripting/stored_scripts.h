@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "server/engine/key_access.h"
+#include "server/engine/keys/key_access.h"
 #include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {

@@ -3,7 +3,7 @@
 #include "server/commands/command_docs.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
-#include "server/engine/glob.h"
+#include "server/engine/options/glob.h"
 
 namespace kvorum::server {
 namespace {

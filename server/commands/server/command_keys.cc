@@ -5,8 +5,8 @@
 #include "server/commands/command_docs.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
-#include "server/engine/command_traits.h"
 #include "server/engine/request_ids.h"
+#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 namespace {

@@ -5,9 +5,9 @@
 #include "absl/status/status.h"
 #include "base/text.h"
 #include "server/commands/server/handlers.h"
-#include "server/engine/glob.h"
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/options/glob.h"
 #include "server/engine/shared_options.h"
 
 namespace kvorum::server {

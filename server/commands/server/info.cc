@@ -1,6 +1,6 @@
 #include "server/commands/server/info.h"
 
-#include "server/cluster/info_replication.h"
+#include "server/cluster/commands/info_replication.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/node.h"
 

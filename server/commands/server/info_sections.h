@@ -1,7 +1,7 @@
 // Sections of INFO: those about this node. Belongs to the loop.
 #pragma once
 
-#include "server/engine/info_lines.h"
+#include "server/engine/stats/info_lines.h"
 
 namespace kvorum::server {
 

@@ -4,12 +4,12 @@
 #include "server/commands/scripting/handlers.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/client_memory.h"
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
 #include "server/engine/node.h"
-#include "server/engine/persistence.h"
-#include "server/engine/session.h"
-#include "server/engine/tracking.h"
-#include "server/engine/version.h"
+#include "server/engine/options/version.h"
+#include "server/engine/persistence/persistence.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 namespace {

@@ -6,12 +6,12 @@
 #include "absl/strings/str_format.h"
 #include "base/text.h"
 #include "server/commands/server/info_sections.h"
-#include "server/engine/command.h"
-#include "server/engine/eviction.h"
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
+#include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
-#include "server/engine/tracking.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
-#include "server/engine/host.h"
+#include "server/engine/host/host.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {

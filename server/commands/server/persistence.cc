@@ -1,5 +1,5 @@
 // Snapshots and backups on request, and SHUTDOWN.
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 
 #include <memory>
 #include <optional>
@@ -9,7 +9,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/shut_down.h"
+#include "server/engine/persistence/shut_down.h"
 
 namespace kvorum::server {
 namespace {

@@ -3,7 +3,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/version.h"
+#include "server/engine/options/version.h"
 
 namespace kvorum::server {
 

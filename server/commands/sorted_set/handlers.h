@@ -2,7 +2,7 @@
 // definition.
 #pragma once
 
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 #include "storage/values/elements.h"
 
 namespace kvorum::server {

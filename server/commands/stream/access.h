@@ -9,7 +9,7 @@
 
 #include "server/commands/stream/ids.h"
 #include "server/engine/arguments.h"
-#include "server/engine/key_access.h"
+#include "server/engine/keys/key_access.h"
 #include "storage/values/stream.h"
 #include "storage/values/stream_change.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 #include "storage/values/stream_rows.h"
 
 namespace kvorum::server {

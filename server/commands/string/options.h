@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "server/engine/arguments.h"
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

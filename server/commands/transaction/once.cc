@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/long_work.h"
-#include "server/engine/key_access.h"
+#include "server/engine/keys/key_access.h"
 
 namespace kvorum::server {
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <span>
 
-#include "server/engine/command.h"
 #include "server/engine/request_ids.h"
-#include "server/engine/session.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 

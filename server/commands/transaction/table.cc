@@ -8,12 +8,12 @@
 #include "base/text.h"
 #include "server/commands/long_reply.h"
 #include "server/commands/transaction/once.h"
-#include "server/engine/cluster_interface.h"
-#include "server/engine/command.h"
-#include "server/engine/command_traits.h"
+#include "server/engine/keys/rollback.h"
 #include "server/engine/node.h"
-#include "server/engine/rollback.h"
-#include "server/engine/session.h"
+#include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 

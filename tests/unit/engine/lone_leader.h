@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "server/engine/cluster_interface.h"
-#include "server/engine/cluster_storage.h"
 #include "server/engine/node.h"
+#include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "server/engine/persistence.h"
-#include "server/engine/spare_time.h"
+#include "server/engine/host/spare_time.h"
+#include "server/engine/persistence/persistence.h"
 #include "storage/log/identity.h"
 #include "storage/snapshot/snapshot_reader.h"
 #include "tests/unit/node/node_fixture.h"

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/engine/client_pause.h"
+#include "server/engine/session/client_pause.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -3,7 +3,7 @@
 #include <random>
 #include <string>
 
-#include "server/cluster/birth_file.h"
+#include "server/cluster/members/birth_file.h"
 #include "tests/support/simulated_disk.h"
 
 namespace kvorum::server {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/cluster/birth.h"
+#include "server/cluster/members/birth.h"
 #include "tests/unit/node/cluster_birth_world.h"
 
 namespace kvorum::server {

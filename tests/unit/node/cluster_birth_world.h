@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/cluster/birth.h"
+#include "server/cluster/members/birth.h"
 #include "tests/support/test_host.h"
 
 namespace kvorum::server {

@@ -1,5 +1,5 @@
 // What was taken for a client reaches it, or was never taken, when its node stops or is removed.
-#include "server/engine/shut_down.h"
+#include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

@@ -1,5 +1,5 @@
 // What reads promise on each level, at leaders and followers: CLIENT CONSISTENCY, CLIENT TOKEN.
-#include "server/engine/session_token.h"
+#include "server/engine/session/session_token.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

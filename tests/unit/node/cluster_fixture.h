@@ -16,7 +16,7 @@
 
 #include "base/text.h"
 #include "resp/parser.h"
-#include "server/cluster/cluster.h"
+#include "server/cluster/core/cluster.h"
 #include "server/commands/whole_node.h"
 #include "tests/unit/node/node_fixture.h"
 

@@ -1,5 +1,5 @@
 // Any node can be asked: commands through a node that does not lead.
-#include "server/cluster/forwarding.h"
+#include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

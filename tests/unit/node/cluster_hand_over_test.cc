@@ -1,6 +1,6 @@
 // FAILOVER and its effect on clients, above all when the next leader has to catch up first.
 #include "absl/strings/str_split.h"
-#include "server/engine/shut_down.h"
+#include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

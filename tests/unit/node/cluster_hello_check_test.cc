@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/cluster/hello_check.h"
+#include "server/cluster/links/hello_check.h"
 #include "storage/disk/cluster_version.h"
 #include "tests/unit/node/test_hello.h"
 

@@ -1,5 +1,5 @@
 // A follower whose keyspace differs gets a new one while writes go on.
-#include "server/cluster/snapshot_transfer.h"
+#include "server/cluster/shipping/snapshot_transfer.h"
 #include "storage/keyspace/inverse.h"
 #include "tests/unit/node/cluster_fixture.h"
 

@@ -1,6 +1,6 @@
 // MEMBER: nodes join, are promoted, and leave, while the rest goes on.
-#include "server/cluster/membership_change.h"
-#include "server/engine/shut_down.h"
+#include "server/cluster/members/membership_change.h"
+#include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

@@ -2,7 +2,7 @@
 // at the others.
 #include <set>
 
-#include "server/engine/script_interface.h"
+#include "server/engine/session/script_interface.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

@@ -1,4 +1,4 @@
-#include "server/engine/cluster_options.h"
+#include "server/engine/options/cluster_options.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,8 +10,8 @@
 
 #include "base/text.h"
 #include "resp/parser.h"
-#include "server/cluster/hello_check.h"
-#include "server/cluster/peer_link.h"
+#include "server/cluster/links/hello_check.h"
+#include "server/cluster/links/peer_link.h"
 #include "storage/disk/cluster_version.h"
 #include "tests/support/test_host.h"
 #include "tests/unit/node/test_hello.h"

@@ -9,10 +9,10 @@
 #include "base/text.h"
 #include "resp/parser.h"
 #include "resp/reply_reader.h"
-#include "server/cluster/packed_commands.h"
-#include "server/cluster/packed_messages.h"
-#include "server/cluster/peer_fields.h"
-#include "server/cluster/peer_message.h"
+#include "server/cluster/wire/packed_commands.h"
+#include "server/cluster/wire/packed_messages.h"
+#include "server/cluster/wire/peer_fields.h"
+#include "server/cluster/wire/peer_message.h"
 
 namespace kvorum::server::peer {
 namespace {

@@ -1,5 +1,5 @@
 // A pipeline through a follower stays a pipeline, and answers as it would at the leader.
-#include "server/cluster/forwarding.h"
+#include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

@@ -1,6 +1,6 @@
 // Forwarding when one connection of the two fails, and transactions that change their session.
-#include "server/cluster/forwarding.h"
-#include "server/cluster/reply_span.h"
+#include "server/cluster/forwarding/forwarding.h"
+#include "server/cluster/forwarding/reply_span.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

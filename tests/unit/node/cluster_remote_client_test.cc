@@ -1,5 +1,5 @@
 // A forwarded client is the same client at both nodes: for their limits, and for their operators.
-#include "server/cluster/forwarding.h"
+#include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

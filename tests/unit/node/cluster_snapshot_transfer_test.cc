@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/cluster/snapshot_receiver.h"
-#include "server/cluster/snapshot_sender.h"
+#include "server/cluster/shipping/snapshot_receiver.h"
+#include "server/cluster/shipping/snapshot_sender.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/snapshot/snapshot_file.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/cluster/peer_fields.h"
+#include "server/cluster/wire/peer_fields.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

@@ -1,7 +1,7 @@
 // The cluster's version: builds are replaced node by node, and an operator raises it.
 #include "storage/disk/cluster_version.h"
 
-#include "server/cluster/version_keeper.h"
+#include "server/cluster/members/version_keeper.h"
 #include "storage/log/identity.h"
 #include "storage/rdb/dump_payload.h"
 #include "tests/unit/node/cluster_fixture.h"

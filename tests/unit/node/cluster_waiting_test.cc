@@ -1,5 +1,5 @@
 // Commands that wait, or are under way, while leaders and connections come and go.
-#include "server/cluster/forwarding.h"
+#include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

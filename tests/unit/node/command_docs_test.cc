@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "server/engine/command.h"
+#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "base/text.h"
 #include "server/engine/option_changes.h"
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 namespace {

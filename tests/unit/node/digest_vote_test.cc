@@ -1,4 +1,4 @@
-#include "server/cluster/digest_vote.h"
+#include "server/cluster/leadership/digest_vote.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "server/engine/disk_room.h"
+#include "server/engine/persistence/disk_room.h"
 
 #include <gtest/gtest.h>
 

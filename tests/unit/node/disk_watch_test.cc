@@ -1,4 +1,4 @@
-#include "server/cluster/disk_watch.h"
+#include "server/cluster/leadership/disk_watch.h"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "server/engine/persistence.h"
-#include "server/engine/shut_down.h"
+#include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

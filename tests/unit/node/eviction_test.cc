@@ -1,10 +1,10 @@
 // Eviction on a node alone.
-#include "server/engine/eviction.h"
+#include "server/engine/keys/eviction.h"
 
 #include <map>
 
 #include "base/text.h"
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -1,4 +1,4 @@
-#include "server/engine/glob.h"
+#include "server/engine/options/glob.h"
 
 #include <gtest/gtest.h>
 

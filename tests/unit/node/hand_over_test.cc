@@ -1,5 +1,5 @@
 // The state of a FAILOVER, with a replica that leads three voters.
-#include "server/cluster/hand_over.h"
+#include "server/cluster/leadership/hand_over.h"
 
 #include <gtest/gtest.h>
 

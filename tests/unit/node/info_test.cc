@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/engine/info_lines.h"
+#include "server/engine/stats/info_lines.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -1,5 +1,5 @@
 // What keep-for keeps, whatever the clocks show.
-#include "server/engine/log_ages.h"
+#include "server/engine/persistence/log_ages.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -11,8 +11,8 @@
 
 #include "server/commands/whole_node.h"
 #include "server/engine/node.h"
-#include "server/engine/options.h"
-#include "server/engine/session.h"
+#include "server/engine/options/options.h"
+#include "server/engine/session/session.h"
 #include "tests/support/test_host.h"
 
 namespace kvorum::server {

@@ -1,4 +1,4 @@
-#include "server/engine/options.h"
+#include "server/engine/options/options.h"
 
 #include <gtest/gtest.h>
 

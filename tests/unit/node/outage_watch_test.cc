@@ -1,4 +1,4 @@
-#include "server/cluster/outage_watch.h"
+#include "server/cluster/leadership/outage_watch.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/engine/output_queue.h"
+#include "server/engine/session/output_queue.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/engine/recent_records.h"
+#include "server/engine/log/recent_records.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "server/cluster/reply_span.h"
+#include "server/cluster/forwarding/reply_span.h"
 
 #include <gtest/gtest.h>
 

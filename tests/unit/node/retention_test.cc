@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -2,10 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_format.h"
-#include "server/engine/latency.h"
-#include "server/engine/redaction.h"
-#include "server/engine/shut_down.h"
-#include "server/engine/slow_log.h"
+#include "server/engine/options/redaction.h"
+#include "server/engine/persistence/shut_down.h"
+#include "server/engine/stats/latency.h"
+#include "server/engine/stats/slow_log.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -1,4 +1,4 @@
-#include "server/engine/session_token.h"
+#include "server/engine/session/session_token.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

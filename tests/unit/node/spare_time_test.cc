@@ -1,9 +1,9 @@
 // How work that can wait, such as a snapshot's slices, shares the loop with commands.
-#include "server/engine/spare_time.h"
+#include "server/engine/host/spare_time.h"
 
 #include <gtest/gtest.h>
 
-#include "server/engine/persistence.h"
+#include "server/engine/persistence/persistence.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

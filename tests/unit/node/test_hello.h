@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "server/cluster/peer_message.h"
+#include "server/cluster/wire/peer_message.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

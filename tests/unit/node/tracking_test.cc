@@ -1,6 +1,6 @@
 // Client-side caching at a node alone. What is as in Redis is compared with it in
 // redis-tests/differential/scripts/tracking.txt.
-#include "server/engine/tracking.h"
+#include "server/engine/replies/tracking.h"
 
 #include "tests/unit/node/invalidations.h"
 #include "tests/unit/node/node_fixture.h"

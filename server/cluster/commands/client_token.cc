@@ -1,0 +1,88 @@
+// CLIENT TOKEN: names what a connection has seen, so that the client can go on at another node
+// without reading older data.
+#include <memory>
+#include <string>
+
+#include "base/text.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster.h"
+#include "server/engine/arguments.h"
+#include "server/engine/node.h"
+#include "server/engine/session/session.h"
+#include "server/engine/session/session_token.h"
+
+namespace kvorum::server {
+namespace {
+
+using storage::Position;
+
+// False: what the session has seen is not known to be committed yet. It may still be lost with this
+// leader, and then no other node could show it.
+bool reply_token(Node& node, Session& session) {
+  const Position commit = node.log().commit();
+  if (session.seen > commit) return false;
+  // If the position is not in the log, it was lost with its leader, or the log begins later. Then
+  // the token names the commit position.
+  const bool there =
+      session.seen == Position() || node.cluster().replica().log().contains(session.seen);
+  session.writer().bulk(
+      encode_token(node.cluster().identity().incarnation, there ? session.seen : commit));
+  return true;
+}
+
+void give_token(CommandContext& context) {
+  Node& node = context.node;
+  if (reply_token(node, context.session)) return;
+  auto blocked = std::make_unique<Blocked>();
+  blocked->deadline_us =
+      node.clock().monotonic_us() + node.options().values().write_timeout_ms * int64_t{1000};
+  const auto give_up = [](Session& session) {
+    session.writer().error(
+        "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.");
+  };
+  blocked->try_finish = [&node, give_up](Session& session) {
+    if (reply_token(node, session)) return true;
+    if (node.cluster().outage()) give_up(session);
+    return node.cluster().outage();
+  };
+  blocked->on_timeout = give_up;
+  node.waits().block(context.session, std::move(blocked));
+}
+
+// The log shows that the position is from another history.
+bool contradicts(Node& node, Position position) {
+  const Cluster& cluster = node.cluster();
+  const auto term = cluster.replica().log().term_at(position.lsn);
+  if (position.lsn <= node.log().commit().lsn) return term.value_or(position.term) != position.term;
+  // The position is after the end of the log. Other nodes may have a longer one, unless this is the
+  // only voter.
+  return cluster.leads() && cluster.voters() == 1 && position.lsn > node.log().last().lsn;
+}
+
+void take_token(CommandContext& context) {
+  const auto position =
+      decode_token(context.node.cluster().identity().incarnation, context.arguments[2]);
+  if (!position.ok()) {
+    context.reply.error(base::concat("ERR ", position.status().message()));
+  } else if (contradicts(context.node, *position)) {
+    context.reply.error("ERR the token is of another history of this cluster");
+  } else {
+    context.session.see(*position);
+    context.reply.ok();
+  }
+}
+
+}  // namespace
+
+// CLIENT TOKEN [token]
+void client_token_command(CommandContext& context) {
+  if (context.arguments.size() > 3) {
+    reply_subcommand_syntax(context);
+  } else if (context.arguments.size() == 2) {
+    give_token(context);
+  } else {
+    take_token(context);
+  }
+}
+
+}  // namespace kvorum::server

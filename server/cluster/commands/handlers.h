@@ -1,0 +1,61 @@
+// The commands that need the cluster; their rows are in server/commands/. The syntax of each stands
+// where it is defined.
+#pragma once
+
+#include <cstdint>
+
+#include "server/engine/session/client_pause.h"
+#include "server/engine/session/command.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+// client_token.cc
+void client_token_command(CommandContext& context);
+
+// member_commands.cc
+void member_add_command(CommandContext& context);
+void member_list_command(CommandContext& context);
+void member_move_command(CommandContext& context);
+void member_promote_command(CommandContext& context);
+void member_remove_command(CommandContext& context);
+void member_upgrade_command(CommandContext& context);
+
+// operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
+// returns false if this node has to answer; else it sees to the reply.
+// See ClusterPause.
+void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us);
+void unpause_all_nodes(CommandContext& context);
+// The other member that has given this client id (server/engine/options/client_ids.h); 0: none.
+[[nodiscard]] storage::NodeId member_with_client(Node& node, uint64_t id);
+// For CLIENT KILL and UNBLOCK. In a transaction, which cannot wait, the reply is 1.
+[[nodiscard]] bool pass_on_to_clients_node(CommandContext& context, uint64_t id);
+// For SCRIPT KILL, FUNCTION KILL and FUNCTION STATS, if no script runs here.
+[[nodiscard]] bool pass_on_script_kill(CommandContext& context, bool function);
+[[nodiscard]] bool pass_on_to_busy_leader(CommandContext& context);
+// See BusyNodes.
+void tell_script_busy(CommandContext& context, bool function);
+void tell_script_ended(Node& node);
+
+// redis_cluster_commands.cc
+void cluster_hint_command(CommandContext& context);
+void cluster_info_command(CommandContext& context);
+void cluster_keyslot_command(CommandContext& context);
+void cluster_myid_command(CommandContext& context);
+void cluster_nodes_command(CommandContext& context);
+void cluster_reset_command(CommandContext& context);
+void cluster_shards_command(CommandContext& context);
+void cluster_slots_command(CommandContext& context);
+
+// replication_commands.cc
+void failover_command(CommandContext& context);
+void replconf_command(CommandContext& context);
+void replicaof_command(CommandContext& context);
+void role_command(CommandContext& context);
+void slaveof_command(CommandContext& context);
+
+// wait_commands.cc
+void wait_command(CommandContext& context);
+void waitaof_command(CommandContext& context);
+
+}  // namespace kvorum::server

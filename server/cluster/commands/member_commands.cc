@@ -1,0 +1,197 @@
+// MEMBER: who belongs to the cluster. Executed by the leader.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/text.h"
+#include "server/cluster/commands/follower_view.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/members/membership_change.h"
+#include "server/engine/arguments.h"
+#include "server/engine/node.h"
+#include "server/engine/options/cluster_options.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using replication::Member;
+using replication::Membership;
+using storage::NodeId;
+
+bool read_id(CommandContext& context, NodeId& id) {
+  int64_t number = 0;
+  if (!read_integer_between(context, context.arguments[2], 1, UINT16_MAX, number,
+                            "ERR a node's id is a number from 1 to 65535")) {
+    return false;
+  }
+  id = NodeId{static_cast<uint16_t>(number)};
+  return true;
+}
+
+// The argument after the id.
+bool check_address(CommandContext& context) {
+  if (split_address(context.arguments[3])) return true;
+  context.reply.error("ERR the address of a node is written host:port");
+  return false;
+}
+
+// Appends the change to the log. The reply waits until it is committed.
+void propose(CommandContext& context, const absl::StatusOr<Membership>& changed) {
+  Cluster& cluster = context.node.cluster();
+  if (!changed.ok()) {
+    const bool later = absl::IsUnavailable(changed.status());
+    context.reply.error(base::concat(later ? "TRYAGAIN " : "ERR ", changed.status().message()));
+    return;
+  }
+  if (*changed != cluster.membership()) {
+    context.keys.made_record(cluster.change_membership(*changed));
+  }
+  context.reply.ok();
+}
+
+// What the leader knows of a member's progress.
+struct MemberView {
+  std::string_view role, state;
+  int64_t lag_records = -1;  // not known
+};
+
+MemberView view_of(Node& node, const Member& member, const FollowerView* follower) {
+  const Cluster& cluster = node.cluster();
+  MemberView view;
+  const bool leads = member.id == cluster.leader();
+  view.role = leads ? "leader" : member.voter ? "voter" : "learner";
+  if (leads) {
+    view.state = "online";
+    if (cluster.leads()) view.lag_records = 0;
+  } else if (follower == nullptr) {
+    view.state = "unknown";
+  } else if (member.instance == storage::InstanceId{}) {
+    view.state = "never-seen";
+  } else {
+    view.state = follower->connected ? follower->state : "lost";
+    view.lag_records = static_cast<int64_t>(follower->lag_records);
+  }
+  return view;
+}
+
+// True: the command is answered. An upgrade that has begun goes on, even under another leader.
+bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, bool& begun) {
+  Cluster& cluster = node.cluster();
+  const uint32_t newest = node.host().newest_version();
+  if (cluster.version() >= newest) {
+    reply.ok();
+    return true;
+  }
+  // A new leader may not know yet that the version was raised.
+  if (cluster.leads() && (begun || !cluster.replica().settled())) return false;
+  const std::string held_back_by =
+      begun ? std::string() : cluster.versions().held_back_by(cluster.membership());
+  if (!held_back_by.empty()) {
+    reply.error(base::concat("ERR version ", newest, " is held back by ", held_back_by));
+    return true;
+  }
+  if (!cluster.leads()) {
+    reply.error("TRYAGAIN This node is no longer the leader. Ask again.");
+    return true;
+  }
+  begun = true;
+  cluster.versions().raise();
+  return false;
+}
+
+}  // namespace
+
+// MEMBER ADD id host:port [LEARNER]
+void member_add_command(CommandContext& context) {
+  const resp::Arguments& arguments = context.arguments;
+  NodeId id{0};
+  if (!read_id(context, id)) return;
+  const bool stays_learner = arguments.size() == 5 && is_word(arguments[4], "learner");
+  if (arguments.size() > 5 || (arguments.size() == 5 && !stays_learner)) {
+    context.reply.error(kSyntaxError);
+    return;
+  }
+  if (!check_address(context)) return;
+  propose(context, add_member(context.node.cluster().replica(), id, std::string(arguments[3]),
+                              stays_learner));
+}
+
+// MEMBER LIST
+void member_list_command(CommandContext& context) {
+  const Cluster& cluster = context.node.cluster();
+  const std::vector<FollowerView> followers = followers_of(context.node);
+  const Membership& membership = cluster.membership();
+  if (cluster.leads()) context.keys.depend_on(cluster.replica().membership_lsn());
+  context.reply.array(membership.members.size());
+  for (const Member& member : membership.members) {
+    const auto follower =
+        std::find_if(followers.begin(), followers.end(),
+                     [&](const FollowerView& each) { return each.id == member.id; });
+    const MemberView view =
+        view_of(context.node, member, follower == followers.end() ? nullptr : &*follower);
+    context.reply.map(6);
+    context.reply.bulk("id");
+    context.reply.integer(member.id.value());
+    context.reply.bulk("address");
+    context.reply.bulk(member.address);
+    context.reply.bulk("role");
+    context.reply.bulk(view.role);
+    context.reply.bulk("state");
+    context.reply.bulk(view.state);
+    context.reply.bulk("lag-records");
+    context.reply.integer(view.lag_records);
+    context.reply.bulk("promotion");
+    context.reply.bulk(member.voter || member.stays_learner ? "none" : "under-way");
+  }
+}
+
+// MEMBER MOVE id host:port
+void member_move_command(CommandContext& context) {
+  NodeId id{0};
+  if (!read_id(context, id) || !check_address(context)) return;
+  propose(context,
+          move_member(context.node.cluster().replica(), id, std::string(context.arguments[3])));
+}
+
+// MEMBER PROMOTE id
+void member_promote_command(CommandContext& context) {
+  NodeId id{0};
+  if (!read_id(context, id)) return;
+  propose(context, promote_member(context.node.cluster().replica(), id));
+}
+
+// MEMBER REMOVE id
+void member_remove_command(CommandContext& context) {
+  NodeId id{0};
+  if (!read_id(context, id)) return;
+  propose(context, remove_member(context.node.cluster().replica(), id));
+}
+
+// MEMBER UPGRADE. If the leader's build is too old to know the new version, a follower with a newer
+// build answers.
+void member_upgrade_command(CommandContext& context) {
+  Node& node = context.node;
+  bool begun = false;
+  if (go_on_with_upgrade(node, context.reply, begun)) return;
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->deadline_us =
+      node.clock().monotonic_us() + int64_t{1000} * node.options().values().write_timeout_ms;
+  blocked->try_finish = [&node, begun](Session& session) mutable {
+    resp::ReplyWriter reply = session.writer();
+    return go_on_with_upgrade(node, reply, begun);
+  };
+  blocked->on_timeout = [&node](Session& session) {
+    session.writer().error(base::concat("TIMEOUT version ", node.host().newest_version(),
+                                        " is not in force yet. Ask again: it is as soon as every "
+                                        "member has noted it (INFO quorum)"));
+  };
+  node.waits().block(context.session, std::move(blocked));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,76 @@
+// The parts of CLIENT, SCRIPT and FUNCTION that concern other nodes.
+#include "base/text.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster.h"
+#include "server/engine/node.h"
+#include "server/engine/options/client_ids.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+namespace {
+
+// A transaction cannot wait for the answer, and another node's request goes no further.
+bool may_wait_for_node(CommandContext& context, NodeId node) {
+  const NodeRequests& requests = context.node.cluster().requests();
+  return requests.link_to(node) != nullptr && !requests.serves(context.session) &&
+         !context.session.executes_transaction;
+}
+
+}  // namespace
+
+void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
+  context.node.cluster().pause().pause(context, mode, for_us);
+}
+
+void unpause_all_nodes(CommandContext& context) { context.node.cluster().pause().unpause(context); }
+
+NodeId member_with_client(Node& node, uint64_t id) {
+  const NodeId other = other_node_of_client(node.options().values(), id);
+  Cluster& cluster = node.cluster();
+  // An older build counts 1, 2, 3: in its ids the last digits mean nothing.
+  const bool older =
+      cluster.ready_link(other) != nullptr && cluster.requests().link_to(other) == nullptr;
+  return cluster.links().contains(other) && !older ? other : NodeId{0};
+}
+
+bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
+  NodeRequests& requests = context.node.cluster().requests();
+  const NodeId member = member_with_client(context.node, id);
+  if (member == NodeId{0} || requests.serves(context.session)) return false;
+  if (requests.link_to(member) == nullptr) {
+    context.reply.error(base::concat("TRYAGAIN The client belongs to node ", member.value(),
+                                     ", which cannot be reached"));
+  } else if (requests.pass_on(context, member) && context.session.executes_transaction) {
+    context.reply.integer(1);
+  }
+  return true;
+}
+
+bool pass_on_script_kill(CommandContext& context, bool function) {
+  Cluster& cluster = context.node.cluster();
+  const NodeId target = cluster.busy_nodes().target_of_kill(function);
+  if (!may_wait_for_node(context, target)) return false;
+  // A script that has just begun hears of it when it has become busy.
+  cluster.requests().pass_on(context, target,
+                             context.node.options().values().busy_reply_threshold_ms);
+  return true;
+}
+
+bool pass_on_to_busy_leader(CommandContext& context) {
+  Cluster& cluster = context.node.cluster();
+  if (!cluster.busy_nodes().leader_is_busy() || !may_wait_for_node(context, cluster.leader())) {
+    return false;
+  }
+  cluster.requests().pass_on(context, cluster.leader());
+  return true;
+}
+
+void tell_script_busy(CommandContext& context, bool function) {
+  context.node.cluster().busy_nodes().script_became_busy(context.session, function);
+}
+
+void tell_script_ended(Node& node) { node.cluster().busy_nodes().script_ended(); }
+
+}  // namespace kvorum::server

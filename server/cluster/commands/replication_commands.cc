@@ -1,0 +1,242 @@
+// Redis' replication commands, and where messages between nodes come in.
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/cluster/commands/follower_view.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/arguments.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+namespace {
+
+struct FailoverArguments {
+  bool abort = false, to = false, force = false, timeout = false;
+  std::string_view host;
+  int64_t port = 0, timeout_ms = 0;
+};
+
+// False: the reply says what is wrong.
+bool read_failover(CommandContext& context, FailoverArguments& given) {
+  const resp::Arguments& arguments = context.arguments;
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    const size_t more = arguments.size() - 1 - i;
+    if (is_word(arguments[i], "timeout") && more >= 1 && !given.timeout) {
+      if (!read_integer(context, arguments[++i], given.timeout_ms)) return false;
+      if (given.timeout_ms <= 0) {
+        context.reply.error("ERR FAILOVER timeout must be greater than 0");
+        return false;
+      }
+      given.timeout = true;
+    } else if (is_word(arguments[i], "to") && more >= 2 && !given.to) {
+      if (!read_integer(context, arguments[i + 2], given.port)) return false;
+      given.host = arguments[i + 1];
+      given.to = true;
+      i += 2;
+    } else if (is_word(arguments[i], "force") && !given.force) {
+      given.force = true;
+    } else if (is_word(arguments[i], "abort") && arguments.size() == 2) {
+      given.abort = true;
+    } else {
+      context.reply.error(kSyntaxError);
+      return false;
+    }
+  }
+  return true;
+}
+
+// The other voter with this address; 0: there is none.
+storage::NodeId target_of(const Cluster& cluster, const FailoverArguments& given) {
+  for (const replication::Member& member : cluster.membership().members) {
+    if (!member.voter || member.id == cluster.replica().id()) continue;
+    const HostAndPort address = address_of(member.address);
+    if (address.port == given.port && base::equal_ignoring_case(address.host, given.host)) {
+      return member.id;
+    }
+  }
+  return storage::NodeId{0};
+}
+
+constexpr std::string_view kCannotLead = "ERR this node cannot become the leader: ";
+
+// Empty: it can ask the leader to hand over.
+std::string_view why_not_take_over(Cluster& cluster, const Session& session) {
+  if (session.executes_transaction) return "a transaction cannot wait for that";
+  if (!cluster.replica().is_voter()) return "it is not a voter";
+  if (cluster.ready_link(cluster.leader()) == nullptr) return "it is not connected to a leader";
+  if (cluster.requests().link_to(cluster.leader()) == nullptr) {
+    return "the leader has an older build; send FAILOVER TO there";
+  }
+  return {};
+}
+
+// False: the hand-over is still under way.
+bool reply_taken_over(const Cluster& cluster, const NodeRequests::Call& call, Session& session) {
+  const std::string reply = call.reply.value_or("");
+  if (cluster.leads()) {
+    session.writer().ok();
+  } else if (reply.starts_with("-ERR ")) {
+    session.writer().error(base::concat(kCannotLead, reply.substr(5, reply.size() - 7)));
+  } else if (reply.starts_with('-')) {
+    session.output.buffer().append(reply);
+  } else if (cluster.leader() != call.to && cluster.leader() != storage::NodeId{0}) {
+    session.writer().error(
+        base::concat(kCannotLead, "node ", cluster.leader().value(), " was elected meanwhile"));
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// Sends FAILOVER TO with this node's address to the leader, and answers when this node leads.
+void take_over(CommandContext& context) {
+  Cluster& cluster = context.node.cluster();
+  if (const std::string_view why = why_not_take_over(cluster, context.session); !why.empty()) {
+    return context.reply.error(base::concat(kCannotLead, why));
+  }
+  const HostAndPort own = address_of(cluster.membership().find(cluster.replica().id())->address);
+  const std::string port = std::to_string(own.port);
+  const std::string_view words[] = {"FAILOVER", "TO", own.host, port};
+  const auto call = cluster.requests().ask(cluster.leader(), words, resp::Protocol::kResp2);
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  // The leader tries for one election timeout, and the election may take another two.
+  blocked->deadline_us = context.node.clock().monotonic_us() +
+                         int64_t{4000} * cluster.membership().election_timeout_ms;
+  blocked->on_timeout = [](Session& session) {
+    session.writer().error("TIMEOUT Leadership was not handed over in time. ROLE says who leads.");
+  };
+  blocked->try_finish = [&cluster, call](Session& session) {
+    return reply_taken_over(cluster, *call, session);
+  };
+  context.node.waits().block(context.session, std::move(blocked));
+}
+
+}  // namespace
+
+// FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]
+void failover_command(CommandContext& context) {
+  // The rest of the transaction would write while this node is giving up leadership.
+  if (context.session.executes_transaction) {
+    return context.reply.error("ERR Command not allowed inside a transaction");
+  }
+  FailoverArguments given;
+  if (!read_failover(context, given)) return;
+  Cluster& cluster = context.node.cluster();
+  if (given.abort) {
+    if (!cluster.handing_over()) return context.reply.error("ERR No failover in progress.");
+    cluster.abort_hand_over();
+    return context.reply.simple_string("OK");
+  }
+  if (cluster.handing_over()) return context.reply.error("ERR FAILOVER already in progress.");
+  if (!cluster.leads()) {
+    return context.reply.error("ERR FAILOVER is not valid when server is a replica.");
+  }
+  if (cluster.voters() <= 1) {
+    return context.reply.error("ERR FAILOVER requires connected replicas.");
+  }
+  if (given.force && !(given.timeout && given.to)) {
+    return context.reply.error(
+        "ERR FAILOVER with force option requires both a timeout and target HOST and IP.");
+  }
+  HandOver::Request request;
+  request.timeout_us = given.timeout_ms * 1000;
+  request.force = given.force;
+  if (given.to) {
+    request.to = target_of(cluster, given);
+    if (request.to == storage::NodeId{0}) {
+      return context.reply.error("ERR FAILOVER target HOST and PORT is not a replica.");
+    }
+  }
+  const absl::Status begun = cluster.hand_over(request);
+  if (!begun.ok()) return context.reply.error(base::concat("ERR ", begun.message()));
+  context.reply.simple_string("OK");
+}
+
+// REPLCONF [option value [option value ...]]
+void replconf_command(CommandContext& context) {
+  const resp::Arguments& arguments = context.arguments;
+  // Redis has REPLCONF ACK, too, and does not answer it.
+  const bool from_peer = context.session.peer != storage::NodeId{0};
+  if (arguments.size() >= 2 && peer::is_peer_word(arguments[1]) &&
+      (from_peer || !is_word(arguments[1], "ack"))) {
+    context.node.cluster().receive(context.session, arguments);
+    return;
+  }
+  if (arguments.size() % 2 == 0) {
+    context.reply.error(kSyntaxError);
+    return;
+  }
+  for (size_t i = 1; i < arguments.size(); i += 2) {
+    if (is_word(arguments[i], "ack") || is_word(arguments[i], "getack")) return;  // no reply
+  }
+  context.reply.ok();
+}
+
+// REPLICAOF host port | REPLICAOF NO ONE
+void replicaof_command(CommandContext& context) {
+  if (is_word(context.arguments[1], "no") && is_word(context.arguments[2], "one")) {
+    const Cluster& cluster = context.node.cluster();
+    // A forwarded transaction runs at the leader, but means the client's node.
+    const bool leads =
+        (cluster.leads() || cluster.only_voter()) && context.session.remote == nullptr;
+    return leads ? context.reply.ok() : take_over(context);
+  }
+  context.reply.error(
+      "ERR this node is nobody's replica: kvorum replicates by cluster membership, not by "
+      "REPLICAOF");
+}
+
+// SLAVEOF host port | SLAVEOF NO ONE
+void slaveof_command(CommandContext& context) { replicaof_command(context); }
+
+namespace {
+
+// [ip, port, offset] of each follower that is there.
+void reply_master(CommandContext& context) {
+  const std::vector<FollowerView> followers = connected_followers(context.node);
+  context.reply.array(3);
+  context.reply.bulk("master");
+  context.reply.integer(static_cast<int64_t>(context.node.log().commit().lsn.value()));
+  context.reply.array(followers.size());
+  for (const FollowerView& follower : followers) {
+    context.reply.array(3);
+    context.reply.bulk(follower.address.host);
+    context.reply.bulk_integer(follower.address.port);
+    context.reply.bulk_integer(static_cast<int64_t>(follower.durable_lsn.value()));
+  }
+}
+
+std::string_view link_state(const Cluster& cluster) {
+  if (cluster.leader() == storage::NodeId{0}) return "connect";
+  return cluster.snapshots().receiving() ? "sync" : "connected";
+}
+
+void reply_follower(CommandContext& context) {
+  const HostAndPort leader = address_of(context.node.cluster().leader_address());
+  context.reply.array(5);
+  context.reply.bulk("slave");
+  context.reply.bulk(leader.host);
+  context.reply.integer(leader.port);
+  context.reply.bulk(link_state(context.node.cluster()));
+  context.reply.integer(static_cast<int64_t>(context.node.log().applied().lsn.value()));
+}
+
+}  // namespace
+
+// ROLE
+void role_command(CommandContext& context) {
+  if (context.node.appears_as_replica()) {
+    reply_follower(context);
+  } else {
+    reply_master(context);
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,76 @@
+// The forwarded commands of one client, oldest first, and the order of its replies. Commands that
+// need no leader, such as MULTI and PING, run at once, and their replies wait here behind the
+// forwarded ones. The queue knows nothing of leaders and links. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string_view>
+
+#include "server/cluster/forwarding/forwarded_command.h"
+
+namespace kvorum::server {
+
+class CommandQueue {
+ public:
+  using State = ForwardedCommand::State;
+
+  // `all_bytes`: what the queues of all clients take; each adds its own.
+  CommandQueue(Node& node, Session& session, size_t& all_bytes)
+      : node_(node), session_(session), all_bytes_(all_bytes) {}
+  CommandQueue(const CommandQueue&) = delete;
+  CommandQueue& operator=(const CommandQueue&) = delete;
+
+  bool empty() const { return commands_.empty(); }
+  size_t size() const { return commands_.size(); }
+  ForwardedCommand& operator[](size_t index) { return commands_[index]; }
+  ForwardedCommand& front() { return commands_.front(); }
+  auto begin() { return commands_.begin(); }
+  auto end() { return commands_.end(); }
+  // How many are in that state.
+  size_t waiting() const { return waiting_; }
+  size_t sent() const { return sent_; }
+  size_t first_waiting() const;  // size(): none
+
+  // The session may have another command, forwarded or running ahead.
+  bool has_room() const;
+  void add(ForwardedCommand command);
+  // See ClusterInterface.
+  void hold_reply();
+  void hold_push(ForwardedCommand& after, std::string_view bytes);
+  void release_pushes(ForwardedCommand& command);
+  // MONITOR is about to show this command: first it shows those that ran ahead of earlier ones.
+  // And an EXEC in `words` gets the client's spelling, which the leader does not know.
+  void prepare_line(uint64_t stream, uint64_t sequence, std::string& words);
+  // A SELECT runs ahead: later commands no longer depend on an EXEC that selects.
+  void database_selected() { database_pending_ = false; }
+
+  void set_state(ForwardedCommand& command, State state);
+  void answer(ForwardedCommand& command, std::string_view reply);
+  // For a reply that comes with no CallReport: enters the command into the statistics.
+  void count(const ForwardedCommand& command);
+  // Gives the client the oldest reply, and those held behind it. REQUIRES: it is answered; no
+  // command is running.
+  void deliver_front();
+  // Nothing more is answered.
+  void clear();
+
+ private:
+  void write_reply(ForwardedCommand& command);
+  void finish_publish(ForwardedCommand& command);
+  void pass_database_on(const ForwardedCommand& command);
+  void pop();
+  void show_oldest();
+  void show_lines(ForwardedCommand& command);
+  void show(const Command* command);
+
+  Node& node_;
+  Session& session_;
+  size_t& all_bytes_;
+  std::deque<ForwardedCommand> commands_;
+  size_t waiting_ = 0, sent_ = 0;
+  bool database_pending_ = false;  // the session's database depends on an EXEC in here
+};
+
+}  // namespace kvorum::server

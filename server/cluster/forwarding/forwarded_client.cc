@@ -1,0 +1,567 @@
+#include "server/cluster/forwarding/forwarded_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/long_work.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/node.h"
+#include "server/engine/options/write_timeout.h"
+#include "server/engine/persistence/shut_down.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+namespace {
+
+using Watch = ForwardedCommand::Watch;
+
+constexpr int64_t kNeverUs = ForwardedCommand::kNever;
+constexpr uint64_t kFailedWatch = UINT64_MAX;  // no stream has this id
+
+constexpr std::string_view kLeaderCannotRollBack =
+    "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
+constexpr std::string_view kLeaderLost =
+    "TIMEOUT The leader was lost; the outcome of the command is unknown.";
+constexpr std::string_view kAskAgain =
+    "TRYAGAIN The leader was lost before it answered. Ask again.";
+constexpr std::string_view kLostTooOften =
+    "CLUSTERDOWN The leader was lost each time this command was sent; it has had no effect";
+constexpr std::string_view kLostWhileBusy =
+    "CLUSTERDOWN The leader was lost after this script had been under way for long; it has had no "
+    "effect";
+
+}  // namespace
+
+std::string_view why_not_sent(Node& node) {
+  const NodeId leader = node.cluster().leader();
+  if (leader == NodeId{0}) return "CLUSTERDOWN The cluster has no leader";
+  return node.cluster().ready_link(leader) == nullptr
+             ? "CLUSTERDOWN The leader cannot be reached from this node"
+             : "CLUSTERDOWN The leader takes no more commands from this node";
+}
+
+ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
+    : session(of),
+      queue(node, of, shared.bytes),
+      node_(node),
+      shared_(shared),
+      writer_(node, shared.links, of, ++shared.newest_id) {}
+
+// --- The client.
+
+void ForwardedClient::take(ForwardedCommand command) {
+  command.deadline_us = deadline_us();
+  if (command.repeat == ForwardedCommand::Repeat::kByMessageId) {
+    command.message_id = {writer_.publisher(), ++newest_serial_, 0};
+  }
+  queue.add(std::move(command));
+}
+
+void ForwardedClient::unwatch() {
+  if (!queue.empty()) return take(forwarded_unwatch(node_, session));
+  watch_stream_ = 0;
+  close_stream();
+}
+
+void ForwardedClient::unblock(bool with_error) {
+  using Unblock = LeaderWait::Unblock;
+  if (recall())
+    session.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
+}
+
+void ForwardedClient::end_unblocked() {
+  using Unblock = LeaderWait::Unblock;
+  LeaderWait& wait = session.leader_wait;
+  if (wait.unblock == Unblock::kNo || queue.front().state != State::kWaiting) return;
+  ForwardedCommand& command = queue.front();
+  ++wait.unblocked;
+  refused_ = false;
+  if (std::exchange(wait.unblock, Unblock::kNo) == Unblock::kWithError) {
+    answer_error(command, kUnblockedError);
+  } else if (command.waits_for_key()) {
+    answer_nil(command);
+  } else {
+    command.set_timeout("1");  // ms: only the leader can count for WAIT
+  }
+}
+
+ForwardedClient::Next ForwardedClient::pump() {
+  if (session.state() == SessionState::kClosed) return Next::kNothing;
+  bool delivered = deliver();
+  end_unblocked();
+  const Next next = wind_up() ? Next::kNothing : send_some();
+  if (node_.cluster().outage()) refuse_waiting();
+  if (delivered && !queue.empty() && queue.front().state == State::kAnswered) return Next::kMore;
+  // Close a finished stream at once: a former leader that is stopping waits for that. An idle
+  // stream to this node itself is closed, too.
+  const bool over = closed_ || term_ != node_.cluster().term() ||
+                    (shared_.links.is_self(leader_) && queue.empty() && !session.watches_at_leader);
+  if (over && queue.sent() == 0) close_stream();
+  return delivered || next == Next::kMore ? next : Next::kSoon;
+}
+
+// The client may be gone, or this node stops. Only the leader knows whether a command waits or has
+// taken an element, so the connection stays open until the leader has answered it or given it back.
+// True: nothing is to be sent.
+bool ForwardedClient::wind_up() {
+  if (queue.empty()) return false;
+  ForwardedCommand& oldest = queue.front();
+  const bool leaves = input_ended_ || node_.shut_down().in_progress();
+  if (!shared_.hurries && !(leaves && oldest.waits_for_key())) return false;
+  if (oldest.state == State::kWaiting && !oldest.keeps_its_place && !shared_.hurries) {
+    send_some();  // there may be something to take
+    if (oldest.state == State::kWaiting) return true;
+  }
+  if (oldest.state == State::kAnswered) return true;
+  if (oldest.state == State::kSent && (std::exchange(oldest.recalled_for_good, true) || recall())) {
+    return true;
+  }
+  close_stream();
+  queue.clear();
+  session.close_when_sent();  // the replies of earlier commands
+  session.make_ready();
+  return true;
+}
+
+// --- Sending.
+
+bool ForwardedClient::same_leader() const {
+  return leader_ == node_.cluster().leader() && term_ == node_.cluster().term();
+}
+
+// False: not now. What was sent in the old stream has to be answered first: replies keep their
+// order, and no command overtakes a write whose outcome is not known yet.
+bool ForwardedClient::begin_stream() {
+  if (queue.sent() > 0) return false;
+  close_stream();
+  const NodeId leader = node_.cluster().leader();
+  if (leader == NodeId{0} || !shared_.links.up(leader)) return false;
+  stream_ = ++shared_.newest_id;
+  leader_ = leader;
+  term_ = node_.cluster().term();
+  sequence_ = applied_sequence_ = 0;
+  closed_ = false;
+  give_up_us_ = kNeverUs;
+  trace_ = StreamTrace(term_);
+  writer_.begin_stream(leader_, term_);
+  shared_.streams[stream_] = this;
+  return true;
+}
+
+void ForwardedClient::close_stream() {
+  if (stream_ == 0) return;
+  shared_.links.send_to_leader(leader_, peer::Gone{stream_});
+  shared_.streams.erase(std::exchange(stream_, 0));
+  closed_ = true;
+  lost_ = false;
+  trace_ = StreamTrace();
+  session.held_output_bytes -= std::exchange(reply_part_, {}).size();
+  calls_part_ = std::string();
+}
+
+ForwardedClient::Next ForwardedClient::send_some() {
+  constexpr size_t kBatchBytes = 32 * 1024;
+  if (queue.waiting() == 0 || refused_) return Next::kNothing;
+  if ((closed_ || !same_leader()) && !begin_stream()) return Next::kNothing;
+  if (!shared_.links.up(leader_)) return Next::kNothing;
+  if (!shared_.links.takes_commands(leader_)) return Next::kSoon;
+  const uint32_t version = shared_.links.version(leader_);
+  size_t bytes = 0;
+  for (size_t i = queue.first_waiting(); i < queue.size() && bytes < kBatchBytes && !closed_; ++i) {
+    if (queue[i].state != State::kWaiting) continue;
+    if (!may_send(i, version)) break;
+    bytes += 1 + queue[i].words.size();
+    if (!answer_unsent(i, version)) send(i);
+  }
+  writer_.flush();
+  return bytes > 0 && queue.waiting() > 0 ? Next::kMore : Next::kNothing;
+}
+
+bool ForwardedClient::may_send(size_t index, uint32_t version) {
+  if (version < peer::Commands::kSince) {
+    return queue.sent() < peer::Forward::kMaxUnderWay && !queue[index].inherits_database;
+  }
+  // The leader knows the database if it has the command before this one.
+  return queue.sent() < peer::Commands::kMaxUnderWay &&
+         (!queue[index].inherits_database || queue[index - 1].state == State::kSent);
+}
+
+// True for a transaction that this leader must not execute.
+bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
+  ForwardedCommand& command = queue[index];
+  if (!command.settings.transaction) return false;
+  if (command.watch == Watch::kEnds && watch_lost(index)) {
+    if (command.may_have_published()) {
+      answer_error(command, kLeaderLost);
+    } else {
+      answer_nil(command);
+    }
+  } else if (command.settings.rolls_back && version < peer::Forward::kRollsBackSince) {
+    answer_error(command, kLeaderCannotRollBack);
+  }
+  return command.state == State::kAnswered;
+}
+
+// True if one of its WATCH commands has failed, or was executed in an earlier stream.
+bool ForwardedClient::watch_lost(size_t exec) {
+  for (size_t i = exec; i-- > 0;) {
+    const ForwardedCommand& earlier = queue[i];
+    if (earlier.watch == Watch::kEnds) return false;
+    if (earlier.watch == Watch::kBegins && earlier.stream != stream_) return true;
+  }
+  return watch_stream_ != 0 && watch_stream_ != stream_;
+}
+
+void ForwardedClient::send(size_t index) {
+  ForwardedCommand& command = queue[index];
+  command.sent_us = node_.clock().monotonic_us();
+  if (index == 0) command.shorten_wait(command.sent_us);
+  command.stream = stream_;
+  command.sequence = ++sequence_;
+  if (command.at_most_once() && !shows_in_log(command)) trace_.doubt_through(sequence_);
+  queue.set_state(command, State::kSent);
+  move_deadline(command);
+  writer_.add(command, /*oldest=*/index == 0, trace_.oldest_unanswered());
+}
+
+void ForwardedClient::send_again(ForwardedCommand& command) {
+  if (command.first_leader_only && session.leader_wait.unblock == LeaderWait::Unblock::kNo) {
+    return answer_error(command, kAskAgain);
+  }
+  queue.set_state(command, State::kWaiting);
+  queue.release_pushes(command);
+  command.to_recall = command.recalled_for_good = false;
+  command.keeps_its_place = true;
+  move_deadline(command);
+}
+
+// Asks the leader for the oldest command. False: its build cannot give it back.
+bool ForwardedClient::recall() {
+  const ForwardedCommand& oldest = queue.front();
+  if (oldest.state != State::kSent || !shared_.links.up(leader_))
+    return true;  // it is back, or will be
+  if (shared_.links.version(leader_) < peer::Recall::kSince) return false;
+  shared_.links.send_to_leader(leader_, peer::Recall{stream_, oldest.sequence});
+  return true;
+}
+
+void ForwardedClient::recall_waiters() {
+  for (ForwardedCommand& command : queue) {
+    command.to_recall =
+        command.state == State::kSent && command.waits_for_key() && shows_in_log(command);
+  }
+}
+
+// --- Answers.
+
+void ForwardedClient::receive(const peer::Relay& relay) {
+  if (relay.sequence == peer::Relay::kEnded) return trace_.ends_by(relay.reflects);
+  if (lost_) return;  // the replies before these may be missing
+  if (!relay.refused) return take_replies(relay.bytes, relay.sequence, relay.reflects, false);
+  closed_ = true;
+  refused_ = same_leader();  // sent at once, they would be refused again
+  for (ForwardedCommand& command : queue) {
+    if (command.state == State::kSent && command.sequence >= relay.sequence) send_again(command);
+  }
+}
+
+void ForwardedClient::receive(const peer::Replies& replies) {
+  if (replies.cut_off) return session.close_now();
+  if (lost_ || session.state() == SessionState::kClosed) return;
+  give_up_us_ = kNeverUs;  // a former leader that is still answering gets its time anew
+  if (!replies.calls.empty()) {
+    base::append_long(calls_part_, replies.calls);
+    const auto before_line = [&](uint64_t sequence, std::string& words) {
+      queue.prepare_line(stream_, sequence, words);
+    };
+    calls_part_.erase(0, CallReport::replay(node_, session, calls_part_, before_line));
+    // The rest of the report comes after these replies.
+    if (replies.calls.size() == peer::Replies::kMaxBytes) node_.tracking().leader_has_read(session);
+  }
+  take_replies(replies.bytes, replies.sequence, replies.reflects, /*counted=*/true);
+}
+
+// `bytes` answer the commands up to `through`, and may end with the first part of the next reply.
+void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
+                                   storage::Position reflects, bool counted) {
+  const size_t new_bytes = bytes.size();
+  session.see(reflects);
+  node_.cluster().read_index().reply_relayed(reflects);
+  session.held_output_bytes -= reply_part_.size();
+  std::string all = std::exchange(reply_part_, {});
+  if (!all.empty()) {
+    base::append_long(all, bytes);
+    bytes = all;
+  }
+  size_t begin = 0;
+  for (ForwardedCommand& command : queue) {
+    if (command.state != State::kSent) continue;
+    if (command.sequence > through) break;
+    const size_t end = reply_end(bytes, begin);
+    if (end == std::string_view::npos) return settle_unanswered();
+    take_reply(command, bytes.substr(begin, end - begin));
+    if (!counted) queue.count(command);
+    command.reflects = reflects;
+    begin = end;
+  }
+  trace_.relayed_through(std::min(through, sequence_));
+  reply_part_ = begin == 0 && !all.empty() ? std::move(all) : std::string(bytes.substr(begin));
+  session.held_output_bytes += reply_part_.size();
+  node_.gates().output_grew(session, new_bytes);
+}
+
+void ForwardedClient::take_reply(ForwardedCommand& command, std::string_view reply) {
+  if (command.runs_scripts && reply.starts_with("-NOSCRIPT")) writer_.forget_scripts();
+  if (command.watch == Watch::kBegins && reply.starts_with('-')) command.stream = kFailedWatch;
+  queue.answer(command, reply);
+}
+
+void ForwardedClient::answer_error(ForwardedCommand& command, std::string_view error) {
+  std::string reply;
+  resp::ReplyWriter(reply, command.settings.protocol).error(error);
+  closed_ |= command.watch == Watch::kEnds;  // so that the leader forgets the WATCH
+  take_reply(command, reply);
+  queue.count(command);
+}
+
+void ForwardedClient::answer_nil(ForwardedCommand& command) {
+  closed_ |= command.watch == Watch::kEnds;
+  take_reply(command, command.settings.protocol == resp::Protocol::kResp3 ? "_\r\n" : "*-1\r\n");
+  queue.count(command);
+}
+
+// False: the oldest reply waits until this node has applied its record.
+bool ForwardedClient::deliver() {
+  const size_t before = queue.size();
+  while (!queue.empty() && queue.front().state == State::kAnswered) {
+    const ForwardedCommand& oldest = queue.front();
+    if (waits_for_apply(oldest)) break;
+    if (oldest.watch != Watch::kNone) note_watch(oldest);
+    queue.deliver_front();
+  }
+  if (queue.size() < before && queue.has_room()) node_.waits().wake(session);
+  if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
+  return held_since_us_ == 0;
+}
+
+void ForwardedClient::note_watch(const ForwardedCommand& oldest) {
+  const auto is_watch = [](const ForwardedCommand& each) { return each.watch != Watch::kNone; };
+  if (oldest.watch == Watch::kEnds) {
+    watch_stream_ = 0;
+  } else if (oldest.answer.starts_with("-CLUSTERDOWN") &&
+             std::none_of(queue.begin() + 1, queue.end(), is_watch)) {
+    // No leader has had it, and the client knows that before it goes on.
+    session.watches_at_leader = watch_stream_ != 0;
+  } else if (watch_stream_ != oldest.stream) {
+    watch_stream_ = watch_stream_ == 0 ? oldest.stream : kFailedWatch;
+  }
+}
+
+// As in Redis, invalidations and keyspace events are on their way when the write that has caused
+// them is answered. This node makes them, and takes new options, when it applies the record.
+bool ForwardedClient::waits_for_apply(const ForwardedCommand& command) {
+  const int64_t since_us = std::exchange(held_since_us_, 0);
+  const bool observed =
+      command.sets_options || node_.tracking().anyone() || node_.publications().wants_events();
+  if (!observed || command.reflects <= node_.log().applied()) return false;
+  Cluster& cluster = node_.cluster();
+  const bool waits_for_commit =
+      replication::WriteQuorum(command.settings.write_quorum).needed(cluster.voters()) >
+      cluster.voters() / 2;
+  if (!waits_for_commit || !same_leader() || cluster.leads() || cluster.read_index().behind())
+    return false;
+  const int64_t now_us = node_.clock().patience_us();
+  if (since_us != 0 && now_us - since_us >= int64_t{2000} * cluster.membership().heartbeat_ms) {
+    cluster.read_index().fell_behind(command.reflects.lsn);
+    return false;
+  }
+  held_since_us_ = since_us != 0 ? since_us : std::max<int64_t>(now_us, 1);
+  return true;
+}
+
+bool ForwardedClient::hold_push(std::string_view bytes) {
+  if (queue.empty() || stream_ == 0) return false;
+  // Wraps around, and so is too large, if the applied command has left the queue already.
+  const uint64_t index = applied_sequence_ - queue.front().sequence;
+  if (index >= queue.size()) return false;
+  ForwardedCommand& command = queue[index];
+  const bool applied = command.state != State::kWaiting && command.stream == stream_ &&
+                       command.sequence == applied_sequence_;
+  if (applied) queue.hold_push(command, bytes);
+  return applied;
+}
+
+// --- Deadlines.
+
+void ForwardedClient::leader_changed() {
+  refused_ = false;
+  for (ForwardedCommand& command : queue) move_deadline(command);
+}
+
+bool ForwardedClient::tick() {
+  if (queue.empty()) return false;
+  refused_ = false;
+  if (queue.sent() > 0) look_at_unanswered();
+  refuse_waiting();
+  return queue.sent() < queue.size() || node_.shut_down().in_progress();
+}
+
+// Until when a command that begins to wait now has to be sent. Long commands of other clients may
+// be ahead of it on the link.
+int64_t ForwardedClient::deadline_us() const {
+  const PeerLink* link = node_.cluster().ready_link(node_.cluster().leader());
+  const size_t before = link == nullptr ? 0 : link->queued_bytes();
+  return node_.clock().patience_us() + write_timeout_us(node_.options().values(), before);
+}
+
+// Stops the deadline when the command is at a leader, and goes on with it when it is not any more.
+void ForwardedClient::move_deadline(ForwardedCommand& command) const {
+  const bool at_leader = command.state == State::kSent || node_.cluster().leads();
+  if (at_leader == (command.deadline_us == kNeverUs)) return;
+  if (at_leader) {
+    command.left_us = command.deadline_us - node_.clock().patience_us();
+    command.deadline_us = kNeverUs;
+  } else {
+    // An idle worker outlives any number of failovers: their times do not add up.
+    command.deadline_us =
+        command.waits_for_key() ? deadline_us() : node_.clock().patience_us() + command.left_us;
+  }
+}
+
+// Refuses commands that have waited too long to be sent. During an outage it refuses all that wait.
+void ForwardedClient::refuse_waiting() {
+  if (queue.waiting() == 0 || node_.cluster().leads()) return;
+  const bool outage = node_.cluster().outage();
+  // Then they wait for their own client's earlier commands, not for a leader.
+  const bool behind_own = queue.sent() > 0 && same_leader() && !lost_ && !outage;
+  const int64_t now_us = node_.clock().patience_us(), renewed_us = deadline_us();
+  for (size_t i = queue.first_waiting(); i < queue.size(); ++i) {
+    ForwardedCommand& command = queue[i];
+    if (command.state != State::kWaiting) continue;
+    if (behind_own) command.deadline_us = renewed_us;
+    if (!outage && now_us < command.deadline_us) continue;
+    // The messages of a removed node reach nobody.
+    if (command.is_publish() && !node_.cluster().removed()) {
+      queue.answer(command, {});  // this node sends the message itself
+    } else {
+      answer_error(command, command.may_have_published() ? kLeaderLost : why_not_sent(node_));
+    }
+  }
+}
+
+// --- Commands without an answer.
+
+// Where orphans are merged, a write that the log lacks may still take effect. The record of a
+// command that waits changes a part of a collection, and such records are never merged.
+bool ForwardedClient::shows_in_log(const ForwardedCommand& command) const {
+  const bool may_merge = node_.cluster().membership().divergence == replication::Divergence::kMerge;
+  return shared_.version >= storage::kRecordSourceVersion &&
+         command.repeat == ForwardedCommand::Repeat::kIfUnlogged &&
+         (!may_merge || command.waits_for_key());
+}
+
+void ForwardedClient::connection_lost(NodeId peer) {
+  if (stream_ != 0 && leader_ == peer && !lost_) stop_taking_answers();
+}
+
+// The commands that were sent and not answered never will be.
+void ForwardedClient::stop_taking_answers() {
+  const bool records_replies = node_.cluster_status().version >= storage::kRecordOutputVersion;
+  const bool log_will_tell = std::any_of(queue.begin(), queue.end(), [&](const auto& command) {
+    return command.state == State::kSent &&
+           command.repeat == ForwardedCommand::Repeat::kIfUnlogged &&
+           (command.sequence > trace_.in_doubt_through() || records_replies);
+  });
+  if (!log_will_tell) return settle_unanswered();
+  closed_ = lost_ = true;
+  give_up_us_ = deadline_us();
+  ask_us_ = 0;
+}
+
+// A leader that is still there will answer, at the latest when a write's deadline there has passed,
+// or when a postponed command (CLIENT PAUSE, no room) can go on. A former leader is given an
+// election timeout to answer. This node always answers itself, and its log does not tell of that.
+void ForwardedClient::look_at_unanswered() {
+  if (shared_.links.is_self(leader_)) return;
+  const replication::Membership& membership = node_.cluster().membership();
+  const int64_t now_us = node_.clock().patience_us();
+  const bool overdue = now_us >= give_up_us_;
+  if (lost_) {
+    if (trace_.complete(node_) || overdue || node_.cluster().outage()) return settle_unanswered();
+    // If only a connection was lost, no new term ends the stream, so the leader has to. It is asked
+    // again soon: it cannot answer before its own connection is up, too.
+    if (!shared_.links.takes_commands(leader_) || now_us < ask_us_) return;
+    ask_us_ = now_us + int64_t{1000} * membership.heartbeat_ms;
+    shared_.links.send_to_leader(leader_, peer::Gone{stream_});
+    recall();
+    return;
+  }
+  const ForwardedCommand& oldest = queue.front();
+  const bool unrecorded = oldest.state == State::kSent && oldest.at_most_once() &&
+                          oldest.sequence > trace_.in_doubt_through();
+  if (same_leader()) {
+    give_up_us_ = kNeverUs;
+  } else if (unrecorded && trace_.complete(node_)) {
+    settle_unanswered();  // nothing has taken effect, so no answer is worth waiting for
+  } else if (overdue) {
+    stop_taking_answers();
+  } else if (give_up_us_ == kNeverUs) {
+    give_up_us_ = now_us + int64_t{1000} * membership.election_timeout_ms;
+  }
+}
+
+// The newest unanswered command that has had an effect, or may have; 0: none.
+uint64_t ForwardedClient::newest_executed() {
+  const uint64_t in_doubt = trace_.complete(node_) ? trace_.in_doubt_through() : sequence_;
+  uint64_t newest = 0;
+  for (const ForwardedCommand& command : queue) {
+    if (command.state != State::kSent || command.sequence > in_doubt) continue;
+    if (command.at_most_once() || trace_.has_answer(command.sequence)) newest = command.sequence;
+  }
+  return newest;
+}
+
+// Answers those that may have been executed, and lets the others wait for a leader again.
+void ForwardedClient::settle_unanswered() {
+  const uint64_t executed = newest_executed();
+  bool counts_loss = true;
+  for (ForwardedCommand& command : queue) {
+    // A command that waits outlives any number of leaders, and those behind it have not begun.
+    counts_loss &= !command.waits();
+    if (command.state != State::kSent) continue;
+    command.losses += counts_loss ? 1 : 0;
+    settle(command, executed);
+  }
+  close_stream();
+}
+
+void ForwardedClient::settle(ForwardedCommand& command, uint64_t executed) {
+  // A script that ran for so long is not sent again: it may never end, or a client may have killed
+  // it and been told OK.
+  const int64_t busy_ms = node_.options().values().busy_reply_threshold_ms;
+  const bool may_have_been_busy =
+      command.runs_scripts && busy_ms != 0 &&
+      (node_.clock().monotonic_us() - command.sent_us) / 1000 >= busy_ms;
+  const bool may_have_acted = command.repeat != ForwardedCommand::Repeat::kHarmless;
+  if (const auto* recorded = trace_.committed_answer(node_, command.sequence)) {
+    session.see(recorded->record);
+    take_reply(command, recorded->reply);
+    queue.count(command);
+    ++node_.statistics().replies_from_log;
+  } else if (command.sequence <= executed && !command.is_publish()) {
+    // A read that is executed only now might see what the client wrote after it.
+    answer_error(command, may_have_acted ? kLeaderLost : kAskAgain);
+  } else if (command.losses >= kMaxLosses) {
+    answer_error(command, command.may_have_published() ? kLeaderLost : kLostTooOften);
+  } else if (may_have_been_busy) {
+    answer_error(command, kLostWhileBusy);
+  } else {
+    send_again(command);
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,205 @@
+#include "server/cluster/forwarding/forwarded_command.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/node.h"
+#include "server/engine/request_ids.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using namespace command_flag;
+using Repeat = ForwardedCommand::Repeat;
+
+// MEMBER ADD, or CONFIG SET in a transaction that could not be split.
+bool acts_outside_log(const Command& command) {
+  if (command.flags & (kOfMembers | kRaisesVersion)) return (command.flags & kWrite) != 0;
+  return !(command.flags & (kWrite | kExec | kWatches)) &&
+         ((command.flags & kAdmin) || belongs_to_own_node(command));
+}
+
+// `version`: the cluster's.
+Repeat repeat_of(const Session& session, const Command& command, uint32_t version) {
+  const auto acts = [](const QueuedCommand& each) { return acts_outside_log(*each.command); };
+  if (acts_outside_log(command) ||
+      std::any_of(session.queued.begin(), session.queued.end(), acts)) {
+    return Repeat::kNever;
+  }
+  // A function that only reads here may have been replaced at the leader by one that writes.
+  const bool may_write = has_flag(session, command, kWrite | kScriptByName);
+  if (!publishes(session, command)) return may_write ? Repeat::kIfUnlogged : Repeat::kHarmless;
+  if (writes(session, command)) {
+    return version >= storage::kRecordOutputVersion ? Repeat::kIfUnlogged : Repeat::kNever;
+  }
+  // The leader treats a script beside a PUBLISH as a write (Dispatch::prepare_scripts).
+  if (has_flag(session, command, kScript)) return Repeat::kNever;
+  return version >= storage::kMessageIdVersion ? Repeat::kByMessageId : Repeat::kNever;
+}
+
+ForwardedCommand with_settings_of(Node& node, const Session& session) {
+  ForwardedCommand forwarded;
+  forwarded.settings = {static_cast<uint8_t>(session.database), session.protocol,
+                        session.write_quorum.value_or(node.cluster_status().write_quorum).setting(),
+                        session.rolls_back, session.in_transaction};
+  forwarded.taken_us = node.clock().monotonic_us();
+  return forwarded;
+}
+
+void find_timeout(const Invocation& inner, resp::Arguments arguments, ForwardedCommand& forwarded) {
+  const TimeoutForm form = timeout_form(inner.command, inner.arguments);
+  if (form == TimeoutForm::kNone) return;
+  forwarded.more().timeout = form;
+  forwarded.more().timeout_index =
+      arguments.size() - inner.arguments.size() + timeout_index(form, inner.arguments);
+  forwarded.begin_wait(forwarded.taken_us);
+}
+
+void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded) {
+  ForwardedCommand::Extras& extras = forwarded.more();
+  extras.queued.reserve(session.queued.size());
+  base::LongLoop loop;
+  for (QueuedCommand& queued : session.queued) {
+    extras.queued.push_back(queued.command);
+    if (const auto database = database_selected_by(*queued.command, queued.arguments))
+      extras.selects = database;
+    peer::append_words(std::exchange(queued.arguments, {}), forwarded.words);
+    loop.step();
+  }
+  if (std::exchange(session.watches_at_leader, false)) {
+    forwarded.watch = ForwardedCommand::Watch::kEnds;
+  }
+  node.transactions().discard(session);
+}
+
+}  // namespace
+
+ForwardedCommand forwarded_command(Node& node, Session& session, const Command& command,
+                                   resp::Arguments arguments) {
+  ForwardedCommand forwarded = with_settings_of(node, session);
+  forwarded.command = &command;
+  forwarded.silent = session.must_drop_reply();
+  if (node.tracking().anyone()) {
+    auto tracked = node.tracking().command_forwarded(session, command, arguments, /*again=*/false);
+    if (tracked != nullptr) forwarded.more().tracked = std::move(tracked);
+  }
+  if (session.in_transaction && may_split(session))
+    forwarded.more().kept = split_transaction(session);
+  const Invocation inner = without_request_id(node, session, {command, arguments});
+  forwarded.repeat = repeat_of(session, command, node.cluster_status().version);
+  forwarded.runs_scripts = has_flag(session, inner.command, kScript);
+  forwarded.sets_options = has_flag(session, command, kSetsOptions);
+  if (session.in_transaction) {
+    take_transaction(node, session, forwarded);
+    forwarded.extras->exec_word = arguments[0];
+    return forwarded;
+  }
+  peer::append_words(arguments, forwarded.words);
+  if (inner.command.flags & (kBlocking | kWaitsForFollowers)) {
+    find_timeout(inner, arguments, forwarded);
+    forwarded.first_leader_only = reads_from_end(command, arguments);
+  }
+  if (command.flags & kWatches) {
+    forwarded.watch = ForwardedCommand::Watch::kBegins;
+    session.watches_at_leader = true;
+  }
+  return forwarded;
+}
+
+ForwardedCommand forwarded_wait(Node& node, Session& session, Blocked wait, bool silent) {
+  ForwardedCommand forwarded = with_settings_of(node, session);
+  const std::vector<std::string_view> arguments(wait.elsewhere.begin(), wait.elsewhere.end());
+  peer::append_words(arguments, forwarded.words);
+  forwarded.silent = silent;
+  forwarded.keeps_its_place = true;
+  ForwardedCommand::Extras& extras = forwarded.more();
+  if (const Command* command = wait.command) {
+    if (command->flags & kWrite) forwarded.repeat = Repeat::kIfUnlogged;
+    forwarded.runs_scripts = (command->flags & kScript) != 0;
+    find_timeout(without_request_id(node, session, {*command, arguments}), arguments, forwarded);
+    extras.tracked =
+        node.tracking().command_forwarded(session, *command, arguments, /*again=*/true);
+  } else {  // WAIT
+    extras.timeout = TimeoutForm::kMilliseconds;
+    extras.timeout_index = arguments.size() - 1;
+  }
+  extras.waits_since_us = wait.since_us;
+  forwarded.taken_us = extras.came_us = wait.came_us;
+  return forwarded;
+}
+
+ForwardedCommand forwarded_unwatch(Node& node, const Session& session) {
+  static constexpr std::string_view kUnwatchWords[] = {"unwatch"};
+  ForwardedCommand forwarded = with_settings_of(node, session);
+  forwarded.settings.transaction = false;
+  peer::append_words(kUnwatchWords, forwarded.words);
+  forwarded.watch = ForwardedCommand::Watch::kEnds;
+  forwarded.silent = true;
+  return forwarded;
+}
+
+bool reads_from_end(const Command& command, resp::Arguments arguments) {
+  if (command.keys.streams_from == 0 || (command.flags & kWrite)) return false;
+  const StreamArguments found = find_stream_arguments(arguments);
+  const resp::Arguments ids = arguments.last(found.keys);
+  return found.timeout != 0 && std::find(ids.begin(), ids.end(), "$") != ids.end();
+}
+
+bool ForwardedCommand::exec_has_run() const {
+  return (answer.starts_with('*') && !answer.starts_with("*-1")) || answer == kTooLongToRelay;
+}
+
+peer::PackedCommand ForwardedCommand::packed(bool oldest, uint32_t version) const {
+  peer::PackedCommand sent;
+  sent.settings = settings;
+  sent.keeps_database = inherits_database;
+  // A reply about the node is not recorded: CONFIG GET in a transaction may show a password.
+  sent.records_reply =
+      version >= storage::kRecordOutputVersion && repeat != Repeat::kNever && !is_publish();
+  const bool has_waited = oldest && keeps_its_place && waits();
+  sent.counted = command == nullptr || has_waited;
+  // With this the next leader restores the order in which the waiters of all nodes came.
+  if (has_waited && waits_for_key())
+    sent.waited_us = static_cast<uint64_t>(sent_us - extras->came_us);
+  sent.serial = message_id.serial;
+  sent.words = words;
+  return sent;
+}
+
+// --- Commands that wait.
+
+void ForwardedCommand::begin_wait(int64_t now_us) {
+  if (waits()) extras->came_us = extras->waits_since_us = now_us;
+}
+
+void ForwardedCommand::shorten_wait(int64_t now_us) {
+  if (!waits()) return;
+  const int64_t passed_ms = (now_us - extras->waits_since_us) / 1000;
+  if (passed_ms <= 0) return;
+  const std::string timeout = peer::unpack_words(words).front()[extras->timeout_index];
+  long double left = 0;
+  if (!parse_long_double(timeout, left) || left <= 0) return;
+  if (extras->timeout == TimeoutForm::kMilliseconds ||
+      extras->timeout == TimeoutForm::kBlockOption) {
+    int64_t left_ms = 0;
+    if (!parse_integer(timeout, left_ms)) return;  // the leader answers with the error
+    set_timeout(std::to_string(std::max<int64_t>(1, left_ms - passed_ms)));
+  } else {
+    set_timeout(
+        text_for_people(std::max(0.001L, left - static_cast<long double>(passed_ms) / 1000)));
+  }
+  extras->waits_since_us = now_us;
+}
+
+void ForwardedCommand::set_timeout(std::string_view text) {
+  peer::Words commands = peer::unpack_words(words);
+  commands.front()[extras->timeout_index] = text;
+  words = peer::pack_words(commands);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,72 @@
+// The follower's half of forwarding: this node's clients that have sent commands for the leader
+// (forwarded_client.h). It finds the client for whatever happens, and lets them take turns at the
+// end of each turn of the loop. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "server/cluster/forwarding/forwarded_client.h"
+
+namespace kvorum::server {
+
+class Forwarder {
+ public:
+  Forwarder(Node& node, ForwardingLinks& links);
+
+  // --- For dispatch. See ClusterInterface, ForwardedClient and CommandQueue.
+  bool has_room(const Session& session);
+  // The command's reply will be the session's next one.
+  void take(Session& session, ForwardedCommand command);
+  // REQUIRES of these three: the session has forwarded commands.
+  void hold_reply(Session& session) { client_of(session).queue.hold_reply(); }
+  bool hold_push(Session& session, std::string_view bytes) {
+    return client_of(session).hold_push(bytes);
+  }
+  void database_selected(Session& session) { client_of(session).queue.database_selected(); }
+  void unwatch(Session& session);
+  void unblock(Session& session, bool with_error);
+  void input_ended(Session& session);
+  void session_closed(Session& session);
+
+  // --- What happens.
+  void receive(storage::NodeId from, const peer::Relay& relay);
+  void receive(storage::NodeId from, const peer::Replies& replies);
+  // Commands on their way to the peer, or replies on their way from it, may be lost.
+  void connection_lost(storage::NodeId peer);
+  void leader_changed();
+  // The record's command may be another node's.
+  uint64_t applying_command(storage::RecordSource source);
+  void command_applied(const storage::RecordView& record);
+  // A snapshot takes the place of records that this node has not seen.
+  void records_skipped();
+
+  // --- A clean stop. It takes back the commands that wait for keys by itself.
+  // From now on it takes back all commands that have not been executed.
+  void hurry() { shared_.hurries = true; }
+  // Some command waits to be sent, or for its answer.
+  bool anything_under_way() const { return shared_.bytes > 0; }
+
+  // --- Time.
+  void end_turn();
+  void tick();
+  // Some client has more to do than end_turn() could do.
+  bool work_waits() const { return !scheduled_.empty(); }
+
+ private:
+  ForwardedClient& client_of(const Session& session);
+  ForwardedClient* client_of_stream(uint64_t stream) const;
+  void recall_waiters();
+  void schedule(ForwardedClient& client);
+
+  Node& node_;
+  ForwardedClient::Shared shared_;
+  absl::btree_map<uint64_t, std::unique_ptr<ForwardedClient>> clients_;  // by session id
+  ForwardedClient* last_used_ = nullptr;  // a pipeline asks for the same one many times
+  std::vector<uint64_t> scheduled_;       // session ids: end_turn() looks at them
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,44 @@
+#include "server/cluster/forwarding/forwarding.h"
+
+#include <variant>
+
+#include "base/check.h"
+#include "server/cluster/core/cluster.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+void Forwarding::wait_elsewhere(Session& session, Blocked wait, bool silent) {
+  if (session.remote != nullptr) return session.remote->give_back_wait();
+  CHECK_EQ(session.forwarded, 0u) << "a command has waited here beside forwarded ones";
+  forwarder_.take(session, forwarded_wait(node_, session, std::move(wait), silent));
+}
+
+void Forwarding::end_turn() {
+  do {
+    receive_own_messages();
+    forwarder_.end_turn();
+    receive_own_messages();
+    remote_sessions_.end_turn();
+  } while (links_.any_own());
+}
+
+void Forwarding::receive_own_messages() {
+  if (!links_.any_own()) return;
+  const storage::NodeId self = node_.cluster().identity().node;
+  while (std::optional<peer::Message> message = links_.take_own()) {
+    if (auto* commands = std::get_if<peer::Commands>(&*message)) {
+      remote_sessions_.receive({self, 0, {}, false}, std::move(*commands));
+    } else if (const auto* gone = std::get_if<peer::Gone>(&*message)) {
+      remote_sessions_.receive(self, *gone);
+    } else if (const auto* recall = std::get_if<peer::Recall>(&*message)) {
+      remote_sessions_.receive(self, *recall);
+    } else if (const auto* replies = std::get_if<peer::Replies>(&*message)) {
+      forwarder_.receive(self, *replies);
+    } else {
+      forwarder_.receive(self, std::get<peer::Relay>(*message));
+    }
+  }
+}
+
+}  // namespace kvorum::server

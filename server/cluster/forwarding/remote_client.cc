@@ -1,0 +1,306 @@
+#include "server/cluster/forwarding/remote_client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/forwarding/reply_span.h"
+#include "server/cluster/forwarding/split_transaction.h"
+#include "server/engine/client_memory.h"
+#include "server/engine/node.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/script_interface.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// Of commands at a time: as much as one read of a client's socket brings.
+constexpr size_t kExecutedBytes = 8 * 1024;
+
+// Null if this build does not have it.
+const Command* queueable_command(Node& node, resp::Arguments arguments) {
+  const Command* command = node.dispatch().find(arguments[0]);
+  if (command != nullptr && !command->subcommands.empty()) {
+    command = arguments.size() < 2 ? nullptr : find_subcommand(*command, arguments[1]);
+  }
+  const bool fits = command != nullptr && command->handler != nullptr &&
+                    arity_fits(*command, arguments.size()) && !needs_own_connection(*command);
+  return fits ? command : nullptr;
+}
+
+}  // namespace
+
+RemoteClient::RemoteClient(Node& node, ForwardingLinks& links, SessionOwner& owner,
+                           const CommandOrigin& origin, uint64_t stream_id, storage::Term term)
+    : follower(origin.follower),
+      stream(stream_id),
+      link(origin.link),
+      old_build(origin.old_build),
+      session(0, owner),
+      node_(node),
+      links_(links),
+      term_(term),
+      reply_recorder_(node.log()) {
+  session.remote = this;
+  session.reply_recorder = &reply_recorder_;
+  if (!links.is_self(follower)) session.call_report = &report_;
+  session.authenticated = true;
+  // The strictest level, whatever the client has asked for.
+  session.consistency = Consistency::kLinearizable;
+  session.address = origin.address;  // an older build does not say the client's
+  session.created_us = session.last_interaction_us = node.clock().monotonic_us();
+  // What the client wrote before is not known here, so its WAIT waits for the whole log.
+  session.last_write = node.log().last();
+}
+
+// A removed node loses its link, and an element that is taken for its client would be lost with it.
+bool RemoteClient::may_execute(Node& node, storage::NodeId follower, storage::Term term) {
+  const Cluster& cluster = node.cluster();
+  return cluster.leads() && cluster.term() == term &&
+         cluster.membership().find(follower) != nullptr;
+}
+
+peer::Relay RemoteClient::refusal(uint64_t stream, uint64_t sequence) {
+  return {stream, sequence, {}, /*refused=*/true, {}};
+}
+
+// --- What the follower says.
+
+void RemoteClient::receive(const CommandOrigin& origin, peer::Commands commands) {
+  if (refused_ != 0) return;  // it has been told
+  const bool follows = link == origin.link && commands.sequence == received_ + 1;
+  const bool has_room = received_ - executed_ + commands.count <= peer::Commands::kMaxUnderWay;
+  if (!follows || commands.term != term_ || !has_room) return refuse_unexecuted();
+  received_ += commands.count;
+  session.forwarded_bytes += commands.bytes.size();
+  waiting_.push_back(std::move(commands));
+}
+
+void RemoteClient::recall(uint64_t sequence) {
+  recalled_ = sequence;
+  if (sequence <= executed_) give_back_recalled();
+}
+
+void RemoteClient::give_back_recalled() {
+  const uint64_t sequence = std::exchange(recalled_, 0);
+  const Blocked* wait = session.waits_for.get();
+  if (sequence > executed_) {
+    refuse_unexecuted();
+  } else if (sequence == executed_ && wait != nullptr && wait->unblockable) {
+    node_.waits().cancel(session);
+    give_back_wait();
+  }
+}
+
+// Commands that were executed will still be answered. The others were certainly not executed.
+void RemoteClient::refuse_unexecuted() {
+  if (refused_ != 0) return;
+  refused_ = executed_ + 1;
+  waiting_.clear();
+  session.forwarded_bytes = waiting_offset_ = 0;
+  repeat_refusal();
+}
+
+void RemoteClient::give_back_wait() {
+  refuse_unexecuted();
+  // Nothing is executed after a command that waits, so it is the last one that was executed.
+  --refused_;
+  repeat_refusal();
+}
+
+void RemoteClient::repeat_refusal() {
+  if (refused_ != 0) links_.send_to_follower(follower, refusal(stream, refused_));
+}
+
+// --- Executing.
+
+RemoteClient::Next RemoteClient::serve() {
+  session.looked_at();
+  const bool allowed = may_execute(node_, follower, term_);
+  if (allowed) execute_some();
+  if (session.state() == SessionState::kClosed && !old_build) {
+    if (!links_.up(follower)) return Next::kNothing;
+    links_.send_to_follower(follower,
+                            peer::Replies{stream, answered_, {}, /*cut_off=*/true, {}, {}});
+    cut_off_ = true;
+    return Next::kNothing;
+  }
+  if (session.closing() || !allowed) refuse_unexecuted();
+  if (!allowed && session.awaits_key_here()) recalled_ = executed_;
+  // A recalled command that only waits for its turn is tried first.
+  if (recalled_ != 0 && !(recalled_ > executed_ && may_go_on())) give_back_recalled();
+  if (has_news() && links_.takes_replies(follower)) old_build ? relay_to_old_build() : relay();
+  if (may_go_on()) return Next::kMore;
+  if (!has_news() || !links_.up(follower)) return Next::kNothing;
+  return links_.takes_replies(follower) ? Next::kMore : Next::kNeedsRoom;
+}
+
+bool RemoteClient::may_go_on() const {
+  if (waiting_.empty() || !session.open()) return false;
+  // Several clients that read as fast as they can must fit into maxmemory-clients.
+  const uint64_t limit = limit_of_client_buffers(node_.options().values());
+  const uint64_t room =
+      limit == 0 ? kMaxOutputBytes : std::min<uint64_t>(kMaxOutputBytes, limit / 16);
+  return session.output.size() + report_.bytes() + calls_.size() < room;
+}
+
+void RemoteClient::execute_some() {
+  peer::PackedCommand command;
+  // A command may end this node's leadership, and with it what waits here.
+  for (size_t done = 0; done < kExecutedBytes && may_go_on() && node_.log().leading();) {
+    const peer::Commands& commands = waiting_.front();
+    std::string_view rest = std::string_view(commands.bytes).substr(waiting_offset_);
+    CHECK(peer::take_command(rest, command));
+    if (execute(command, commands.oldest_unanswered) == Execution::kComeAgain) return;
+    ++executed_;
+    const size_t bytes = commands.bytes.size() - rest.size() - waiting_offset_;
+    done += bytes;
+    waiting_offset_ += bytes;
+    session.forwarded_bytes -= bytes;
+    if (!rest.empty()) continue;
+    waiting_.pop_front();
+    waiting_offset_ = 0;
+  }
+}
+
+Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t oldest_unanswered) {
+  const uint64_t sequence = executed_ + 1;
+  const peer::CommandSettings& settings = command.settings;
+  if (!command.description.empty()) describe(command.description);
+  if (!command.keeps_database) {
+    session.database = std::min<int>(settings.database, storage::kDatabaseCount - 1);
+  }
+  session.protocol = settings.protocol;
+  session.write_quorum = replication::WriteQuorum(settings.write_quorum);
+  session.rolls_back = settings.rolls_back;
+  session.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
+  // By the membership in force: the follower may know that it is committed before a new leader
+  // does, and then relies on the name. This node's own clients never need the log to tell.
+  const uint32_t version = links_.is_self(follower) ? 0 : node_.cluster().membership().version;
+  session.source_version = version;
+  if (version >= storage::kRecordSourceVersion) session.source = {stream, sequence};
+  const bool records_reply = command.records_reply && version >= storage::kRecordOutputVersion;
+  reply_recorder_.command_begins(sequence, records_reply ? oldest_unanswered : 0);
+  report_.command_begins(sequence, command.counted);
+
+  if (settings.transaction) return execute_transaction(command.words);
+  if (!command.script.empty())
+    node_.scripts().prepare(*node_.dispatch().find("eval"), command.script);
+  std::string_view words = command.words;
+  CHECK(peer::take_words(words, arguments_));
+  const Execution execution = node_.execute(session, arguments_);
+  if (command.waited_us != 0)
+    node_.waits().backdate(session, static_cast<int64_t>(command.waited_us));
+  return execution;
+}
+
+void RemoteClient::describe(std::string_view bytes) {
+  peer::ClientDescription description;
+  CHECK(peer::unpack_description(bytes, description));
+  session.address = std::move(description.address);
+  session.name = std::move(description.name);
+  session.no_touch = description.no_touch;
+  session.no_evict = description.no_evict;
+  publisher_ = description.publisher;
+  report_.want(description.wanted);
+}
+
+Execution RemoteClient::execute_transaction(std::string_view words) {
+  session.in_transaction = true;
+  base::LongLoop loop;
+  while (peer::take_words(words, arguments_)) {
+    const Command* command = queueable_command(node_, arguments_);
+    session.transaction_broken |= command == nullptr;
+    if (command == nullptr) continue;
+    std::vector<std::string>& copies =
+        session.queued.emplace_back(QueuedCommand{command, {}}).arguments;
+    copies.reserve(arguments_.size());
+    for (const std::string_view argument : arguments_) {
+      copies.push_back(base::copy_of_long(argument));
+      loop.step_over(argument.size());
+    }
+  }
+  static constexpr std::string_view kExecWords[] = {"EXEC"};
+  const Execution execution = node_.execute(session, kExecWords);
+  if (execution == Execution::kComeAgain) {
+    session.in_transaction = session.transaction_broken = false;
+    session.queued.clear();
+  }
+  return execution;
+}
+
+// --- Relaying.
+
+// The report goes with the replies. Only that of a command which waits goes by itself.
+bool RemoteClient::has_news() {
+  if (!session.output.sendable().empty() || !calls_.empty()) return true;
+  if (old_build || session.output.gated()) return false;
+  report_.take(executed_, calls_);
+  return !calls_.empty();
+}
+
+// Long replies go in pieces, so that those of other clients need not wait for them.
+void RemoteClient::relay() {
+  peer::Replies replies;
+  replies.stream = stream;
+  if (calls_.size() - calls_sent_ < peer::Replies::kMaxBytes) {
+    replies.bytes = take_replies(peer::Replies::kMaxBytes);
+    report_.take(answered_, calls_);
+  }
+  replies.calls = calls_.substr(calls_sent_, peer::Replies::kMaxBytes);
+  calls_sent_ += replies.calls.size();
+  if (calls_sent_ == calls_.size()) {
+    calls_sent_ = 0;
+    calls_ = std::string();
+  }
+  replies.sequence = answered_;
+  replies.reflects = reflected();
+  links_.send_to_follower(follower, std::move(replies));
+  node_.cluster().tell_commit();  // the client's next read may be that follower's
+}
+
+std::string RemoteClient::take_replies(size_t max_bytes) {
+  const std::string_view bytes = session.output.sendable();
+  size_t end = 0;
+  while (end < std::min(bytes.size(), max_bytes)) {
+    if (reply_rest_ == 0) {
+      const size_t next = reply_end(bytes, end);
+      if (next == std::string_view::npos) {  // no client could make sense of what follows
+        session.close_now();
+        break;
+      }
+      reply_rest_ = next - end;
+    }
+    const size_t taken = std::min(reply_rest_, max_bytes - end);
+    end += taken;
+    reply_rest_ -= taken;
+    if (reply_rest_ == 0) ++answered_;
+  }
+  std::string taken(bytes.substr(0, end));
+  session.output.sent(end);
+  return taken;
+}
+
+void RemoteClient::relay_to_old_build() {
+  ReplyBatch batch =
+      batch_replies(session.output.sendable(), peer::kMaxMessageBytes - peer::kPartBytes);
+  answered_ += batch.replies;
+  session.output.sent(batch.consumed);
+  links_.send_to_follower(follower, peer::Relay{stream, answered_, reflected(), /*refused=*/false,
+                                                std::move(batch.bytes)});
+  node_.cluster().tell_commit();
+}
+
+// With a write quorum below a majority, writes are answered before they are committed. A former
+// leader names only what is committed.
+storage::Position RemoteClient::reflected() const {
+  const storage::Position commit = node_.log().commit();
+  const bool leads = node_.cluster().leads() && node_.cluster().term() == term_;
+  return leads ? std::max(commit, session.seen) : commit;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,101 @@
+// One stream at the leader: a session that stands for a client of another node, executes its
+// commands in order, and relays their replies when their gates have opened. A command is executed
+// at most once: sequence numbers have no gap and no repeat, everything after a refused command is
+// refused too, and a command is bound to the term it was meant for. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/cluster/forwarding/forwarding_links.h"
+#include "server/cluster/wire/packed_commands.h"
+#include "server/engine/dispatch.h"
+#include "server/engine/log/recorded_replies.h"
+#include "server/engine/session/session.h"
+#include "server/engine/stats/call_report.h"
+
+namespace kvorum::server {
+
+// Where commands have come from.
+struct CommandOrigin {
+  storage::NodeId follower{0};
+  uint64_t link = 0;  // id of the session on which they came; 0: the follower is this node
+  std::string_view address;
+  bool old_build = false;  // they came as FORWARD, and are answered by RELAY
+};
+
+class RemoteClient {
+ public:
+  // No further command is executed while so many bytes of replies wait, gated or not.
+  static constexpr size_t kMaxOutputBytes = size_t{4} << 20;
+
+  RemoteClient(Node& node, ForwardingLinks& links, SessionOwner& owner, const CommandOrigin& origin,
+               uint64_t stream, storage::Term term);
+
+  const storage::NodeId follower;
+  const uint64_t stream, link;
+  const bool old_build;
+  Session session;  // not among Node::sessions()
+  bool scheduled = false;
+
+  // This node leads in that term, and the follower is a member.
+  static bool may_execute(Node& node, storage::NodeId follower, storage::Term term);
+  static peer::Relay refusal(uint64_t stream, uint64_t sequence);
+
+  void receive(const CommandOrigin& origin, peer::Commands commands);
+  // Gives the command back if it has not been executed, or waits. One that has not been tried yet
+  // gets its chance at the next serve().
+  void recall(uint64_t sequence);
+  // Its command was waiting (WAIT, BLPOP) and has changed nothing: the follower gets it back.
+  void give_back_wait();
+  // The link is up again: what was to be said meanwhile was not sent.
+  void repeat_refusal();
+
+  enum class Next : uint8_t {
+    kNothing,    // until the session is ready, or a message comes
+    kMore,       // call again, when the other clients have had their turn
+    kNeedsRoom,  // on the link
+  };
+  // Executes and relays a fair share.
+  Next serve();
+  // It has passed a limit here, and its node has been told to close it: the stream is over.
+  bool cut_off() const { return cut_off_; }
+
+ private:
+  bool may_go_on() const;
+  void execute_some();
+  Execution execute(const peer::PackedCommand& command, uint64_t oldest_unanswered);
+  void describe(std::string_view bytes);
+  Execution execute_transaction(std::string_view words);
+  void give_back_recalled();
+  void refuse_unexecuted();
+  bool has_news();
+  void relay();
+  void relay_to_old_build();
+  std::string take_replies(size_t max_bytes);
+  storage::Position reflected() const;
+
+  Node& node_;
+  ForwardingLinks& links_;
+  const storage::Term term_;
+  ReplyRecorder reply_recorder_;
+  CallReport report_;
+  std::deque<peer::Commands> waiting_;  // have commands that are not executed
+  size_t waiting_offset_ = 0;           // of the next one, in the first of them
+  std::vector<std::string_view> arguments_;
+  uint64_t publisher_ = 0;
+  // Sequence numbers: the newest that has come, was executed, and has had its whole reply relayed.
+  uint64_t received_ = 0, executed_ = 0, answered_ = 0;
+  uint64_t refused_ = 0;   // everything from this one on; 0: nothing is
+  uint64_t recalled_ = 0;  // to be given back once it has been tried; 0: none
+  size_t reply_rest_ = 0;  // bytes of the reply that has been relayed in part
+  std::string calls_;      // taken from report_, and relayed up to calls_sent_
+  size_t calls_sent_ = 0;
+  bool cut_off_ = false;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,61 @@
+// The leader's half of forwarding: the streams of all clients of other nodes (remote_client.h).
+// They take turns, at executing and on their links, so a greedy one stalls nobody. Belongs to the
+// loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/functional/function_ref.h"
+#include "server/cluster/forwarding/remote_client.h"
+
+namespace kvorum::server {
+
+class RemoteSessions final : public SessionOwner {
+ public:
+  RemoteSessions(Node& node, ForwardingLinks& links) : node_(node), links_(links) {}
+
+  void receive(const CommandOrigin& origin, peer::Commands commands);
+  void receive(storage::NodeId from, const peer::Gone& gone);
+  void receive(storage::NodeId from, const peer::Recall& recall);
+  void link_ready(storage::NodeId follower);
+  // Replies on their way are lost: the clients begin new streams.
+  void link_lost(storage::NodeId follower);
+  // Commands on their way on it are lost.
+  void peer_session_closed(const Session& closed);
+  void leader_changed();
+  void session_ready(Session& session) override { schedule(*session.remote); }
+  // Executes and relays.
+  void end_turn();
+  void tick();
+  // Some client has more to do than end_turn() had time or room for.
+  bool work_waits() const { return !scheduled_.empty(); }
+
+  size_t size() const { return clients_.size(); }
+  void for_each(absl::FunctionRef<void(Session&)> visit);
+  // Replies for clients of this node have not left yet.
+  bool owes_replies(storage::NodeId follower) const;
+  // After this node has stopped leading: the followers have ended their streams, so all replies
+  // have arrived. An older build keeps its streams, and is left out.
+  bool streams_ended() const;
+
+ private:
+  using Key = std::pair<storage::NodeId, uint64_t>;
+  using Clients = absl::btree_map<Key, std::unique_ptr<RemoteClient>>;
+
+  Clients::iterator end(Clients::iterator row);
+  template <class Predicate>
+  void end_where(const Predicate& over);
+  void schedule(RemoteClient& client);
+
+  Node& node_;
+  ForwardingLinks& links_;
+  Clients clients_;
+  std::vector<Key> scheduled_;      // have something to do
+  storage::Lsn membership_lsn_{0};  // at the last tick
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,296 @@
+#include "server/cluster/forwarding/route.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/text.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/forwarding/forwarded_command.h"
+#include "server/cluster/links/peer_link.h"
+#include "server/engine/node.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/named_keys.h"
+#include "server/engine/session/script_interface.h"
+#include "server/engine/shared_options.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using namespace command_flag;
+
+// For how long the session's next command has waited; the first call begins the wait.
+int64_t read_waited_us(Node& node, Session& session) {
+  const int64_t now_us = node.clock().patience_us();
+  if (!session.read_wait.has_value()) session.read_wait = ReadWait{.since_us = now_us};
+  return now_us - session.read_wait->since_us;
+}
+
+// For a read at a follower: if need be it waits until this node can show what the session's
+// consistency level promises.
+Route route_of_local_read(Node& node, Session& session) {
+  const Consistency level = node.consistency_of(session);
+  // Reads after WATCH must not show older data than WATCH has seen: EXEC would overwrite changes
+  // that the client does not know.
+  if (level == Consistency::kPrefix && !session.watches_at_leader) return Route::kHere;
+  Cluster& cluster = node.cluster();
+  // The only voter has all writes that were ever answered, unless its log is damaged.
+  const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
+                       cluster.read_index().ready(session);
+  if (indexed && session.seen <= node.log().applied()) return Route::kHere;
+  const bool can_catch_up = cluster.read_index().started() && !node.log().disk_full();
+  if (!can_catch_up && cluster.leader() != storage::NodeId{0}) return Route::kLeader;
+  if (cluster.read_index().behind() && cluster.ready_link(cluster.leader()) != nullptr) {
+    return Route::kLeader;
+  }
+  if (cluster.outage()) return Route::kLeaderless;
+  const int64_t waited_us = read_waited_us(node, session);
+  if (waited_us >= int64_t{1000} * node.options().values().write_timeout_ms) return Route::kBehind;
+  if (!indexed) {
+    cluster.read_index().ask(session);
+    return Route::kIndexed;
+  }
+  // This node has been behind for too long: better read at the leader.
+  const bool long_behind = waited_us >= int64_t{1000} * cluster.membership().election_timeout_ms;
+  return long_behind && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kLater;
+}
+
+// False: this node has just started and has not heard the time from a leader yet. Its own wall
+// clock may be wrong.
+bool knows_time(const Cluster& cluster) {
+  return cluster.replica().time().known() || cluster.only_voter();
+}
+
+// The key or one of its fields has expired, or this node does not know the time and cannot tell.
+bool may_be_due(Node& node, const storage::Entry& entry) {
+  return entry.anything_expires() &&
+         (node.keys().anything_due(entry) || !knows_time(node.cluster()));
+}
+
+inline bool any_due(Node& node, int database) {
+  const storage::Entry* key = node.keyspace().next_to_expire(database);
+  const storage::Entry* hash = node.keyspace().next_with_expiring_field(database);
+  return (key != nullptr && may_be_due(node, *key)) || (hash != nullptr && may_be_due(node, *hash));
+}
+
+// Whether the command names such a key, and the key is here.
+template <class Arguments>
+bool names_due_key(Node& node, int database, const Command& command, const Arguments& arguments) {
+  if (!any_due(node, database)) return false;  // as nearly always
+  const storage::Keyspace& keyspace = node.keyspace();
+  const auto due = [&](const storage::Entry* entry) {
+    return entry != nullptr && may_be_due(node, *entry);
+  };
+  // KEYS and similar ones leave out expired keys, if the time is known. The patterns of SORT_RO may
+  // name any key.
+  const bool has_patterns = (command.flags & kMovableKeys) != 0;
+  if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(node.cluster()))) return true;
+  bool found = false;
+  for_each_key(command, arguments,
+               [&](std::string_view key) { found = found || due(keyspace.find(database, key)); });
+  return found;
+}
+
+bool meets_due_key(Node& node, const Session& session, const Command& command,
+                   resp::Arguments arguments) {
+  int database = session.database;
+  if (!(command.flags & kExec)) return names_due_key(node, database, command, arguments);
+  // A script may read any key, and a transaction cannot move to the leader once it has begun.
+  if (any_queued_has(session, kScript)) {
+    for (int each = 0; each < storage::kDatabaseCount; ++each) {
+      if (any_due(node, each)) return true;
+    }
+  }
+  for (const QueuedCommand& queued : session.queued) {
+    database = database_selected_by(*queued.command, queued.arguments).value_or(database);
+    if (names_due_key(node, database, *queued.command, queued.arguments)) return true;
+  }
+  return false;
+}
+
+// An expired key is gone for everybody only when the leader has logged its deletion, so the leader
+// is asked. Without a leader this node decides. If it does not know the time, it first waits as
+// long as an election takes.
+Route route_of_due_key(Node& node) {
+  const Cluster& cluster = node.cluster();
+  if (cluster.outage()) return Route::kHere;
+  if (cluster.leader() != storage::NodeId{0}) return Route::kLeader;
+  return knows_time(cluster) ? Route::kHere : Route::kLater;
+}
+
+Route route_of_read(Node& node, Session& session, const Command& command,
+                    resp::Arguments arguments) {
+  const Cluster& cluster = node.cluster();
+  // The only voter has just started. Its reads wait until it leads again, or, with a full disk,
+  // until it has applied its log. If damage has taken records that nobody else has, it will never
+  // lead, and its reads do not wait.
+  const bool has_all = node.log().disk_full() && node.log().applied() == node.log().last();
+  if (cluster.leads_alone() && !has_all) return Route::kLater;
+  if (cluster.reads_refused()) {
+    if (cluster.leader() != storage::NodeId{0}) return Route::kLeader;
+    return session.forwarded == 0 ? Route::kUnreadable : Route::kLater;
+  }
+  // It follows the commands that are under way. But SCRIPT EXISTS also asks for this node's cache.
+  if (session.forwarded != 0) return command.flags & kOfScripts ? Route::kLater : Route::kLeader;
+  const Route route = route_of_local_read(node, session);
+  const bool due = route == Route::kHere && meets_due_key(node, session, command, arguments);
+  return due ? route_of_due_key(node) : route;
+}
+
+// XREAD BLOCK with `$` had better first run at the client's node, which replaces the `$` by an ID.
+// Sent to a second leader after a failover, a `$` would skip the entries that came in between.
+Route route_of_stream_read(Node& node, Session& session, const Command& command,
+                           resp::Arguments arguments) {
+  const Route route = route_of_read(node, session, command, arguments);
+  if (route != Route::kLeader || !reads_from_end(command, arguments)) return route;
+  if (session.forwarded != 0) return Route::kLater;
+  const int64_t limit_us = int64_t{1000} * node.cluster().membership().election_timeout_ms;
+  return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kLeader;
+}
+
+// Messages go through the leader, so that all nodes get them in one order. Without a leader each
+// node sends its own.
+bool publishes_at_leader(Node& node, const Session& session, const Command& command) {
+  const ClusterStatus& status = node.cluster_status();
+  if (!publishes(session, command) || status.version < storage::kMessageIdVersion) return false;
+  if (node.cluster().outage() || status.only_voter) return false;
+  return obstacle_to_forwarding(session) == nullptr;
+}
+
+bool runs_transaction(const Session& session, const Command& command) {
+  return (command.flags & kExec) && session.in_transaction && !session.transaction_broken &&
+         !session.watch_touched;
+}
+
+// For a command that needs no leader. Behind forwarded commands it runs at once if its result
+// cannot depend on them, so that a pipeline does not stop at each MULTI.
+Route route_here(const Session& session, const Command& command) {
+  if (session.forwarded == 0) return Route::kHere;
+  if (session.in_transaction && !runs_inside_multi(command)) return Route::kHere;  // only queued
+  const bool independent = (command.flags & kRunsAhead) ||
+                           ((command.flags & kExec) && !runs_transaction(session, command));
+  return independent ? Route::kHere : Route::kLater;
+}
+
+// True if the cluster's version, as known here, is too old for scripts. The leader has to decide
+// then: this node may not have heard of an upgrade yet.
+bool script_lacks_version(Node& node, const Session& session, const Command& command) {
+  return has_flag(session, command, kScript) &&
+         node.cluster().membership().version < needed_version(session, command);
+}
+
+// REQUIRES: runs_transaction().
+Route route_of_exec(Node& node, Session& session, const Command& command,
+                    resp::Arguments arguments) {
+  if (writes(session, command) || session.watches_at_leader ||
+      script_lacks_version(node, session, command) || publishes_at_leader(node, session, command)) {
+    return Route::kLeader;
+  }
+  const auto any_queued = [&](bool (*is)(const Command&)) {
+    return std::any_of(session.queued.begin(), session.queued.end(),
+                       [&](const QueuedCommand& queued) { return is(*queued.command); });
+  };
+  if (session.forwarded != 0 && (any_queued(belongs_to_own_node) || any_queued(publishes))) {
+    return Route::kLater;
+  }
+  if (any_queued(reads)) return route_of_read(node, session, command, arguments);
+  return session.forwarded == 0 ? Route::kHere : Route::kLeader;
+}
+
+// For a write that follower-writes does not let this node forward. A script may turn out to only
+// read: it is being queued, or has been loaded so recently that this node does not have it yet.
+Route route_of_refused(Node& node, Session& session, Route refusal, const Command& command,
+                       resp::Arguments arguments) {
+  if (session.forwarded != 0) return Route::kLater;
+  if (!(command.flags & kScript)) return refusal;
+  if (session.in_transaction && node.scripts().prepare(command, arguments[1])) return Route::kHere;
+  const bool unknown_sha = (command.flags & kScriptBySha) && !node.scripts().knows(arguments[1]);
+  if (unknown_sha || (command.flags & kScriptByName)) {
+    const Route read = route_of_local_read(node, session);
+    if (read == Route::kIndexed || read == Route::kLater) return read;
+  }
+  return unknown_sha && refusal == Route::kReadOnly ? Route::kNoScript : refusal;
+}
+
+// INFO should show what this node's clients have just written, and a client that begins to listen
+// should not be told of that. But these commands have to work at a node that lags, so they do not
+// wait long.
+bool waits_for_answered_writes(Node& node, Session& session, const Command& command) {
+  const bool shows = has_flag(session, command, kShowsOptions);
+  if (shows && node.shared_options().behind()) return true;
+  if (!shows && !changes_subscriptions(command) && command.name != "client|tracking") return false;
+  Cluster& cluster = node.cluster();
+  const storage::Position applied = node.log().applied();
+  const storage::Position answered = std::max(session.seen, cluster.read_index().relayed());
+  if (answered <= applied || cluster.read_index().behind()) return false;
+  // Writes that are answered during the wait do not prolong it.
+  if (!session.read_wait.has_value()) {
+    session.read_wait = ReadWait{.since_us = node.clock().patience_us(), .lsn = answered.lsn};
+  }
+  return (session.seen > applied || session.read_wait->lsn > applied.lsn) &&
+         read_waited_us(node, session) < int64_t{2000} * cluster.membership().heartbeat_ms;
+}
+
+// The leader's build is older than this one: it would answer that there is no newer version.
+bool leader_is_older(Node& node) {
+  const PeerLink* link = node.cluster().ready_link(node.cluster().leader());
+  return link != nullptr && link->version() < node.host().newest_version();
+}
+
+}  // namespace
+
+bool read_needs_leader(Node& node, int database, const Command& command,
+                       resp::Arguments arguments) {
+  return names_due_key(node, database, command, arguments) &&
+         route_of_due_key(node) != Route::kHere;
+}
+
+Route route_of(Node& node, Session& session, const Command& command, resp::Arguments arguments) {
+  const Cluster& cluster = node.cluster();
+  const auto here = [&] { return route_here(session, command); };
+  if (cluster.leads()) {
+    // This node has just become the leader. A WATCH that it has forwarded holds in its stream
+    // alone.
+    const bool watches = (command.flags & kWatches) && !session.in_transaction;
+    return session.watches_at_leader && (watches || runs_transaction(session, command))
+               ? Route::kLeader
+               : here();
+  }
+  if ((command.flags & kRaisesVersion) && leader_is_older(node)) return here();
+  // Most commands at a follower are plain reads: the special cases below do not concern them.
+  if (!session.in_transaction && reads(command) && !(command.flags & (kWrite | kScript))) {
+    if (command.flags & kBlocking) return route_of_stream_read(node, session, command, arguments);
+    return route_of_read(node, session, command, arguments);
+  }
+  if (waits_for_answered_writes(node, session, command)) return Route::kLater;
+  const bool writing = writes(session, command);
+  // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
+  if (writing && !changes_membership(command) && !of_scripts_or_options(session, command)) {
+    const std::string& mode = node.options().values().follower_writes;
+    if (mode == "readonly") {
+      return route_of_refused(node, session, Route::kReadOnly, command, arguments);
+    }
+    const bool client_can_follow =
+        session.capability_redirect || node.options().values().emulate_redis_cluster;
+    if (mode == "redirect" && client_can_follow && cluster.leader() != storage::NodeId{0}) {
+      return route_of_refused(node, session, Route::kRedirect, command, arguments);
+    }
+  }
+  if (runs_transaction(session, command)) return route_of_exec(node, session, command, arguments);
+  if (session.in_transaction || (command.flags & kExec))
+    return here();  // queued, or an error, or nil
+  // Only the leader knows how far each member is. Without one this node answers what it knows.
+  const bool members_asked = lists_members(command) && cluster.leader() != storage::NodeId{0};
+  if (writing || waits_for_followers(command) || (command.flags & kWatches) || members_asked ||
+      script_lacks_version(node, session, command) || publishes_at_leader(node, session, command)) {
+    return Route::kLeader;
+  }
+  if (reads(command)) return route_of_read(node, session, command, arguments);
+  // TIME has to follow the commands before it, but need not wait for their replies.
+  const bool follows =
+      (command.flags & (kNoEffect | kRunsAhead)) == kNoEffect && session.forwarded != 0;
+  return follows ? Route::kLeader : here();
+}
+
+}  // namespace kvorum::server

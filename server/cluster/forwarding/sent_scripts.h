@@ -1,0 +1,32 @@
+// A client that has sent a script with EVAL expects EVALSHA to work for as long as its connection
+// lasts, but a new leader has never seen that script. So the first EVALSHA of each script in a
+// forwarded stream brings its body along. So does the first in each transaction: the leader's cache
+// may have dropped the script, and a transaction that has run in part cannot be repeated. Belongs
+// to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "absl/container/flat_hash_set.h"
+#include "server/cluster/wire/packed_commands.h"
+
+namespace kvorum::server {
+
+class Node;
+
+// Call these just before the command is sent. REQUIRES: its words are valid commands.
+class SentScripts {
+ public:
+  // The body that a single command needs; empty: none. Valid until the cache of scripts changes.
+  std::string_view body_for(Node& node, std::string_view words);
+  // For transactions and older builds: turns each EVALSHA that needs its body into EVAL.
+  void add_bodies(Node& node, peer::Words& commands, bool transaction);
+
+ private:
+  void limit();
+
+  absl::flat_hash_set<uint64_t> serials_;
+};
+
+}  // namespace kvorum::server

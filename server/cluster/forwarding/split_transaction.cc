@@ -1,0 +1,81 @@
+#include "server/cluster/forwarding/split_transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/node.h"
+#include "server/engine/session/command_traits.h"
+
+namespace kvorum::server {
+
+using namespace command_flag;
+
+bool belongs_to_own_node(const Command& command) {
+  return !(command.flags & (kWrite | kReadOnly | kKeyspaceWide | kMayReplicate | kScript |
+                            kSelects | kWaitsForFollowers | kNoEffect));
+}
+
+bool needs_own_connection(const Command& command) {
+  // AUTH, HELLO and CLIENT, but for its subcommands that are about other clients.
+  return changes_subscriptions(command) || command.name == "monitor" ||
+         (command.flags & kFromPeers) ||
+         (command.group == "connection" && (command.flags & (kNoScript | kAdmin)) == kNoScript);
+}
+
+bool may_split(const Session& session) {
+  return !session.rolls_back && !any_queued_has(session, kGivesRequestId) &&
+         std::none_of(session.queued.begin(), session.queued.end(), [](const QueuedCommand& each) {
+           return each.command->name == "hello" || changes_subscriptions(*each.command);
+         });
+}
+
+const Command* obstacle_to_forwarding(const Session& session) {
+  if (session.queued.empty() || may_split(session)) return nullptr;
+  for (const QueuedCommand& each : session.queued) {
+    if (needs_own_connection(*each.command)) return each.command;
+  }
+  return nullptr;
+}
+
+std::vector<KeptCommand> split_transaction(Session& session) {
+  std::vector<KeptCommand> kept;
+  std::vector<QueuedCommand>& queued = session.queued;
+  size_t others = 0;
+  for (size_t place = 0; place < queued.size(); ++place) {
+    if (belongs_to_own_node(*queued[place].command)) {
+      kept.push_back({place, std::move(queued[place])});
+    } else if (others++ != place) {
+      queued[others - 1] = std::move(queued[place]);
+    }
+  }
+  queued.resize(others);
+  return kept;
+}
+
+void complete_transaction(Node& node, Session& session, const std::vector<KeptCommand>& kept,
+                          std::string_view reply) {
+  const size_t head = reply.find("\r\n");
+  const size_t others = base::parse_integer<size_t>(reply.substr(1, head - 1)).value_or(0);
+  session.writer().array(others + kept.size());
+  session.executes_transaction = true;
+  std::vector<std::string_view> arguments;
+  size_t begin = head + 2, place = 0;
+  for (const KeptCommand& each : kept) {
+    size_t end = begin;
+    for (; place < each.place && end < reply.size(); ++place) end = reply_end(reply, end);
+    base::append_long(session.output.buffer(), reply.substr(begin, end - begin));
+    begin = std::min(end, reply.size());
+    ++place;
+    arguments.assign(each.queued.arguments.begin(), each.queued.arguments.end());
+    CommandContext context{node,      node.keys(),     session, *each.queued.command,
+                           arguments, session.writer()};
+    node.dispatch().call(context);
+  }
+  base::append_long(session.output.buffer(), reply.substr(begin));
+  session.executes_transaction = false;
+}
+
+}  // namespace kvorum::server

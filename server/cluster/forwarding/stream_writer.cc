@@ -1,0 +1,70 @@
+#include "server/cluster/forwarding/stream_writer.h"
+
+#include <string>
+#include <utility>
+
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+void StreamWriter::begin_stream(storage::NodeId leader, storage::Term term) {
+  leader_ = leader;
+  version_ = links_.version(leader);
+  batch_.term = term;
+  forget_scripts();
+}
+
+void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered) {
+  peer::PackedCommand packed = command.packed(oldest, node_.cluster_status().version);
+  if (version_ < peer::Commands::kSince)
+    return send_to_old_build(command, packed, oldest_unanswered);
+  std::string description, words;
+  if (batch_.count++ == 0) {
+    batch_.stream = command.stream;
+    batch_.sequence = command.sequence;
+    batch_.oldest_unanswered = oldest_unanswered;
+    if (update_description() || command.sequence == 1) {
+      packed.description = description = peer::pack_description(described_);
+    }
+  }
+  if (command.runs_scripts && command.settings.transaction) {
+    peer::Words commands = peer::unpack_words(command.words);
+    scripts_.add_bodies(node_, commands, /*transaction=*/true);
+    packed.words = words = peer::pack_words(commands);
+  } else if (command.runs_scripts) {
+    packed.script = scripts_.body_for(node_, command.words);
+  }
+  peer::append_command(packed, batch_.bytes);
+}
+
+void StreamWriter::flush() {
+  if (batch_.count == 0) return;
+  links_.send_to_leader(leader_, std::exchange(batch_, {0, 0, batch_.term, 0, {}, 0}));
+}
+
+void StreamWriter::send_to_old_build(const ForwardedCommand& command,
+                                     const peer::PackedCommand& packed,
+                                     uint64_t oldest_unanswered) {
+  peer::Forward forward = peer::forward_of(packed, version_);
+  forward.client = command.stream;
+  forward.sequence = command.sequence;
+  forward.term = batch_.term;
+  forward.oldest_unanswered = packed.records_reply ? oldest_unanswered : 0;
+  if (command.runs_scripts) scripts_.add_bodies(node_, forward.commands, forward.transaction);
+  links_.send_to_leader(leader_, std::move(forward));
+}
+
+// True if it has changed.
+bool StreamWriter::update_description() {
+  const CallReport::Wanted wanted = CallReport::wanted_by(node_);
+  if (described_.wanted == wanted && described_.name == session_.name &&
+      described_.address == session_.address && described_.no_touch == session_.no_touch &&
+      described_.no_evict == session_.no_evict) {
+    return false;
+  }
+  described_ = {session_.address, session_.name,     described_.publisher,
+                wanted,           session_.no_touch, session_.no_evict};
+  return true;
+}
+
+}  // namespace kvorum::server

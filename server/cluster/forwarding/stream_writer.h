@@ -1,0 +1,47 @@
+// Turns the commands of one client into messages for a leader, in the form that its build knows,
+// and remembers what that leader has been told of the client and its scripts. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+
+#include "server/cluster/forwarding/forwarded_command.h"
+#include "server/cluster/forwarding/forwarding_links.h"
+#include "server/cluster/forwarding/sent_scripts.h"
+
+namespace kvorum::server {
+
+class StreamWriter {
+ public:
+  // `publisher`: see MessageId.
+  StreamWriter(Node& node, ForwardingLinks& links, const Session& session, uint64_t publisher)
+      : node_(node), links_(links), session_(session) {
+    described_.publisher = publisher;
+  }
+  uint64_t publisher() const { return described_.publisher; }
+
+  void begin_stream(storage::NodeId leader, storage::Term term);
+  // The leader has lost scripts that it was sent.
+  void forget_scripts() { scripts_ = {}; }
+
+  // `oldest`: all commands before it are done. REQUIRES: the link is up, and the command has its
+  // stream and the next sequence.
+  void add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered);
+  // Sends what was added.
+  void flush();
+
+ private:
+  void send_to_old_build(const ForwardedCommand& command, const peer::PackedCommand& packed,
+                         uint64_t oldest_unanswered);
+  bool update_description();
+
+  Node& node_;
+  ForwardingLinks& links_;
+  const Session& session_;
+  storage::NodeId leader_{0};
+  uint32_t version_ = 0;  // of the link
+  peer::Commands batch_;
+  SentScripts scripts_;
+  peer::ClientDescription described_;  // as the leader has it, once a command is sent
+};
+
+}  // namespace kvorum::server

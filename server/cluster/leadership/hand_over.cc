@@ -1,0 +1,83 @@
+#include "server/cluster/leadership/hand_over.h"
+
+#include "base/check.h"
+
+namespace kvorum::server {
+
+using replication::Readiness;
+using replication::Replica;
+using storage::NodeId;
+
+namespace {
+
+int64_t election_timeout_us(const Replica& replica) {
+  return int64_t{1000} * replica.membership().election_timeout_ms;
+}
+
+// A voter that cannot catch up within moments would only keep writes waiting.
+absl::Status check(const Replica& replica, NodeId to, const HandOver::Repaired& repaired) {
+  const Readiness readiness = repaired.contains(to) ? Readiness::kAway : replica.readiness(to);
+  if (readiness == Readiness::kReady) return absl::OkStatus();
+  return absl::UnavailableError(readiness == Readiness::kAway
+                                    ? "FAILOVER target replica is not online."
+                                    : "FAILOVER target replica is too far behind.");
+}
+
+}  // namespace
+
+absl::Status HandOver::begin(Replica& replica, const Request& request, const Repaired& repaired,
+                             int64_t now_us) {
+  CHECK(!in_progress_ && replica.leading());
+  if (request.to != NodeId{0}) {
+    if (absl::Status status = check(replica, request.to, repaired); !status.ok()) return status;
+  }
+  request_ = request;
+  if (!attempt(replica, repaired, now_us)) {
+    return absl::UnavailableError("FAILOVER requires a replica that is online and has caught up.");
+  }
+  term_ = replica.term();
+  deadline_us_ =
+      now_us + (request.timeout_us == 0 ? election_timeout_us(replica) : request.timeout_us);
+  in_progress_ = true;
+  hurried_ = false;
+  return absl::OkStatus();
+}
+
+bool HandOver::attempt(Replica& replica, const Repaired& repaired, int64_t now_us) {
+  const NodeId to = request_.to != NodeId{0} ? request_.to : replica.successor(repaired);
+  if (!replica.transfer(to)) return false;
+  next_us_ = now_us + 2 * election_timeout_us(replica);
+  return true;
+}
+
+void HandOver::abort(Replica& replica) {
+  CHECK(in_progress_);
+  in_progress_ = false;
+  replica.abort_transfer();
+}
+
+void HandOver::tick(Replica& replica, const Repaired& repaired, int64_t now_us) {
+  if (!in_progress_) return;
+  if (!replica.leading() || replica.term() != term_) {
+    in_progress_ = false;
+  } else if (request_.to != NodeId{0} && !check(replica, request_.to, repaired).ok()) {
+    abort(replica);
+  } else if (now_us < deadline_us_) {
+    if (!replica.transferring() && !pausing(now_us)) attempt(replica, repaired, now_us);
+  } else if (!request_.force) {
+    abort(replica);
+  } else if (!hurried_) {
+    hurried_ = true;
+    if (!replica.transferring()) attempt(replica, repaired, now_us);
+    replica.hurry_transfer();
+  } else if (!replica.transferring()) {
+    in_progress_ = false;
+  }
+}
+
+std::string_view HandOver::state(const Replica& replica) const {
+  if (!in_progress_ && !replica.transferring()) return "no-failover";
+  return replica.transfer_announced() ? "failover-in-progress" : "waiting-for-sync";
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,116 @@
+// Linearizable reads at followers: the read index of the Raft dissertation, section 6.4. The
+// follower asks the leader for its commit position, which the leader tells once it is sure that it
+// led when it was asked; the follower applies up to there and reads by itself. One request serves
+// all reads that came before it was sent, and one is under way at a time.
+// docs/replication.md, Lease and reads. Belongs to the loop.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/session.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class ReadIndex {
+ public:
+  explicit ReadIndex(Node& node) : node_(node) {}
+
+  // `boot`: the data directory's counter of starts. With it, answers to requests of an earlier
+  // process are recognised.
+  void start(uint64_t boot) { first_sequence_ = boot << 32; }
+  bool started() const { return first_sequence_ != 0; }
+
+  // --- Follower, for dispatch.
+  // The session's next command, a read, may be executed here now: this node has applied every write
+  // that was answered before the read came.
+  bool ready(Session& session);
+  // It is not ready: the session is woken when it is, when this node leads, or when it has waited
+  // for write-timeout-ms. REQUIRES: session.read_wait.
+  void ask(Session& session);
+  void session_closed(Session& session);
+  // Wakes all sessions that wait: each checks again whether it still has to.
+  void wake_all();
+  // This node lacks so much, or has lacked it for so long, that reads had better go to the leader.
+  bool behind() const;
+  // It is behind until it has applied this record.
+  void fell_behind(storage::Lsn lsn);
+  // The newest record that a reply reflects which this node has passed on from a leader.
+  storage::Position relayed() const { return relayed_; }
+  void reply_relayed(storage::Position reflects) { relayed_ = std::max(relayed_, reflects); }
+  // Requests sent since the start.
+  uint64_t requests() const { return requests_; }
+
+  // --- Any node, for client-side caching.
+  // The keyspace has all that was committed before this time (monotonic). While clients track keys,
+  // a follower asks for an index once per heartbeat to learn it.
+  int64_t current_us() const { return current_us_; }
+
+  // --- Leader.
+  // Leadership at some time has been confirmed, or the commit has moved: answers the requests that
+  // it can.
+  void serve();
+  void stop_leading();
+
+  // --- What happens.
+  void receive(Session& from, const peer::ReadIndex& request);
+  void receive(storage::NodeId from, const peer::ReadIndexAck& ack);
+  // What was under way to or from the peer may be lost.
+  void link_lost(storage::NodeId peer);
+  void peer_session_closed(const Session& session);
+  // Leader, term or role.
+  void leader_changed();
+  // Wakes what may go on, sends what waits.
+  void end_turn();
+  void tick();
+
+ private:
+  // A follower's, on the leader.
+  struct Request {
+    uint64_t link = 0;  // id of the session on which it came
+    storage::Term term{0};
+    uint64_t sequence = 0;
+    storage::Lsn index{0};  // what the follower has to apply; 0: not known before we are settled
+    int64_t read_us = 0;    // leadership is to be confirmed for then
+  };
+
+  storage::Lsn index() const;
+  void update_current();
+  void answer(storage::NodeId follower, const Request& request, bool refused);
+
+  Node& node_;
+
+  // Follower.
+  std::vector<Session*> asking_;     // wait for an answer
+  std::vector<Session*> confirmed_;  // know their index, which is not applied
+  uint64_t first_sequence_ = 0;
+  uint64_t round_ = 1;      // of the next request
+  uint64_t in_flight_ = 0;  // the round that is under way; 0: none
+  storage::NodeId asked_{0};
+  storage::Term asked_term_{0};
+  int64_t sent_us_ = 0;
+  bool refused_ = false;  // asked again with the next tick, or when somebody else leads
+  uint64_t requests_ = 0;
+  storage::Lsn behind_until_{0};
+  storage::Position relayed_;
+  bool probe_due_ = false;  // a request is to be sent though no read waits
+  // The oldest answer that current_us_ does not reflect yet.
+  struct Answer {
+    int64_t asked_us = 0;
+    storage::Lsn index{0};
+  };
+  std::optional<Answer> answer_;
+  int64_t current_us_ = 0;
+
+  // Leader: of each follower the newest request, until it is answered.
+  std::map<storage::NodeId, Request> open_;
+};
+
+}  // namespace kvorum::server

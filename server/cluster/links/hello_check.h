@@ -1,0 +1,33 @@
+// Checks who a node is that says HELLO, on both ends of a connection, before anything is kept for
+// it. Errors name both sides' values; they are printable. Pure functions, any thread.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "server/cluster/wire/peer_message.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server::peer {
+
+// A node that has dialled us. `known`: the nodes that may do so, by the configuration and the
+// membership; our own id never may. kUnauthenticated: the secret is wrong; the error says nothing
+// about this node. kFailedPrecondition: version (too old for this build or the cluster), cluster
+// id, node id, instance or incarnation. Two incarnations go together if either is zeros (not yet a
+// member of any cluster).
+[[nodiscard]] absl::Status check_hello(const Hello& ours, const Hello& theirs,
+                                       std::span<const storage::NodeId> known);
+// The answer of the node we have dialled, which has to be `expected`. It has no secret.
+[[nodiscard]] absl::Status check_answer(const Hello& ours, const Hello& theirs,
+                                        storage::NodeId expected);
+
+// The refusal of a former member begins with this.
+inline constexpr std::string_view kRemoved = "REMOVED ";
+// The error line that refuses the node, without its '-': "NOAUTH wrong cluster secret",
+// "ERR cluster id "x" here, "y" there"; for kNotFound, a former member, "REMOVED …". REQUIRES:
+// !status.ok().
+[[nodiscard]] std::string refusal(const absl::Status& status);
+
+}  // namespace kvorum::server::peer

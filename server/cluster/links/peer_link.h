@@ -1,0 +1,164 @@
+// This node's connection to one peer: dials it, says HELLO, checks the answer, then sends, short
+// messages before long ones. When the connection is lost it dials again, after a longer pause each
+// time, and at the next address if the peer has several. The peer's messages to us come on the
+// connection that the peer has dialled. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "resp/reply_reader.h"
+#include "server/cluster/links/hello_check.h"
+#include "server/cluster/links/peer_sightings.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+
+namespace kvorum::server {
+
+class PeerLink {
+ public:
+  static constexpr int64_t kConnectTimeoutUs = 1'000'000;
+  static constexpr int64_t kHandshakeTimeoutUs = 1'000'000;
+  static constexpr int64_t kMinBackoffUs = 50'000;
+  static constexpr int64_t kMaxBackoffUs = 2'000'000;
+  static constexpr int64_t kProvenAfterUs =
+      1'000'000;                                      // ready for so long: the backoff begins anew
+  static constexpr size_t kHostBytes = 128 * 1024;    // at a time; the rest waits here
+  static constexpr size_t kFullBytes = 1024 * 1024;   // of bulk
+  static constexpr size_t kStuckBytes = 1024 * 1024;  // of short messages: the peer reads nothing
+
+  // No event comes from inside send, send_bulk, send_reply, send_append, full or the constructor.
+  // An event's handler may call anything here but the destructor.
+  struct Events {
+    // The peer has proven who it is: messages may be sent. `hello` is its answer.
+    std::function<void(const peer::Hello& hello)> ready;
+    // The peer has answered HELLO with this error.
+    std::function<void(std::string_view error)> refused;
+    // What was sent and not confirmed by other means may be lost.
+    std::function<void()> lost;
+    // There is room for bulk messages again (was_full before).
+    std::function<void()> room;
+  };
+  struct Identity {     // ours, and what we expect
+    peer::Hello hello;  // with the secret
+    storage::NodeId peer{0};
+    std::vector<std::string> addresses;  // tried in turn until one leads to it; at least one
+  };
+
+  PeerLink(Host& host, Identity identity, Events events);
+  PeerLink(const PeerLink&) = delete;
+  PeerLink& operator=(const PeerLink&) = delete;
+  ~PeerLink();
+
+  // Dials if it is time to. Called every tick.
+  void tick(int64_t now_us);
+  bool ready() const { return state_ == State::kReady; }
+  // What both sides understand (storage/disk/cluster_version.h). REQUIRES: ready().
+  uint32_t version() const { return version_; }
+  // Other addresses than before: the connection stays if its address is among them.
+  // REQUIRES: not empty.
+  void set_addresses(std::vector<std::string> addresses);
+  // Our identity has changed (a cluster was born): hangs up and dials again with the new one.
+  void set_hello(const peer::Hello& hello);
+  // The same, but what has changed can wait for the next connection.
+  void set_next_hello(const peer::Hello& hello) { identity_.hello = hello; }
+  // The peer has dialled us, and peer::check_hello has accepted it. An error says what this link
+  // knows against it: its boot counter has fallen, or the link leads to another instance. Else the
+  // peer is up, so the next tick dials it, whatever the backoff. kAborted: two processes run on
+  // copies of its directory, and this link ends too.
+  [[nodiscard]] absl::Status admit(const peer::Hello& theirs);
+
+  // REQUIRES of all: ready().
+  // Votes, acks, heartbeats: overtakes everything queued by send_bulk.
+  void send(const peer::Message& message);
+  // Appends with records, snapshots, forwarded commands, published messages: in order among
+  // themselves.
+  void send_bulk(const peer::Message& message);
+  // Replies to forwarded commands, in order. They take turns with the bulk, so that neither waits
+  // for all of the other. REQUIRES: it is no longer than a part.
+  void send_reply(const peer::Message& message);
+  // An append whose records are a block shared with other links.
+  void send_append(const replication::Message& message, std::shared_ptr<const std::string> records);
+  // No room: more bulk now would only wait here. (Nothing is refused.)
+  bool full() const { return bulk_bytes_ > kFullBytes; }
+  bool has_replies() const { return !replies_.empty(); }
+  bool replies_full() const { return reply_bytes_ > kFullBytes / 2; }
+
+  // What the host reports.
+  void connected();
+  void received(std::string_view bytes);  // on the dialled connection: HELLO's answer, errors
+  void sent();
+  void closed(std::string_view reason);
+
+  // Its address, or the one that was tried last.
+  const std::string& address() const { return identity_.addresses[address_]; }
+
+  // For INFO and logs.
+  std::string_view state_text() const;  // connecting, handshake, up, down
+  // Why it is not up: of the last attempt. Empty once it is.
+  std::string_view last_error() const { return last_error_; }
+  size_t queued_bytes() const { return control_bytes_ + bulk_bytes_ + reply_bytes_; }
+
+ private:
+  enum class State : uint8_t { kDown, kDialling, kHandshake, kReady };
+
+  // A long message, sent whole or in parts: head, records if there are any, tail.
+  struct Bulk {
+    std::string head;
+    std::shared_ptr<const std::string> records;
+    std::string_view tail;
+    size_t taken = 0;  // bytes that have left in parts
+    size_t bytes() const {
+      return head.size() + (records == nullptr ? 0 : records->size()) + tail.size();
+    }
+    void copy(size_t from, size_t bytes, std::string& out) const;
+  };
+
+  void dial(int64_t now_us);
+  void answer(const resp::Reply& reply);
+  absl::Status check(const resp::Reply& reply, peer::Hello& theirs);
+  void come_up(const peer::Hello& theirs);
+  // Hangs up, unless the connection is gone already, and says why, once.
+  void fail(std::string_view reason);
+  void go_down(std::string_view reason);
+  void log_once(std::string_view reason);
+
+  void enqueue(Bulk bulk);
+  void pump();
+  void pump_once(size_t room);
+  void send_next_bulk(std::string& batch, size_t& given);
+
+  Host& host_;
+  Identity identity_;
+  size_t address_ = 0;  // index of the one in use
+  Events events_;
+  State state_ = State::kDown;
+  uint32_t version_ = 0;
+  std::string last_error_;
+  // For each address the reason that was logged last; empty: the link has been up since.
+  std::vector<std::string> logged_;
+  peer::PeerSightings sightings_;
+  resp::ReplyReader reader_;
+  int64_t dial_at_us_ = 0;
+  int64_t deadline_us_ = 0;  // of connecting, of the handshake
+  int64_t ready_at_us_ = 0;
+  int64_t backoff_us_ = kMinBackoffUs;
+
+  std::deque<std::string> control_;
+  std::deque<Bulk> bulk_;
+  std::deque<std::string> replies_;
+  size_t control_bytes_ = 0;
+  size_t bulk_bytes_ = 0;
+  size_t reply_bytes_ = 0;
+  size_t reply_turn_bytes_ = 0;  // of replies since the last bulk
+  bool was_full_ = false;
+  bool stuck_ = false;  // too many short messages wait: the next tick hangs up
+};
+
+}  // namespace kvorum::server

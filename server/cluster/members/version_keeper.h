@@ -1,0 +1,62 @@
+// Raises the cluster's version (storage/disk/cluster_version.h) when an operator asks for it.
+// Before anything of the new version is written, every member, learners and absent ones too, notes
+// it in its identity file, so that older builds refuse the directory. A member that has noted a
+// version tells the others, and they do the same. When all members have, the leader appends the
+// membership that raises it. docs/replication.md, Versions. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "replication/membership.h"
+#include "server/cluster/wire/peer_message.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class VersionKeeper {
+ public:
+  explicit VersionKeeper(Node& node) : node_(node) {}
+
+  // An operator wants the newest version of this build. REQUIRES: held_back_by() is empty.
+  void raise();
+  // A peer has said HELLO, or has answered it.
+  void met(const peer::Hello& theirs);
+  // Our link to it is up.
+  void link_ready(storage::NodeId peer);
+  void receive(storage::NodeId peer, const peer::DirectoryVersion& noted);
+  void tick();
+
+  // What all members have noted, as far as this process knows.
+  uint32_t noted_by_all(const replication::Membership& membership) const;
+  // Whether the peer's directory may hold what this version brought in.
+  bool has_noted(storage::NodeId peer, uint32_t version) const;
+  // The members that keep the cluster from the newest version of this build, and why: "node 2 (its
+  // build knows version 1), node 3 (not connected)". Empty: nobody does.
+  std::string held_back_by(const replication::Membership& membership) const;
+
+ private:
+  // What is known of one start of a peer: a later one may be of an older copy of the directory.
+  struct Peer {
+    storage::InstanceId instance{};
+    uint64_t boot = 0;
+    uint32_t newest = 0;  // that its build knows
+    uint32_t noted = 0;
+  };
+
+  void want(uint32_t version);
+  void write();
+  void tell(storage::NodeId peer) const;
+
+  Node& node_;
+  std::map<storage::NodeId, Peer> peers_;
+  uint32_t shown_ = 0;   // the cluster's version that was logged last
+  uint32_t wanted_ = 0;  // the newest version that was asked for, or that a peer has noted
+  bool writing_ = false;
+  int64_t retry_us_ = 0;  // monotonic: not before, after a failure
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,76 @@
+// Takes the messages that were published at other nodes, confirms them, and gives this node's
+// subscribers each of them once. docs/replication.md, Published messages. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "server/cluster/pubsub/recorded_messages.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/message_id.h"
+
+namespace kvorum::server {
+
+class Node;
+class Session;
+
+class MessageReceiver {
+ public:
+  explicit MessageReceiver(Node& node) : node_(node), recorded_(node) {}
+
+  void receive(const Session& from, const peer::Messages& messages);
+  void receive(const peer::Published& published);
+  // Delivers and confirms what has waited: while this node makes keyspace events or invalidations,
+  // a message follows those of the records before it.
+  void end_turn();
+  // True, and remembered, unless this node has had the message.
+  bool is_new(storage::NodeId sender, const MessageId& id);
+  RecordedMessages& recorded() { return recorded_; }
+
+  // Our own link to the peer: a confirmation may have been lost with the one before.
+  void link_ready(storage::NodeId peer);
+  void peer_session_closed(const Session& session);
+
+ private:
+  struct Received {
+    uint64_t session = 0;  // on which they came
+    uint64_t last = 0;     // delivered
+    bool confirmed = true;
+  };
+  struct Held {
+    storage::NodeId sender{0};
+    uint64_t session = 0;
+    peer::Messages messages;
+    size_t delivered_bytes = 0;
+    storage::Term term{0};  // this node's, when they came
+    int64_t until_us = 0;   // in TurnClock::patience_us()
+  };
+  // Messages of one publisher that one node has sent without a gap. Those of a former leader may
+  // still come after the first ones of the next.
+  struct Run {
+    using Place = std::pair<uint64_t, uint32_t>;  // serial, index
+    storage::NodeId sender{0};
+    Place first, last;
+  };
+  using Runs = absl::flat_hash_map<uint64_t, absl::InlinedVector<Run, 1>>;  // by publisher
+
+  bool may_wait() const;
+  // Returns the messages that are left. `patient`: it stops at one whose record is not applied.
+  std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient);
+  void deliver_due();
+  void confirm();
+
+  Node& node_;
+  RecordedMessages recorded_;
+  std::map<storage::NodeId, Received> received_;
+  std::deque<Held> held_;  // unconfirmed, so the senders' windows limit them
+  // Publishers are forgotten by the table: when the newer one is full, the older one goes.
+  Runs newer_, older_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,55 @@
+// What a script or transaction publishes is sent by the leader after the commit, and is in its
+// record too. This delivers such a message from the record if the leader's copy does not come, and
+// never both. docs/replication.md, Messages of a lost leader. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "absl/container/btree_set.h"
+#include "server/cluster/wire/packed_messages.h"
+#include "storage/log/record.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class RecordedMessages {
+ public:
+  explicit RecordedMessages(Node& node) : node_(node) {}
+
+  // Any message from another node, recorded or not.
+  void receive(const peer::PackedMessage& message);
+  // The record need not be committed.
+  void command_applied(const storage::RecordView& record);
+  // Delivers the messages whose leader has been replaced, or is overdue with them.
+  void end_turn();
+
+ private:
+  using Place = std::pair<storage::Position, uint32_t>;  // a record, and the number in it
+  struct Awaited {
+    Place place;
+    std::string channel, text;
+    int64_t published_us = 0;  // monotonic
+    int64_t applied_us = 0;    // TurnClock::patience_us()
+    size_t bytes() const { return sizeof(Awaited) + channel.size() + text.size(); }
+  };
+
+  bool delivered(const Place& place) const;
+  // False: it was delivered before.
+  bool note_delivery(const Place& place);
+  // False: it is not known yet whether its record is committed.
+  bool settle_oldest();
+
+  Node& node_;
+  std::deque<Awaited> awaited_;  // in the order in which they were applied
+  size_t awaited_bytes_ = 0;
+  int64_t received_us_ = 0;  // when a leader's message last came; TurnClock::patience_us()
+  // The newest messages that were delivered. There are gaps: after a broken connection,
+  // later messages may come before this node has applied the records of the lost ones.
+  absl::btree_set<Place> delivered_;
+};
+
+}  // namespace kvorum::server

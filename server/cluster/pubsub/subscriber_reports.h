@@ -1,0 +1,75 @@
+// Tells the other nodes how many subscribers each channel and pattern has here, and keeps
+// RemoteSubscribers up to date with what they tell. docs/replication.md, Subscribers. Belongs to
+// the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/replies/pubsub.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class SubscriberReports final : private PubSub::Reporter {
+ public:
+  // A node with subscribers reports at this interval even if nothing has changed. That shows that
+  // it is alive: followers send each other no heartbeats.
+  static constexpr int64_t kIntervalUs = 500'000;
+  // The subscribers of a node that has sent nothing for so long are not counted.
+  static constexpr int64_t kSilenceUs = 3'000'000;
+
+  explicit SubscriberReports(Node& node);
+
+  // Our own link to the peer.
+  void link_ready(storage::NodeId peer);
+  void link_lost(storage::NodeId peer);
+  // The connections that peers have dialled.
+  void receive(const Session& from, const peer::Subscribers& report);
+  void peer_session_closed(const Session& session);
+
+  // As far as the peer has told. That outlasts its connection, until it is back.
+  bool has_subscribers(storage::NodeId peer) const { return with_subscribers_.contains(peer); }
+
+  void tick() { update_reachable(); }
+  void end_turn() { send(); }
+
+ private:
+  struct Change {
+    size_t reported = 0, now = 0;
+  };
+  struct Outgoing {
+    // Only names whose count differs from the reported one. So channels that come and go while the
+    // link is full leave nothing behind.
+    std::map<std::pair<Subscription, std::string>, Change> changes;
+    int64_t due_us = 0;  // of the next report
+
+    void note(Subscription kind, std::string_view name, size_t before, size_t now);
+    peer::Subscribers take_report();
+  };
+  struct Incoming {
+    const Session* session = nullptr;
+    RemoteSubscribers::Source source;
+    uint64_t messages = 0;  // of any kind, at the last look
+    int64_t heard_us = 0;   // TurnClock::patience_us()
+  };
+
+  void changed(Subscription kind, std::string_view name, size_t before, size_t now) override;
+  void report_now() override;
+  bool send();  // false: nothing was sent
+  void update_reachable();
+
+  Node& node_;
+  std::map<storage::NodeId, Outgoing> outgoing_;  // links that are up and know the message
+  std::map<uint64_t, Incoming> incoming_;         // by session
+  std::set<storage::NodeId> with_subscribers_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,41 @@
+// CLIENT PAUSE and UNPAUSE at any node hold at all nodes. A pause is not in the log, so it needs no
+// leader and no disk. Nodes tell each other what they know when it changes and when a link comes
+// up. Stamps order the commands: each is the time of day, and higher than all that its node knows.
+// Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/client_pause.h"
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+class ClusterPause {
+ public:
+  explicit ClusterPause(Node& node) : node_(node) {}
+
+  // Both answer the running command with OK when the connected nodes have confirmed, or after an
+  // election timeout. In a transaction they answer at once.
+  void pause(CommandContext& context, ClientPause::Mode mode, int64_t for_us);
+  void unpause(CommandContext& context);
+
+  void receive(const Session& from, const peer::Pause& told);
+  void link_ready(storage::NodeId peer) { tell(peer); }
+
+ private:
+  void tell(storage::NodeId peer);
+  int64_t next_stamp() const;
+  void hold(ClientPause::Mode mode, int64_t for_us);
+  void release();
+  peer::Pause message(uint64_t number) const;
+  void tell_and_reply(CommandContext& context);
+
+  Node& node_;
+  ClientPause pause_;  // Node::client_pause() also has DEBUG SLEEP, which is for one node
+  int64_t begun_ = 0;  // stamp of the newest pause
+  int64_t ended_ = 0;  // the pauses up to this stamp are over
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,211 @@
+#include "server/cluster/wire/packed_commands.h"
+
+#include "base/long_work.h"
+#include "storage/disk/sized_bytes.h"
+
+namespace kvorum::server::peer {
+namespace {
+
+using storage::append_sized;
+using storage::append_varint;
+using storage::take_sized;
+using storage::take_varint;
+
+// Of a command. The last four say which of the optional fields follow.
+enum CommandBit : uint64_t {
+  kIsTransaction = 1 << 0,
+  kUsesResp3 = 1 << 1,
+  kRollsBack = 1 << 2,
+  kRecordsReply = 1 << 3,
+  kKeepsDatabase = 1 << 4,
+  kWasCounted = 1 << 5,
+  kHasSerial = 1 << 6,
+  kHasWaited = 1 << 7,
+  kHasDescription = 1 << 8,
+  kHasScript = 1 << 9,
+  kAllCommandBits = (1 << 10) - 1,
+};
+enum ClientBit : uint64_t { kIsMonitored = 1 << 0, kNoTouch = 1 << 1, kNoEvict = 1 << 2 };
+
+uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
+
+template <class Arguments>
+void append_arguments(const Arguments& arguments, std::string& out) {
+  size_t bytes = 0;
+  for (const auto& each : arguments) bytes += storage::varint_size(each.size()) + each.size();
+  bytes += storage::varint_size(arguments.size());
+  if (bytes > base::kStretchBytes) {
+    base::reserve_long(out, bytes);
+  } else if (out.empty()) {
+    out.reserve(bytes);
+  }
+  append_varint(arguments.size(), out);
+  base::LongLoop loop;
+  for (const auto& each : arguments) {
+    append_sized(each, out);
+    loop.step();
+  }
+}
+
+}  // namespace
+
+std::string pack_description(const ClientDescription& description) {
+  std::string bytes;
+  append_varint(bit_if(description.wanted.monitored, kIsMonitored) |
+                    bit_if(description.no_touch, kNoTouch) | bit_if(description.no_evict, kNoEvict),
+                bytes);
+  append_varint(description.publisher, bytes);
+  append_varint(static_cast<uint64_t>(description.wanted.slow_us) + 1, bytes);
+  append_sized(description.address, bytes);
+  append_sized(description.name, bytes);
+  return bytes;
+}
+
+bool unpack_description(std::string_view bytes, ClientDescription& description) {
+  uint64_t bits = 0, slow = 0;
+  std::string_view address, name;
+  if (!take_varint(bytes, bits) || !take_varint(bytes, description.publisher) ||
+      !take_varint(bytes, slow) || !take_sized(bytes, address) || !take_sized(bytes, name)) {
+    return false;
+  }
+  description.wanted = {static_cast<int64_t>(slow - 1), (bits & kIsMonitored) != 0};
+  description.no_touch = (bits & kNoTouch) != 0;
+  description.no_evict = (bits & kNoEvict) != 0;
+  description.address = address;
+  description.name = name;
+  // The address goes into lines of MONITOR.
+  return bytes.empty() && address.find_first_of("\r\n") == std::string_view::npos;
+}
+
+void append_command(const PackedCommand& command, std::string& out) {
+  const CommandSettings& settings = command.settings;
+  const uint64_t bits =
+      bit_if(settings.transaction, kIsTransaction) |
+      bit_if(settings.protocol == resp::Protocol::kResp3, kUsesResp3) |
+      bit_if(settings.rolls_back, kRollsBack) | bit_if(command.records_reply, kRecordsReply) |
+      bit_if(command.keeps_database, kKeepsDatabase) | bit_if(command.counted, kWasCounted) |
+      bit_if(command.serial != 0, kHasSerial) | bit_if(command.waited_us != 0, kHasWaited) |
+      bit_if(!command.description.empty(), kHasDescription) |
+      bit_if(!command.script.empty(), kHasScript);
+  append_varint(bits, out);
+  append_varint(settings.database, out);
+  append_varint(settings.write_quorum, out);
+  if (bits & kHasSerial) append_varint(command.serial, out);
+  if (bits & kHasWaited) append_varint(command.waited_us, out);
+  if (bits & kHasDescription) append_sized(command.description, out);
+  if (bits & kHasScript) append_sized(command.script, out);
+  append_sized(command.words, out);
+}
+
+bool take_command(std::string_view& bytes, PackedCommand& command) {
+  uint64_t bits = 0, database = 0, quorum = 0;
+  if (!take_varint(bytes, bits) || !take_varint(bytes, database) || !take_varint(bytes, quorum)) {
+    return false;
+  }
+  if (bits > kAllCommandBits || database > UINT8_MAX || quorum > UINT16_MAX) return false;
+  command = {};
+  command.settings = {static_cast<uint8_t>(database),
+                      bits & kUsesResp3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
+                      static_cast<uint16_t>(quorum), (bits & kRollsBack) != 0,
+                      (bits & kIsTransaction) != 0};
+  command.keeps_database = (bits & kKeepsDatabase) != 0;
+  command.records_reply = (bits & kRecordsReply) != 0;
+  command.counted = (bits & kWasCounted) != 0;
+  return (!(bits & kHasSerial) || take_varint(bytes, command.serial)) &&
+         (!(bits & kHasWaited) || take_varint(bytes, command.waited_us)) &&
+         (!(bits & kHasDescription) || take_sized(bytes, command.description)) &&
+         (!(bits & kHasScript) || take_sized(bytes, command.script)) &&
+         take_sized(bytes, command.words) && command.waited_us <= INT64_MAX / 2;
+}
+
+size_t count_commands(std::string_view bytes) {
+  size_t count = 0;
+  PackedCommand command;
+  std::vector<std::string_view> arguments;
+  for (base::LongLoop loop; !bytes.empty(); ++count) {
+    if (!take_command(bytes, command)) return 0;
+    if (!command.description.empty()) {
+      ClientDescription description;
+      if (!unpack_description(command.description, description)) return 0;
+    }
+    size_t inside = 0;
+    for (; !command.words.empty(); ++inside, loop.step()) {
+      if (!take_words(command.words, arguments)) return 0;
+    }
+    if (!command.settings.transaction && inside != 1) return 0;
+  }
+  return count;
+}
+
+// --- Words.
+
+void append_words(resp::Arguments arguments, std::string& out) { append_arguments(arguments, out); }
+
+void append_words(const std::vector<std::string>& arguments, std::string& out) {
+  append_arguments(arguments, out);
+}
+
+std::string pack_words(const Words& commands) {
+  std::string words;
+  base::LongLoop loop;
+  for (const std::vector<std::string>& arguments : commands) {
+    append_arguments(arguments, words);
+    loop.step();
+  }
+  return words;
+}
+
+bool take_words(std::string_view& words, std::vector<std::string_view>& arguments) {
+  uint64_t count = 0;
+  if (!take_varint(words, count) || count == 0 || count > words.size()) return false;
+  arguments.resize(count);
+  base::LongLoop loop;
+  for (std::string_view& argument : arguments) {
+    if (!take_sized(words, argument)) return false;
+    loop.step();
+  }
+  return true;
+}
+
+Words unpack_words(std::string_view words) {
+  Words commands;
+  base::LongLoop loop;
+  for (std::vector<std::string_view> arguments; take_words(words, arguments);) {
+    std::vector<std::string>& copies = commands.emplace_back();
+    copies.reserve(arguments.size());
+    for (const std::string_view each : arguments) {
+      copies.push_back(base::copy_of_long(each));
+      loop.step_over(each.size());
+    }
+  }
+  return commands;
+}
+
+Commands commands_of(const Forward& forward) {
+  const std::string words = pack_words(forward.commands);
+  PackedCommand command;
+  command.settings = {forward.database,
+                      forward.protocol == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
+                      forward.write_quorum, forward.rolls_back, forward.transaction};
+  command.records_reply = forward.oldest_unanswered != 0;
+  command.waited_us = forward.waited_us;
+  command.words = words;
+  Commands commands{forward.client, forward.sequence, forward.term, forward.oldest_unanswered, {},
+                    /*count=*/1};
+  append_command(command, commands.bytes);
+  return commands;
+}
+
+Forward forward_of(const PackedCommand& command, uint32_t version) {
+  Forward forward;
+  forward.database = command.settings.database;
+  forward.protocol = static_cast<uint8_t>(command.settings.protocol);
+  forward.write_quorum = command.settings.write_quorum;
+  forward.commands = unpack_words(command.words);
+  forward.transaction = command.settings.transaction;
+  forward.waited_us = version >= Forward::kWaitedSince ? command.waited_us : 0;
+  forward.rolls_back = version >= Forward::kRollsBackSince && command.settings.rolls_back;
+  return forward;
+}
+
+}  // namespace kvorum::server::peer

@@ -1,0 +1,70 @@
+// Forwarded commands as bytes, many in one message (peer::Commands). The leader executes them where
+// they lie, so a pipeline through a follower costs it little more than one of its own clients.
+// docs/replication.md has the format. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "resp/parser.h"
+#include "resp/reply_writer.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/stats/call_report.h"
+
+namespace kvorum::server::peer {
+
+// What the leader has to know of a client. Sent when a stream begins, and when it has changed.
+struct ClientDescription {
+  std::string address, name;
+  uint64_t publisher = 0;  // MessageId::publisher
+  CallReport::Wanted wanted;
+  bool no_touch = false, no_evict = false;
+};
+[[nodiscard]] std::string pack_description(const ClientDescription& description);
+[[nodiscard]] bool unpack_description(std::string_view bytes, ClientDescription& description);
+
+// The client's settings when it sent a command.
+struct CommandSettings {
+  uint8_t database = 0;
+  resp::Protocol protocol = resp::Protocol::kResp2;
+  uint16_t write_quorum = 0;  // replication::WriteQuorum::setting()
+  bool rolls_back = false;
+  bool transaction = false;  // the words are what MULTI has queued, and EXEC is to run them
+};
+
+// The views point into the message, or into the sender's memory.
+struct PackedCommand {
+  CommandSettings settings;
+  bool keeps_database = false;  // it runs in the database that the command before it has left
+  bool records_reply = false;
+  bool counted = false;  // see CallReport::command_begins
+  uint64_t waited_us = 0;
+  uint64_t serial = 0;           // MessageId::serial; 0: its messages have no id
+  std::string_view description;  // empty: unchanged
+  std::string_view script;       // a body to cache first, for EVALSHA
+  std::string_view words;        // one command, or any number in a transaction
+};
+void append_command(const PackedCommand& command, std::string& out);
+// From the front of `bytes`. False: they are malformed.
+[[nodiscard]] bool take_command(std::string_view& bytes, PackedCommand& command);
+// How many commands there are; 0 if anything is malformed, their words included.
+[[nodiscard]] size_t count_commands(std::string_view bytes);
+
+// --- Words.
+using Words = std::vector<std::vector<std::string>>;
+void append_words(resp::Arguments arguments, std::string& out);
+void append_words(const std::vector<std::string>& arguments, std::string& out);
+[[nodiscard]] std::string pack_words(const Words& commands);
+// One command from the front of `words`. False: there is none, or it is malformed.
+[[nodiscard]] bool take_words(std::string_view& words, std::vector<std::string_view>& arguments);
+[[nodiscard]] Words unpack_words(std::string_view words);
+
+// --- For builds before version 8, whose message has one command.
+[[nodiscard]] Commands commands_of(const Forward& forward);
+// With the fields that a link of this version has, but without those of the stream.
+[[nodiscard]] Forward forward_of(const PackedCommand& command, uint32_t version);
+
+}  // namespace kvorum::server::peer

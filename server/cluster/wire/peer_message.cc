@@ -1,0 +1,500 @@
+#include "server/cluster/wire/peer_message.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/cluster/wire/packed_commands.h"
+#include "server/cluster/wire/packed_messages.h"
+#include "server/cluster/wire/peer_fields.h"
+#include "server/cluster/wire/peer_words.h"
+#include "storage/disk/byte_order.h"
+#include "storage/keyspace/effect.h"
+
+namespace kvorum::server::peer {
+namespace {
+
+using replication::MessageKind;
+using storage::Lsn;
+using storage::NodeId;
+using storage::Term;
+
+// The decoders read their fields; the caller asks the reader whether all were right.
+
+replication::Message message_of(MessageKind kind, FieldReader& fields) {
+  replication::Message message;
+  message.kind = kind;
+  message.term = fields.named<Term>("term");
+  return message;
+}
+
+Message decode_vote(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = message_of(MessageKind::kVoteRequest, fields);
+  message.position = fields.position("last position");
+  message.sent_us = fields.number<int64_t>("attempt");
+  message.pre_vote = fields.flag("pre-vote");
+  message.transfer = fields.flag("transfer");
+  message.everyone = fields.flag("everyone");
+  message.wall_us = fields.number<int64_t>("wall clock");
+  return message;
+}
+
+Message decode_voted(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = message_of(MessageKind::kVoteReply, fields);
+  message.position = fields.position("last position");
+  message.sent_us = fields.number<int64_t>("attempt");
+  message.pre_vote = fields.flag("pre-vote");
+  message.granted = fields.flag("granted");
+  // The largest position means that the voter does not know how far.
+  message.claim.term = Term{fields.number<uint64_t>("claim")};
+  message.claim.lsn = Lsn{fields.number<uint64_t>("claim")};
+  message.wall_us = fields.number<int64_t>("wall clock");
+  if (fields.left() > 0) message.time_us = fields.number<int64_t>("time of day");
+  return message;
+}
+
+std::string_view name(storage::RecordError error) {
+  if (error == storage::RecordError::kTruncated) return "a piece of one";
+  if (error == storage::RecordError::kChecksum) return "one whose checksum is wrong";
+  return "a malformed one";
+}
+
+// Whole records, each verified; nothing where there are none or the field is wrong.
+std::vector<storage::RecordView> take_records(FieldReader& fields, std::string_view all,
+                                              const storage::Incarnation& incarnation) {
+  std::vector<storage::RecordView> records;
+  for (std::string_view bytes = all; !bytes.empty() && !fields.failed();) {
+    storage::RecordView record;
+    const size_t at = all.size() - bytes.size();
+    const storage::RecordError error = storage::decode_record(incarnation, bytes, record);
+    if (error == storage::RecordError::kNone) {
+      records.push_back(record);
+    } else {
+      fields.fail("records", "whole records of this cluster",
+                  base::concat(name(error), " at byte ", at, " of ", all.size()));
+    }
+  }
+  return records;
+}
+
+Message decode_append(FieldReader& fields, const storage::Incarnation& incarnation) {
+  replication::Message message = message_of(MessageKind::kAppend, fields);
+  message.position = fields.position("previous position");
+  message.commit = fields.named<Lsn>("commit");
+  message.sent_us = fields.number<int64_t>("sending clock");
+  message.wall_us = fields.number<int64_t>("wall clock");
+  message.records = take_records(fields, fields.bytes("records"), incarnation);
+  return message;
+}
+
+Message decode_ack(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = message_of(MessageKind::kAck, fields);
+  message.position = fields.position("position");
+  message.sent_us = fields.number<int64_t>("sending clock");
+  message.wall_us = fields.number<int64_t>("wall clock");
+  return message;
+}
+
+Message decode_reject(FieldReader& fields, const storage::Incarnation& incarnation) {
+  Message message = decode_ack(fields, incarnation);
+  std::get<replication::Message>(message).kind = MessageKind::kReject;
+  return message;
+}
+
+Message decode_timeout_now(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = message_of(MessageKind::kTimeoutNow, fields);
+  message.wall_us = fields.number<int64_t>("wall clock");
+  return message;
+}
+
+Message decode_hello(FieldReader& fields, const storage::Incarnation&) {
+  fields.quote_nothing();
+  Hello hello;
+  hello.version = fields.number<uint32_t>("version");
+  if (!fields.failed() && hello.version < storage::kOldestVersion) {
+    fields.skip_the_rest();
+    return hello;
+  }
+  hello.cluster_id = fields.bytes("cluster id");
+  hello.node = fields.named<NodeId>("node id");
+  hello.instance = fields.id("instance");
+  hello.incarnation = fields.id("incarnation");
+  hello.boot = fields.number<uint64_t>("boot");
+  if (fields.left() > 0 || is_long(hello)) hello.secret = fields.bytes("secret");
+  if (is_long(hello)) {
+    const uint64_t directory = fields.digest("directory");
+    hello.noted = static_cast<uint32_t>(directory >> kStartBits);
+    hello.start = directory & ((uint64_t{1} << kStartBits) - 1);
+  }
+  if (hello.version > storage::newest_version()) fields.skip_the_rest();
+  if (hello.node == NodeId{0}) fields.fail("node id", "1 or more", "0");
+  return hello;
+}
+
+Message decode_version(FieldReader& fields, const storage::Incarnation&) {
+  return DirectoryVersion{fields.number<uint32_t>("version")};
+}
+
+Message decode_birth(FieldReader& fields, const storage::Incarnation&) {
+  Birth birth;
+  birth.incarnation = fields.id("incarnation");
+  birth.hash_seed = fields.digest("hash seed");
+  birth.record = fields.bytes("record");
+  return birth;
+}
+
+Message decode_members(FieldReader& fields, const storage::Incarnation&) {
+  Members members;
+  members.lsn = fields.named<Lsn>("lsn");
+  const std::string_view bytes = fields.bytes("membership");
+  if (!fields.failed() && !replication::decode_membership(bytes, members.membership)) {
+    fields.fail_bytes("membership", "a membership", bytes);
+  }
+  return members;
+}
+
+Message decode_snapshot(FieldReader& fields, const storage::Incarnation&) {
+  SnapshotChunk chunk;
+  chunk.term = fields.named<Term>("term");
+  chunk.cut = fields.position("cut");
+  chunk.total_bytes = fields.number<uint64_t>("total bytes");
+  chunk.offset = fields.number<uint64_t>("offset");
+  chunk.keyspace_only = fields.flag("keyspace only");
+  chunk.bytes = fields.bytes("bytes");
+  if (chunk.offset > chunk.total_bytes || chunk.bytes.size() > chunk.total_bytes - chunk.offset) {
+    fields.fail("bytes", base::concat("no more than ", chunk.total_bytes, " in all"),
+                base::concat(chunk.bytes.size(), " from ", chunk.offset));
+  }
+  return chunk;
+}
+
+Message decode_snapshot_ack(FieldReader& fields, const storage::Incarnation&) {
+  SnapshotAck ack;
+  ack.term = fields.named<Term>("term");
+  ack.cut = fields.position("cut");
+  ack.offset = fields.number<uint64_t>("offset");
+  ack.failed = fields.flag("failed");
+  return ack;
+}
+
+Message decode_snapshot_wanted(FieldReader& fields, const storage::Incarnation&) {
+  return SnapshotWanted{fields.named<Lsn>("at least")};
+}
+
+Message decode_packed_commands(FieldReader& fields, const storage::Incarnation&) {
+  Commands commands;
+  commands.stream = fields.number<uint64_t>("stream");
+  commands.sequence = fields.number<uint64_t>("sequence", storage::kMaxCount);
+  commands.term = fields.named<Term>("term");
+  commands.oldest_unanswered = fields.number<uint64_t>("oldest unanswered", commands.sequence);
+  commands.bytes = fields.copy("commands");
+  commands.count = count_commands(commands.bytes);
+  // They are not quoted: one of them may set a password.
+  if (commands.count == 0) fields.fail("commands", "one or more whole commands", "something else");
+  return commands;
+}
+
+Message decode_replies(FieldReader& fields, const storage::Incarnation&) {
+  Replies replies;
+  replies.stream = fields.number<uint64_t>("stream");
+  replies.sequence = fields.number<uint64_t>("sequence");
+  replies.reflects = fields.position("reflected position");
+  replies.cut_off = fields.flag("cut off");
+  replies.calls = fields.bytes("calls");
+  replies.bytes = fields.bytes("bytes");
+  return replies;
+}
+
+Message decode_messages(FieldReader& fields, const storage::Incarnation&) {
+  Messages messages;
+  messages.last = fields.number<uint64_t>("last");
+  messages.bytes = fields.copy("messages");
+  std::string_view rest = messages.bytes;
+  for (PackedMessage message; take_message(rest, message);) {
+  }
+  if (!rest.empty()) fields.fail_bytes("messages", "whole messages", rest);
+  return messages;
+}
+
+Message decode_messages_ack(FieldReader& fields, const storage::Incarnation&) {
+  return MessagesAck{fields.number<uint64_t>("last")};
+}
+
+// For each command the number of arguments, then these. No number may exceed the fields left.
+void decode_commands(FieldReader& fields, Forward& forward) {
+  const auto commands = fields.number<uint64_t>("commands");
+  if (fields.failed()) return;
+  if (forward.transaction ? commands > fields.left() : commands != 1) {
+    const std::string most = std::to_string(fields.left());
+    fields.fail("commands", forward.transaction ? "at most " + most : "1", base::concat(commands));
+    return;
+  }
+  forward.commands.reserve(commands);
+  base::LongLoop loop;
+  for (uint64_t i = 0; i < commands; ++i) {
+    const auto arguments = fields.number<uint64_t>("arguments");
+    if (fields.failed()) return;
+    if (arguments == 0 || arguments > fields.left()) {
+      fields.fail("arguments", base::concat("from 1 to ", fields.left()), base::concat(arguments));
+      return;
+    }
+    std::vector<std::string>& command = forward.commands.emplace_back();
+    command.reserve(arguments);
+    for (uint64_t j = 0; j < arguments; ++j) {
+      command.push_back(fields.copy("argument"));
+      loop.step_over(command.back().size());
+    }
+  }
+}
+
+Message decode_forward(FieldReader& fields, const storage::Incarnation&) {
+  Forward forward;
+  forward.client = fields.number<uint64_t>("client");
+  forward.sequence = fields.number<uint64_t>("sequence");
+  forward.term = fields.named<Term>("term");
+  forward.database = fields.number<uint8_t>("database");
+  forward.protocol = fields.number<uint8_t>("protocol");
+  forward.write_quorum = fields.number<uint16_t>("write quorum");
+  forward.transaction = fields.flag("transaction");
+  if (!fields.failed() && forward.protocol != 2 && forward.protocol != 3) {
+    fields.fail("protocol", "2 or 3", std::to_string(forward.protocol));
+  }
+  decode_commands(fields, forward);
+  if (fields.left() > (forward.transaction ? 1u : 0u)) {
+    forward.waited_us = fields.number<uint64_t>("waited", forward.transaction ? 0 : INT64_MAX / 2);
+    if (fields.left() > 0) forward.rolls_back = fields.flag("rollback");
+    if (fields.left() > 0)
+      forward.oldest_unanswered = fields.number<uint64_t>("oldest unanswered", forward.sequence);
+  }
+  return forward;
+}
+
+Message decode_relay(FieldReader& fields, const storage::Incarnation&) {
+  Relay relay;
+  relay.client = fields.number<uint64_t>("client");
+  relay.sequence = fields.number<uint64_t>("sequence");
+  relay.reflects = fields.position("reflected position");
+  relay.refused = fields.flag("refused");
+  relay.bytes = fields.bytes("bytes");
+  return relay;
+}
+
+Message decode_gone(FieldReader& fields, const storage::Incarnation&) {
+  return Gone{fields.number<uint64_t>("client")};
+}
+
+Message decode_recall(FieldReader& fields, const storage::Incarnation&) {
+  return Recall{fields.number<uint64_t>("client"), fields.number<uint64_t>("sequence")};
+}
+
+Message decode_read_index(FieldReader& fields, const storage::Incarnation&) {
+  ReadIndex request;
+  request.term = fields.named<Term>("term");
+  request.sequence = fields.number<uint64_t>("sequence");
+  return request;
+}
+
+Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) {
+  ReadIndexAck ack;
+  ack.term = fields.named<Term>("term");
+  ack.sequence = fields.number<uint64_t>("sequence");
+  ack.index = fields.named<Lsn>("index");
+  ack.refused = fields.flag("refused");
+  return ack;
+}
+
+Message decode_published(FieldReader& fields, const storage::Incarnation&) {
+  Published published;
+  published.channel = fields.bytes("channel");
+  published.message = fields.bytes("message");
+  if (fields.left() >= 3) {
+    published.record = fields.position("record");
+    published.number = fields.number<uint32_t>("number");
+  }
+  return published;
+}
+
+Message decode_subscribers(FieldReader& fields, const storage::Incarnation&) {
+  constexpr uint8_t kLastKind = std::size(kSubscriptionKinds) - 1;
+  Subscribers report;
+  const auto counts = fields.number<uint64_t>("counts", Subscribers::kMaxCounts);
+  while (report.counts.size() < counts && !fields.failed()) {
+    const auto kind = static_cast<Subscription>(fields.number<uint8_t>("kind", kLastKind));
+    const std::string_view name = fields.bytes("name");
+    if (name.size() > Subscribers::kMaxNameBytes) {
+      fields.fail_bytes("name", base::concat("up to ", Subscribers::kMaxNameBytes, " bytes"), name);
+      break;
+    }
+    report.counts.push_back({kind, std::string(name), fields.number<uint32_t>("subscribers")});
+  }
+  return report;
+}
+
+Message decode_used(FieldReader& fields, const storage::Incarnation&) {
+  Used used;
+  std::string_view rest = fields.bytes("keys");
+  while (rest.size() >= kUsedKeyBytes && used.keys.size() < kMaxUsedKeys) {
+    const auto byte = [&](size_t at) { return static_cast<uint8_t>(rest[at]); };
+    if (byte(4) >= storage::kDatabaseCount || byte(6) > 1) break;
+    used.keys.push_back({storage::load_little_endian<storage::HashPrefix>(rest.data()), byte(4),
+                         byte(5), byte(6) == 1});
+    rest.remove_prefix(kUsedKeyBytes);
+  }
+  if (!rest.empty()) {
+    fields.fail_bytes("keys", base::concat("up to ", kMaxUsedKeys, " used keys"), rest);
+  }
+  return used;
+}
+
+Message decode_digest(FieldReader& fields, const storage::Incarnation&) {
+  DigestReport report;
+  report.lsn = fields.named<Lsn>("lsn");
+  report.digest = fields.digest("digest");
+  return report;
+}
+
+Message decode_differs(FieldReader& fields, const storage::Incarnation&) {
+  Differs differs;
+  differs.lsn = fields.named<Lsn>("lsn");
+  differs.majority = fields.digest("digest");
+  return differs;
+}
+
+Message decode_orphans(FieldReader& fields, const storage::Incarnation& incarnation) {
+  Orphans orphans;
+  orphans.term = fields.named<Term>("term");
+  orphans.files_left = fields.number<uint64_t>("files left");
+  orphans.records = fields.bytes("records");
+  take_records(fields, orphans.records, incarnation);
+  return orphans;
+}
+
+Message decode_orphans_ack(FieldReader& fields, const storage::Incarnation&) {
+  OrphansAck ack;
+  ack.term = fields.named<Term>("term");
+  ack.last = fields.position("last position");
+  ack.merged = fields.number<uint64_t>("merged");
+  ack.lost = fields.number<uint64_t>("lost");
+  ack.kept = fields.number<uint64_t>("kept");
+  ack.refused = fields.flag("refused");
+  return ack;
+}
+
+Message decode_request(FieldReader& fields, const storage::Incarnation&) {
+  Request request;
+  request.number = fields.number<uint64_t>("number");
+  request.resp3 = fields.flag("RESP3");
+  const auto words = fields.number<uint64_t>("words", Request::kMaxWords);
+  if (!fields.failed() && words == 0) fields.fail("words", "1 or more", "0");
+  while (request.words.size() < words && !fields.failed()) {
+    request.words.emplace_back(fields.bytes("word"));
+  }
+  return request;
+}
+
+Message decode_answer(FieldReader& fields, const storage::Incarnation&) {
+  return Answer{fields.number<uint64_t>("number"), fields.copy("reply")};
+}
+
+Message decode_pause(FieldReader& fields, const storage::Incarnation&) {
+  const auto time = [&](std::string_view field) {
+    return static_cast<int64_t>(fields.number<uint64_t>(field, Pause::kMost));
+  };
+  Pause pause;
+  pause.number = fields.number<uint64_t>("number");
+  pause.ended = time("ended");
+  pause.begun = time("begun");
+  pause.mode = static_cast<ClientPause::Mode>(
+      fields.number<uint8_t>("mode", static_cast<uint8_t>(ClientPause::Mode::kAll)));
+  pause.left_us = time("time left");
+  return pause;
+}
+
+Message decode_busy(FieldReader& fields, const storage::Incarnation&) {
+  Busy busy;
+  busy.with = static_cast<Busy::With>(
+      fields.number<uint8_t>("with", static_cast<uint8_t>(Busy::With::kFunction)));
+  busy.client_node = fields.named<NodeId>("client's node");
+  return busy;
+}
+
+Message decode_part(FieldReader& fields, const storage::Incarnation&) {
+  Part part;
+  part.last = fields.flag("last");
+  part.bytes = fields.bytes("bytes");
+  return part;
+}
+
+struct Word {
+  std::string_view word;
+  Message (*decode)(FieldReader& fields, const storage::Incarnation& incarnation);
+};
+
+constexpr Word kWords[] = {
+    {kAppend, decode_append},
+    {kAck, decode_ack},
+    {kPart, decode_part},
+    {kCommands, decode_packed_commands},
+    {kReplies, decode_replies},
+    {kMessages, decode_messages},
+    {kMessagesAck, decode_messages_ack},
+    {kForward, decode_forward},
+    {kRelay, decode_relay},
+    {kPublished, decode_published},
+    {kGone, decode_gone},
+    {kReadIndex, decode_read_index},
+    {kReadIndexAck, decode_read_index_ack},
+    {kRecall, decode_recall},
+    {kSubscribers, decode_subscribers},
+    {kUsed, decode_used},
+    {kVote, decode_vote},
+    {kVoted, decode_voted},
+    {kReject, decode_reject},
+    {kTimeoutNow, decode_timeout_now},
+    {kHello, decode_hello},
+    {kVersion, decode_version},
+    {kBirth, decode_birth},
+    {kMembers, decode_members},
+    {kSnapshot, decode_snapshot},
+    {kSnapshotAck, decode_snapshot_ack},
+    {kSnapshotWanted, decode_snapshot_wanted},
+    {kDigest, decode_digest},
+    {kDiffers, decode_differs},
+    {kOrphans, decode_orphans},
+    {kOrphansAck, decode_orphans_ack},
+    {kRequest, decode_request},
+    {kAnswer, decode_answer},
+    {kPause, decode_pause},
+    {kBusy, decode_busy},
+};
+
+const Word* find_word(std::string_view text) {
+  for (const Word& word : kWords) {
+    if (base::equal_ignoring_case(word.word, text)) return &word;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+absl::StatusOr<Message> decode(const storage::Incarnation& incarnation, resp::Arguments arguments) {
+  if (arguments.size() < 2 || !base::equal_ignoring_case(arguments[0], "REPLCONF")) {
+    return absl::InvalidArgumentError(
+        base::concat("expected REPLCONF and a word, got ",
+                     arguments.empty() ? "nothing" : quoted(arguments[0])));
+  }
+  const Word* word = find_word(arguments[1]);
+  if (word == nullptr) {
+    return absl::InvalidArgumentError(
+        base::concat("REPLCONF: expected a message between nodes, got ", quoted(arguments[1])));
+  }
+  FieldReader fields(arguments);
+  Message message = word->decode(fields, incarnation);
+  if (absl::Status status = fields.finish(); !status.ok()) return status;
+  return message;
+}
+
+bool is_peer_word(std::string_view word) { return find_word(word) != nullptr; }
+
+}  // namespace kvorum::server::peer

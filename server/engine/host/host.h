@@ -1,0 +1,105 @@
+// What a node gets from outside: clocks, randomness, background threads, a log, and the connections
+// of its sessions. The libuv shell implements it, and so do the simulator and the unit tests.
+// Everything is called on the node's loop, except for `work` of run().
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "server/engine/host/loading_progress.h"
+#include "server/engine/host/session_owner.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/disk/file_system.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+struct Options;
+
+enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
+
+// The two background threads. Each runs its jobs one at a time, in order.
+enum class Lane : uint8_t { kWal, kBackground };
+
+// Figures about the whole process, for INFO.
+struct ProcessFigures {
+  uint64_t resident_bytes = 0;
+  uint64_t peak_resident_bytes = 0;
+  uint64_t allocated_bytes = 0;  // live allocations, allocator's count
+  uint64_t allocator_active_bytes = 0;
+  uint64_t allocator_resident_bytes = 0;
+  uint64_t total_system_bytes = 0;
+  double cpu_user_seconds = 0, cpu_system_seconds = 0;
+  double cpu_user_children_seconds = 0, cpu_system_children_seconds = 0;
+  int64_t process_id = 0;
+  uint64_t network_input_bytes = 0, network_output_bytes = 0;
+  uint64_t client_room = UINT64_MAX;  // clients that the limit of open files leaves room for
+  uint64_t log_lines_dropped = 0;     // of the process' log
+  std::string executable, config_file, operating_system, multiplexing_api, allocator, compiler;
+};
+
+class Host : public SessionOwner {
+ public:
+  virtual ~Host() = default;
+  virtual int64_t wall_us() = 0;       // Unix time
+  virtual int64_t monotonic_us() = 0;  // CLOCK_BOOTTIME
+  // Measures how long the loop works on something. Simulated, it advances with each call, while the
+  // other clocks stand still until the loop has done its work.
+  virtual int64_t stopwatch_us() = 0;
+  virtual uint64_t random() = 0;
+  // Identifies the kernel's boot: after a power cut it is another one. Zeros: not known.
+  virtual std::array<uint8_t, 16> kernel_boot() = 0;
+  // The newest version that this build knows. Tests also run nodes that pass for older builds.
+  virtual uint32_t newest_version() const { return storage::newest_version(); }
+  // A clock for background threads, to time their work; null: there is none.
+  virtual uint64_t (*lane_clock_us())() = 0;
+  // Escapes the message. Background threads may call it, too.
+  virtual void log(LogLevel level, std::string_view message) = 0;
+  // Shows how far loading has come: as a line of the log, or as a bar on a terminal.
+  virtual void show_loading(const LoadingProgress& progress) = 0;
+  virtual storage::FileSystem& file_system() = 0;
+  // Runs `work` on that background thread, then `done` on the loop.
+  virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
+  // Begins to connect to a peer's client port ("host:port"). In a later turn of the loop the node's
+  // peer_connected or peer_closed is called. REQUIRES: no connection to it is open or being opened.
+  virtual void dial(storage::NodeId peer, const std::string& address) = 0;
+  // Appends to what is sent to the peer: `head`, then `body` (may be null; shared with others and
+  // never copied while it waits for the socket). REQUIRES: connected to it.
+  virtual void send_to_peer(storage::NodeId peer, std::string head,
+                            std::shared_ptr<const std::string> body) = 0;
+  // Bytes given to send_to_peer that the socket has not taken yet. When some of them have been
+  // sent, the node's peer_sent is called.
+  virtual size_t peer_unsent_bytes(storage::NodeId peer) = 0;
+  // Writes to the sockets now, and not only at the end of the turn, which may take long.
+  virtual void flush_peers() {}
+  // Closes the connection (or stops opening one); the node is told nothing more about it.
+  virtual void hang_up(storage::NodeId peer) = 0;
+  // Called while the session `running` runs a long script. Passes the commands of other clients to
+  // Dispatch::execute_while_busy, and sends the replies. It may connect sessions, disconnect those
+  // that Node::execute has never seen, and show the messages of peers to
+  // NodeRequests::look_while_busy. It must tell the node nothing else, as the script's record is
+  // open.
+  virtual void serve_while_busy(const Session& /*running*/) {}
+  virtual ProcessFigures process_figures() = 0;
+  // An option was changed by CONFIG SET: the host re-reads those it cares about.
+  virtual void options_changed() = 0;
+  // Listens on the TCP port of these options in place of the present one. Connections stay open.
+  // After an error nothing has changed.
+  virtual absl::Status listen_on_port(const Options&) {
+    return absl::UnimplementedError("this host has no sockets");
+  }
+  // Writes the options in force to the configuration file (CONFIG REWRITE).
+  virtual absl::Status rewrite_configuration() = 0;
+  // The node has stopped, cleanly (SHUTDOWN, SIGTERM) or because it cannot go on: ends the process
+  // with this exit code.
+  virtual void stopped(int exit_code) = 0;
+  // How soon Node::tick is called if Node::tick_wanted(); 0: no sooner than otherwise. Work that
+  // can wait so long should wait: more of it is then done at once.
+  virtual int64_t soon_us() const { return 0; }
+};
+
+}  // namespace kvorum::server

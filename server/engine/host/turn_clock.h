@@ -1,0 +1,38 @@
+// What time it is. The clocks are read when input has arrived and after each command, so that a
+// command or transaction sees one time throughout. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+
+#include "server/engine/host/patience.h"
+
+namespace kvorum::server {
+
+class TurnClock {
+ public:
+  // The time of day that the cluster goes by (replication/cluster_time.h): everything that speaks
+  // of Unix time means this one. It may go back.
+  int64_t now_ms() const { return command_time_us_ / 1000; }
+  int64_t now_us() const { return command_time_us_; }
+  int64_t monotonic_us() const { return monotonic_us_; }
+  // The clock for deadlines that depend on other nodes (patience.h).
+  int64_t patience_us() const { return patience_.us(); }
+  uint64_t monotonic_seconds() const { return static_cast<uint64_t>(monotonic_us_) / 1'000'000; }
+
+  void read(int64_t monotonic_us, int64_t time_of_day_us) {
+    monotonic_us_ = monotonic_us;
+    patience_.look(monotonic_us);
+    command_time_us_ = time_of_day_us;
+    offset_us_ = time_of_day_us - monotonic_us;
+  }
+  void command_begins() { command_time_us_ = monotonic_us_ + offset_us_; }
+  void command_ended(int64_t monotonic_us) { monotonic_us_ = monotonic_us; }
+
+ private:
+  Patience patience_;
+  int64_t monotonic_us_ = 0;
+  int64_t offset_us_ = 0;  // time of day - monotonic, at the last read()
+  int64_t command_time_us_ = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,198 @@
+#include "server/engine/keys/eviction.h"
+
+#include <algorithm>
+#include <functional>
+#include <string_view>
+#include <utility>
+
+#include "base/check.h"
+#include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/disk/hlc.h"
+
+namespace kvorum::server {
+
+using storage::Entry;
+using storage::SampledKey;
+
+namespace {
+
+constexpr size_t kEvictedPerRecord = 32;
+constexpr int64_t kEvictionSliceUs = 500;
+// A batch frees 1/1024 of the limit more than necessary, so that not every write needs one.
+constexpr size_t kHeadroomPart = 1024;
+// The excess over a lowered limit is evicted only while less than this is uncommitted: the writes
+// of clients queue behind these records, and a commit frees all their entries at once.
+constexpr uint64_t kEvictionBacklogBytes = 4 << 20;
+
+std::vector<SampledKey> soonest_to_expire(const storage::Keyspace& keyspace) {
+  SampledKey soonest;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    const Entry* entry = keyspace.next_to_expire(database);
+    if (entry == nullptr) continue;
+    if (soonest.entry == nullptr || entry->expiry_ms() < soonest.entry->expiry_ms()) {
+      soonest = {database, entry};
+    }
+  }
+  if (soonest.entry == nullptr) return {};
+  return {soonest};
+}
+
+}  // namespace
+
+Eviction::Eviction(Node& node)
+    : node_(node),
+      options_(node.options().values()),
+      random_(static_cast<uint64_t>(options_.id)),
+      usage_(random_, options_),
+      sampler_(random_) {}
+
+void Eviction::options_changed() {
+  const std::string_view policy = options_.maxmemory_policy;
+  only_expiring_ = policy.starts_with("volatile-");
+  order_ = policy.ends_with("-lru")      ? Order::kLeastRecent
+           : policy.ends_with("-lfu")    ? Order::kLeastFrequent
+           : policy.ends_with("-random") ? Order::kRandom
+           : policy.ends_with("-ttl")    ? Order::kSoonestExpiry
+                                         : Order::kNone;
+  const bool by_frequency = order_ == Order::kLeastFrequent;
+  node_.keyspace().access_clock().count_frequency(
+      by_frequency, static_cast<uint64_t>(options_.lfu_decay_minutes) * 60);
+  node_.keys().set_usage(by_frequency || order_ == Order::kLeastRecent ? &usage_ : nullptr);
+  ceiling_bytes_ = SIZE_MAX;
+  fitted_at_ = {};
+}
+
+// A deleted entry stays in memory until its record is committed, or longer. If it counted, a write
+// right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. With an
+// eviction policy, tombstones and request ids do not count either: evicting cannot remove them.
+size_t Eviction::used_bytes() const {
+  return order_ == Order::kNone ? node_.keyspace().kept_bytes() : node_.keyspace().live_bytes();
+}
+
+bool Eviction::has_candidates() const {
+  return order_ != Order::kNone &&
+         storage::KeySampler::population(node_.keyspace(), only_expiring_) > 0;
+}
+
+bool Eviction::out_of_memory() const {
+  if (options_.maxmemory == 0) return false;
+  if (fitted_at_ == node_.log().last() && !node_.log().record_open()) return false;
+  return used_bytes() > options_.maxmemory && !has_candidates();
+}
+
+bool Eviction::make_room() {
+  if (fitted_at_ == node_.log().last()) return true;
+  evict_slice(ceiling_bytes_);
+  return !unfinished_ || used_bytes() <= ceiling_bytes_;
+}
+
+bool Eviction::tick() {
+  evict_slice(options_.maxmemory);
+  count_exceeded_time();
+  return unfinished_;
+}
+
+size_t Eviction::measure() {
+  const size_t used = used_bytes();
+  ceiling_bytes_ = std::max<size_t>(options_.maxmemory, std::min(ceiling_bytes_, used));
+  fitted_at_ = used <= options_.maxmemory ? node_.log().last() : storage::Position();
+  return used;
+}
+
+bool Eviction::should_evict(size_t used) const {
+  if (used <= options_.maxmemory) return false;
+  const uint64_t backlog = std::min(kEvictionBacklogBytes, options_.max_uncommitted_bytes / 2);
+  if (used <= ceiling_bytes_ && node_.log().uncommitted_bytes() > backlog) return false;
+  return node_.may_remove_keys() && has_candidates();
+}
+
+void Eviction::evict_slice(size_t enough_bytes) {
+  if (order_ == Order::kNone || options_.maxmemory == 0 || !node_.log().leading()) {
+    ceiling_bytes_ = SIZE_MAX;
+    fitted_at_ = {};
+    unfinished_ = false;
+    return;
+  }
+  size_t used = measure();
+  unfinished_ = should_evict(used);
+  if (!unfinished_) return;
+  const int64_t end_us = node_.host().stopwatch_us() + kEvictionSliceUs;
+  do {
+    evict_batch();
+    used = measure();
+    unfinished_ = should_evict(used);
+  } while (unfinished_ && used > enough_bytes && node_.host().stopwatch_us() < end_us);
+}
+
+void Eviction::evict_batch() {
+  KeyAccess& keys = node_.keys();
+  CHECK(!node_.log().record_open());
+  if (keys.expire_some()) return;  // what has expired goes first
+  const size_t target_bytes = options_.maxmemory - options_.maxmemory / kHeadroomPart;
+  const bool log_as_eviction = node_.cluster_status().version >= storage::kEvictionVersion;
+  std::vector<SampledKey> victims;
+  size_t next = 0;
+  for (size_t count = 0; count < kEvictedPerRecord; ++count) {
+    if (used_bytes() <= target_bytes || keys.room_in_record() == 0) break;
+    if (next == victims.size()) {
+      victims = choose_victims();
+      next = 0;
+      if (victims.empty()) break;
+    }
+    // A key may have been drawn twice. Its entry is still readable then, in the record's inverse.
+    const auto [database, entry] = victims[next++];
+    if (keys.keyspace().find(database, entry->key()) == entry)
+      keys.evict(database, *entry, log_as_eviction);
+  }
+  if (node_.log().record_open()) node_.publications().publish(node_.log().seal());
+}
+
+// Draws one large sample for the whole batch: that finds better victims than a small one per key.
+std::vector<SampledKey> Eviction::choose_victims() {
+  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(node_.keyspace());
+  const auto samples = static_cast<size_t>(options_.maxmemory_samples);
+  const std::vector<SampledKey> sample =
+      sampler_.draw(node_.keyspace(), only_expiring_, samples * kEvictedPerRecord);
+  std::vector<std::pair<uint64_t, size_t>> ranks(sample.size());
+  for (size_t i = 0; i < sample.size(); ++i) ranks[i] = {score(*sample[i].entry), i};
+  std::vector<SampledKey> victims((sample.size() + samples - 1) / samples);
+  std::partial_sort(ranks.begin(), ranks.begin() + std::ssize(victims), ranks.end(),
+                    std::greater<>());
+  for (size_t i = 0; i < victims.size(); ++i) victims[i] = sample[ranks[i].second];
+  return victims;
+}
+
+// Many keys have the same frequency, or were used in the same second. Among those the time since
+// the last write decides.
+uint64_t Eviction::score(const Entry& entry) {
+  if (order_ == Order::kRandom) return random_.below(UINT64_MAX);
+  using storage::HybridLogicalClock;
+  const storage::AccessClock& clock = node_.keyspace().access_clock();
+  const uint64_t written_ms = HybridLogicalClock::wall_ms(entry.stamp().hlc);
+  const uint64_t newest_ms = HybridLogicalClock::wall_ms(node_.log().last_hlc());
+  const uint64_t age_ms = std::min<uint64_t>(newest_ms - written_ms + 1, UINT32_MAX);
+  if (order_ == Order::kLeastFrequent) {
+    return (uint64_t{UINT8_MAX} - clock.frequency(entry)) << 32 | age_ms;
+  }
+  const uint64_t idle_s = entry.idle_seconds(clock.seconds());
+  const bool read_since = age_ms > (idle_s + 1) * 1000;
+  return idle_s << 32 | (read_since ? 0 : age_ms);
+}
+
+void Eviction::count_exceeded_time() {
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (exceeded_since_us_) node_.statistics().maxmemory_exceeded_us += now_us - counted_until_us_;
+  counted_until_us_ = now_us;
+  if (options_.maxmemory == 0 || !node_.log().leading() || used_bytes() <= options_.maxmemory) {
+    exceeded_since_us_.reset();
+  } else if (!exceeded_since_us_) {
+    exceeded_since_us_ = now_us;
+  }
+}
+
+int64_t Eviction::exceeded_us() const {
+  return counted_until_us_ - exceeded_since_us_.value_or(counted_until_us_);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,74 @@
+// Keeps the keys within `maxmemory`, by `maxmemory-policy`. Only the leader evicts, between two
+// commands and in records of their own. docs/architecture.md, Eviction. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/random_numbers.h"
+#include "server/engine/keys/key_usage.h"
+#include "storage/disk/types.h"
+#include "storage/keyspace/key_sampler.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class Eviction {
+ public:
+  explicit Eviction(Node& node);
+
+  void options_changed();
+  KeyUsage& usage() { return usage_; }
+
+  // What is compared with `maxmemory`.
+  size_t used_bytes() const;
+  // True if commands that need memory have to be refused: the limit is exceeded, and there is no
+  // key that the policy would evict.
+  bool out_of_memory() const;
+  // For how long the limit has been exceeded at this leader; 0: it is not.
+  int64_t exceeded_us() const;
+
+  // make_room() and tick() evict for a short time, if this node leads and may make records now.
+  // REQUIRES: no command is running.
+  // Call it before a command. False: less has been evicted than earlier commands have added, and a
+  // write should wait for the next tick.
+  [[nodiscard]] bool make_room();
+  // True: there is more to evict, and the next tick should come at once.
+  bool tick();
+  bool tick_wanted() const { return unfinished_; }
+
+ private:
+  enum class Order : uint8_t { kNone, kLeastRecent, kLeastFrequent, kRandom, kSoonestExpiry };
+
+  bool has_candidates() const;
+  // Returns used_bytes(), and updates `ceiling_bytes_` and `fitted_at_`.
+  size_t measure();
+  bool should_evict(size_t used) const;
+  void evict_slice(size_t enough_bytes);
+  void evict_batch();
+  // The best one first. Empty only if there is no candidate.
+  std::vector<storage::SampledKey> choose_victims();
+  // Keys with higher scores are evicted first.
+  uint64_t score(const storage::Entry& entry);
+  void count_exceeded_time();
+
+  Node& node_;
+  const Options& options_;
+  base::RandomNumbers random_;
+  KeyUsage usage_;
+  storage::KeySampler sampler_;
+  Order order_ = Order::kNone;
+  bool only_expiring_ = false;
+  // What writes must not exceed. It is `maxmemory`, unless that was lowered: then it follows the
+  // used memory down, so that writes need not wait until all the excess is gone.
+  size_t ceiling_bytes_ = SIZE_MAX;
+  storage::Position fitted_at_;  // the end of the log when the keys last were within the limit
+  bool unfinished_ = false;      // the last slice has left more to evict
+  std::optional<int64_t> exceeded_since_us_;
+  int64_t counted_until_us_ = 0;
+};
+
+}  // namespace kvorum::server

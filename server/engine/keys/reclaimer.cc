@@ -1,0 +1,49 @@
+#include "server/engine/keys/reclaimer.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// Keys, or nodes of trees, freed between two looks at the clock.
+constexpr size_t kReclaimedAtATime = 100;
+// Once this much waits to be freed, catch_up() keeps the backlog from growing.
+constexpr size_t kLargeBacklogBytes = size_t{64} << 20;
+
+}  // namespace
+
+bool Reclaimer::step(SpareTime& spare_time) {
+  storage::Keyspace& keyspace = node_.keyspace();
+  const size_t before = keyspace.unreclaimed();
+  bool more = keyspace.reclaim(0);
+  while (more && spare_time.left()) more = keyspace.reclaim(kReclaimedAtATime);
+  if (backlog_limit_bytes_ != 0) catch_up();
+  node_.statistics().lazily_freed += before - std::min(before, keyspace.unreclaimed());
+
+  const size_t bytes = keyspace.unreclaimed_bytes();
+  if (bytes < kLargeBacklogBytes) {
+    backlog_limit_bytes_ = 0;
+  } else {
+    backlog_limit_bytes_ =
+        backlog_limit_bytes_ == 0 ? bytes : std::min(backlog_limit_bytes_, bytes);
+    step_ended_us_ = node_.host().stopwatch_us();
+  }
+  return more;
+}
+
+// Freeing is faster than writing, so half of the loop's time is enough.
+void Reclaimer::catch_up() {
+  storage::Keyspace& keyspace = node_.keyspace();
+  const int64_t now_us = node_.host().stopwatch_us();
+  const int64_t end_us = now_us + (now_us - step_ended_us_);
+  while (keyspace.unreclaimed_bytes() > backlog_limit_bytes_ &&
+         keyspace.reclaim(kReclaimedAtATime) && node_.host().stopwatch_us() < end_us) {
+    base::keep_alive();
+  }
+}
+
+}  // namespace kvorum::server

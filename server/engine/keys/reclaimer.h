@@ -1,0 +1,29 @@
+// Frees flushed keys and large deleted values: in spare time, unless they pile up faster than that
+// frees them. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "server/engine/host/spare_time.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class Reclaimer {
+ public:
+  explicit Reclaimer(Node& node) : node_(node) {}
+
+  // Call it once in each tick. True: there is more.
+  bool step(SpareTime& spare_time);
+
+ private:
+  void catch_up();
+
+  Node& node_;
+  size_t backlog_limit_bytes_ = 0;  // 0: none, as the backlog is small
+  int64_t step_ended_us_ = 0;       // by the stopwatch
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,65 @@
+// The part of ClusterInterface that concerns the data directory: which cluster this node belongs
+// to, which members the log names, and which files other nodes still need. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/engine/persistence/loader.h"
+#include "storage/disk/file_system.h"
+#include "storage/disk/types.h"
+#include "storage/log/identity.h"
+#include "storage/snapshot/snapshot_file.h"
+
+namespace kvorum::server {
+
+// What a snapshot has besides the keyspace.
+struct SnapshotLabel {
+  std::string membership;  // as encoded
+  uint64_t wall_ms = 0;
+};
+
+class ClusterStorage {
+ public:
+  // Called when the directory is open. Calls `load` as soon as it is certain which cluster this
+  // node belongs to: at once, or at the first start when all nodes are up and the cluster is born.
+  // `directory` outlives this.
+  virtual absl::Status admit(storage::DataDirectory& directory, std::function<void()> load) = 0;
+  // True if there are other nodes, which have what may be lost or damaged here. REQUIRES: admit()
+  // was called.
+  virtual bool has_peers() const = 0;
+  // Called when everything is loaded and the log has started. `newborn`: the log begins with this
+  // start.
+  virtual void start(Loader::Result result, bool newborn) = 0;
+
+  // --- REQUIRES: started.
+  // For a snapshot of the keyspace as it is now; nullopt: that has to wait until a record is
+  // committed. `another_node`: the snapshot is for another data directory (a backup).
+  virtual std::optional<SnapshotLabel> snapshot_label(bool another_node) const = 0;
+  // A full disk had removed the newest records from the log. Now a snapshot that has them is
+  // durable, and the log goes on after it.
+  virtual void log_replaced(const storage::SnapshotInfo& info) = 0;
+  // True if this keyspace is known to be wrong.
+  virtual bool keyspace_differs() const = 0;
+  // The cluster's version: nothing that needs a later one may be written
+  // (storage/disk/cluster_version.h).
+  virtual uint32_t version() const = 0;
+  // At the leader: up to which record each follower has the log on disk.
+  virtual std::vector<storage::Lsn> follower_positions() const = 0;
+  // True while the file is being sent to a follower.
+  virtual bool sends(const std::string& snapshot) const = 0;
+  // Writes what a backup needs besides the snapshot and the identity; runs on the background
+  // thread.
+  using Supplement =
+      std::function<absl::Status(storage::FileSystem&, const std::string& directory)>;
+  virtual Supplement backup_supplement() const = 0;
+
+ protected:
+  ~ClusterStorage() = default;
+};
+
+}  // namespace kvorum::server

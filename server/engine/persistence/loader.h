@@ -1,0 +1,114 @@
+// Loads a data directory: the newest snapshot, then the log after it, of which the committed part
+// is applied. The background thread reads and verifies the files, one slice ahead of the loop,
+// which applies them. Belongs to the loop, except where it says "background thread".
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "replication/membership.h"
+#include "replication/term_index.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/loading_progress.h"
+#include "server/engine/log/recent_records.h"
+#include "storage/keyspace/keyspace.h"
+#include "storage/log/identity.h"
+#include "storage/log/recovery.h"
+#include "storage/snapshot/snapshot_loader.h"
+#include "storage/snapshot/snapshot_reader.h"
+#include "storage/snapshot/spare_snapshot.h"
+
+namespace kvorum::server {
+
+// A finished snapshot.
+struct PublishedSnapshot {
+  std::string path;
+  storage::Lsn lsn{0};  // of its cut
+  uint64_t wall_ms = 0;
+  uint64_t bytes = 0;
+  bool names_members = true;  // a restored directory's may have no members
+};
+
+class Loader {
+ public:
+  struct Result {
+    storage::RecoveredLog log;
+    std::vector<PublishedSnapshot> snapshots;  // oldest first; the last one was loaded
+    storage::SpareSnapshot spare;              // room for the next one
+    storage::Position applied;                 // what the keyspace shows
+    storage::Hlc applied_hlc{0};
+    uint64_t time_ms = 0;          // time of day of the newest record; 0: there is none
+    RecentRecords recent;          // the records after `applied`
+    replication::TermIndex terms;  // of the log after the snapshot
+    // Memberships in the snapshot and the log, oldest first, each with its lsn.
+    std::vector<std::pair<storage::Lsn, replication::Membership>> memberships;
+  };
+  // Called once, on the loop: everything is loaded, or the status says why not.
+  using Done = std::function<void(const absl::Status&, Result)>;
+
+  // `member`: there are other nodes, from which this one gets what is damaged here. `reset` returns
+  // an empty keyspace, for a new try after half of a damaged snapshot was loaded.
+  struct Settings {
+    storage::Identity identity;
+    std::string directory;
+    bool member = false;
+    std::function<storage::Keyspace&()> reset;
+  };
+  Loader(Host& host, storage::Keyspace& keyspace, Settings settings, Done done);
+  void start();
+  const LoadingProgress& progress() const { return progress_; }
+
+ private:
+  struct Slot {
+    storage::SnapshotBlock block;
+    storage::RecoverySlice slice;
+    bool more = false;
+    absl::Status status;
+  };
+
+  absl::Status open_snapshot();  // background thread
+  absl::Status check_restored() const;
+  absl::Status check_snapshot() const;
+  void load_snapshot();
+  // Called when the snapshot cannot be read. True: it was put aside, and the one before it is
+  // loaded.
+  bool put_snapshot_aside(const absl::Status& status);
+  void begin_log();
+  void take_record(const storage::RecordView& record);
+  void apply_committed(storage::Lsn commit);
+  void apply(const storage::RecordView& record);
+  void read_block();
+  void block_read(Slot& slot);
+  absl::Status open_log();  // background thread
+  void begin_restored_log();
+  void load_log();
+  void read_slice();
+  void slice_read(Slot& slot);
+  void update_progress();
+  void finish(const absl::Status& status);
+  // Runs `work` on the background thread with the next slot, then `next` on the loop.
+  void run_blocking(std::function<void(Slot&)> work, std::function<void(Slot&)> next);
+
+  Host& host_;
+  storage::Keyspace* keyspace_;
+  const Settings settings_;
+  const Done done_;
+  std::unique_ptr<storage::SnapshotReader> snapshot_;
+  std::unique_ptr<storage::SnapshotLoader> snapshot_loader_;
+  std::unique_ptr<storage::RecoveryReader> log_;
+  std::array<Slot, 2> slots_;  // one is read into while the other is applied
+  size_t turn_ = 0;
+  int attempt_ = 0;  // one more for each snapshot that was put aside
+  Result result_;
+  uint64_t snapshot_bytes_ = 0;
+  LoadingProgress progress_;
+  int64_t started_us_ = 0, shown_us_ = 0;
+};
+
+}  // namespace kvorum::server

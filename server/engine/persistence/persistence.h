@@ -1,0 +1,148 @@
+// The node's data directory: opens and loads it, takes snapshots, and has the log before them
+// removed. Belongs to the loop; blocking work runs on the host's background thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/engine/host/loading_progress.h"
+#include "server/engine/host/spare_time.h"
+#include "server/engine/persistence/backup.h"
+#include "server/engine/persistence/loader.h"
+#include "server/engine/persistence/retention.h"
+#include "server/engine/persistence/room_keeper.h"
+#include "server/engine/persistence/snapshot_taker.h"
+#include "storage/log/identity.h"
+#include "storage/log/wal.h"
+
+namespace kvorum::server {
+
+class ClusterStorage;
+class Node;
+
+struct PersistenceFigures {
+  LoadingProgress loading;
+  bool snapshot_in_progress = false;
+  bool snapshot_last_ok = true;
+  int64_t snapshot_last_save_s = 0;  // Unix time of the newest snapshot, or of start (LASTSAVE)
+  int64_t snapshot_last_seconds = -1;
+  int64_t snapshot_current_seconds = -1;
+  uint64_t snapshot_keys_done = 0, snapshot_keys_total = 0;
+  uint64_t changes_since_snapshot = 0;  // records
+  uint64_t snapshots_taken = 0;
+  uint64_t snapshot_last_bytes = 0;
+  bool wal_last_write_ok = true;  // false: the disk is full, writes are refused
+  std::string wal_last_error;
+  uint64_t wal_current_bytes = 0;  // all segments
+  uint64_t wal_base_bytes = 0;     // at the newest snapshot
+  uint64_t wal_pending_bytes = 0;  // queued, not written
+  uint64_t disk_free_bytes = 0;
+  uint64_t wal_room_bytes = 0;  // how much the log can grow before the disk is full
+  bool wal_waits = false;       // writes wait for a snapshot that makes room
+  uint64_t wal_segments = 0, wal_fsyncs = 0, wal_batches = 0, wal_last_fsync_us = 0;
+  std::string fsync_policy;
+  BackupFigures backup;
+};
+
+class Persistence {
+ public:
+  explicit Persistence(Node& node);
+  ~Persistence();
+
+  // Locks and opens the data directory, begins to load it.
+  absl::Status open();
+  // --- For the cluster.
+  // The newest finished snapshot; nullptr: there is none, or it does not have the cluster's
+  // members.
+  const PublishedSnapshot* newest_snapshot() const {
+    const PublishedSnapshot* newest = retention_.newest();
+    return newest != nullptr && newest->names_members ? newest : nullptr;
+  }
+  // A snapshot was received from the leader.
+  void snapshot_installed(PublishedSnapshot snapshot);
+  // A received snapshot is of no use: its file is removed with the next old one.
+  void snapshot_refused(const std::string& path) { retention_.drop(path); }
+  // The reserved file, for a snapshot that is going to be received.
+  storage::SpareSnapshot take_spare() { return retention_.take_spare(); }
+  // This keyspace was replaced: fails a snapshot in progress, and frees it.
+  void release_keyspace(std::unique_ptr<storage::Keyspace> keyspace);
+
+  // Once per tick: begins a snapshot if one is due, or goes on with the one in progress if there is
+  // time. True: there is more to do.
+  bool step(SpareTime& time);
+  // Begins a snapshot of the keyspace as it is now, which is written in the background.
+  // kUnavailable while one is in progress or loading.
+  absl::Status start_snapshot();
+  bool snapshot_in_progress() const;
+  // True if the disk has little room left for a record of `bytes`, and a snapshot will free some:
+  // writes have to wait for that. If none is being taken, one is due now.
+  bool must_wait_for_room(uint64_t bytes);
+  // True while writes wait for a new snapshot, or would have to.
+  bool writes_wait() const {
+    return writes_need_snapshot_ || (freeing_room() && !room_.plan_has_room(0));
+  }
+  // On a full disk: true if a snapshot may free some room. Then it gets what little room there is,
+  // before the log.
+  bool snapshot_may_free_room() const;
+  // Writes `directory`, which must not exist or be empty, in the background, so that a server can
+  // be started on it (backup.h). `done` is called on the loop. kUnavailable while one is in
+  // progress or loading, kFailedPrecondition if this keyspace is known to be wrong.
+  absl::Status start_backup(const std::string& directory, Backup::Done done);
+  // Notes in the directory that it may have data of this version from now on
+  // (storage/log/identity.h). Calls `done` on the loop when that is durable, or has failed.
+  // REQUIRES: loaded, and no earlier call is under way.
+  void note_version(uint32_t version, std::function<void(const absl::Status&)> done);
+  // An option was changed.
+  void options_changed();
+
+  PersistenceFigures figures() const;
+
+ private:
+  void load();
+  void loaded(const absl::Status& status, Loader::Result result);
+  absl::Status start_log(Loader::Result result);
+  absl::Status prepare_log(Loader::Result& result);
+  ClusterStorage& cluster() const;
+  bool snapshot_due() const;
+  void draw_limit();
+  // Describes a snapshot of the keyspace as it is now; nullopt: it has to wait. `another_node`: it
+  // is for a backup.
+  std::optional<storage::SnapshotInfo> cut(bool another_node) const;
+  bool step_backup(SpareTime& time);
+  void tell_of_waiting();
+  bool may_try_snapshot() const;
+  void snapshot_taken(const SnapshotTaker::Outcome& outcome);
+  // True while a snapshot is being written, or old log and snapshots are being removed. A snapshot
+  // that waits for the log does not count: if writes waited for it, the log would not go on.
+  bool freeing_room() const {
+    const bool writing = taker_.in_progress() && !taker_.waits_for_log();
+    return writing || retention_.retiring() || (snapshot_requested_ && backup_.writing());
+  }
+  storage::Lsn snapshot_lsn() const;
+  uint64_t changes_since_snapshot() const;
+
+  Node& node_;
+  storage::DataDirectory directory_;
+  bool newborn_ = false;  // its log begins with this start
+  std::unique_ptr<Loader> loader_;
+  SnapshotTaker taker_;
+  Backup backup_;
+  Retention retention_;
+  RoomKeeper room_;
+  bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
+  bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
+  bool last_ok_ = true;
+  uint64_t limit_percent_ = 100;  // of the length at which the log asks for the next snapshot
+  int64_t last_seconds_ = -1;
+  uint64_t taken_ = 0;
+  int64_t started_us_ = 0, failed_us_ = 0, last_check_us_ = 0;  // monotonic
+  int64_t retry_us_ = 0;          // how long to wait after one has failed
+  int64_t next_wait_log_us_ = 0;  // the next log line that says that writes wait
+};
+
+}  // namespace kvorum::server

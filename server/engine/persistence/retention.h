@@ -1,0 +1,87 @@
+// Decides which segments of the log and which snapshots are kept, removed, or overwritten next. The
+// newest snapshot always stays. Belongs to the loop; files are renamed and removed on the
+// background thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/engine/persistence/loader.h"
+#include "server/engine/persistence/log_ages.h"
+#include "storage/disk/types.h"
+#include "storage/snapshot/spare_snapshot.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class Retention {
+ public:
+  explicit Retention(Node& node) : node_(node) {}
+
+  // `log_time_ms`: the time of day of the log's newest record.
+  void start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
+             int64_t log_time_ms);
+  // Notes how old the log is, for `keep-for`.
+  void tick();
+  // Adds a snapshot, which is the newest from now on. Those with the same or a later cut are of no
+  // use any more.
+  void add(PublishedSnapshot snapshot);
+  // A snapshot that is of no use: it is removed with the next old one.
+  void drop(const std::string& path) { dropped_.push_back(path); }
+  const PublishedSnapshot* newest() const {
+    return snapshots_.empty() ? nullptr : &snapshots_.back();
+  }
+  // The age of the newest one, counted from the start of this process at the earliest.
+  int64_t newest_age_ms() const { return monotonic_ms() - saved_ms_; }
+  // When it was taken, as Unix time; without one, when this process began.
+  int64_t last_save_unix_ms() const;
+
+  // Removes what nothing needs any more. Then removes `excess` bytes more, oldest first: what only
+  // `keep-for`, `keep-bytes` or a follower that is far behind want, and at last copies that are
+  // kept for people to read.
+  void retire(uint64_t excess = 0);
+  bool retiring() const { return retiring_; }
+  // Reserves disk space for a snapshot of so many bytes.
+  void hold(uint64_t bytes);
+  // Removes spare segments of so many bytes, for a snapshot that has no other room.
+  void release_spares(uint64_t bytes);
+  // Bytes that retire() could be asked to remove as `excess`.
+  uint64_t history_bytes() const;
+
+  // The file that is reserved for the next snapshot. Whoever takes it overwrites it, or gives it
+  // back as it was.
+  const storage::SpareSnapshot& spare() const { return spare_; }
+  storage::SpareSnapshot take_spare() { return std::exchange(spare_, {}); }
+  void give_back(storage::SpareSnapshot spare);
+
+ private:
+  struct Job;
+
+  // The index of the oldest snapshot that the options want to keep; `first_lsn`: the first record
+  // that they want.
+  size_t oldest_wanted(storage::Lsn& first_lsn) const;
+  // Gives up `excess` bytes more, by raising `first` and `first_lsn`. Returns how many it did not
+  // find.
+  uint64_t add_excess(uint64_t excess, size_t& first, storage::Lsn& first_lsn) const;
+  void start(std::shared_ptr<Job> job);
+  void run(Job& job) const;
+  void finish(Job& job);
+
+  int64_t keep_for_ms() const;
+  int64_t monotonic_ms() const;
+
+  Node& node_;
+  LogAges ages_;
+  std::vector<PublishedSnapshot> snapshots_;  // oldest first
+  int64_t saved_ms_ = 0;       // the newest one, or the start of this process; monotonic
+  int64_t saved_unix_ms_ = 0;  // 0: there is none
+  std::vector<std::string> dropped_;
+  storage::SpareSnapshot spare_;
+  bool retiring_ = false;  // a job is on the background thread
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,123 @@
+#include "server/engine/persistence/room_keeper.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+namespace {
+
+constexpr int64_t kLookIntervalUs = 100'000;
+// How often to look for copies to remove. New ones only come with a start or with another leader.
+constexpr int64_t kCopiesIntervalUs = 10'000'000;
+// After this time it is tried whether there really is a quota: perhaps others had filled the disk,
+// and have made room since.
+constexpr int64_t kForbiddenUs = 60'000'000;
+// The free space if the file system does not tell it: more than any disk has.
+constexpr uint64_t kPlenty = uint64_t{1} << 60;
+constexpr uint64_t kMinSegmentBytes = 4096;
+constexpr uint64_t kGrowBytes = 128 << 10;
+constexpr uint64_t kGrowthsPerSegment = 16;
+
+}  // namespace
+
+uint64_t growth_of_segments(uint64_t segment_bytes) {
+  return std::min(kGrowBytes, segment_bytes / kGrowthsPerSegment);
+}
+
+bool RoomKeeper::tick() {
+  if (!looking_ && (node_.clock().monotonic_us() >= next_look_us_ || !has_room(0))) {
+    looking_ = true;
+    next_look_us_ = node_.clock().monotonic_us() + kLookIntervalUs;
+    auto free = std::make_shared<absl::StatusOr<uint64_t>>();
+    node_.host().run(
+        Lane::kBackground,
+        [&files = node_.host().file_system(), directory = node_.log().directory(), free] {
+          *free = files.free_bytes(directory);
+        },
+        [this, free] { looked(*free); });
+  }
+  return std::exchange(changed_, false);
+}
+
+uint64_t RoomKeeper::node_log_bytes() const { return node_.log().wal().appended_bytes(); }
+
+uint64_t RoomKeeper::log_left() const {
+  return plan_.log_left - std::min(plan_.log_left, node_log_bytes() - appended_bytes_);
+}
+
+uint64_t RoomKeeper::snapshot_bytes() const {
+  const uint64_t keyspace_bytes = node_.keyspace().memory_bytes();
+  const PublishedSnapshot* last = retention_.newest();
+  const storage::Lsn lsn = last == nullptr ? storage::Lsn{0} : last->lsn;
+  // Longer than the last one by as much as the keyspace has grown since; where that is not known,
+  // by no more than was written since.
+  const bool known = last != nullptr && newest_cut_.lsn == lsn;
+  const uint64_t grown = known ? keyspace_bytes - std::min(keyspace_bytes, newest_cut_.bytes)
+                               : node_.log().wal().bytes_since(lsn);
+  return std::min(keyspace_bytes, (last == nullptr ? 0 : last->bytes) + grown);
+}
+
+void RoomKeeper::snapshot_begins(storage::Lsn cut) {
+  next_cut_ = {cut, node_.keyspace().memory_bytes()};
+}
+
+uint64_t RoomKeeper::room_for_others() const {
+  return log_left() - std::min(log_left(), plan_.snapshot_at / 2);
+}
+
+void RoomKeeper::expect_snapshot(DiskUse& use) const {
+  use.next_snapshot = snapshot_bytes();
+  use.snapshot_held = retention_.spare().bytes;
+  if (!taker_.in_progress()) return;
+  const double done = static_cast<double>(taker_.keys_done()) /
+                      static_cast<double>(std::max<uint64_t>(taker_.keys_total(), 1));
+  const auto written = static_cast<uint64_t>(static_cast<double>(use.next_snapshot) * done);
+  use.snapshot_held = std::max(taker_.spare_bytes(), written);
+}
+
+uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (stats.found_full != std::exchange(found_full_, stats.found_full)) {
+    forbidden_bytes_ = stats.free_when_full;
+    found_full_us_ = now_us;
+  } else if (now_us - found_full_us_ >= kForbiddenUs) {
+    forbidden_bytes_ = 0;
+  }
+  return free_bytes_ - std::min(free_bytes_, forbidden_bytes_);
+}
+
+void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
+  looking_ = false;
+  changed_ = true;
+  storage::Wal& wal = node_.log().wal();
+  const PublishedSnapshot* last = retention_.newest();
+  const storage::WalStats stats = wal.stats();
+  DiskUse use;
+  free_bytes_ = free.ok() ? std::min(*free, kPlenty) : kPlenty;
+  use.free = usable_bytes(stats);
+  use.log_held = stats.held_bytes;
+  use.spare_held = stats.spare_bytes;
+  use.log_since = wal.bytes_since(last == nullptr ? storage::Lsn{0} : last->lsn);
+  use.history = retention_.history_bytes();
+  if (last != nullptr && last->lsn == next_cut_.lsn) newest_cut_ = next_cut_;
+  expect_snapshot(use);
+  plan_ = plan_disk(use);
+  // Records that are queued have been accepted, and will take their room.
+  plan_.log_left -= std::min(plan_.log_left, stats.pending_bytes);
+  appended_bytes_ = wal.appended_bytes();
+
+  const uint64_t wanted = node_.options().values().segment_size;
+  const uint64_t segment_bytes = std::min(wanted, std::max(plan_.segment_bytes, kMinSegmentBytes));
+  wal.set_sizes(segment_bytes, growth_of_segments(segment_bytes));
+  if (plan_.hold > 0 && !taker_.in_progress()) retention_.hold(plan_.hold);
+  if (plan_.excess == 0 || retention_.retiring()) return;
+  const bool looks_for_copies = node_.clock().monotonic_us() >= next_excess_us_;
+  if (use.history == 0 && !looks_for_copies) return;
+  if (looks_for_copies) next_excess_us_ = node_.clock().monotonic_us() + kCopiesIntervalUs;
+  retention_.retire(plan_.excess);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,75 @@
+// Measures the free disk space many times a second, and keeps the log and its history within it
+// (disk_room.h says how). Belongs to the loop; the background thread measures.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/statusor.h"
+#include "server/engine/persistence/disk_room.h"
+#include "server/engine/persistence/retention.h"
+#include "server/engine/persistence/snapshot_taker.h"
+#include "storage/log/wal.h"
+
+namespace kvorum::server {
+
+class Node;
+
+// By how much a file of the log grows ahead of what is written. Each growth costs a transaction of
+// the file system's journal, and each byte of it has to be written.
+[[nodiscard]] uint64_t growth_of_segments(uint64_t segment_bytes);
+
+class RoomKeeper {
+ public:
+  RoomKeeper(Node& node, Retention& retention, const SnapshotTaker& taker)
+      : node_(node), retention_(retention), taker_(taker) {}
+
+  // Once per tick. True: there is a new plan.
+  bool tick();
+  // Called when a snapshot of the keyspace as it is now begins.
+  void snapshot_begins(storage::Lsn cut);
+  // The free space has changed: the next tick measures it.
+  void look_again() { next_look_us_ = 0; }
+
+  const DiskPlan& plan() const { return plan_; }
+  // True if there is room for a record of `bytes` and for the next snapshot, with something left.
+  // What was written since the plan was made counts as new data.
+  bool has_room(uint64_t bytes) const {
+    return plan_has_room(bytes + node_log_bytes() - appended_bytes_);
+  }
+  // The same, but what was written since the plan was made does not count.
+  bool plan_has_room(uint64_t bytes) const { return plan_.log_left >= plan_.low + 2 * bytes; }
+  uint64_t log_left() const;
+  uint64_t free_bytes() const { return free_bytes_; }
+  // The expected size of the next snapshot, at most.
+  uint64_t snapshot_bytes() const;
+  // How much of the disk something else may take without disturbing the log.
+  uint64_t room_for_others() const;
+
+ private:
+  struct Cut {
+    storage::Lsn lsn{0};
+    uint64_t bytes = 0;  // that the keyspace took in memory
+  };
+
+  uint64_t node_log_bytes() const;
+  uint64_t usable_bytes(const storage::WalStats& stats);
+  void expect_snapshot(DiskUse& use) const;
+  void looked(const absl::StatusOr<uint64_t>& free);
+
+  Node& node_;
+  Retention& retention_;
+  const SnapshotTaker& taker_;
+  DiskPlan plan_{.log_left = UINT64_MAX, .snapshot_at = UINT64_MAX, .snapshot_fits = true};
+  uint64_t free_bytes_ = 0;  // on the file system
+  // The part of free_bytes_ that a quota forbids: so much was free when the log found no room.
+  uint64_t forbidden_bytes_ = 0;
+  uint64_t found_full_ = 0;
+  int64_t found_full_us_ = 0;
+  uint64_t appended_bytes_ = 0;  // to the log, when the plan was made
+  // Of the snapshot that was begun last, and of the newest finished one if this process took it.
+  Cut next_cut_, newest_cut_;
+  bool looking_ = false, changed_ = false;
+  int64_t next_look_us_ = 0, next_excess_us_ = 0;  // monotonic
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,62 @@
+#include "server/engine/persistence/shut_down.h"
+
+#include "base/text.h"
+
+namespace kvorum::server {
+
+void ShutDown::begin(bool snapshot, bool force) {
+  if (in_progress_) return;
+  in_progress_ = true;
+  begun_us_ = clock_.monotonic_us();
+  force_ = force;
+  snapshot_ = snapshot;
+  if (snapshot && !persistence_.snapshot_in_progress()) {
+    const absl::Status status = persistence_.start_snapshot();
+    if (!status.ok() && !force) {
+      host_.log(LogLevel::kError,
+                base::concat("not stopping, as no snapshot can be taken: ", status.message()));
+      in_progress_ = false;
+      return;
+    }
+  }
+  host_.log(LogLevel::kInfo, "stopping: no more writes, syncing what is queued");
+  tick();
+}
+
+bool ShutDown::abort() {
+  if (!in_progress_ || closing_log_) return false;
+  in_progress_ = false;
+  return true;
+}
+
+void ShutDown::tick() {
+  if (!in_progress_ || closing_log_) return;
+  if (snapshot_ && persistence_.snapshot_in_progress()) return;
+  if (snapshot_ && !persistence_.figures().snapshot_last_ok && !force_) {
+    host_.log(LogLevel::kError, "not stopping: the snapshot asked for could not be written");
+    in_progress_ = false;
+    return;
+  }
+  if (!log_.started()) {  // still loading: nothing of this run is on disk
+    closing_log_ = true;
+    host_.stopped(0);
+    return;
+  }
+  if (log_.waits_for_room()) {
+    // Nothing is queued: what did not fit was undone and refused, or is still in the log on disk.
+    closing_log_ = true;
+    host_.log(LogLevel::kWarning,
+              "the disk is full: stopping, but the log is not marked as cleanly stopped");
+    host_.stopped(0);
+    return;
+  }
+  constexpr int64_t kPatienceUs = 2'000'000;
+  if (!may_stop_(clock_.monotonic_us() - begun_us_ < kPatienceUs)) return;  // on to the next tick
+  closing_log_ = true;
+  log_.close_cleanly([this](const absl::Status& status) {
+    if (!status.ok()) host_.log(LogLevel::kError, base::view(status.message()));
+    host_.stopped(status.ok() ? 0 : 1);
+  });
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,48 @@
+// A clean stop, step by step: takes a snapshot if one is wanted, hands leadership over, waits for
+// commands that are under way, writes and syncs the log, and marks it as cleanly stopped. Belongs
+// to the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/persistence/persistence.h"
+
+namespace kvorum::server {
+
+class ShutDown {
+ public:
+  // Called at each tick until it returns true: the cluster does not need this node any more.
+  // `patient`: there is still time to wait for other nodes.
+  using MayStop = std::function<bool(bool patient)>;
+
+  ShutDown(Host& host, const TurnClock& clock, RecordLog& log, Persistence& persistence,
+           MayStop may_stop)
+      : host_(host),
+        clock_(clock),
+        log_(log),
+        persistence_(persistence),
+        may_stop_(std::move(may_stop)) {}
+
+  // With `snapshot` one is written first; if that fails, the node does not stop, unless `force`.
+  // Ends with Host::stopped.
+  void begin(bool snapshot, bool force);
+  bool in_progress() const { return in_progress_; }
+  // Calls the stop off. False: there is none, or it is too late.
+  bool abort();
+  void tick();
+
+ private:
+  Host& host_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  Persistence& persistence_;
+  const MayStop may_stop_;
+  int64_t begun_us_ = 0;
+  bool in_progress_ = false, snapshot_ = false, force_ = false, closing_log_ = false;
+};
+
+}  // namespace kvorum::server

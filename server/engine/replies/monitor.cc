@@ -1,0 +1,72 @@
+#include "server/engine/replies/monitor.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_format.h"
+#include "server/engine/host/host.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
+#include "server/engine/options/redaction.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/session/session.h"
+#include "server/engine/stats/call_report.h"
+
+namespace kvorum::server {
+
+void Monitors::add(Session& session) {
+  session.monitor = true;
+  sessions_[session.id] = &session;
+  observed_ = true;
+}
+
+void Monitors::remove(Session& session) {
+  session.monitor = false;
+  sessions_.erase(session.id);
+  if (sessions_.empty()) pending_.clear();
+  observed_ = tracking_active_ || anyone();
+}
+
+bool Monitors::shows(const Session& session) const {
+  return anyone() || (session.call_report != nullptr && session.call_report->monitored());
+}
+
+void Monitors::feed(const Session& session, resp::Arguments arguments) {
+  std::string quoted;
+  for (const std::string_view argument : redact(arguments)) {
+    quoted += ' ';
+    append_quoted(quoted, argument);
+  }
+  if (anyone()) add_line(session, session.database, session.executes_script, quoted);
+  if (session.call_report != nullptr && session.call_report->monitored()) {
+    session.call_report->add_monitored(session.database, session.executes_script, quoted);
+  }
+}
+
+void Monitors::add_line(const Session& session, int database, bool from_script,
+                        std::string_view quoted_arguments) {
+  const int64_t now_us = host_.wall_us();
+  std::string line = absl::StrFormat("+%d.%06d [%d ", now_us / 1000000, now_us % 1000000, database);
+  if (from_script) {
+    line += "lua";
+  } else if (session.unix_socket) {
+    line += "unix:";
+    line += options_.unix_socket;
+  } else {
+    line += session.address;
+  }
+  line += ']';
+  line += quoted_arguments;
+  line += "\r\n";
+  pending_ += line;
+}
+
+void Monitors::send() {
+  if (pending_.empty()) return;
+  // Wait until the record of the command is committed; it may still be open.
+  const storage::Position gate = log_.record_open() ? log_.next() : log_.last();
+  const std::string lines = std::exchange(pending_, {});
+  for (const auto& [id, monitor] : sessions_) gates_.push(*monitor, lines, gate);
+}
+
+}  // namespace kvorum::server

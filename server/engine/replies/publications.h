@@ -1,0 +1,53 @@
+// Collects what a command publishes. It is sent when the command, or its transaction, has ended,
+// and waits for the same record as the reply. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/engine/replies/pubsub.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+class Publications {
+ public:
+  explicit Publications(PubSub& pubsub) : pubsub_(pubsub) {}
+
+  // The value of notify-keyspace-events (keyspace_events.h).
+  void set_wanted_events(uint32_t flags) { wanted_events_ = flags; }
+  [[nodiscard]] bool wants_events() const { return wanted_events_ != 0; }
+  // Keyspace notification, for this node's subscribers only: the other nodes make their own, as
+  // their options say. `event_class` is Redis' letter ('g', '$', 'x' …).
+  void notify(char event_class, std::string_view event, std::string_view key, int database);
+  // PUBLISH, SPUBLISH: for the subscribers of all nodes.
+  void add(Subscription kind, std::string channel, std::string_view message) {
+    pending_.push_back({kind, std::move(channel), std::string(message), /*everywhere=*/true});
+  }
+
+  bool any() const { return !pending_.empty(); }
+  // Like any(), but keyspace notifications do not count.
+  bool any_message() const;
+  // The messages for the command's record (docs/wal-format.md), as many as fit into 1 MiB.
+  std::string record_messages();
+  // Sends what was collected; each copy leaves when `record` is committed. `publisher` is needed
+  // if any_message().
+  void publish(storage::Position record, Session* publisher = nullptr);
+  void discard() { pending_.clear(); }
+
+ private:
+  struct Publication {
+    Subscription kind;
+    std::string channel, message;
+    bool everywhere = false;  // at the other nodes, too
+    uint32_t number = 0;      // in the record; 0: it is not there
+  };
+
+  PubSub& pubsub_;
+  std::vector<Publication> pending_;
+  uint32_t wanted_events_ = 0;
+};
+
+}  // namespace kvorum::server

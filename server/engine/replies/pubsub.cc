@@ -1,0 +1,176 @@
+#include "server/engine/replies/pubsub.h"
+
+#include <array>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "base/text.h"
+#include "resp/reply_writer.h"
+#include "server/engine/options/glob.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/session/session.h"
+
+namespace kvorum::server {
+namespace {
+
+// Between nodes a channel's name begins with its kind.
+constexpr std::string_view kPlain = "c", kShard = "s";
+
+absl::btree_set<std::string>& names_of(Session& session, Subscription kind) {
+  switch (kind) {
+    case Subscription::kChannel:
+      return session.channels;
+    case Subscription::kPattern:
+      return session.patterns;
+    case Subscription::kShardChannel:
+      break;
+  }
+  return session.shard_channels;
+}
+
+// A push for sessions of either protocol, encoded once for each.
+class Message {
+ public:
+  explicit Message(std::initializer_list<std::string_view> parts) : parts_(parts) {}
+
+  std::string_view encoded(resp::Protocol protocol) {
+    std::string& bytes = encoded_[protocol == resp::Protocol::kResp3];
+    if (bytes.empty()) {
+      resp::ReplyWriter writer(bytes, protocol);
+      writer.push(parts_.size());
+      for (const std::string_view part : parts_) writer.bulk(part);
+    }
+    return bytes;
+  }
+
+ private:
+  std::vector<std::string_view> parts_;
+  std::array<std::string, 2> encoded_;
+};
+
+}  // namespace
+
+bool PubSub::subscribe(Session& session, Subscription kind, std::string_view name) {
+  if (!names_of(session, kind).emplace(name).second) return false;
+  const size_t count = with_table(*this, kind, [&](auto& table) {
+    Listeners& listeners = table[std::string(name)];
+    listeners.emplace(session.id, Listener{&session, session.last_interaction_us});
+    return listeners.size();
+  });
+  if (reporter_ != nullptr) reporter_->changed(kind, name, count - 1, count);
+  return true;
+}
+
+bool PubSub::unsubscribe(Session& session, Subscription kind, std::string_view name) {
+  if (names_of(session, kind).erase(std::string(name)) == 0) return false;
+  remove(session, kind, name);
+  return true;
+}
+
+void PubSub::forget(Session& session) {
+  base::LongLoop loop;
+  for (const Subscription kind : kSubscriptionKinds) {
+    for (const std::string& name : names_of(session, kind)) {
+      loop.step_over(name.size());
+      remove(session, kind, name);
+    }
+    names_of(session, kind).clear();
+  }
+}
+
+void PubSub::remove(const Session& session, Subscription kind, std::string_view name) {
+  const size_t count = with_table(*this, kind, [&](auto& table) {
+    const auto row = table.find(name);
+    CHECK(row != table.end());
+    row->second.erase(session.id);
+    const size_t left = row->second.size();
+    if (left == 0) table.erase(row);
+    return left;
+  });
+  if (reporter_ != nullptr) reporter_->changed(kind, name, count + 1, count);
+}
+
+void PubSub::report_now() {
+  if (reporter_ != nullptr) reporter_->report_now();
+}
+
+size_t PubSub::send(const Channels& channels, std::string_view kind, std::string_view channel,
+                    std::string_view message, storage::Position gate, int64_t subscribed_by_us) {
+  const auto row = channels.find(channel);
+  if (row == channels.end()) return 0;
+  Message push({kind, channel, message});
+  for (const auto& [id, listener] : row->second) {
+    if (listener.since_us > subscribed_by_us) continue;
+    gates_.push(*listener.session, push.encoded(listener.session->protocol), gate);
+  }
+  return row->second.size();
+}
+
+size_t PubSub::send_here(std::string_view channel, std::string_view message, storage::Position gate,
+                         int64_t subscribed_by_us) {
+  size_t receivers = send(channels_, "message", channel, message, gate, subscribed_by_us);
+  base::LongLoop loop;
+  for (const auto& [pattern, listeners] : patterns_) {
+    loop.step_over(pattern.size() * channel.size());
+    if (!glob_matches(pattern, channel)) continue;
+    Message push({"pmessage", pattern, channel, message});
+    for (const auto& [id, listener] : listeners) {
+      if (listener.since_us > subscribed_by_us) continue;
+      gates_.push(*listener.session, push.encoded(listener.session->protocol), gate);
+    }
+    receivers += listeners.size();
+  }
+  return receivers;
+}
+
+std::string PubSub::fanned_out_name(Subscription kind, std::string_view channel) {
+  return base::concat(kind == Subscription::kShardChannel ? kShard : kPlain, channel);
+}
+
+size_t PubSub::publish(Session& publisher, Subscription kind, std::string_view channel,
+                       std::string_view message, storage::Position gate, uint32_t number) {
+  if (!fan_out_(publisher, fanned_out_name(kind, channel), message, gate, number)) {
+    return receivers(kind, channel);
+  }
+  if (kind == Subscription::kShardChannel) {
+    return send(shard_channels_, "smessage", channel, message, gate, kAnyTime);
+  }
+  return send_here(channel, message, gate);
+}
+
+size_t PubSub::receivers(Subscription kind, std::string_view channel) const {
+  size_t count = subscribers(kind, channel);
+  if (kind == Subscription::kShardChannel) return count;
+  base::LongLoop loop;
+  for (const auto& [pattern, listeners] : patterns_) {
+    loop.step_over(pattern.size() * channel.size());
+    if (glob_matches(pattern, channel)) count += listeners.size();
+  }
+  return count;
+}
+
+void PubSub::deliver(std::string_view fanned_out, std::string_view message,
+                     int64_t subscribed_by_us) {
+  if (fanned_out.empty()) return;
+  const std::string_view kind = fanned_out.substr(0, 1), channel = fanned_out.substr(1);
+  if (kind == kPlain) send_here(channel, message, {}, subscribed_by_us);
+  if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, subscribed_by_us);
+}
+
+std::vector<std::string_view> PubSub::names(Subscription kind) const {
+  return with_table(*this, kind, [](const auto& table) {
+    std::vector<std::string_view> all;
+    all.reserve(table.size());
+    for (const auto& row : table) all.push_back(row.first);
+    return all;
+  });
+}
+
+size_t PubSub::subscribers(Subscription kind, std::string_view name) const {
+  return with_table(*this, kind, [&](const auto& table) -> size_t {
+    const auto row = table.find(name);
+    return row == table.end() ? 0 : row->second.size();
+  });
+}
+
+}  // namespace kvorum::server

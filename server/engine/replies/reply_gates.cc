@@ -1,0 +1,165 @@
+#include "server/engine/replies/reply_gates.h"
+
+#include "base/text.h"
+#include "server/engine/log/recorded_replies.h"
+#include "server/engine/options/write_timeout.h"
+
+namespace kvorum::server {
+
+using storage::Lsn;
+using storage::Position;
+
+namespace {
+
+// Clients that have not authenticated only get short replies. One with more of them unsent does not
+// read, and is disconnected.
+constexpr uint64_t kMaxUnauthenticatedOutputBytes = 64 << 10;
+
+constexpr OutputQueue::Errors kDiskFullErrors = {
+    "-MISCONF Errors writing to the WAL: No space left on device. The command was not "
+    "executed.\r\n",
+    "-TRYAGAIN What was read has been undone: the disk is full. Ask again.\r\n"};
+// Another leader's records replaced those that were waited for: the commands have changed nothing.
+constexpr OutputQueue::Errors kReplacedErrors = {
+    "-TRYAGAIN The leader changed and the command was not executed. Ask again.\r\n",
+    "-TRYAGAIN What was read has been undone: the leader changed. Ask again.\r\n"};
+// The same, but the records are offered to that leader, which may merge them.
+constexpr OutputQueue::Errors kOfferedErrors = {
+    "-TIMEOUT The leader changed and is offered the write, to merge it: outcome unknown.\r\n",
+    kReplacedErrors.read};
+constexpr OutputQueue::Errors kLeadershipLostErrors = {
+    "",
+    "-TRYAGAIN This node is no longer the leader and cannot confirm what was read. Ask again.\r\n"};
+constexpr OutputQueue::Errors kTimeoutErrors = {
+    "-TIMEOUT The write quorum did not confirm in time: outcome unknown. The write is in the log "
+    "and may still take effect.\r\n",
+    "-TRYAGAIN What was read was not confirmed in time. Ask again.\r\n"};
+
+}  // namespace
+
+// --- Sealing.
+
+int64_t ReplyGates::deadline_us() const {
+  return clock_.patience_us() + write_timeout_us(options_, log_.uncommitted_record_bytes());
+}
+
+void ReplyGates::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
+  const std::string_view bytes = session.output.unsealed();
+  if (session.reply_recorder != nullptr) session.reply_recorder->keep(bytes);
+  session.output.seal(gate, kind);
+  list_if_gated(session);
+  output_grew(session, bytes.size());
+  if (!session.output.sendable().empty() || session.closing()) session.make_ready();
+}
+
+void ReplyGates::list_if_gated(Session& session) {
+  if (!session.output.gated() || session.gated_listed) return;
+  session.gated_listed = true;
+  waiting_.push_back(&session);
+}
+
+void ReplyGates::wait_for_message(Session& session, uint64_t message) {
+  session.output.wait_for_message(message);
+  list_if_gated(session);
+}
+
+void ReplyGates::seal_until(Session& session, Position record, OutputKind kind) {
+  std::optional<Gate> gate;
+  // A push has a deadline, too: otherwise the replies after it might wait for ever.
+  if (record.lsn > log_.commit().lsn) gate = {.lsn = record.lsn, .deadline_us = deadline_us()};
+  seal(session, gate, kind);
+}
+
+void ReplyGates::push(Session& session, std::string_view bytes, Position record) {
+  if (session.state() == SessionState::kClosed) return;
+  // Never into the middle of the reply that is being written, or among those that a script reads.
+  if (&session == replying_ &&
+      (session.executes_transaction || !session.output.unsealed().empty())) {
+    deferred_pushes_.emplace_back(bytes, record);
+    return;
+  }
+  session.output.buffer().append(bytes);
+  seal_until(session, record, OutputKind::kPush);
+}
+
+void ReplyGates::push_after_reply(Session& session, std::string_view bytes) {
+  if (&session != replying_) return push(session, bytes, Position());
+  deferred_pushes_.emplace_back(bytes, Position());
+}
+
+void ReplyGates::reply_ended(Session& session) {
+  replying_ = nullptr;
+  if (deferred_pushes_.empty()) return;
+  for (const auto& [bytes, record] : std::exchange(deferred_pushes_, {})) {
+    push(session, bytes, record);
+  }
+}
+
+// --- Limits.
+
+void ReplyGates::output_grew(Session& session, size_t bytes) {
+  const bool pushed_to = session.subscribed() || session.monitor;
+  const uint64_t limit = !session.authenticated ? kMaxUnauthenticatedOutputBytes
+                         : pushed_to            ? options_.max_pubsub_output_bytes
+                                                : options_.max_output_bytes;
+  if (limit != 0 && session.unsent_output_bytes() > limit) close_over_limit(session, limit);
+  growth_allowed_ = bytes < growth_allowed_ ? growth_allowed_ - bytes : limit_clients_();
+}
+
+void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
+  if (session.state() == SessionState::kClosed) return;
+  session.close_now();
+  ++statistics_.output_limit_disconnections;
+  host_.log(LogLevel::kWarning,
+            base::concat("client id=", session.id, " addr=", session.address,
+                         " closed: its unsent output passed the limit of ", limit, " bytes"));
+}
+
+// --- Opening.
+
+void ReplyGates::open(const GateView& view) {
+  for (Session* session : std::exchange(waiting_, {})) {
+    const bool opened = session->output.open(view);
+    session->gated_listed = session->output.gated();
+    if (session->gated_listed) waiting_.push_back(session);
+    if (opened) session->make_ready();
+  }
+}
+
+void ReplyGates::drop_above(Lsn kept) {
+  for (Session* session : waiting_) session->output.drop_above(kept, kDiskFullErrors);
+}
+
+void ReplyGates::cut_above(Lsn kept) {
+  for (Session* session : waiting_) session->output.cut_above(kept, kReplacedErrors);
+  any_cut_ = true;
+}
+
+void ReplyGates::settle(const OutputQueue::Committed& committed, bool offered) {
+  const OutputQueue::Errors& errors = offered ? kOfferedErrors : kReplacedErrors;
+  any_cut_ = false;
+  for (Session* session : waiting_) any_cut_ |= session->output.settle(committed, errors);
+}
+
+void ReplyGates::leadership_lost(int64_t reads_until_us) {
+  newest_early_write_ = Lsn{0};
+  for (Session* session : waiting_) {
+    session->output.drop_reads(reads_until_us, kLeadershipLostErrors);
+  }
+}
+
+void ReplyGates::fail_all() {
+  for (Session* session : waiting_) session->output.expire(INT64_MAX, kTimeoutErrors);
+}
+
+bool ReplyGates::expire() {
+  bool expired = false;
+  for (Session* session : waiting_) {
+    if (session->output.deadline_us() > clock_.patience_us()) continue;
+    session->output.expire(clock_.patience_us(), kTimeoutErrors);
+    expired = true;
+  }
+  return expired;
+}
+
+}  // namespace kvorum::server

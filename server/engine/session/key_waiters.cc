@@ -1,0 +1,150 @@
+#include "server/engine/session/key_waiters.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/long_work.h"
+#include "server/engine/session/session.h"
+#include "storage/values/stream.h"
+
+namespace kvorum::server {
+
+using storage::Effect;
+using storage::EffectKind;
+
+namespace {
+
+bool has_entry_after(const storage::Stream& stream, storage::StreamId id) {
+  if (id >= stream.head().last_id) return false;
+  if (++id.sequence == 0) ++id.ms;
+  return !stream.entries(id).empty();
+}
+
+}  // namespace
+
+KeyWaiters::Place KeyWaiters::place_of(const Blocked& wait, size_t key) {
+  return {.type = wait.type,
+          .group = wait.group,
+          .after = key < wait.after.size() ? wait.after[key] : storage::StreamId(),
+          .came_us = wait.came_us,
+          .number = wait.number};
+}
+
+void KeyWaiters::add(Session& session) {
+  const Blocked& wait = *session.waits_for;
+  base::LongLoop loop;
+  for (size_t i = 0; i < wait.keys.size(); ++i, loop.step()) {
+    waiting_[wait.keys[i]].emplace(place_of(wait, i), &session);
+  }
+}
+
+void KeyWaiters::forget(const Blocked& wait) {
+  base::LongLoop loop;
+  for (size_t i = 0; i < wait.keys.size(); ++i, loop.step()) {
+    const auto row = waiting_.find(wait.keys[i]);
+    if (row == waiting_.end()) continue;
+    row->second.erase(place_of(wait, i));
+    if (row->second.empty()) waiting_.erase(row);
+  }
+}
+
+bool KeyWaiters::has_something(int database, const storage::Entry* entry, const Place& place) {
+  if (database == storage::kSystemDatabase) return entry != nullptr;  // the reply of a ONCE
+  // The reader of a group that is gone gets an error.
+  if (entry == nullptr || entry->type() != place.type) return place.group.has_value();
+  if (place.type != storage::ValueType::kStream) return true;
+  if (!place.group.has_value()) return has_entry_after(entry->stream(), place.after);
+  const auto group = entry->stream().find_group(*place.group);
+  return !group.has_value() || has_entry_after(entry->stream(), group->last_id);
+}
+
+void KeyWaiters::serve(const storage::Keyspace& keyspace, absl::FunctionRef<Again(Session&)> run) {
+  while (!filled_.empty()) {
+    const Key key = std::move(filled_.front());
+    filled_.pop_front();
+    known_filled_.erase(key);
+    if (!serve_key(key, keyspace, run)) return note(key.first, key.second);
+  }
+}
+
+// Each run may change the table, so the next waiter is searched anew.
+bool KeyWaiters::serve_key(const Key& key, const storage::Keyspace& keyspace,
+                           absl::FunctionRef<Again(Session&)> run) {
+  std::optional<Place> last;
+  for (base::LongLoop loop;; loop.step()) {
+    const auto row = waiting_.find(key);
+    if (row == waiting_.end()) return true;
+    const auto next = last.has_value() ? row->second.upper_bound(*last) : row->second.begin();
+    if (next == row->second.end()) return true;
+    last = next->first;
+    if (!has_something(key.first, keyspace.find(key.first, key.second), *last)) {
+      // Skips all that wait for the same, or for a later ID.
+      last->after = storage::kMaxStreamId;
+      last->came_us = INT64_MAX;
+      continue;
+    }
+    Session& session = *next->second;
+    if (session.closing()) continue;
+    const Again again = run(session);
+    if (again == Again::kNobody) return false;
+    if (again == Again::kRefused) passed_over_.insert(key);
+  }
+}
+
+void KeyWaiters::note_passed_over() {
+  for (const Key& key : std::exchange(passed_over_, {})) note(key.first, key.second);
+}
+
+void KeyWaiters::note(int database, std::string_view key) {
+  Key filled(database, key);
+  if (!waiting_.contains(filled)) return;
+  if (known_filled_.insert(filled).second) filled_.push_back(std::move(filled));
+}
+
+void KeyWaiters::note_all() { note_database(storage::kAllDatabases); }
+
+// Sorted, so that what happens does not depend on the addresses that the table hashes with.
+void KeyWaiters::note_database(int database) {
+  std::vector<Key> keys;
+  for (const auto& [key, sessions] : waiting_) {
+    if (database == storage::kAllDatabases || key.first == database) keys.push_back(key);
+  }
+  std::sort(keys.begin(), keys.end());
+  for (const Key& key : keys) note(key.first, key.second);
+}
+
+void KeyWaiters::note(const Effect& effect) {
+  // Deliveries and acknowledgements give no reader of a stream anything.
+  if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream &&
+      effect.event != storage::CollectionEvent::kStreamAdd &&
+      effect.event != storage::CollectionEvent::kStreamDestroyGroup) {
+    return;
+  }
+  switch (effect.kind) {
+    case EffectKind::kSet:
+    case EffectKind::kChange:
+      return note(effect.database, effect.key);
+    case EffectKind::kRename:
+      note(effect.database, effect.key);
+      return note(effect.database, effect.other_key);
+    case EffectKind::kMove:
+      note(effect.database, effect.key);
+      return note(effect.other_database, effect.key);
+    case EffectKind::kCopy:
+      return note(effect.other_database, effect.other_key);
+    case EffectKind::kDelete:
+      return note(effect.database, effect.key);
+    case EffectKind::kSwapDatabases:
+      note_database(effect.database);
+      return note_database(effect.other_database);
+    case EffectKind::kFlush:
+      return note_database(effect.database);
+    case EffectKind::kSplice:
+    case EffectKind::kSetExpiry:
+    case EffectKind::kMerge:
+    case EffectKind::kForgetTombstones:
+      return;
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,102 @@
+#include "server/engine/session/transactions.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+#include "server/engine/session/session.h"
+#include "storage/keyspace/changed_keys.h"
+
+namespace kvorum::server {
+
+using storage::Effect;
+using storage::EffectKind;
+
+void Transactions::watch(Session& session, int database, std::string_view key) {
+  WatchedKey watched{database, std::string(key)};
+  std::vector<Session*>& watchers = watchers_[watched];
+  if (std::find(watchers.begin(), watchers.end(), &session) != watchers.end()) return;
+  watchers.push_back(&session);
+  session.watched.push_back(std::move(watched));
+  effects_wanted_ = true;
+}
+
+void Transactions::unwatch(Session& session) {
+  base::LongLoop loop;
+  for (const WatchedKey& key : session.watched) {
+    loop.step();
+    const auto row = watchers_.find(key);
+    std::erase(row->second, &session);
+    if (row->second.empty()) watchers_.erase(row);
+  }
+  session.watched.clear();
+  session.watch_touched = false;
+  if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
+  effects_wanted_ = observer_ != nullptr || !watchers_.empty();
+}
+
+void Transactions::observe(Observer observer) {
+  observer_ = std::move(observer);
+  effects_wanted_ = observer_ != nullptr || !watchers_.empty();
+}
+
+void Transactions::discard(Session& session) {
+  session.in_transaction = false;
+  session.transaction_broken = false;
+  session.queued.clear();
+  session.queued_bytes = session.queued_fields = 0;
+  unwatch(session);
+}
+
+void Transactions::mark(Session& session) {
+  if (std::exchange(session.watch_touched, true)) return;
+  if (touched_in_attempt_.has_value()) touched_in_attempt_->push_back(&session);
+}
+
+void Transactions::roll_back() {
+  for (Session* session : *touched_in_attempt_) session->watch_touched = false;
+}
+
+template <class Predicate>
+void Transactions::touch_where(const Predicate& changes) {
+  for (const auto& [key, sessions] : watchers_) {
+    if (!changes(key)) continue;
+    for (Session* session : sessions) mark(*session);
+  }
+}
+
+void Transactions::touch_all() {
+  touch_where([](const WatchedKey&) { return true; });
+}
+
+void Transactions::touch_key(int database, std::string_view key) {
+  const auto row = watchers_.find(WatchedKey{database, std::string(key)});
+  if (row == watchers_.end()) return;
+  for (Session* session : row->second) mark(*session);
+}
+
+void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {
+  if (observer_ != nullptr) observer_(effect);
+  if (watchers_.empty()) return;
+  // As in Redis, WATCH sees a stream's entries, not its groups and counters.
+  if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream) {
+    using enum storage::CollectionEvent;
+    const bool of_entries =
+        effect.event == kStreamAdd || effect.event == kStreamTrim || effect.event == kStreamDelete;
+    if (!of_entries && keyspace.find(effect.database, effect.key) != nullptr) return;
+  }
+  storage::for_each_changed_key(
+      effect, [&](int database, std::string_view key) { touch_key(database, key); });
+  const uint32_t replaced = storage::replaced_databases(effect);
+  if (replaced == 0) return;
+  // A flush changes a watched key if it exists, a swap if it exists on either side.
+  touch_where([&](const WatchedKey& key) {
+    const auto exists_in = [&](int database) {
+      return keyspace.find(database, key.second) != nullptr;
+    };
+    if (!(replaced >> key.first & 1)) return false;
+    if (effect.kind == EffectKind::kFlush) return exists_in(key.first);
+    return exists_in(effect.database) || exists_in(effect.other_database);
+  });
+}
+
+}  // namespace kvorum::server
