@@ -19,6 +19,18 @@ MAX_COLUMNS = 100
 BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 NODE = ENGINE + ["lua/", "server/cluster/", "server/commands/"]
+# Each room may use those before it. The files of the folder itself may use all.
+ENGINE_ROOMS = "options host session log stats replies keys persistence"
+CLUSTER_ROOMS = (
+    "wire links members leadership shipping merge pubsub requests core forwarding commands"
+)
+
+
+def rooms(folder, names, below):
+    paths = [f"{folder}{name}/" for name in names.split()]
+    return {path: below + paths[: index + 1] for index, path in enumerate(paths)}
+
+
 ARROWS = {
     "base/": ["base/"],
     "lua/": ["base/", "lua/"],
@@ -42,7 +54,9 @@ ARROWS = {
         "storage/log/record.h",
         "storage/disk/types.h",
     ],
+    **rooms("server/engine/", ENGINE_ROOMS, BELOW_ENGINE),
     "server/engine/": ENGINE,
+    **rooms("server/cluster/", CLUSTER_ROOMS, ENGINE),
     "server/cluster/": ENGINE + ["server/cluster/"],
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
     "server/commands/": ENGINE
@@ -171,7 +185,10 @@ def layering(files):
         if not folders:
             yield Violation(file.path, 1, "is in a folder that has no entry in ARROWS")
             continue
-        allowed = ARROWS[max(folders, key=len)]
+        folder = max(folders, key=len)
+        if folder in ("server/engine/", "server/cluster/") and "/" in file.path[len(folder) :]:
+            yield Violation(file.path, 1, "is in a room that has no place in the order of rooms")
+        allowed = ARROWS[folder]
         for line, header, quoted in source.includes(file):
             if header.startswith(ours):
                 if header not in paths:

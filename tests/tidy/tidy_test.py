@@ -95,9 +95,27 @@ class Tidy(unittest.TestCase):
         planted = {
             "server/cluster/a.h": "#pragma once\n",
             "server/engine/gates.cc": '#include "server/cluster/a.h"\n',
-            "server/cluster/forwarding/route.cc": '#include "server/cluster/a.h"\n',
+            "server/cluster/route.cc": '#include "server/cluster/a.h"\n',
         }
         self.expect_found(planted, "server/engine/gates.cc", 1, "layering")
+
+    def test_a_room_sees_only_the_rooms_before_it(self):
+        for lower, upper in [
+            ("server/engine/log/", "server/engine/keys/"),
+            ("server/engine/persistence/", "server/engine/"),
+            ("server/cluster/shipping/", "server/cluster/core/"),
+        ]:
+            with self.subTest(lower=lower):
+                planted = {
+                    lower + "a.h": "#pragma once\n",
+                    upper + "b.h": f'#pragma once\n#include "{lower}a.h"\n',
+                    lower + "c.cc": f'#include "{upper}b.h"\n',
+                }
+                self.expect_found(planted, lower + "c.cc", 1, "layering")
+
+    def test_a_new_room_needs_its_place(self):
+        path = "server/engine/extra/a.cc"
+        self.expect_found({path: "int a;\n"}, path, 1, "layering")
 
     def test_quoted_includes_are_paths_from_the_root(self):
         for line in ('#include "a"', '#include "storage/no.h"', "#include <storage/disk/types.h>"):
