@@ -39,9 +39,8 @@ std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments k
                                       storage::ValueType type, int64_t deadline_us,
                                       NilInMulti reply) {
   Session& session = context.session;
-  if (session.executes_transaction || context.node.waits().gives_up(session) ||
-      context.keys.refused()) {
-    if (session.executes_transaction && reply == NilInMulti::kNull) {
+  if (session.inside.any() || context.node.waits().gives_up(session) || context.keys.refused()) {
+    if (session.inside.any() && reply == NilInMulti::kNull) {
       context.reply.null();
     } else {
       context.reply.null_array();

@@ -1,4 +1,4 @@
-// Whether records tell the other nodes every keyspace event (engine/replies/effect_events.h). This
+// Whether records tell the other nodes every keyspace event (engine/keys/effect_events.h). This
 // does not depend on notify-keyspace-events, which each node sets for itself. Belongs to the loop.
 #pragma once
 

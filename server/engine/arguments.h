@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/numbers.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {
@@ -29,20 +30,6 @@ inline constexpr std::string_view kDatabaseOutOfRange = "ERR DB index is out of 
 inline bool is_word(std::string_view argument, std::string_view word) {
   return base::equal_ignoring_case(argument, word);
 }
-
-// Decimal digits with at most a '-' before them: no spaces, no '+', no leading zeros, no "-0";
-// within 64 bits. So a text that parses is exactly what std::to_chars would print.
-[[nodiscard]] bool parse_integer(std::string_view text, int64_t& value);
-
-// The whole text has to be a number for strtold; "nan" and leading white space are refused.
-[[nodiscard]] bool parse_long_double(std::string_view text, long double& value);
-
-// The same with strtod, of any length.
-[[nodiscard]] bool parse_double(std::string_view text, double& value);
-
-// Seventeen decimals without trailing zeros: what people write comes back as they wrote it.
-// REQUIRES: value is finite.
-[[nodiscard]] std::string text_for_people(long double value);
 
 // `error` is the reply if the text is not an integer.
 [[nodiscard]] bool read_integer(CommandContext& context, std::string_view text, int64_t& value,

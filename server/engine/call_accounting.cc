@@ -19,12 +19,12 @@ bool is_logged_if_slow(const CommandContext& context) {
                                    std::string_view reply) {
   Node& node = context.node;
   Session& session = context.session;
-  CallReport& report = *session.call_report;
+  CallReport& report = *session.proxy.call_report;
   ++node.statistics().commands_for_other_nodes;
   node.statistics().microseconds_for_other_nodes += static_cast<uint64_t>(duration_us);
   const bool failed = reply.starts_with('-');
   report.add_call(context.command, duration_us, failed, node.waits().tries_again(session));
-  if (failed && !std::exchange(session.error_counted, false)) report.add_error(reply);
+  if (failed && !std::exchange(session.activity.error_counted, false)) report.add_error(reply);
   if (report.slow(duration_us) && is_logged_if_slow(context)) {
     report.add_slow(context.command, context.arguments, duration_us);
   }
@@ -33,12 +33,13 @@ bool is_logged_if_slow(const CommandContext& context) {
 void count_own_call(const CommandContext& context, int64_t duration_us, std::string_view reply) {
   Statistics& statistics = context.node.statistics();
   Session& session = context.session;
-  CommandStatistics& figures = &context.command == session.last_command
-                                   ? *session.last_statistics
+  CommandStatistics& figures = &context.command == session.activity.last_command
+                                   ? *session.activity.last_statistics
                                    : statistics.commands[&context.command];
   const bool failed = reply.starts_with('-');
   figures.count_call(duration_us, failed);
-  if (failed && !std::exchange(session.error_counted, false)) statistics.count_error(reply);
+  if (failed && !std::exchange(session.activity.error_counted, false))
+    statistics.count_error(reply);
   if (session.peer == storage::NodeId{0}) ++statistics.commands_processed;
 }
 
@@ -47,8 +48,8 @@ void count_own_call(const CommandContext& context, int64_t duration_us, std::str
 void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply) {
   Node& node = context.node;
   Session& session = context.session;
-  ++session.commands_processed;
-  if (session.call_report == nullptr) {
+  ++session.activity.commands_processed;
+  if (session.proxy.call_report == nullptr) {
     count_own_call(context, duration_us, reply);
   } else {
     report_call(context, duration_us, reply);
@@ -64,7 +65,7 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
 
 void account_for_refusal(Node& node, const Session& session, const Command* command,
                          std::string_view reply) {
-  if (CallReport* report = session.call_report) {
+  if (CallReport* report = session.proxy.call_report) {
     if (command != nullptr) report->add_rejected(*command);
     return report->add_error(reply);
   }

@@ -9,7 +9,7 @@ namespace kvorum::server {
 namespace {
 
 size_t bytes_without_input(const Session& session) {
-  return session.queued_bytes + session.forwarded_bytes + session.unsent_output_bytes();
+  return session.multi.bytes + session.forwarding.bytes + session.unsent_output_bytes();
 }
 
 // Returns what the remaining clients take.
@@ -20,7 +20,7 @@ uint64_t evict_down_to(Node& node, uint64_t limit, size_t (*bytes_of)(const Sess
     if (session.peer != storage::NodeId{0} || session.state() == SessionState::kClosed) return;
     const size_t bytes = bytes_of(session);
     total += bytes;
-    if (!session.no_evict && bytes > 0) candidates.push_back(&session);
+    if (!session.settings.no_evict && bytes > 0) candidates.push_back(&session);
   };
   for (const auto& [id, session] : node.sessions()) add(*session);
   node.cluster_interface().for_each_remote_session(add);
@@ -48,7 +48,7 @@ uint64_t limit_of_client_buffers(const Options& options) {
 }
 
 size_t buffer_bytes_of(const Session& session) {
-  return session.query_buffer_bytes + session.query_buffer_free_bytes +
+  return session.connection.query_buffer_bytes + session.connection.query_buffer_free_bytes +
          bytes_without_input(session);
 }
 

@@ -28,21 +28,22 @@ bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
       node.log().open_bytes() <= storage::kMaxRecordPayloadBytes - kRoomForOutputBytes;
   std::string replies, messages;
   if (named) {
-    replies = session.reply_recorder->take_with(session.output.unsealed());
-    if (!has_room || !commit_proves(*session.write_quorum, cluster.voters)) replies.clear();
+    replies = session.proxy.reply_recorder->take_with(session.output.unsealed());
+    if (!has_room || !commit_proves(*session.settings.write_quorum, cluster.voters))
+      replies.clear();
   }
   if (has_room && cluster.version >= storage::kRecordOutputVersion && cluster.voters > 1) {
     messages = node.publications().record_messages();
   }
   const storage::RecordOutput output{replies, messages};
-  return node.log().seal(named ? session.source : storage::RecordSource(), &output);
+  return node.log().seal(named ? session.proxy.source : storage::RecordSource(), &output);
 }
 
 }  // namespace
 
 void open_record_if_published(Node& node, const Session& session) {
   if (node.log().record_open() || !node.publications().any_message()) return;
-  if (session.source_version < storage::kSystemDatabaseVersion) return;
+  if (session.proxy.source_version < storage::kSystemDatabaseVersion) return;
   node.keys().change({.kind = storage::EffectKind::kSet,
                       .database = storage::kSystemDatabase,
                       .key = storage::kScriptRanKey});
@@ -51,7 +52,7 @@ void open_record_if_published(Node& node, const Session& session) {
 storage::Position seal_command_record(Node& node, Session& session, bool writing) {
   // A read, or a command that goes on waiting, may delete an expired key. That record does not name
   // the command, because the command may safely be executed again.
-  const bool named = session.remote != nullptr && writing && !session.awaits_key_here();
+  const bool named = session.proxy.client != nullptr && writing && !session.awaits_key_here();
   if (!named && !node.publications().any()) return node.log().seal();
   return seal_with_output(node, session, named);
 }

@@ -5,13 +5,12 @@
 
 #include "base/text.h"
 #include "server/engine/client_memory.h"
+#include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/options/client_ids.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
-#include "server/engine/replies/effect_events.h"
-#include "server/engine/replies/tracking.h"
 #include "server/engine/session/script_interface.h"
 #include "server/engine/shared_options.h"
 
@@ -50,27 +49,39 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                 return cluster_interface_->fan_out(publisher, channel, message, record, number);
               }),
       publications_(pubsub_),
-      keys_(log_, clock_, transactions_, key_waiters_, publications_, statistics_, client_pause_,
-            [this] { return cluster_status_.only_voter; }),
       waits_(clock_, client_pause_, gates_, key_waiters_,
              [this](Session& session, Blocked wait, bool silent) {
                cluster_interface_->wait_elsewhere(session, std::move(wait), silent);
              }),
+      tracking_(options.values(), clock_, sessions_, log_, gates_, waits_, cluster_handle_),
+      keys_(log_, clock_, {transactions_, key_waiters_, tracking_, publications_}, statistics_,
+            client_pause_, [this] { return cluster_status().only_voter; }),
       monitors_(host, options.values(), log_, gates_),
-      tracking_(std::make_unique<Tracking>(*this)),
       slow_log_(options.values()),
       latency_(options.values()),
       spare_time_(host),
-      dispatch_(*this, parts.find_command),
+      active_expiry_(host, options.values(), clock_, log_, keys_.changes(), keys_.expiry(),
+                     latency_, [this] { return may_remove_keys(); }),
+      expiry_piles_(host, options.values(), log_, keys_.changes(), keys_.expiry(),
+                    [this] { return may_remove_keys(); }),
+      reclaimer_(host, keys_.changes(), statistics_),
+      commands_(parts.find_command),
+      dispatch_(*this),
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
-      eviction_(std::make_unique<Eviction>(*this)),
-      persistence_(std::make_unique<Persistence>(*this)),
+      eviction_(std::make_unique<Eviction>(host, options.values(), clock_, log_, keys_,
+                                           publications_, statistics_, cluster_handle_,
+                                           [this] { return may_remove_keys(); })),
+      persistence_(std::make_unique<Persistence>(
+          host, options.values(), clock_, log_, keys_.changes(), cluster_handle_,
+          Persistence::Events{[this] { refresh_clock(); },
+                              [this] { return shut_down_->in_progress(); }})),
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,
           [this](bool patient) { return cluster_interface_->may_stop(patient); })),
       shared_options_(std::make_unique<SharedOptions>(*this)),
       run_id_(random_hex(host, 40)) {
+  cluster_handle_.implementation = cluster_interface_.get();
   next_session_id_ = first_client_id(options.values(), run_id_);
   refresh_clock();
   started_us_ = clock_.monotonic_us();
@@ -86,7 +97,7 @@ RecordLog::Events Node::log_events() {
       },
       [this](Position kept, const absl::Status& reason) { on_tail_lost(kept, reason); },
       [this](Lsn lsn, storage::Digest digest) { cluster_interface_->digest_reached(lsn, digest); },
-      [this](const storage::RecordView& record) { tracking_->applying(record); },
+      [this](const storage::RecordView& record) { tracking_.applying(record, keyspace()); },
       [this](const storage::Effect& effect, uint64_t unix_ms, Position record) {
         notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
         publications_.publish(record);
@@ -110,7 +121,7 @@ Session& Node::connect() {
   next_session_id_ = next_client_id(options_.values(), id);
   Session& session = *(sessions_[id] = std::make_unique<Session>(id, host_));
   session.authenticated = options_.values().requirepass.empty();
-  session.created_us = session.last_interaction_us = clock_.monotonic_us();
+  session.activity.created_us = session.activity.last_interaction_us = clock_.monotonic_us();
   ++statistics_.connections_received;
   return session;
 }
@@ -121,7 +132,7 @@ void Node::disconnect(Session& session) {
   transactions_.discard(session);
   pubsub_.forget(session);
   monitors_.remove(session);
-  tracking_->disable(session);
+  tracking_.disable(session);
   gates_.forget(session);
   waits_.forget(session);
   sessions_.erase(session.id);
@@ -133,7 +144,7 @@ void Node::close_dismissed() {
     if (id >= dismissed_before_) break;
     if (session->peer != storage::NodeId{0} || session->closing()) continue;
     any = true;
-    if (session->forwarded != 0 || session->output.gated()) continue;
+    if (session->forwarding.commands != 0 || session->output.gated()) continue;
     if (session->state() == SessionState::kBlocked) continue;
     session->close_when_sent();
     session->make_ready();
@@ -146,7 +157,7 @@ void Node::close_dismissed() {
 void Node::apply_options() {
   const Options& options = options_.values();
   const uint32_t events = *parse_keyspace_events(options.notify_keyspace_events);
-  keys_.set_max_record_bytes(options.max_record_bytes);
+  keys_.changes().set_max_record_bytes(options.max_record_bytes);
   eviction_->options_changed();
   gates_.options_changed();
   keys_.set_looks_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
@@ -168,7 +179,7 @@ void Node::open_gates() {
                   cluster_interface_->offers_cut_records());
   }
   if (gates_.any()) gates_.open(cluster_interface_->gate_view());
-  tracking_->broadcast();
+  tracking_.broadcast();
   waits_.check();
   waits_.wake_all();
 }
@@ -193,16 +204,16 @@ void Node::fail_gates() {
 void Node::leadership_lost() {
   gates_.leadership_lost(cluster_interface_->gate_view().reads_until_us);
   transactions_.touch_all();
-  keys_.records_undone();
+  keys_.expiry().records_undone();
   waits_.records_undone();
   open_gates();
   waits_.hand_over_on_keys();
 }
 
 void Node::replace_keyspace(std::unique_ptr<storage::Keyspace> keyspace) {
-  persistence_->release_keyspace(keys_.replace(std::move(keyspace)));
+  persistence_->release_keyspace(keys_.changes().replace(std::move(keyspace)));
   transactions_.touch_all();
-  tracking_->invalidate_all();
+  tracking_.invalidate_all();
 }
 
 void Node::on_tail_lost(Position kept, const absl::Status& reason) {
@@ -211,7 +222,7 @@ void Node::on_tail_lost(Position kept, const absl::Status& reason) {
       base::concat("disk full: records above lsn ", kept.lsn.value(),
                    " were undone, and writes are refused until there is room: ", reason.message()));
   last_probe_us_ = clock_.monotonic_us();
-  keys_.records_undone();
+  keys_.expiry().records_undone();
   waits_.records_undone();
   key_waiters_.note_all();
   const bool for_good = cluster_interface_->log_tail_lost(kept);
@@ -250,7 +261,7 @@ void Node::refresh_clock() {
 void Node::end_turn() {
   cluster_interface_->end_turn();
   log_.turn_ended();
-  tracking_->broadcast();
+  tracking_.broadcast();
 }
 
 bool Node::tick_wanted() const {
@@ -263,7 +274,7 @@ bool Node::tick() {
   if (now_us - last_sample_us_ >= kSampleIntervalUs) sample_rates();
   cluster_interface_->tick();
   bool more = use_spare_time();
-  keys_.tick();
+  keys_.expiry().tick();
   expiry_piles_.tick();
   more |= active_expiry_.tick();
   more |= eviction_->tick();
@@ -287,12 +298,14 @@ bool Node::tick() {
   return more || log_.applied().lsn < std::min(log_.commit(), log_.last()).lsn;
 }
 
+const std::string& Node::replication_id() const { return persistence_->replication_id(); }
+
 size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 
 bool Node::may_remove_keys() const {
   return log_.leading() && !log_.disk_full() && !shut_down_->in_progress() &&
-         !cluster_status_.being_removed && !cluster_status_.time_unknown &&
-         !cluster_status_.transferring &&
+         !cluster_status().being_removed && !cluster_status().time_unknown &&
+         !cluster_status().transferring &&
          log_.uncommitted_bytes() <= options_.values().max_uncommitted_bytes &&
          client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
 }

@@ -10,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "resp/parser.h"
 #include "server/engine/dispatch.h"
@@ -27,10 +26,12 @@
 #include "server/engine/replies/publications.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/client_pause.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/command_lookup.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/transactions.h"
 #include "server/engine/stats/latency.h"
@@ -47,12 +48,11 @@ class Persistence;
 class ScriptInterface;
 class SharedOptions;
 class ShutDown;
-class Tracking;
 
 // Parts that are built on the engine, and given to it at the start (whole_node.h).
 struct NodeParts {
   std::unique_ptr<ClusterInterface> (*make_cluster)(Node& node);
-  const Command* (*find_command)(std::string_view name);  // case-insensitive; null if unknown
+  CommandLookup::Find find_command;
   std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
 };
 
@@ -64,10 +64,11 @@ class Node {
 
   // Opens the data directory and begins to load it; commands answer -LOADING until loaded().
   absl::Status start();
-  bool loaded() const { return cluster_status_.started; }
+  bool loaded() const { return cluster_handle_.status.started; }
 
   // --- Sessions.
-  // `session.loopback` and the addresses are for the host to set before the first execute().
+  // `session.connection.loopback` and the addresses are for the host to set before the first
+  // execute().
   Session& connect();
   void disconnect(Session& session);
   // See Dispatch.
@@ -118,8 +119,7 @@ class Node {
   void replace_keyspace(std::unique_ptr<storage::Keyspace> keyspace);
 
   // --- The parts.
-  using Sessions = absl::btree_map<uint64_t, std::unique_ptr<Session>>;
-  const Sessions& sessions() const { return sessions_; }  // by id
+  const Sessions& sessions() const { return sessions_; }
   OptionTable& options() { return options_; }
   SharedOptions& shared_options() { return *shared_options_; }
   Host& host() { return host_; }
@@ -137,11 +137,12 @@ class Node {
   WaitingSessions& waits() { return waits_; }
   const WaitingSessions& waits() const { return waits_; }
   Monitors& monitors() { return monitors_; }
-  Tracking& tracking() { return *tracking_; }
-  const Tracking& tracking() const { return *tracking_; }
+  Tracking& tracking() { return tracking_; }
+  const Tracking& tracking() const { return tracking_; }
   SlowLog& slow_log() { return slow_log_; }
   LatencyMonitor& latency() { return latency_; }
   ClientPause& client_pause() { return client_pause_; }
+  const CommandLookup& commands() const { return commands_; }
   Dispatch& dispatch() { return dispatch_; }
   ScriptInterface& scripts() { return *scripts_; }
   ExpiryPiles& expiry_piles() { return expiry_piles_; }
@@ -151,40 +152,38 @@ class Node {
 
   // --- The cluster, as the engine knows it …
   ClusterInterface& cluster_interface() { return *cluster_interface_; }
-  const ClusterStatus& cluster_status() const { return cluster_status_; }
+  const ClusterStatus& cluster_status() const { return cluster_handle_.status; }
   // … and the parts that only cluster/ and its commands use.
   void set_cluster(Cluster& cluster, Forwarding& forwarding) {
     cluster_ = &cluster;
     forwarding_ = &forwarding;
   }
-  void set_cluster_status(const ClusterStatus& status) { cluster_status_ = status; }
+  void set_cluster_status(const ClusterStatus& status) { cluster_handle_.status = status; }
   Cluster& cluster() { return *cluster_; }
   Forwarding& forwarding() { return *forwarding_; }
 
   // --- Facts.
   // What CLIENT CONSISTENCY has set, or the option.
   Consistency consistency_of(const Session& session) const {
-    return session.consistency.value_or(default_consistency_);
+    return session.settings.consistency.value_or(default_consistency_);
   }
   // True if this node is one of several and not their leader, also while it loads or the cluster
   // forms.
   bool follows() const { return loaded() ? !log_.leading() : options_.values().peers.size() > 1; }
   // What INFO replication, ROLE and HELLO tell clients.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
-  // True if this node may now make records that no command has asked for: expiry and eviction.
-  bool may_remove_keys() const;
   // What counts for `maxmemory`.
   size_t used_bytes() const;
-  const std::string& run_id() const { return run_id_; }                  // 40 hex, new at each boot
-  const std::string& replication_id() const { return replication_id_; }  // 40 hex, of the data
-  void set_replication_id(std::string id) { replication_id_ = std::move(id); }
-  int64_t started_us() const { return started_us_; }  // monotonic
+  const std::string& run_id() const { return run_id_; }  // 40 hex, new at each boot
+  const std::string& replication_id() const;             // 40 hex, of the data
+  int64_t started_us() const { return started_us_; }     // monotonic
 
  private:
   RecordLog::Events log_events();
   void apply_options();
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
   void on_fatal(const absl::Status& reason);
+  bool may_remove_keys() const;
   bool use_spare_time();
   void close_dismissed();
   void sample_rates();
@@ -200,18 +199,19 @@ class Node {
   Publications publications_;
   KeyWaiters key_waiters_;
   ClientPause client_pause_;
-  KeyAccess keys_;
   WaitingSessions waits_;
+  Tracking tracking_;
+  KeyAccess keys_;
   Monitors monitors_;
-  std::unique_ptr<Tracking> tracking_;
   SlowLog slow_log_;
   LatencyMonitor latency_;
   SpareTime spare_time_;
-  ActiveExpiry active_expiry_{*this};
-  ExpiryPiles expiry_piles_{*this};
-  Reclaimer reclaimer_{*this};
+  ActiveExpiry active_expiry_;
+  ExpiryPiles expiry_piles_;
+  Reclaimer reclaimer_;
+  CommandLookup commands_;
   Dispatch dispatch_;
-  ClusterStatus cluster_status_;
+  ClusterHandle cluster_handle_;
   Cluster* cluster_ = nullptr;
   Forwarding* forwarding_ = nullptr;
   std::unique_ptr<ClusterInterface> cluster_interface_;
@@ -225,7 +225,7 @@ class Node {
   uint64_t next_session_id_ = 1;
   uint64_t dismissed_before_ = 0;  // clients with a smaller id are to be closed; 0: none
   Consistency default_consistency_;
-  std::string run_id_, replication_id_;
+  std::string run_id_;
   int64_t started_us_ = 0;
   int64_t last_sample_us_ = 0, last_probe_us_ = 0;
   bool work_waits_ = false;       // for spare time

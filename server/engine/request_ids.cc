@@ -4,12 +4,11 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/engine/keys/request_id_usage.h"
 #include "server/engine/node.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
 #include "storage/disk/byte_order.h"
-#include "storage/keyspace/script_keys.h"
-#include "storage/keyspace/table.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::server {
@@ -57,7 +56,7 @@ std::optional<Invocation> wrapped_command(Node& node, const Session& session,
     error = "ERR ONCE needs a command, unless it comes right after MULTI";
     return std::nullopt;
   }
-  const Command* command = node.dispatch().resolve(session, arguments, error);
+  const Command* command = node.commands().resolve(session, arguments, error);
   if (!error.empty()) return std::nullopt;
   if (!(command->flags & (kWrite | kMayReplicate)) ||
       (command->flags & (kAdmin | kOfMembers | kGivesRequestId))) {
@@ -83,8 +82,9 @@ std::optional<std::string_view> request_id_of(std::span<const QueuedCommand> tra
 
 bool is_retry(Node& node, const Session& session, const Invocation& invocation) {
   const std::optional<std::string_view> id =
-      invocation.command.flags & command_flag::kGivesRequestId ? invocation.arguments[1]
-                                                               : request_id_of(session.queued);
+      invocation.command.flags & command_flag::kGivesRequestId
+          ? invocation.arguments[1]
+          : request_id_of(session.multi.queued);
   return id.has_value() && node.keyspace().find(kSystemDatabase, key_of_request(*id)) != nullptr;
 }
 
@@ -156,7 +156,7 @@ void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
     return;
   }
   const std::string_view reply = session.output.unsealed();
-  const bool acted = !session.rolls_back &&
+  const bool acted = !session.settings.rolls_back &&
                      (context_.keys.basis().changed || context_.node.publications().any_message());
   if (context_.keys.refused() || (!acted && invites_retry(reply))) return;
   if (has_room(reply.size())) store(reply);
@@ -187,20 +187,6 @@ void IdentifiedRequest::store(std::string_view reply) {
                         .key = key_,
                         .value = value,
                         .expiry_ms = context_.node.clock().now_ms() + ttl_ms});
-}
-
-// Nothing else in the system database expires.
-size_t request_id_count(const storage::Keyspace& keyspace) {
-  return keyspace.expires(kSystemDatabase);
-}
-
-size_t request_id_bytes(const storage::Keyspace& keyspace) {
-  if (request_id_count(keyspace) == 0) return 0;
-  size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
-  for (const std::string_view other : {storage::kScriptsKey, storage::kFunctionsKey}) {
-    if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
-  }
-  return bytes;
 }
 
 }  // namespace kvorum::server

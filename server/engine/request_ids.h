@@ -13,7 +13,6 @@
 #include "absl/functional/function_ref.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
-#include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
 
@@ -60,9 +59,5 @@ class IdentifiedRequest {
   const std::string key_;
   uint64_t fingerprint_;
 };
-
-size_t request_id_count(const storage::Keyspace& keyspace);
-// What request-id-memory limits.
-size_t request_id_bytes(const storage::Keyspace& keyspace);
 
 }  // namespace kvorum::server

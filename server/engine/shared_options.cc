@@ -39,9 +39,9 @@ const Option* usable_option(std::string_view name, std::string_view value) {
 
 const Command& SharedOptions::row_for(const Session& session, resp::Arguments arguments) {
   using namespace command_flag;
-  const Command& row = *find_subcommand(*node_.dispatch().find("config"), "set");
+  const Command& row = *find_subcommand(*node_.commands().find("config"), "set");
   const OptionScope scope =
-      session.remote != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
+      session.proxy.client != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
   // After a mistake there are no changes, so the client's own node answers with the error.
   if (!is_logged(read_option_changes(node_.options(), arguments, scope).shared)) return row;
   writing_row_ = row;

@@ -22,8 +22,8 @@ struct KillFilter {
     // "All clients" are those that connected_clients counts.
     if (session.peer != storage::NodeId{0} && !id && !type && !address) return false;
     return !(id && *id != session.id) && !(type && *type != client_type(session)) &&
-           !(address && *address != session.address) &&
-           !(local_address && *local_address != session.local_address) &&
+           !(address && *address != session.connection.address) &&
+           !(local_address && *local_address != session.connection.local_address) &&
            !(skip_me && &session == &me);
   }
 };

@@ -13,22 +13,22 @@ namespace {
 
 std::string flags_of(const Node& node, const Session& session) {
   std::string flags;
-  if (session.monitor) flags += 'O';
+  if (session.is_monitor()) flags += 'O';
   if (session.peer != storage::NodeId{0}) flags += 'S';
-  if (session.subscribed()) flags += 'P';
-  if (session.in_transaction) flags += 'x';
+  if (session.subscriptions.any()) flags += 'P';
+  if (session.multi.open) flags += 'x';
   if (node.waits().counts_as_blocked(session)) flags += 'b';
   if (const TrackingSettings* tracking = node.tracking().settings_of(session)) {
     flags += 't';
     if (tracking->redirect_broken) flags += 'R';
     if (tracking->broadcast) flags += 'B';
   }
-  if (session.watch_touched) flags += 'd';
+  if (session.watches.touched()) flags += 'd';
   if (session.state() == SessionState::kClosing) flags += 'c';
   if (session.state() == SessionState::kClosed) flags += 'A';
-  if (session.unix_socket) flags += 'U';
-  if (session.no_evict) flags += 'e';
-  if (session.no_touch) flags += 'T';
+  if (session.connection.unix_socket) flags += 'U';
+  if (session.settings.no_evict) flags += 'e';
+  if (session.settings.no_touch) flags += 'T';
   return flags.empty() ? "N" : flags;
 }
 
@@ -40,9 +40,11 @@ int64_t seconds_since(const Node& node, int64_t then_us) {
 // shown for connections that have changed these settings.
 std::string own_fields(const Session& session) {
   std::string fields;
-  if (session.consistency) fields += base::concat(" consistency=", text_of(*session.consistency));
-  if (session.write_quorum) fields += base::concat(" quorum=", session.write_quorum->text());
-  if (session.rolls_back) fields += " rollback=on";
+  if (session.settings.consistency)
+    fields += base::concat(" consistency=", text_of(*session.settings.consistency));
+  if (session.settings.write_quorum)
+    fields += base::concat(" quorum=", session.settings.write_quorum->text());
+  if (session.settings.rolls_back) fields += " rollback=on";
   return fields;
 }
 
@@ -56,25 +58,29 @@ std::string client_line(const Node& node, const Session& session) {
   const size_t output_bytes = session.output.size();
   const size_t total_bytes = sizeof(Session) + buffer_bytes_of(session);
   // The command that runs is still in the buffer.
-  const size_t input_bytes = session.query_buffer_bytes + session.argument_bytes;
-  const size_t free_bytes = session.query_buffer_free_bytes - session.argument_bytes;
+  const size_t input_bytes =
+      session.connection.query_buffer_bytes + session.connection.argument_bytes;
+  const size_t free_bytes =
+      session.connection.query_buffer_free_bytes - session.connection.argument_bytes;
   const std::string multi =
-      session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
+      session.multi.open ? std::to_string(session.multi.queued.size()) : std::string("-1");
   const TrackingSettings* tracking = node.tracking().settings_of(session);
   const int64_t redirect = tracking == nullptr ? -1 : static_cast<int64_t>(tracking->redirect);
   return base::concat(
-      "id=", session.id, " addr=", session.address, " laddr=", session.local_address,
-      " fd=", session.file_descriptor, " name=", session.name,
-      " age=", seconds_since(node, session.created_us),
-      " idle=", seconds_since(node, session.last_interaction_us),
+      "id=", session.id, " addr=", session.connection.address,
+      " laddr=", session.connection.local_address, " fd=", session.connection.file_descriptor,
+      " name=", session.name, " age=", seconds_since(node, session.activity.created_us),
+      " idle=", seconds_since(node, session.activity.last_interaction_us),
       " flags=", flags_of(node, session), " db=", session.database,
-      " sub=", session.channels.size(), " psub=", session.patterns.size(),
-      " ssub=", session.shard_channels.size(), " multi=", multi, " qbuf=", input_bytes,
-      " qbuf-free=", free_bytes, " argv-mem=", session.argument_bytes,
-      " multi-mem=", session.queued_bytes, " rbs=0 rbp=0 obl=0 oll=", output_bytes == 0 ? 0 : 1,
-      " omem=", output_bytes, " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw",
-      " cmd=",
-      session.last_command == nullptr ? std::string_view("NULL") : session.last_command->name,
+      " sub=", session.subscriptions.of(Subscription::kChannel).size(),
+      " psub=", session.subscriptions.of(Subscription::kPattern).size(),
+      " ssub=", session.subscriptions.of(Subscription::kShardChannel).size(), " multi=", multi,
+      " qbuf=", input_bytes, " qbuf-free=", free_bytes,
+      " argv-mem=", session.connection.argument_bytes, " multi-mem=", session.multi.bytes,
+      " rbs=0 rbp=0 obl=0 oll=", output_bytes == 0 ? 0 : 1, " omem=", output_bytes,
+      " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw", " cmd=",
+      session.activity.last_command == nullptr ? std::string_view("NULL")
+                                               : session.activity.last_command->name,
       " user=default redir=", redirect, " resp=", static_cast<int>(session.protocol),
       " lib-name=", session.library_name, " lib-ver=", session.library_version,
       own_fields(session));
@@ -96,7 +102,7 @@ bool parse_client_type(std::string_view text, ClientType& type) {
 
 ClientType client_type(const Session& session) {
   if (session.peer != storage::NodeId{0}) return ClientType::kReplica;
-  return session.subscribed() ? ClientType::kPubSub : ClientType::kNormal;
+  return session.subscriptions.any() ? ClientType::kPubSub : ClientType::kNormal;
 }
 
 }  // namespace kvorum::server

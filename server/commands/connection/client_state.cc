@@ -28,14 +28,15 @@ std::optional<bool> read_switch(CommandContext& context, std::string_view text) 
 void unblock_forwarded(CommandContext& context, Session& other, bool with_error) {
   Node& node = context.node;
   node.cluster_interface().unblock_at_leader(other, with_error);
-  const bool asked = other.leader_wait.unblock != LeaderWait::Unblock::kNo;
-  if (!asked || context.session.executes_transaction) return context.reply.integer(asked ? 1 : 0);
+  const bool asked = other.forwarding.leader_wait.unblock != LeaderWait::Unblock::kNo;
+  if (!asked || context.session.inside.any()) return context.reply.integer(asked ? 1 : 0);
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->try_finish = [&node, id = other.id,
-                         before = other.leader_wait.unblocked](Session& self) {
+                         before = other.forwarding.leader_wait.unblocked](Session& self) {
     const auto row = node.sessions().find(id);
-    const LeaderWait* wait = row == node.sessions().end() ? nullptr : &row->second->leader_wait;
+    const LeaderWait* wait =
+        row == node.sessions().end() ? nullptr : &row->second->forwarding.leader_wait;
     if (wait != nullptr && wait->unblock != LeaderWait::Unblock::kNo) return false;
     self.writer().integer(wait != nullptr && wait->unblocked != before ? 1 : 0);
     return true;
@@ -48,7 +49,7 @@ void unblock_forwarded(CommandContext& context, Session& other, bool with_error)
 // CLIENT CAPA capability [capability ...]
 void client_capa_command(CommandContext& context) {
   for (const std::string_view capability : context.arguments.subspan(2)) {
-    if (is_word(capability, "redirect")) context.session.capability_redirect = true;
+    if (is_word(capability, "redirect")) context.session.settings.capability_redirect = true;
   }
   context.reply.ok();
 }
@@ -60,7 +61,7 @@ void client_consistency_command(CommandContext& context) {
     context.reply.error("ERR the consistency must be LINEARIZABLE, SESSION or PREFIX");
     return;
   }
-  context.session.consistency = *level;
+  context.session.settings.consistency = *level;
   context.reply.ok();
 }
 
@@ -77,7 +78,7 @@ void client_getname_command(CommandContext& context) {
 void client_no_evict_command(CommandContext& context) {
   const auto on = read_switch(context, context.arguments[2]);
   if (!on) return;
-  context.session.no_evict = *on;
+  context.session.settings.no_evict = *on;
   context.reply.ok();
 }
 
@@ -85,7 +86,7 @@ void client_no_evict_command(CommandContext& context) {
 void client_no_touch_command(CommandContext& context) {
   const auto on = read_switch(context, context.arguments[2]);
   if (!on) return;
-  context.session.no_touch = *on;
+  context.session.settings.no_touch = *on;
   context.reply.ok();
 }
 
@@ -123,7 +124,7 @@ void client_quorum_command(CommandContext& context) {
     context.reply.error(base::concat("ERR the cluster has ", voters, " voters"));
     return;
   }
-  context.session.write_quorum = *quorum;
+  context.session.settings.write_quorum = *quorum;
   context.reply.ok();
 }
 
@@ -147,7 +148,7 @@ void client_reply_command(CommandContext& context) {
 void client_rollback_command(CommandContext& context) {
   const auto on = read_switch(context, context.arguments[2]);
   if (!on) return;
-  context.session.rolls_back = *on;
+  context.session.settings.rolls_back = *on;
   context.reply.ok();
 }
 

@@ -26,9 +26,10 @@ void log_denial(CommandContext& context) {
   const int64_t now_us = context.node.clock().monotonic_us();
   if (statistics.denial_logged_us != 0 && now_us - statistics.denial_logged_us < kSecond) return;
   statistics.denial_logged_us = now_us;
-  context.node.host().log(LogLevel::kWarning,
-                          base::concat("authentication failed for client ", context.session.address,
-                                       ", ", statistics.denied_authentication, " failures in all"));
+  context.node.host().log(
+      LogLevel::kWarning,
+      base::concat("authentication failed for client ", context.session.connection.address, ", ",
+                   statistics.denied_authentication, " failures in all"));
 }
 
 // False if it has replied with an error. There is one user, "default"; without requirepass any
@@ -153,7 +154,7 @@ void ping_command(CommandContext& context) {
     return;
   }
   const bool has_message = context.arguments.size() == 2;
-  if (context.session.subscribed() && context.session.protocol == resp::Protocol::kResp2) {
+  if (context.session.subscriptions.any() && context.session.protocol == resp::Protocol::kResp2) {
     context.reply.array(2);
     context.reply.bulk("pong");
     context.reply.bulk(has_message ? context.arguments[1] : "");
@@ -186,10 +187,7 @@ void reset_command(CommandContext& context) {
   session.protocol = resp::Protocol::kResp2;
   session.reply_mode = ReplyMode::kOn;
   session.name.clear();
-  session.no_evict = session.no_touch = session.capability_redirect = false;
-  session.rolls_back = false;
-  session.write_quorum.reset();
-  session.consistency.reset();
+  session.settings = {};
   session.authenticated = context.node.options().values().requirepass.empty();
   session.writer().simple_string("RESET");
 }

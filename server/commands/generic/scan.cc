@@ -36,7 +36,7 @@ void keys_command(CommandContext& context) {
   const size_t mark = context.reply.begin_array();
   context.node.keyspace().for_each(context.session.database, [&](const Entry& entry) {
     if (!everything && !glob_matches(pattern, entry.key())) return;
-    if (context.keys.gone(entry)) {
+    if (context.keys.expiry().gone(entry)) {
       expired.emplace_back(entry.key());
       return;
     }
@@ -60,7 +60,7 @@ void scan_command(CommandContext& context) {
       [&](const Entry& entry) {
         if (!options.matches(entry.key())) return;
         if (!options.any_type && !is_word(options.type, type_name(entry.type()))) return;
-        (context.keys.gone(entry) ? expired : found).emplace_back(entry.key());
+        (context.keys.expiry().gone(entry) ? expired : found).emplace_back(entry.key());
       });
   context.reply.array(2);
   context.reply.bulk(std::to_string(next));
@@ -80,7 +80,7 @@ void randomkey_command(CommandContext& context) {
   while (tries_left-- > 0) {
     const Entry* entry = node.keyspace().random_entry(database, node.host().random());
     if (entry == nullptr) break;
-    if (!node.keys().gone(*entry)) {
+    if (!node.keys().expiry().gone(*entry)) {
       context.reply.bulk(entry->key());
       return;
     }

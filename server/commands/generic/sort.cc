@@ -175,8 +175,7 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
   // BY without an asterisk keeps the order. But a set has no defined order, so it is sorted anyway
   // if the result is stored or given to a script.
   const bool keeps_order = options.by && !options.by->varies();
-  if (keeps_order && type == ValueType::kSet &&
-      (options.store || context.session.executes_script)) {
+  if (keeps_order && type == ValueType::kSet && (options.store || context.session.inside.script)) {
     options.as_text = true;
     options.by.reset();
   } else if (keeps_order) {

@@ -277,7 +277,7 @@ void hsetex_command(CommandContext& context) {
     if (options.keep_expiry && exists) field.expiry_ms = old.row().expiry_ms;
     edit.put(field, !exists && added.insert(field.name).second);
   }
-  const bool has_pile = entry != nullptr && context.keys.has_pile(*entry);
+  const bool has_pile = entry != nullptr && context.keys.expiry().has_pile(*entry);
   edit.make(CollectionEvent::kHashSet);
   if (context.keys.refused()) return;
   if (has_pile && options.expiry_ms && *options.expiry_ms <= context.node.clock().now_ms()) {

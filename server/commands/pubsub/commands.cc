@@ -11,23 +11,12 @@
 namespace kvorum::server {
 namespace {
 
-const absl::btree_set<std::string>& names_of(const Session& session, Subscription kind) {
-  switch (kind) {
-    case Subscription::kChannel:
-      return session.channels;
-    case Subscription::kPattern:
-      return session.patterns;
-    case Subscription::kShardChannel:
-      break;
-  }
-  return session.shard_channels;
-}
-
 // Channels and patterns count together, shard channels by themselves.
 int64_t count_of(const Session& session, Subscription kind) {
-  return static_cast<int64_t>(kind == Subscription::kShardChannel
-                                  ? session.shard_channels.size()
-                                  : session.channels.size() + session.patterns.size());
+  const auto count = [&](Subscription each) { return std::ssize(session.subscriptions.of(each)); };
+  return kind == Subscription::kShardChannel
+             ? count(kind)
+             : count(Subscription::kChannel) + count(Subscription::kPattern);
 }
 
 void confirm(CommandContext& context, Subscription kind, std::optional<std::string_view> name) {
@@ -61,7 +50,7 @@ void unsubscribe(CommandContext& context, Subscription kind) {
   std::vector<std::string> all;
   std::vector<std::string_view> names(context.arguments.begin() + 1, context.arguments.end());
   if (names.empty()) {
-    const auto& subscribed = names_of(context.session, kind);
+    const auto& subscribed = context.session.subscriptions.of(kind);
     all.assign(subscribed.begin(), subscribed.end());
     names.assign(all.begin(), all.end());
   }
@@ -81,8 +70,8 @@ void publish(CommandContext& context, Subscription kind) {
   Node& node = context.node;
   const std::string_view channel = context.arguments[1], message = context.arguments[2];
   size_t receivers = 0;
-  const bool has_id = context.session.last_command->flags & command_flag::kGivesRequestId;
-  if (context.session.executes_transaction || has_id) {
+  const bool has_id = context.session.activity.last_command->flags & command_flag::kGivesRequestId;
+  if (context.session.inside.any() || has_id) {
     receivers = node.pubsub().receivers(kind, channel);
     node.publications().add(kind, std::string(channel), message);
   } else {

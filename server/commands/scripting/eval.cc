@@ -30,7 +30,7 @@ void send_script_to_leader(CommandContext& context) {
   Blocked wait;
   // A function that only reads here may have been replaced at the leader by one that writes.
   const bool may_differ = (context.command.flags & command_flag::kScriptByName) != 0;
-  wait.command = may_differ ? context.node.dispatch().find(context.arguments[0]) : &context.command;
+  wait.command = may_differ ? context.node.commands().find(context.arguments[0]) : &context.command;
   for (const std::string_view each : context.arguments) {
     wait.arguments.push_back(base::copy_of_long(each));
   }

@@ -165,7 +165,7 @@ std::string ScriptMachine::pop_error() {
 
 void ScriptMachine::reply_error(ScriptRun& run) {
   if (lua_istable(state_, -1) && push_field_of_type(state_, kErrorCounted, LUA_TBOOLEAN)) {
-    run.context().session.error_counted = true;
+    run.context().session.activity.error_counted = true;
     lua_pop(state_, 1);
   }
   const std::string error = pop_error();

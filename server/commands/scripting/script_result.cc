@@ -71,7 +71,7 @@ class ScriptResult {
       reply_.error(lua_tostring(state_, -1));
       lua_pop(state_, 1);
       if (depth == 0 && has(kErrorCounted, LUA_TBOOLEAN))
-        run_.context().session.error_counted = true;
+        run_.context().session.activity.error_counted = true;
     } else if (has("ok", LUA_TSTRING)) {
       reply_.simple_string(line());
     } else if (has("double", LUA_TNUMBER)) {

@@ -10,7 +10,9 @@
 #include "server/engine/call_accounting.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
+#include "server/engine/refusals.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
@@ -23,7 +25,6 @@ ScriptRun::ScriptRun(CommandContext& context, std::string_view name, ScriptFlags
       flags_(flags),
       read_only_(flags.no_writes() || !(context.command.flags & kWrite)),
       client_database_(context.session.database),
-      in_transaction_(context.session.executes_transaction),
       usage_(Scripts::of(context.node).usage()) {
   lacks_memory_ = !flags.allow_oom() && context.node.eviction().out_of_memory();
 }
@@ -35,45 +36,45 @@ ScriptRun::~ScriptRun() {
 std::string_view ScriptRun::refusal() const {
   if (!flags_.declared || flags_.no_writes()) return {};
   if (read_only_) return "ERR Can not execute a script with write flag using *_ro command.";
-  return lacks_memory_ ? kOutOfMemory : context_.node.dispatch().write_refusal(context_.session);
+  return lacks_memory_ ? kOutOfMemory : write_refusal(context_.node, context_.session);
 }
 
 void ScriptRun::begin() {
   Session& session = context_.session;
   // Commands write their replies to the session's output, where the script reads them.
   replies_begin_ = session.output.buffer().size();
-  session.executes_transaction = true;
   Monitors& monitors = context_.node.monitors();
   if (monitors.shows(session)) monitors.feed(session, context_.arguments);
-  session.executes_script = true;  // MONITOR shows what follows as coming from Lua
+  session.inside.script = true;  // MONITOR shows what follows as coming from Lua
 }
 
 void ScriptRun::end() {
   Session& session = context_.session;
   session.output.buffer().resize(replies_begin_);
-  session.executes_script = false;
-  session.executes_transaction = in_transaction_;
+  session.inside.script = false;
   session.database = client_database_;
 }
 
 const Command* ScriptRun::find(resp::Arguments arguments) const {
-  const Command* command = context_.node.dispatch().find(arguments[0]);
+  const Command* command = context_.node.commands().find(arguments[0]);
   if (command == nullptr || command->subcommands.empty() || arguments.size() < 2) return command;
   return find_subcommand(*command, arguments[1]);
 }
 
-std::string_view ScriptRun::refusal_of(const Command* command, size_t arguments) const {
+std::string_view ScriptRun::refusal_of(const Command* command, resp::Arguments arguments) const {
   static_assert(kNewestNeededVersion == 6, "scripts need 6: newer commands must be checked here");
   if (command == nullptr) return "ERR Unknown Redis command called from script";
-  if (!arity_fits(*command, arguments) || command->handler == nullptr) {
+  if (!arity_fits(*command, arguments.size()) || command->handler == nullptr) {
     return "ERR Wrong number of args calling Redis command from script";
   }
   if (command->flags & (kNoScript | kNoMulti | kOfMembers))
     return "ERR This Redis command is not allowed from script";
+  const std::string_view missing = missing_right(context_.session, *command, arguments);
+  if (!missing.empty()) return missing;
   if (!(command->flags & (kWrite | kMayReplicate))) return {};
   if (read_only_) return "ERR Write commands are not allowed from read-only scripts.";
   if (lacks_memory_ && (command->flags & kDenyOom)) return kOutOfMemory;
-  return context_.node.dispatch().write_refusal(context_.session);
+  return write_refusal(context_.node, context_.session);
 }
 
 std::string_view ScriptRun::call(resp::Arguments arguments) {
@@ -83,12 +84,12 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   output.resize(replies_begin_);
   const auto reply = [&] { return std::string_view(output).substr(replies_begin_); };
   const Command* command = find(arguments);
-  if (const std::string_view error = refusal_of(command, arguments.size()); !error.empty()) {
+  if (const std::string_view error = refusal_of(command, arguments); !error.empty()) {
     session.writer().error(error);
     account_for_refusal(node, session, command, reply());
     return reply();
   }
-  if (!node.log().leading() && !in_transaction_) {
+  if (!node.log().leading() && !session.inside.transaction) {
     needs_leader_ = node.cluster_interface().needs_leader(session.database, *command, arguments);
     if (needs_leader_) return {};
   }

@@ -59,7 +59,7 @@ class ScriptRun {
   int64_t elapsed_ms();  // in a transaction: since EXEC began
 
  private:
-  std::string_view refusal_of(const Command* command, size_t arguments) const;
+  std::string_view refusal_of(const Command* command, resp::Arguments arguments) const;
   bool has_allocated_too_much(int64_t now_ms);
   void become_busy();
 
@@ -68,7 +68,6 @@ class ScriptRun {
   const ScriptFlags flags_;
   const bool read_only_;
   const int client_database_;
-  const bool in_transaction_;
   ScriptUsage& usage_;
   size_t replies_begin_ = 0;  // in the session's output
   resp::Protocol protocol_ = resp::Protocol::kResp2;

@@ -83,7 +83,7 @@ void config_set_command(CommandContext& context) {
   Node& node = context.node;
   const bool logged = (context.command.flags & command_flag::kWrite) != 0;
   // The client's own node checks and sets the options that are a node's.
-  const bool forwarded = logged && context.session.remote != nullptr;
+  const bool forwarded = logged && context.session.proxy.client != nullptr;
   const OptionChanges changes = read_option_changes(node.options(), context.arguments,
                                                     forwarded ? OptionScope::kOnlyShared
                                                     : logged  ? OptionScope::kBoth

@@ -14,7 +14,7 @@ namespace {
 
 bool allowed(const CommandContext& context) {
   const std::string& who = context.node.options().values().enable_debug_command;
-  return who == "yes" || (who == "local" && context.session.loopback);
+  return who == "yes" || (who == "local" && context.session.connection.loopback);
 }
 
 // Executes no commands for that time, as if the server slept, and then replies.
@@ -27,7 +27,7 @@ void debug_sleep(CommandContext& context) {
   Node& node = context.node;
   const int64_t now_us = node.clock().monotonic_us();
   const int64_t until_us = now_us + static_cast<int64_t>(seconds * 1e6);
-  if (until_us == now_us || context.session.executes_transaction) {
+  if (until_us == now_us || context.session.inside.any()) {
     context.reply.ok();
     return;
   }

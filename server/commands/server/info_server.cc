@@ -86,7 +86,7 @@ void write_clients_section(Node& node, InfoLines& lines) {
   size_t waiting = 0;
   for (const auto& [id, session] : node.sessions()) {
     ++(session->peer == storage::NodeId{0} ? clients : peers);
-    largest_input = std::max(largest_input, session->query_buffer_bytes);
+    largest_input = std::max(largest_input, session->connection.query_buffer_bytes);
     largest_output = std::max(largest_output, session->output.size());
     if (node.waits().counts_as_blocked(*session)) ++waiting;
     const Blocked* blocked = session->waits_for.get();

@@ -8,9 +8,9 @@
 #include "server/commands/server/info_sections.h"
 #include "server/engine/host/host.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/keys/request_id_usage.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
-#include "server/engine/request_ids.h"
 #include "server/engine/session/command.h"
 
 namespace kvorum::server {

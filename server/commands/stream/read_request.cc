@@ -36,7 +36,7 @@ bool take_stream_read_option(CommandContext& context, resp::Arguments& rest,
     return true;
   }
   if (takes("BLOCK", 2)) {
-    if (context.session.executes_script) {
+    if (context.session.inside.script) {
       return fail_with(context,
                        base::concat("ERR ", context.arguments[0],
                                     " command is not allowed with BLOCK option from scripts"));

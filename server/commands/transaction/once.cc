@@ -25,7 +25,7 @@ bool is_about_connection_or_node(const Command& command) {
 // ONCE id [command [argument ...]]
 void once_command(CommandContext& context) {
   Session& session = context.session;
-  if (session.executes_transaction) return context.reply.ok();  // EXEC has taken the id
+  if (session.inside.any()) return context.reply.ok();  // EXEC has taken the id
   std::string error;
   const auto wrapped = wrapped_command(context.node, session, context.arguments, error);
   if (!wrapped.has_value()) return context.reply.error(error);

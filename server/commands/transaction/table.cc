@@ -21,17 +21,17 @@ namespace {
 
 // MULTI
 void multi(CommandContext& context) {
-  if (context.session.in_transaction) {
+  if (context.session.multi.open) {
     context.reply.error("ERR MULTI calls can not be nested");
     return;
   }
-  context.session.in_transaction = true;
+  context.session.multi.open = true;
   context.reply.ok();
 }
 
 // DISCARD
 void discard(CommandContext& context) {
-  if (!context.session.in_transaction) {
+  if (!context.session.multi.open) {
     context.reply.error("ERR DISCARD without MULTI");
     return;
   }
@@ -65,7 +65,7 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
   const int database = context.session.database;
   const resp::Protocol protocol = context.session.protocol;
   context.reply.array(queued.size());
-  context.session.executes_transaction = true;
+  context.session.inside.transaction = true;
   std::vector<std::string_view> arguments;
   LongReply reply(context);
   bool failed = false;
@@ -80,10 +80,10 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     context.node.dispatch().call(inner);
     base::keep_alive();  // many commands add up, even if none is long enough to call it
     const std::string_view answer = context.session.output.unsealed().substr(reply_begin);
-    failed = context.session.rolls_back && answer.starts_with('-');
+    failed = context.session.settings.rolls_back && answer.starts_with('-');
     if (failed) reply_rolled_back(context, i + 1, *each.command, answer);
   }
-  context.session.executes_transaction = false;
+  context.session.inside.transaction = false;
   if (failed || context.keys.refused()) {
     context.session.database = database;
     context.session.protocol = protocol;
@@ -93,9 +93,9 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
 // A key that was there when it was watched and has expired since has changed too, and so has a hash
 // with a field that has.
 bool watched_expired(CommandContext& context) {
-  for (const auto& [database, key] : context.session.watched) {
+  for (const auto& [database, key] : context.session.watches.keys()) {
     const storage::Entry* entry = context.node.keyspace().find(database, key);
-    if (entry != nullptr && context.keys.anything_due(*entry)) return true;
+    if (entry != nullptr && context.keys.expiry().anything_due(*entry)) return true;
   }
   return false;
 }
@@ -103,13 +103,13 @@ bool watched_expired(CommandContext& context) {
 // EXEC
 void exec(CommandContext& context) {
   Session& session = context.session;
-  if (!session.in_transaction) {
+  if (!session.multi.open) {
     context.reply.error("ERR EXEC without MULTI");
     return;
   }
-  const bool broken = session.transaction_broken;
-  const bool touched = session.watch_touched || watched_expired(context);
-  const std::vector<QueuedCommand> queued = std::move(session.queued);
+  const bool broken = session.multi.broken;
+  const bool touched = session.watches.touched() || watched_expired(context);
+  const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
   context.node.transactions().discard(session);
   context.node.cluster_interface().unwatch(session);
   if (broken) {
@@ -123,7 +123,7 @@ void exec(CommandContext& context) {
   const auto run = [&] { run_or_roll_back(context, [&] { run_queued(context, queued); }); };
   if (touched) {
     context.reply.null_array();
-  } else if (session.rolls_back &&
+  } else if (session.settings.rolls_back &&
              std::any_of(queued.begin(), queued.end(), [](const QueuedCommand& each) {
                return changes_subscriptions(*each.command);
              })) {
@@ -140,7 +140,7 @@ void exec(CommandContext& context) {
 
 // WATCH key [key ...]
 void watch(CommandContext& context) {
-  if (context.session.in_transaction) {
+  if (context.session.multi.open) {
     context.reply.error("ERR WATCH inside MULTI is not allowed");
     return;
   }

@@ -4,16 +4,29 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
+#include "server/engine/host/host.h"
+#include "server/engine/keys/expiry.h"
+#include "server/engine/options/options.h"
+#include "server/engine/stats/latency.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class ActiveExpiry {
  public:
-  explicit ActiveExpiry(Node& node) : node_(node) {}
+  ActiveExpiry(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+               KeyChanges& changes, Expiry& expiry, LatencyMonitor& latency,
+               MayRemoveKeys may_remove_keys)
+      : host_(host),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        changes_(changes),
+        expiry_(expiry),
+        latency_(latency),
+        may_remove_keys_(std::move(may_remove_keys)) {}
 
   // True: more has expired, and the next tick should come at once.
   bool tick();
@@ -33,7 +46,14 @@ class ActiveExpiry {
   bool catch_up(const Behind& behind);
   void delete_old_request_ids();
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  KeyChanges& changes_;
+  Expiry& expiry_;
+  LatencyMonitor& latency_;
+  const MayRemoveKeys may_remove_keys_;
   std::optional<Behind> behind_;
   std::optional<Checkpoint> checkpoint_;
 };

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/engine/node.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 
@@ -40,9 +39,18 @@ std::vector<SampledKey> soonest_to_expire(const storage::Keyspace& keyspace) {
 
 }  // namespace
 
-Eviction::Eviction(Node& node)
-    : node_(node),
-      options_(node.options().values()),
+Eviction::Eviction(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+                   KeyAccess& keys, Publications& publications, Statistics& statistics,
+                   const ClusterHandle& cluster, MayRemoveKeys may_remove_keys)
+    : host_(host),
+      options_(options),
+      clock_(clock),
+      log_(log),
+      keys_(keys),
+      publications_(publications),
+      statistics_(statistics),
+      cluster_(cluster),
+      may_remove_keys_(std::move(may_remove_keys)),
       random_(static_cast<uint64_t>(options_.id)),
       usage_(random_, options_),
       sampler_(random_) {}
@@ -56,9 +64,9 @@ void Eviction::options_changed() {
            : policy.ends_with("-ttl")    ? Order::kSoonestExpiry
                                          : Order::kNone;
   const bool by_frequency = order_ == Order::kLeastFrequent;
-  node_.keyspace().access_clock().count_frequency(
+  keys_.keyspace().access_clock().count_frequency(
       by_frequency, static_cast<uint64_t>(options_.lfu_decay_minutes) * 60);
-  node_.keys().set_usage(by_frequency || order_ == Order::kLeastRecent ? &usage_ : nullptr);
+  keys_.set_usage(by_frequency || order_ == Order::kLeastRecent ? &usage_ : nullptr);
   ceiling_bytes_ = SIZE_MAX;
   fitted_at_ = {};
 }
@@ -67,22 +75,22 @@ void Eviction::options_changed() {
 // right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. With an
 // eviction policy, tombstones and request ids do not count either: evicting cannot remove them.
 size_t Eviction::used_bytes() const {
-  return order_ == Order::kNone ? node_.keyspace().kept_bytes() : node_.keyspace().live_bytes();
+  return order_ == Order::kNone ? keys_.keyspace().kept_bytes() : keys_.keyspace().live_bytes();
 }
 
 bool Eviction::has_candidates() const {
   return order_ != Order::kNone &&
-         storage::KeySampler::population(node_.keyspace(), only_expiring_) > 0;
+         storage::KeySampler::population(keys_.keyspace(), only_expiring_) > 0;
 }
 
 bool Eviction::out_of_memory() const {
   if (options_.maxmemory == 0) return false;
-  if (fitted_at_ == node_.log().last() && !node_.log().record_open()) return false;
+  if (fitted_at_ == log_.last() && !log_.record_open()) return false;
   return used_bytes() > options_.maxmemory && !has_candidates();
 }
 
 bool Eviction::make_room() {
-  if (fitted_at_ == node_.log().last()) return true;
+  if (fitted_at_ == log_.last()) return true;
   evict_slice(ceiling_bytes_);
   return !unfinished_ || used_bytes() <= ceiling_bytes_;
 }
@@ -96,19 +104,19 @@ bool Eviction::tick() {
 size_t Eviction::measure() {
   const size_t used = used_bytes();
   ceiling_bytes_ = std::max<size_t>(options_.maxmemory, std::min(ceiling_bytes_, used));
-  fitted_at_ = used <= options_.maxmemory ? node_.log().last() : storage::Position();
+  fitted_at_ = used <= options_.maxmemory ? log_.last() : storage::Position();
   return used;
 }
 
 bool Eviction::should_evict(size_t used) const {
   if (used <= options_.maxmemory) return false;
   const uint64_t backlog = std::min(kEvictionBacklogBytes, options_.max_uncommitted_bytes / 2);
-  if (used <= ceiling_bytes_ && node_.log().uncommitted_bytes() > backlog) return false;
-  return node_.may_remove_keys() && has_candidates();
+  if (used <= ceiling_bytes_ && log_.uncommitted_bytes() > backlog) return false;
+  return may_remove_keys_() && has_candidates();
 }
 
 void Eviction::evict_slice(size_t enough_bytes) {
-  if (order_ == Order::kNone || options_.maxmemory == 0 || !node_.log().leading()) {
+  if (order_ == Order::kNone || options_.maxmemory == 0 || !log_.leading()) {
     ceiling_bytes_ = SIZE_MAX;
     fitted_at_ = {};
     unfinished_ = false;
@@ -117,24 +125,22 @@ void Eviction::evict_slice(size_t enough_bytes) {
   size_t used = measure();
   unfinished_ = should_evict(used);
   if (!unfinished_) return;
-  const int64_t end_us = node_.host().stopwatch_us() + kEvictionSliceUs;
+  const int64_t end_us = host_.stopwatch_us() + kEvictionSliceUs;
   do {
     evict_batch();
     used = measure();
     unfinished_ = should_evict(used);
-  } while (unfinished_ && used > enough_bytes && node_.host().stopwatch_us() < end_us);
+  } while (unfinished_ && used > enough_bytes && host_.stopwatch_us() < end_us);
 }
 
 void Eviction::evict_batch() {
-  KeyAccess& keys = node_.keys();
-  CHECK(!node_.log().record_open());
-  if (keys.expire_some()) return;  // what has expired goes first
+  CHECK(!log_.record_open());
+  if (keys_.expiry().expire_some()) return;  // what has expired goes first
   const size_t target_bytes = options_.maxmemory - options_.maxmemory / kHeadroomPart;
-  const bool log_as_eviction = node_.cluster_status().version >= storage::kEvictionVersion;
   std::vector<SampledKey> victims;
   size_t next = 0;
   for (size_t count = 0; count < kEvictedPerRecord; ++count) {
-    if (used_bytes() <= target_bytes || keys.room_in_record() == 0) break;
+    if (used_bytes() <= target_bytes || keys_.room_in_record() == 0) break;
     if (next == victims.size()) {
       victims = choose_victims();
       next = 0;
@@ -142,18 +148,27 @@ void Eviction::evict_batch() {
     }
     // A key may have been drawn twice. Its entry is still readable then, in the record's inverse.
     const auto [database, entry] = victims[next++];
-    if (keys.keyspace().find(database, entry->key()) == entry)
-      keys.evict(database, *entry, log_as_eviction);
+    if (keys_.keyspace().find(database, entry->key()) == entry) evict(database, *entry);
   }
-  if (node_.log().record_open()) node_.publications().publish(node_.log().seal());
+  if (log_.record_open()) publications_.publish(log_.seal());
+}
+
+void Eviction::evict(int database, const Entry& entry) {
+  const std::string_view key = entry.key();
+  keys_.changes().apply({.kind = storage::EffectKind::kDelete,
+                         .database = static_cast<uint8_t>(database),
+                         .evicted = cluster_.status.version >= storage::kEvictionVersion,
+                         .key = key});
+  ++statistics_.evicted_keys;
+  publications_.notify('e', "evicted", key, database);
 }
 
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
-  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(node_.keyspace());
+  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.keyspace());
   const auto samples = static_cast<size_t>(options_.maxmemory_samples);
   const std::vector<SampledKey> sample =
-      sampler_.draw(node_.keyspace(), only_expiring_, samples * kEvictedPerRecord);
+      sampler_.draw(keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord);
   std::vector<std::pair<uint64_t, size_t>> ranks(sample.size());
   for (size_t i = 0; i < sample.size(); ++i) ranks[i] = {score(*sample[i].entry), i};
   std::vector<SampledKey> victims((sample.size() + samples - 1) / samples);
@@ -168,9 +183,9 @@ std::vector<SampledKey> Eviction::choose_victims() {
 uint64_t Eviction::score(const Entry& entry) {
   if (order_ == Order::kRandom) return random_.below(UINT64_MAX);
   using storage::HybridLogicalClock;
-  const storage::AccessClock& clock = node_.keyspace().access_clock();
+  const storage::AccessClock& clock = keys_.keyspace().access_clock();
   const uint64_t written_ms = HybridLogicalClock::wall_ms(entry.stamp().hlc);
-  const uint64_t newest_ms = HybridLogicalClock::wall_ms(node_.log().last_hlc());
+  const uint64_t newest_ms = HybridLogicalClock::wall_ms(log_.last_hlc());
   const uint64_t age_ms = std::min<uint64_t>(newest_ms - written_ms + 1, UINT32_MAX);
   if (order_ == Order::kLeastFrequent) {
     return (uint64_t{UINT8_MAX} - clock.frequency(entry)) << 32 | age_ms;
@@ -181,10 +196,10 @@ uint64_t Eviction::score(const Entry& entry) {
 }
 
 void Eviction::count_exceeded_time() {
-  const int64_t now_us = node_.clock().monotonic_us();
-  if (exceeded_since_us_) node_.statistics().maxmemory_exceeded_us += now_us - counted_until_us_;
+  const int64_t now_us = clock_.monotonic_us();
+  if (exceeded_since_us_) statistics_.maxmemory_exceeded_us += now_us - counted_until_us_;
   counted_until_us_ = now_us;
-  if (options_.maxmemory == 0 || !node_.log().leading() || used_bytes() <= options_.maxmemory) {
+  if (options_.maxmemory == 0 || !log_.leading() || used_bytes() <= options_.maxmemory) {
     exceeded_since_us_.reset();
   } else if (!exceeded_since_us_) {
     exceeded_since_us_ = now_us;

@@ -8,17 +8,20 @@
 #include <vector>
 
 #include "base/random_numbers.h"
+#include "server/engine/host/host.h"
+#include "server/engine/keys/key_access.h"
 #include "server/engine/keys/key_usage.h"
+#include "server/engine/session/cluster_interface.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/key_sampler.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class Eviction {
  public:
-  explicit Eviction(Node& node);
+  Eviction(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+           KeyAccess& keys, Publications& publications, Statistics& statistics,
+           const ClusterHandle& cluster, MayRemoveKeys may_remove_keys);
 
   void options_changed();
   KeyUsage& usage() { return usage_; }
@@ -49,14 +52,22 @@ class Eviction {
   bool should_evict(size_t used) const;
   void evict_slice(size_t enough_bytes);
   void evict_batch();
+  void evict(int database, const storage::Entry& entry);
   // The best one first. Empty only if there is no candidate.
   std::vector<storage::SampledKey> choose_victims();
   // Keys with higher scores are evicted first.
   uint64_t score(const storage::Entry& entry);
   void count_exceeded_time();
 
-  Node& node_;
+  Host& host_;
   const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  KeyAccess& keys_;
+  Publications& publications_;
+  Statistics& statistics_;
+  const ClusterHandle& cluster_;
+  const MayRemoveKeys may_remove_keys_;
   base::RandomNumbers random_;
   KeyUsage usage_;
   storage::KeySampler sampler_;

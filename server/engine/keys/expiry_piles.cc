@@ -1,25 +1,18 @@
 #include "server/engine/keys/expiry_piles.h"
 
 #include "base/text.h"
-#include "server/engine/node.h"
-#include "server/engine/request_ids.h"
 #include "server/engine/session/named_keys.h"
 
 namespace kvorum::server {
 
-bool ExpiryPiles::meets_pile(const Session& session, const Command& command,
-                             resp::Arguments arguments) {
+bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Arguments arguments) {
   // Waiting is of use only where slices are removed, or will be once the backlog is committed.
-  const RecordLog& log = node_.log();
-  const bool backlog = log.uncommitted_bytes() > node_.options().values().max_uncommitted_bytes;
-  if (!node_.may_remove_keys() && !(log.leading() && backlog)) return false;
+  const bool backlog = log_.uncommitted_bytes() > options_.max_uncommitted_bytes;
+  if (!may_remove_keys_() && !(log_.leading() && backlog)) return false;
 
   int database = session.database;
-  if (!(command.flags & command_flag::kExec)) {
-    const Invocation inner = without_request_id(node_, session, {command, arguments});
-    return meets_pile_in(database, inner.command, inner.arguments);
-  }
-  for (const QueuedCommand& queued : session.queued) {
+  if (!(command.flags & command_flag::kExec)) return meets_pile_in(database, command, arguments);
+  for (const QueuedCommand& queued : session.multi.queued) {
     database = database_selected_by(*queued.command, queued.arguments).value_or(database);
     if (meets_pile_in(database, *queued.command, queued.arguments)) return true;
   }
@@ -28,24 +21,23 @@ bool ExpiryPiles::meets_pile(const Session& session, const Command& command,
 
 template <class Arguments>
 bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Arguments& arguments) {
-  KeyAccess& keys = node_.keys();
   if (command.flags & command_flag::kRandomKey) {
     if (!mostly_expired(database)) return false;
-    if (take_slice()) keys.expire_some();
+    if (take_slice()) expiry_.expire_some();
     return true;
   }
   // A script cannot wait once it runs, and may do anything with its keys.
   if (!(command.flags & (command_flag::kWholeHash | command_flag::kScript))) return false;
-  const storage::Entry* first = node_.keyspace().next_with_expiring_field(database);
-  if (first == nullptr || !keys.anything_due(*first)) return false;
+  const storage::Entry* first = changes_.keyspace().next_with_expiring_field(database);
+  if (first == nullptr || !expiry_.anything_due(*first)) return false;
   const storage::Entry* piled = nullptr;
   for_each_key(command, arguments, [&](std::string_view key) {
-    const storage::Entry* entry = node_.keyspace().find(database, key);
-    if (entry != nullptr && keys.has_pile(*entry)) piled = entry;
+    const storage::Entry* entry = changes_.keyspace().find(database, key);
+    if (entry != nullptr && expiry_.has_pile(*entry)) piled = entry;
   });
   if (piled == nullptr) return false;
   // Active expiry takes the oldest fields first, and may be far from getting to these.
-  if (take_slice()) keys.expire_slice_of(database, *piled);
+  if (take_slice()) expiry_.expire_slice_of(database, *piled);
   return true;
 }
 
@@ -54,19 +46,19 @@ bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Argu
 bool ExpiryPiles::mostly_expired(int database) {
   constexpr size_t kFewKeys = 256;
   constexpr int kSample = 64, kAliveInSample = 4;
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = changes_.keyspace();
   if (keyspace.expires(database) + keyspace.hashes_with_expiring_fields(database) <= kFewKeys) {
     return false;
   }
   int alive = 0;
   for (int i = 0; i < kSample && alive < kAliveInSample; ++i) {
-    if (!node_.keys().gone(*keyspace.random_entry(database, node_.host().random()))) ++alive;
+    if (!expiry_.gone(*keyspace.random_entry(database, host_.random()))) ++alive;
   }
   return alive < kAliveInSample;
 }
 
 bool ExpiryPiles::take_slice() {
-  if (slices_left_ == 0 || !node_.may_remove_keys()) return false;
+  if (slices_left_ == 0 || !may_remove_keys_()) return false;
   --slices_left_;
   return true;
 }

@@ -3,36 +3,52 @@
 // goes in slices meanwhile, and other clients are served. Belongs to the loop.
 #pragma once
 
+#include <utility>
+
 #include "resp/parser.h"
+#include "server/engine/host/host.h"
+#include "server/engine/keys/expiry.h"
+#include "server/engine/options/options.h"
 #include "server/engine/session/command.h"
 
 namespace kvorum::server {
 
 class ExpiryPiles {
  public:
-  explicit ExpiryPiles(Node& node) : node_(node) {}
+  ExpiryPiles(Host& host, const Options& options, const RecordLog& log, const KeyChanges& changes,
+              Expiry& expiry, MayRemoveKeys may_remove_keys)
+      : host_(host),
+        options_(options),
+        log_(log),
+        changes_(changes),
+        expiry_(expiry),
+        may_remove_keys_(std::move(may_remove_keys)) {}
 
-  // True: the command has to be tried again later. May make a record that removes a slice.
-  // REQUIRES: no command runs.
-  [[nodiscard]] bool delay(const Session& session, const Command& command,
-                           resp::Arguments arguments) {
-    return (command.flags & kMayMeetPile) && meets_pile(session, command, arguments);
-  }
-  void tick() { slices_left_ = kSlicesPerTick; }
-
- private:
+  // Only a command with one of these flags can meet a pile.
   static constexpr uint64_t kMayMeetPile = command_flag::kWholeHash | command_flag::kRandomKey |
                                            command_flag::kScript | command_flag::kExec |
                                            command_flag::kGivesRequestId;
+
+  // True: the command has to be tried again later. May make a record that removes a slice.
+  // REQUIRES: no command runs; of a ONCE, this is the command in it.
+  [[nodiscard]] bool delay(const Session& session, const Command& command,
+                           resp::Arguments arguments);
+  void tick() { slices_left_ = kSlicesPerTick; }
+
+ private:
   static constexpr int kSlicesPerTick = 8;  // for all commands that wait
 
-  bool meets_pile(const Session& session, const Command& command, resp::Arguments arguments);
   template <class Arguments>
   bool meets_pile_in(int database, const Command& command, const Arguments& arguments);
   bool mostly_expired(int database);
   bool take_slice();
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  const RecordLog& log_;
+  const KeyChanges& changes_;
+  Expiry& expiry_;
+  const MayRemoveKeys may_remove_keys_;
   int slices_left_ = kSlicesPerTick;
 };
 

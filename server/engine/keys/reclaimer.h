@@ -6,14 +6,15 @@
 #include <cstdint>
 
 #include "server/engine/host/spare_time.h"
+#include "server/engine/keys/key_changes.h"
+#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class Reclaimer {
  public:
-  explicit Reclaimer(Node& node) : node_(node) {}
+  Reclaimer(Host& host, const KeyChanges& changes, Statistics& statistics)
+      : host_(host), changes_(changes), statistics_(statistics) {}
 
   // Call it once in each tick. True: there is more.
   bool step(SpareTime& spare_time);
@@ -21,7 +22,9 @@ class Reclaimer {
  private:
   void catch_up();
 
-  Node& node_;
+  Host& host_;
+  const KeyChanges& changes_;
+  Statistics& statistics_;
   size_t backlog_limit_bytes_ = 0;  // 0: none, as the backlog is small
   int64_t step_ended_us_ = 0;       // by the stopwatch
 };

@@ -9,7 +9,7 @@ namespace kvorum::server {
 
 void run_or_roll_back(CommandContext& context, absl::FunctionRef<void()> run) {
   Session& session = context.session;
-  if (!session.rolls_back || session.executes_transaction) return run();
+  if (!session.settings.rolls_back || session.inside.any()) return run();
   const size_t reply_begin = session.output.unsealed().size();
   context.keys.begin_attempt();
   run();

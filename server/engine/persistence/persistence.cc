@@ -5,9 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
-#include "server/engine/persistence/shut_down.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/wal.h"
 
@@ -47,7 +45,7 @@ storage::Identity newborn(const Options& options, Host& host) {
 }
 
 // 40 hex digits, as Redis' replication ids have, made of the incarnation.
-std::string replication_id(const storage::Incarnation& incarnation) {
+std::string replication_id_of(const storage::Incarnation& incarnation) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string text;
   for (size_t i = 0; i < 20; ++i) {
@@ -99,40 +97,44 @@ std::string_view fsync_name(storage::FsyncPolicy policy) {
 
 }  // namespace
 
-Persistence::Persistence(Node& node)
-    : node_(node),
-      taker_(node.host(), node.log(),
-             [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
-      backup_(node.host(), node.log()),
-      retention_(node),
-      room_(node, retention_, taker_) {}
+Persistence::Persistence(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+                         KeyChanges& changes, const ClusterHandle& cluster, Events events)
+    : host_(host),
+      options_(options),
+      clock_(clock),
+      log_(log),
+      changes_(changes),
+      cluster_(cluster),
+      events_(std::move(events)),
+      taker_(host, log, [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
+      backup_(host, log),
+      retention_(host, options, clock, log, cluster),
+      room_(host, options, clock, log, changes, retention_, taker_) {}
 
 Persistence::~Persistence() = default;
 
-ClusterStorage& Persistence::cluster() const { return node_.cluster_interface().storage(); }
+ClusterStorage& Persistence::cluster() const { return cluster_->storage(); }
 
 absl::Status Persistence::open() {
-  const Options& options = node_.options().values();
-  absl::StatusOr<storage::DataDirectory> directory =
-      storage::open_data_directory(node_.host().file_system(), options.data_dir,
-                                   newborn(options, node_.host()), node_.host().newest_version());
+  absl::StatusOr<storage::DataDirectory> directory = storage::open_data_directory(
+      host_.file_system(), options_.data_dir, newborn(options_, host_), host_.newest_version());
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
   return cluster().admit(directory_, [this] { load(); });
 }
 
 void Persistence::load() {
-  node_.keys().reset(directory_.identity.hash_seed);
-  node_.set_replication_id(replication_id(directory_.identity.incarnation));
+  changes_.reset(directory_.identity.hash_seed);
+  replication_id_ = replication_id_of(directory_.identity.incarnation);
   Loader::Settings settings;
   settings.identity = directory_.identity;
   settings.directory = directory_.path;
   settings.member = cluster().has_peers();
   settings.reset = [this]() -> storage::Keyspace& {
-    node_.keys().reset(directory_.identity.hash_seed);
-    return node_.keyspace();
+    changes_.reset(directory_.identity.hash_seed);
+    return changes_.keyspace();
   };
-  loader_ = std::make_unique<Loader>(node_.host(), node_.keyspace(), std::move(settings),
+  loader_ = std::make_unique<Loader>(host_, changes_.keyspace(), std::move(settings),
                                      [this](const absl::Status& status, Loader::Result result) {
                                        loaded(status, std::move(result));
                                      });
@@ -143,15 +145,15 @@ void Persistence::loaded(const absl::Status& status, Loader::Result result) {
   absl::Status outcome = status;
   if (outcome.ok()) outcome = start_log(std::move(result));
   if (!outcome.ok()) {
-    node_.host().log(LogLevel::kError, base::concat("cannot load the data directory ",
-                                                    directory_.path, ": ", outcome.message()));
-    node_.host().stopped(1);
+    host_.log(LogLevel::kError, base::concat("cannot load the data directory ", directory_.path,
+                                             ": ", outcome.message()));
+    host_.stopped(1);
   }
 }
 
 // What has to be done and noted after loading, before the log is written to.
 absl::Status Persistence::prepare_log(Loader::Result& result) {
-  storage::FileSystem& files = node_.host().file_system();
+  storage::FileSystem& files = host_.file_system();
   // Segments behind damage still tell this node's vote and how far its log went. With them it is a
   // doubtful voter; as a new instance it would be none, and might be missed for a majority.
   const bool remembers = result.log.claim != storage::Position();
@@ -160,11 +162,11 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
   const std::string vanished =
       base::concat(directory_.path, " was used before and holds no log and no snapshot");
   if (empty && directory_.identity.has_log && cluster().has_peers()) {
-    node_.host().log(LogLevel::kWarning,
-                     base::concat(vanished,
-                                  ": what they held comes from the other nodes, and this "
-                                  "one votes again when it is caught up"));
-    absl::Status status = storage::renew_instance(files, directory_, random_id(node_.host()));
+    host_.log(LogLevel::kWarning,
+              base::concat(vanished,
+                           ": what they held comes from the other nodes, and this "
+                           "one votes again when it is caught up"));
+    absl::Status status = storage::renew_instance(files, directory_, random_id(host_));
     if (!status.ok()) return status;
   } else if (empty && directory_.identity.has_log && !result.log.next_segment_exists) {
     // (A first segment without a valid start is no loss: the first start crashed before anything
@@ -175,21 +177,21 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
                      "with an empty directory"));
   }
   if (result.log.damaged) {
-    node_.host().log(LogLevel::kError,
-                     base::concat("ALARM: ", result.log.damage,
-                                  "; the log ends before it, the rest comes from the other nodes"));
+    host_.log(LogLevel::kError,
+              base::concat("ALARM: ", result.log.damage,
+                           "; the log ends before it, the rest comes from the other nodes"));
   }
   // With fsync everysec or never, a power cut may have lost what was acknowledged.
-  const bool another_boot = result.log.kernel_boot != node_.host().kernel_boot();
+  const bool another_boot = result.log.kernel_boot != host_.kernel_boot();
   if (cluster().has_peers() && !newborn_ && !result.log.clean_stop && another_boot &&
-      node_.options().values().fsync != storage::FsyncPolicy::kAlways) {
+      options_.fsync != storage::FsyncPolicy::kAlways) {
     result.log.claim_unknown = true;
   }
   if (cluster().has_peers() && directory_.identity.copied) {
-    node_.host().log(LogLevel::kWarning,
-                     base::concat(directory_.path,
-                                  " is a copy: what this node has acknowledged since it was made "
-                                  "is perhaps not in it, and comes from the other nodes"));
+    host_.log(LogLevel::kWarning,
+              base::concat(directory_.path,
+                           " is a copy: what this node has acknowledged since it was made "
+                           "is perhaps not in it, and comes from the other nodes"));
     result.log.claim_unknown = true;
   }
   // The new segment's start names the newest membership: the one whose record was read. The log may
@@ -202,17 +204,15 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
 
 absl::Status Persistence::start_log(Loader::Result result) {
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
-  storage::FileSystem& files = node_.host().file_system();
-  absl::StatusOr<std::unique_ptr<storage::Wal>> wal =
-      storage::Wal::start(files, wal_options(node_.options().values(), node_.host(), directory_),
-                          directory_.identity, result.log);
+  storage::FileSystem& files = host_.file_system();
+  absl::StatusOr<std::unique_ptr<storage::Wal>> wal = storage::Wal::start(
+      files, wal_options(options_, host_, directory_), directory_.identity, result.log);
   if (!wal.ok()) return wal.status();
   if ((*wal)->begun()) {
     if (absl::Status status = storage::note_log(files, directory_); !status.ok()) return status;
   } else {
-    node_.host().log(
-        LogLevel::kError,
-        "the disk is full: writes are refused until there is room, reads are answered");
+    host_.log(LogLevel::kError,
+              "the disk is full: writes are refused until there is room, reads are answered");
   }
   LogStart start;
   start.directory = directory_.path;
@@ -224,15 +224,15 @@ absl::Status Persistence::start_log(Loader::Result result) {
   start.applied_hlc = result.applied_hlc;
   start.time_ms = result.time_ms;
   start.recent = std::move(result.recent);
-  node_.refresh_clock();
-  node_.log().start(node_.keyspace(), *std::move(wal), std::move(start));
+  events_.refresh_clock();
+  log_.start(changes_.keyspace(), *std::move(wal), std::move(start));
   retention_.start(std::move(result.snapshots), std::move(result.spare),
                    static_cast<int64_t>(result.time_ms));
   draw_limit();
-  last_check_us_ = node_.clock().monotonic_us();
-  node_.host().log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
-                                                 " keys, lsn ", result.log.last.lsn.value(),
-                                                 ", term ", result.log.hard_state.term.value()));
+  last_check_us_ = clock_.monotonic_us();
+  host_.log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
+                                          " keys, lsn ", result.log.last.lsn.value(), ", term ",
+                                          result.log.hard_state.term.value()));
   cluster().start(std::move(result), newborn_);
   return absl::OkStatus();
 }
@@ -249,17 +249,17 @@ void Persistence::release_keyspace(std::unique_ptr<storage::Keyspace> keyspace) 
 }
 
 bool Persistence::step(SpareTime& time) {
-  if (!node_.loaded()) return false;
+  if (!cluster_.status.started) return false;
   retention_.tick();
   const bool another_plan = room_.tick();
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
   if (!another_plan && !writes_need_snapshot_ &&
-      node_.clock().monotonic_us() - last_check_us_ < kCheckIntervalUs)
+      clock_.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
-  last_check_us_ = node_.clock().monotonic_us();
-  if (!node_.shut_down().in_progress() && snapshot_due() && start_snapshot().ok()) return true;
+  last_check_us_ = clock_.monotonic_us();
+  if (!events_.stopping() && snapshot_due() && start_snapshot().ok()) return true;
   return false;
 }
 
@@ -267,8 +267,8 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
   // A follower that catches up could fill a small disk before its room is first measured, and would
   // then have none for a snapshot.
   constexpr uint64_t kUnplannedBytes = 64 << 10;
-  const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !node_.log().leading();
-  if (unplanned && node_.log().wal().appended_bytes() + bytes > kUnplannedBytes) return true;
+  const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !log_.leading();
+  if (unplanned && log_.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
   if (room_.has_room(bytes)) return false;
   // If the last plan has room, wait only until the disk is looked at again.
   if (!room_.plan_has_room(bytes)) {
@@ -280,16 +280,15 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
 }
 
 void Persistence::tell_of_waiting() {
-  if (node_.clock().monotonic_us() < next_wait_log_us_) return;
-  next_wait_log_us_ = node_.clock().monotonic_us() + kWaitLogIntervalUs;
-  node_.host().log(
-      LogLevel::kWarning,
-      "little room is left on the disk: writes wait until a snapshot has been taken and "
-      "old log removed");
+  if (clock_.monotonic_us() < next_wait_log_us_) return;
+  next_wait_log_us_ = clock_.monotonic_us() + kWaitLogIntervalUs;
+  host_.log(LogLevel::kWarning,
+            "little room is left on the disk: writes wait until a snapshot has been taken and "
+            "old log removed");
 }
 
 bool Persistence::may_try_snapshot() const {
-  const bool failed = !last_ok_ && node_.clock().monotonic_us() - failed_us_ < retry_us_;
+  const bool failed = !last_ok_ && clock_.monotonic_us() - failed_us_ < retry_us_;
   return !failed && !snapshot_requested_ && !taker_.in_progress();
 }
 
@@ -297,19 +296,18 @@ bool Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0) return false;
   if (!may_try_snapshot()) return false;
   if (writes_need_snapshot_) return true;
-  if (node_.log().waits_for_room()) {
-    return snapshot_may_free_room() || node_.clock().monotonic_us() - failed_us_ >= kMaxRetryUs;
+  if (log_.waits_for_room()) {
+    return snapshot_may_free_room() || clock_.monotonic_us() - failed_us_ >= kMaxRetryUs;
   }
-  const Options& options = node_.options().values();
   const uint64_t last_bytes = retention_.newest() == nullptr ? 0 : retention_.newest()->bytes;
   uint64_t limit = room_.plan().snapshot_at;
-  if (options.snapshot_wal_size != 0) {
-    limit = std::min(limit, std::max(options.snapshot_wal_size, last_bytes));
+  if (options_.snapshot_wal_size != 0) {
+    limit = std::min(limit, std::max(options_.snapshot_wal_size, last_bytes));
   }
-  if (node_.log().wal().bytes_since(snapshot_lsn()) > limit / 100 * limit_percent_) return true;
-  const int64_t interval_ms = options.snapshot_interval_s * 1000;
+  if (log_.wal().bytes_since(snapshot_lsn()) > limit / 100 * limit_percent_) return true;
+  const int64_t interval_ms = options_.snapshot_interval_s * 1000;
   return interval_ms != 0 && retention_.newest_age_ms() > interval_ms &&
-         changes_since_snapshot() >= options.snapshot_changes;
+         changes_since_snapshot() >= options_.snapshot_changes;
 }
 
 bool Persistence::snapshot_may_free_room() const {
@@ -320,41 +318,41 @@ bool Persistence::snapshot_may_free_room() const {
 
 // Drawn at random: the nodes of a cluster have the same log, and would all take their snapshots at
 // once.
-void Persistence::draw_limit() { limit_percent_ = 75 + node_.host().random() % 26; }
+void Persistence::draw_limit() { limit_percent_ = 75 + host_.random() % 26; }
 
 absl::Status Persistence::start_snapshot() {
-  if (!node_.loaded()) return absl::UnavailableError("the data is being loaded");
+  if (!cluster_.status.started) return absl::UnavailableError("the data is being loaded");
   if (taker_.in_progress()) return absl::UnavailableError("Background save already in progress");
   // One snapshot at a time: while a backup takes one, this one waits.
   std::optional<storage::SnapshotInfo> info;
   if (!backup_.writing()) info = cut(/*another_node=*/false);
   snapshot_requested_ = !info.has_value();
   if (snapshot_requested_) return absl::OkStatus();
-  started_us_ = node_.clock().monotonic_us();
+  started_us_ = clock_.monotonic_us();
   writes_need_snapshot_ = false;
   if (room_.plan().spare_to_give > 0) retention_.release_spares(room_.plan().spare_to_give);
   room_.snapshot_begins(info->position.lsn);
-  taker_.start(node_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
+  taker_.start(changes_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
   return absl::OkStatus();
 }
 
 std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
   // Inside a transaction the cut has to wait for the end of its record.
-  if (node_.log().record_open()) return std::nullopt;
+  if (log_.record_open()) return std::nullopt;
   std::optional<SnapshotLabel> label = cluster().snapshot_label(another_node);
   if (!label.has_value()) return std::nullopt;
   storage::SnapshotInfo info;
   info.incarnation = directory_.identity.incarnation;
   info.node = directory_.identity.node;
-  info.position = node_.log().applied();
-  info.hlc = node_.log().applied_hlc();
+  info.position = log_.applied();
+  info.hlc = log_.applied_hlc();
   info.membership = std::move(label->membership);
   info.wall_ms = label->wall_ms;
   return info;
 }
 
 absl::Status Persistence::start_backup(const std::string& directory, Backup::Done done) {
-  if (!node_.loaded()) return absl::UnavailableError("the data is being loaded");
+  if (!cluster_.status.started) return absl::UnavailableError("the data is being loaded");
   if (backup_.in_progress()) return absl::UnavailableError("a backup is in progress already");
   if (cluster().keyspace_differs()) return differing_keyspace();
   Backup::Room room{directory_.path, room_.snapshot_bytes(), room_.room_for_others()};
@@ -365,11 +363,10 @@ absl::Status Persistence::start_backup(const std::string& directory, Backup::Don
 
 void Persistence::note_version(uint32_t version, std::function<void(const absl::Status&)> done) {
   auto status = std::make_shared<absl::Status>();
-  node_.host().run(
+  host_.run(
       Lane::kBackground,
       [this, identity = directory_.identity, status, version] {
-        *status =
-            storage::note_version(node_.host().file_system(), directory_.path, identity, version);
+        *status = storage::note_version(host_.file_system(), directory_.path, identity, version);
       },
       [this, status, version, done = std::move(done)] {
         if (status->ok()) directory_.identity.version = version;
@@ -385,7 +382,7 @@ bool Persistence::step_backup(SpareTime& time) {
   }
   std::optional<storage::SnapshotInfo> info = cut(/*another_node=*/true);
   if (!info.has_value()) return false;
-  backup_.write(node_.keyspace(), *std::move(info), cluster().version());
+  backup_.write(changes_.keyspace(), *std::move(info), cluster().version());
   return true;
 }
 
@@ -394,17 +391,16 @@ bool Persistence::snapshot_in_progress() const {
 }
 
 void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
-  last_seconds_ = (node_.host().monotonic_us() - started_us_) / 1'000'000;
+  last_seconds_ = (host_.monotonic_us() - started_us_) / 1'000'000;
   last_ok_ = outcome.status.ok();
   room_.look_again();
   if (!last_ok_) {
     retention_.give_back(outcome.spare);
-    failed_us_ = node_.host().monotonic_us();
+    failed_us_ = host_.monotonic_us();
     const bool undone = absl::IsAborted(outcome.status);  // no fault of the disk
     retry_us_ = undone ? 0 : std::clamp(2 * retry_us_, kMinRetryUs, kMaxRetryUs);
-    node_.host().log(LogLevel::kError,
-                     base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
-                                  " failed: ", outcome.status.message()));
+    host_.log(LogLevel::kError, base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
+                                             " failed: ", outcome.status.message()));
     return;
   }
   retry_us_ = 0;
@@ -416,19 +412,17 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   ++taken_;
   draw_limit();
   retention_.add({outcome.path, outcome.info.position.lsn, outcome.info.wall_ms, outcome.bytes});
-  if (outcome.info.position.lsn > node_.log().last().lsn) cluster().log_replaced(outcome.info);
-  node_.host().log(LogLevel::kInfo,
-                   base::concat("snapshot at lsn ", outcome.info.position.lsn.value(), ": ",
-                                outcome.info.client_keys(), " keys, ", outcome.bytes, " bytes, ",
-                                last_seconds_, " s"));
+  if (outcome.info.position.lsn > log_.last().lsn) cluster().log_replaced(outcome.info);
+  host_.log(LogLevel::kInfo, base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
+                                          ": ", outcome.info.client_keys(), " keys, ",
+                                          outcome.bytes, " bytes, ", last_seconds_, " s"));
   retention_.retire();
 }
 
 void Persistence::options_changed() {
-  if (!node_.loaded()) return;
-  const Options& options = node_.options().values();
-  node_.log().wal().set_fsync(options.fsync);
-  node_.log().wal().set_retention(options.keep_bytes);
+  if (!cluster_.status.started) return;
+  log_.wal().set_fsync(options_.fsync);
+  log_.wal().set_retention(options_.keep_bytes);
 }
 
 storage::Lsn Persistence::snapshot_lsn() const {
@@ -436,30 +430,30 @@ storage::Lsn Persistence::snapshot_lsn() const {
 }
 
 uint64_t Persistence::changes_since_snapshot() const {
-  const uint64_t applied = node_.log().applied().lsn.value();
+  const uint64_t applied = log_.applied().lsn.value();
   return applied - std::min(applied, snapshot_lsn().value());
 }
 
 PersistenceFigures Persistence::figures() const {
   PersistenceFigures figures;
   figures.backup = backup_.figures();
-  figures.fsync_policy = fsync_name(node_.options().values().fsync);
+  figures.fsync_policy = fsync_name(options_.fsync);
   if (loader_ != nullptr) figures.loading = loader_->progress();
   figures.snapshot_in_progress = taker_.in_progress();
   figures.snapshot_last_ok = last_ok_;
   figures.snapshot_last_save_s = retention_.last_save_unix_ms() / 1000;
   figures.snapshot_last_seconds = last_seconds_;
   if (taker_.in_progress()) {
-    figures.snapshot_current_seconds = (node_.clock().monotonic_us() - started_us_) / 1'000'000;
+    figures.snapshot_current_seconds = (clock_.monotonic_us() - started_us_) / 1'000'000;
     figures.snapshot_keys_done = taker_.keys_done();
     figures.snapshot_keys_total = taker_.keys_total();
   }
   figures.snapshots_taken = taken_;
   figures.snapshot_last_bytes = retention_.newest() == nullptr ? 0 : retention_.newest()->bytes;
-  if (!node_.loaded()) return figures;
+  if (!cluster_.status.started) return figures;
   figures.changes_since_snapshot = changes_since_snapshot();
-  const storage::WalStats wal = node_.log().wal().stats();
-  figures.wal_last_write_ok = !node_.log().disk_full();
+  const storage::WalStats wal = log_.wal().stats();
+  figures.wal_last_write_ok = !log_.disk_full();
   figures.wal_last_error = figures.wal_last_write_ok ? "" : "No space left on device";
   figures.disk_free_bytes = room_.free_bytes();
   figures.wal_room_bytes = room_.log_left();

@@ -12,19 +12,19 @@
 #include "absl/status/status.h"
 #include "server/engine/host/loading_progress.h"
 #include "server/engine/host/spare_time.h"
+#include "server/engine/keys/key_changes.h"
 #include "server/engine/persistence/backup.h"
 #include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/room_keeper.h"
 #include "server/engine/persistence/snapshot_taker.h"
+#include "server/engine/session/cluster_interface.h"
 #include "storage/log/identity.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
 
 class ClusterStorage;
-class Node;
-
 struct PersistenceFigures {
   LoadingProgress loading;
   bool snapshot_in_progress = false;
@@ -51,7 +51,14 @@ struct PersistenceFigures {
 
 class Persistence {
  public:
-  explicit Persistence(Node& node);
+  // What it needs of the node.
+  struct Events {
+    std::function<void()> refresh_clock;  // loading has taken a while
+    std::function<bool()> stopping;       // no snapshot begins by itself then
+  };
+
+  Persistence(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+              KeyChanges& changes, const ClusterHandle& cluster, Events events);
   ~Persistence();
 
   // Locks and opens the data directory, begins to load it.
@@ -101,6 +108,8 @@ class Persistence {
   void options_changed();
 
   PersistenceFigures figures() const;
+  // 40 hex digits that name the data; empty until loading begins.
+  const std::string& replication_id() const { return replication_id_; }
 
  private:
   void load();
@@ -126,8 +135,15 @@ class Persistence {
   storage::Lsn snapshot_lsn() const;
   uint64_t changes_since_snapshot() const;
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  KeyChanges& changes_;
+  const ClusterHandle& cluster_;
+  const Events events_;
   storage::DataDirectory directory_;
+  std::string replication_id_;
   bool newborn_ = false;  // its log begins with this start
   std::unique_ptr<Loader> loader_;
   SnapshotTaker taker_;

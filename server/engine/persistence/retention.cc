@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/recovery_aside.h"
@@ -35,22 +34,22 @@ void Retention::start(std::vector<PublishedSnapshot> snapshots, storage::SpareSn
   for (const PublishedSnapshot& each : snapshots_) {
     earlier.push_back({each.lsn, static_cast<int64_t>(each.wall_ms)});
   }
-  ages_.start(earlier, std::min(log_time_ms, node_.clock().now_ms()), monotonic_ms());
+  ages_.start(earlier, std::min(log_time_ms, clock_.now_ms()), monotonic_ms());
   saved_ms_ = monotonic_ms();
   if (!earlier.empty()) saved_unix_ms_ = earlier.back().unix_ms;
 }
 
 int64_t Retention::last_save_unix_ms() const {
-  return saved_unix_ms_ != 0 ? saved_unix_ms_ : node_.clock().now_ms() - newest_age_ms();
+  return saved_unix_ms_ != 0 ? saved_unix_ms_ : clock_.now_ms() - newest_age_ms();
 }
 
-int64_t Retention::keep_for_ms() const { return node_.options().values().keep_for_s * 1000; }
+int64_t Retention::keep_for_ms() const { return options_.keep_for_s * 1000; }
 
-int64_t Retention::monotonic_ms() const { return node_.clock().monotonic_us() / 1000; }
+int64_t Retention::monotonic_ms() const { return clock_.monotonic_us() / 1000; }
 
 void Retention::tick() {
   ages_.set_keep(keep_for_ms());
-  ages_.note(node_.log().last().lsn, monotonic_ms());
+  ages_.note(log_.last().lsn, monotonic_ms());
 }
 
 void Retention::add(PublishedSnapshot snapshot) {
@@ -62,7 +61,7 @@ void Retention::add(PublishedSnapshot snapshot) {
   });
   snapshots_.push_back(std::move(snapshot));
   saved_ms_ = monotonic_ms();
-  saved_unix_ms_ = node_.clock().now_ms();
+  saved_unix_ms_ = clock_.now_ms();
 }
 
 void Retention::give_back(storage::SpareSnapshot spare) {
@@ -73,7 +72,7 @@ void Retention::give_back(storage::SpareSnapshot spare) {
 
 uint64_t Retention::history_bytes() const {
   if (snapshots_.empty()) return 0;
-  const storage::Wal& wal = node_.log().wal();
+  const storage::Wal& wal = log_.wal();
   uint64_t bytes = wal.bytes_since(Lsn{0}) - wal.bytes_since(snapshots_.back().lsn);
   for (const PublishedSnapshot& snapshot : snapshots_) bytes += snapshot.bytes;
   return bytes - snapshots_.back().bytes;
@@ -81,14 +80,13 @@ uint64_t Retention::history_bytes() const {
 
 size_t Retention::oldest_wanted(Lsn& first_lsn) const {
   // What is kept must start with a snapshot: the newest one that is as old as the options want.
-  const Options& options = node_.options().values();
-  const storage::Wal& wal = node_.log().wal();
+  const storage::Wal& wal = log_.wal();
   const Lsn old_enough = ages_.old_enough(monotonic_ms());
   size_t first = 0;
   bool reached = false;
   for (size_t i = 0; i < snapshots_.size(); ++i) {
     if (snapshots_[i].lsn > old_enough) continue;
-    if (wal.bytes_since(snapshots_[i].lsn) < options.keep_bytes) continue;
+    if (wal.bytes_since(snapshots_[i].lsn) < options_.keep_bytes) continue;
     first = i;
     reached = true;
   }
@@ -97,15 +95,15 @@ size_t Retention::oldest_wanted(Lsn& first_lsn) const {
   if (!reached && wal.oldest_lsn() == Lsn{1}) first_lsn = Lsn{1};
   if (old_enough < first_lsn) first_lsn = old_enough.next();
   // Keep the log for followers that are not far behind, which then need no snapshot.
-  for (const Lsn position : node_.cluster_interface().storage().follower_positions()) {
-    const bool near = wal.bytes_since(position) <= 2 * options.snapshot_wal_size;
+  for (const Lsn position : cluster_->storage().follower_positions()) {
+    const bool near = wal.bytes_since(position) <= 2 * options_.snapshot_wal_size;
     if (near) first_lsn = std::min(first_lsn, position.next());
   }
   return first;
 }
 
 uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) const {
-  const storage::Wal& wal = node_.log().wal();
+  const storage::Wal& wal = log_.wal();
   uint64_t freed = 0;
   while (freed < excess) {
     const Lsn behind = snapshots_[first].lsn.next();
@@ -123,7 +121,7 @@ uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) c
 
 void Retention::retire(uint64_t excess) {
   if (retiring_) return;  // the next snapshot will try again
-  storage::Wal& wal = node_.log().wal();
+  storage::Wal& wal = log_.wal();
   size_t first = 0;
   Lsn first_lsn{1};
   uint64_t excess_left = excess;
@@ -148,7 +146,7 @@ void Retention::retire(uint64_t excess) {
   // Do not overwrite one that is being sent to a follower: it is read to its end, even without its
   // name.
   const bool reuses = spare_.path.empty() && !job->removed.empty() &&
-                      !node_.cluster_interface().storage().sends(job->removed.back());
+                      !cluster_->storage().sends(job->removed.back());
   if (reuses) {
     job->reused = std::move(job->removed.back());
     job->removed.pop_back();
@@ -167,49 +165,48 @@ void Retention::hold(uint64_t bytes) {
 void Retention::release_spares(uint64_t bytes) {
   if (retiring_) return;
   auto job = std::make_shared<Job>();
-  job->log = node_.log().wal().release_spares(bytes);
+  job->log = log_.wal().release_spares(bytes);
   if (job->log != nullptr) start(std::move(job));
 }
 
 void Retention::start(std::shared_ptr<Job> job) {
   retiring_ = true;
-  node_.host().run(
+  host_.run(
       Lane::kBackground, [this, job] { run(*job); }, [this, job] { finish(*job); });
 }
 
 // Runs on the background thread.
 void Retention::run(Job& job) const {
-  storage::FileSystem& files = node_.host().file_system();
+  storage::FileSystem& files = host_.file_system();
   if (job.log != nullptr) job.log->run();
   if (job.held_bytes > 0) {
-    auto spare =
-        storage::grow_spare_snapshot(files, node_.log().directory(), job.spare, job.held_bytes);
+    auto spare = storage::grow_spare_snapshot(files, log_.directory(), job.spare, job.held_bytes);
     job.status.Update(spare.status());
     if (spare.ok()) job.spare = *std::move(spare);
   }
   for (const std::string& path : job.removed) job.status.Update(files.remove(path));
   if (job.copy_bytes > 0) {
-    auto copies = storage::remove_copies(files, node_.log().directory(), job.copy_bytes);
+    auto copies = storage::remove_copies(files, log_.directory(), job.copy_bytes);
     job.status.Update(copies.status());
     if (copies.ok()) job.removed_copies = *std::move(copies);
   }
   if (job.reused.empty()) return;
-  auto spare = storage::make_spare_snapshot(files, node_.log().directory(), job.reused);
+  auto spare = storage::make_spare_snapshot(files, log_.directory(), job.reused);
   job.status.Update(spare.status());
   if (spare.ok()) job.spare = *std::move(spare);
 }
 
 void Retention::finish(Job& job) {
   retiring_ = false;
-  if (job.log != nullptr) job.status.Update(node_.log().wal().finish(std::move(job.log)));
+  if (job.log != nullptr) job.status.Update(log_.wal().finish(std::move(job.log)));
   give_back(std::move(job.spare));
   for (const std::string& name : job.removed_copies) {
-    node_.host().log(LogLevel::kWarning, base::concat("little room is left on the disk: ", name,
-                                                      ", a copy for people to read, is removed"));
+    host_.log(LogLevel::kWarning, base::concat("little room is left on the disk: ", name,
+                                               ", a copy for people to read, is removed"));
   }
   if (job.status.ok()) return;
-  node_.host().log(LogLevel::kWarning,
-                   base::concat("old files could not be removed: ", job.status.message()));
+  host_.log(LogLevel::kWarning,
+            base::concat("old files could not be removed: ", job.status.message()));
 }
 
 }  // namespace kvorum::server

@@ -9,18 +9,23 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 #include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/log_ages.h"
+#include "server/engine/session/cluster_interface.h"
 #include "storage/disk/types.h"
 #include "storage/snapshot/spare_snapshot.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class Retention {
  public:
-  explicit Retention(Node& node) : node_(node) {}
+  Retention(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+            const ClusterHandle& cluster)
+      : host_(host), options_(options), clock_(clock), log_(log), cluster_(cluster) {}
 
   // `log_time_ms`: the time of day of the log's newest record.
   void start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
@@ -74,7 +79,11 @@ class Retention {
   int64_t keep_for_ms() const;
   int64_t monotonic_ms() const;
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  const ClusterHandle& cluster_;
   LogAges ages_;
   std::vector<PublishedSnapshot> snapshots_;  // oldest first
   int64_t saved_ms_ = 0;       // the newest one, or the start of this process; monotonic

@@ -4,8 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "server/engine/node.h"
-
 namespace kvorum::server {
 namespace {
 
@@ -28,13 +26,13 @@ uint64_t growth_of_segments(uint64_t segment_bytes) {
 }
 
 bool RoomKeeper::tick() {
-  if (!looking_ && (node_.clock().monotonic_us() >= next_look_us_ || !has_room(0))) {
+  if (!looking_ && (clock_.monotonic_us() >= next_look_us_ || !has_room(0))) {
     looking_ = true;
-    next_look_us_ = node_.clock().monotonic_us() + kLookIntervalUs;
+    next_look_us_ = clock_.monotonic_us() + kLookIntervalUs;
     auto free = std::make_shared<absl::StatusOr<uint64_t>>();
-    node_.host().run(
+    host_.run(
         Lane::kBackground,
-        [&files = node_.host().file_system(), directory = node_.log().directory(), free] {
+        [&files = host_.file_system(), directory = log_.directory(), free] {
           *free = files.free_bytes(directory);
         },
         [this, free] { looked(*free); });
@@ -42,26 +40,26 @@ bool RoomKeeper::tick() {
   return std::exchange(changed_, false);
 }
 
-uint64_t RoomKeeper::node_log_bytes() const { return node_.log().wal().appended_bytes(); }
+uint64_t RoomKeeper::node_log_bytes() const { return log_.wal().appended_bytes(); }
 
 uint64_t RoomKeeper::log_left() const {
   return plan_.log_left - std::min(plan_.log_left, node_log_bytes() - appended_bytes_);
 }
 
 uint64_t RoomKeeper::snapshot_bytes() const {
-  const uint64_t keyspace_bytes = node_.keyspace().memory_bytes();
+  const uint64_t keyspace_bytes = changes_.keyspace().memory_bytes();
   const PublishedSnapshot* last = retention_.newest();
   const storage::Lsn lsn = last == nullptr ? storage::Lsn{0} : last->lsn;
   // Longer than the last one by as much as the keyspace has grown since; where that is not known,
   // by no more than was written since.
   const bool known = last != nullptr && newest_cut_.lsn == lsn;
   const uint64_t grown = known ? keyspace_bytes - std::min(keyspace_bytes, newest_cut_.bytes)
-                               : node_.log().wal().bytes_since(lsn);
+                               : log_.wal().bytes_since(lsn);
   return std::min(keyspace_bytes, (last == nullptr ? 0 : last->bytes) + grown);
 }
 
 void RoomKeeper::snapshot_begins(storage::Lsn cut) {
-  next_cut_ = {cut, node_.keyspace().memory_bytes()};
+  next_cut_ = {cut, changes_.keyspace().memory_bytes()};
 }
 
 uint64_t RoomKeeper::room_for_others() const {
@@ -79,7 +77,7 @@ void RoomKeeper::expect_snapshot(DiskUse& use) const {
 }
 
 uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = clock_.monotonic_us();
   if (stats.found_full != std::exchange(found_full_, stats.found_full)) {
     forbidden_bytes_ = stats.free_when_full;
     found_full_us_ = now_us;
@@ -92,7 +90,7 @@ uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
 void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   looking_ = false;
   changed_ = true;
-  storage::Wal& wal = node_.log().wal();
+  storage::Wal& wal = log_.wal();
   const PublishedSnapshot* last = retention_.newest();
   const storage::WalStats stats = wal.stats();
   DiskUse use;
@@ -109,14 +107,14 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   plan_.log_left -= std::min(plan_.log_left, stats.pending_bytes);
   appended_bytes_ = wal.appended_bytes();
 
-  const uint64_t wanted = node_.options().values().segment_size;
+  const uint64_t wanted = options_.segment_size;
   const uint64_t segment_bytes = std::min(wanted, std::max(plan_.segment_bytes, kMinSegmentBytes));
   wal.set_sizes(segment_bytes, growth_of_segments(segment_bytes));
   if (plan_.hold > 0 && !taker_.in_progress()) retention_.hold(plan_.hold);
   if (plan_.excess == 0 || retention_.retiring()) return;
-  const bool looks_for_copies = node_.clock().monotonic_us() >= next_excess_us_;
+  const bool looks_for_copies = clock_.monotonic_us() >= next_excess_us_;
   if (use.history == 0 && !looks_for_copies) return;
-  if (looks_for_copies) next_excess_us_ = node_.clock().monotonic_us() + kCopiesIntervalUs;
+  if (looks_for_copies) next_excess_us_ = clock_.monotonic_us() + kCopiesIntervalUs;
   retention_.retire(plan_.excess);
 }
 

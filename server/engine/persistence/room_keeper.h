@@ -5,6 +5,9 @@
 #include <cstdint>
 
 #include "absl/status/statusor.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/key_changes.h"
+#include "server/engine/options/options.h"
 #include "server/engine/persistence/disk_room.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/snapshot_taker.h"
@@ -12,16 +15,21 @@
 
 namespace kvorum::server {
 
-class Node;
-
 // By how much a file of the log grows ahead of what is written. Each growth costs a transaction of
 // the file system's journal, and each byte of it has to be written.
 [[nodiscard]] uint64_t growth_of_segments(uint64_t segment_bytes);
 
 class RoomKeeper {
  public:
-  RoomKeeper(Node& node, Retention& retention, const SnapshotTaker& taker)
-      : node_(node), retention_(retention), taker_(taker) {}
+  RoomKeeper(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+             const KeyChanges& changes, Retention& retention, const SnapshotTaker& taker)
+      : host_(host),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        changes_(changes),
+        retention_(retention),
+        taker_(taker) {}
 
   // Once per tick. True: there is a new plan.
   bool tick();
@@ -56,7 +64,11 @@ class RoomKeeper {
   void expect_snapshot(DiskUse& use) const;
   void looked(const absl::StatusOr<uint64_t>& free);
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  const KeyChanges& changes_;
   Retention& retention_;
   const SnapshotTaker& taker_;
   DiskPlan plan_{.log_left = UINT64_MAX, .snapshot_at = UINT64_MAX, .snapshot_fits = true};

@@ -15,20 +15,19 @@
 namespace kvorum::server {
 
 void Monitors::add(Session& session) {
-  session.monitor = true;
+  session.monitor_ = true;
   sessions_[session.id] = &session;
-  observed_ = true;
 }
 
 void Monitors::remove(Session& session) {
-  session.monitor = false;
+  session.monitor_ = false;
   sessions_.erase(session.id);
   if (sessions_.empty()) pending_.clear();
-  observed_ = tracking_active_ || anyone();
 }
 
 bool Monitors::shows(const Session& session) const {
-  return anyone() || (session.call_report != nullptr && session.call_report->monitored());
+  return anyone() ||
+         (session.proxy.call_report != nullptr && session.proxy.call_report->monitored());
 }
 
 void Monitors::feed(const Session& session, resp::Arguments arguments) {
@@ -37,9 +36,9 @@ void Monitors::feed(const Session& session, resp::Arguments arguments) {
     quoted += ' ';
     append_quoted(quoted, argument);
   }
-  if (anyone()) add_line(session, session.database, session.executes_script, quoted);
-  if (session.call_report != nullptr && session.call_report->monitored()) {
-    session.call_report->add_monitored(session.database, session.executes_script, quoted);
+  if (anyone()) add_line(session, session.database, session.inside.script, quoted);
+  if (session.proxy.call_report != nullptr && session.proxy.call_report->monitored()) {
+    session.proxy.call_report->add_monitored(session.database, session.inside.script, quoted);
   }
 }
 
@@ -49,11 +48,11 @@ void Monitors::add_line(const Session& session, int database, bool from_script,
   std::string line = absl::StrFormat("+%d.%06d [%d ", now_us / 1000000, now_us % 1000000, database);
   if (from_script) {
     line += "lua";
-  } else if (session.unix_socket) {
+  } else if (session.connection.unix_socket) {
     line += "unix:";
     line += options_.unix_socket;
   } else {
-    line += session.address;
+    line += session.connection.address;
   }
   line += ']';
   line += quoted_arguments;

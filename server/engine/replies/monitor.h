@@ -28,13 +28,6 @@ class Monitors {
   bool anyone() const { return !sessions_.empty(); }
   // The session's commands are shown, here or at its own node.
   bool shows(const Session& session) const;
-  // Client tracking has to see all commands, too. With commands_observed() Dispatch needs only one
-  // check for monitors and tracking.
-  void set_tracking_active(bool active) {
-    tracking_active_ = active;
-    observed_ = active || anyone();
-  }
-  bool commands_observed() const { return observed_; }
   // Notes the command for the monitors, passwords left out. The caller leaves out commands marked
   // kSkipMonitor or kAdmin.
   void feed(const Session& session, resp::Arguments arguments);
@@ -54,7 +47,6 @@ class Monitors {
   ReplyGates& gates_;
   absl::btree_map<uint64_t, Session*> sessions_;  // by id
   std::string pending_;
-  bool tracking_active_ = false, observed_ = false;
 };
 
 }  // namespace kvorum::server

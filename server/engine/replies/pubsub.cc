@@ -16,18 +16,6 @@ namespace {
 // Between nodes a channel's name begins with its kind.
 constexpr std::string_view kPlain = "c", kShard = "s";
 
-absl::btree_set<std::string>& names_of(Session& session, Subscription kind) {
-  switch (kind) {
-    case Subscription::kChannel:
-      return session.channels;
-    case Subscription::kPattern:
-      return session.patterns;
-    case Subscription::kShardChannel:
-      break;
-  }
-  return session.shard_channels;
-}
-
 // A push for sessions of either protocol, encoded once for each.
 class Message {
  public:
@@ -51,10 +39,10 @@ class Message {
 }  // namespace
 
 bool PubSub::subscribe(Session& session, Subscription kind, std::string_view name) {
-  if (!names_of(session, kind).emplace(name).second) return false;
+  if (!session.subscriptions.change(kind).emplace(name).second) return false;
   const size_t count = with_table(*this, kind, [&](auto& table) {
     Listeners& listeners = table[std::string(name)];
-    listeners.emplace(session.id, Listener{&session, session.last_interaction_us});
+    listeners.emplace(session.id, Listener{&session, session.activity.last_interaction_us});
     return listeners.size();
   });
   if (reporter_ != nullptr) reporter_->changed(kind, name, count - 1, count);
@@ -62,7 +50,7 @@ bool PubSub::subscribe(Session& session, Subscription kind, std::string_view nam
 }
 
 bool PubSub::unsubscribe(Session& session, Subscription kind, std::string_view name) {
-  if (names_of(session, kind).erase(std::string(name)) == 0) return false;
+  if (session.subscriptions.change(kind).erase(std::string(name)) == 0) return false;
   remove(session, kind, name);
   return true;
 }
@@ -70,11 +58,11 @@ bool PubSub::unsubscribe(Session& session, Subscription kind, std::string_view n
 void PubSub::forget(Session& session) {
   base::LongLoop loop;
   for (const Subscription kind : kSubscriptionKinds) {
-    for (const std::string& name : names_of(session, kind)) {
+    for (const std::string& name : session.subscriptions.change(kind)) {
       loop.step_over(name.size());
       remove(session, kind, name);
     }
-    names_of(session, kind).clear();
+    session.subscriptions.change(kind).clear();
   }
 }
 

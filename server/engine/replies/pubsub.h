@@ -13,7 +13,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/text.h"
 #include "server/engine/replies/remote_subscribers.h"
-#include "server/engine/replies/subscription.h"
+#include "server/engine/session/subscription.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -24,7 +24,7 @@ class Session;
 class PubSub {
  public:
   // Sends the message to the other nodes, which call deliver(). False: this node's subscribers have
-  // had it (Session::message_id).
+  // had it (PublisherState::message_id).
   using FanOut =
       std::function<bool(Session& publisher, std::string_view channel, std::string_view message,
                          storage::Position gate, uint32_t number)>;

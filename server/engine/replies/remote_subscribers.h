@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "server/engine/replies/subscription.h"
+#include "server/engine/session/subscription.h"
 
 namespace kvorum::server {
 

@@ -45,7 +45,7 @@ int64_t ReplyGates::deadline_us() const {
 
 void ReplyGates::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
   const std::string_view bytes = session.output.unsealed();
-  if (session.reply_recorder != nullptr) session.reply_recorder->keep(bytes);
+  if (session.proxy.reply_recorder != nullptr) session.proxy.reply_recorder->keep(bytes);
   session.output.seal(gate, kind);
   list_if_gated(session);
   output_grew(session, bytes.size());
@@ -53,8 +53,8 @@ void ReplyGates::seal(Session& session, const std::optional<Gate>& gate, OutputK
 }
 
 void ReplyGates::list_if_gated(Session& session) {
-  if (!session.output.gated() || session.gated_listed) return;
-  session.gated_listed = true;
+  if (!session.output.gated() || session.gated_) return;
+  session.gated_ = true;
   waiting_.push_back(&session);
 }
 
@@ -73,8 +73,7 @@ void ReplyGates::seal_until(Session& session, Position record, OutputKind kind) 
 void ReplyGates::push(Session& session, std::string_view bytes, Position record) {
   if (session.state() == SessionState::kClosed) return;
   // Never into the middle of the reply that is being written, or among those that a script reads.
-  if (&session == replying_ &&
-      (session.executes_transaction || !session.output.unsealed().empty())) {
+  if (&session == replying_ && (session.inside.any() || !session.output.unsealed().empty())) {
     deferred_pushes_.emplace_back(bytes, record);
     return;
   }
@@ -98,7 +97,7 @@ void ReplyGates::reply_ended(Session& session) {
 // --- Limits.
 
 void ReplyGates::output_grew(Session& session, size_t bytes) {
-  const bool pushed_to = session.subscribed() || session.monitor;
+  const bool pushed_to = session.subscriptions.any() || session.is_monitor();
   const uint64_t limit = !session.authenticated ? kMaxUnauthenticatedOutputBytes
                          : pushed_to            ? options_.max_pubsub_output_bytes
                                                 : options_.max_output_bytes;
@@ -111,7 +110,7 @@ void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
   session.close_now();
   ++statistics_.output_limit_disconnections;
   host_.log(LogLevel::kWarning,
-            base::concat("client id=", session.id, " addr=", session.address,
+            base::concat("client id=", session.id, " addr=", session.connection.address,
                          " closed: its unsent output passed the limit of ", limit, " bytes"));
 }
 
@@ -120,8 +119,8 @@ void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
 void ReplyGates::open(const GateView& view) {
   for (Session* session : std::exchange(waiting_, {})) {
     const bool opened = session->output.open(view);
-    session->gated_listed = session->output.gated();
-    if (session->gated_listed) waiting_.push_back(session);
+    session->gated_ = session->output.gated();
+    if (session->gated_) waiting_.push_back(session);
     if (opened) session->make_ready();
   }
 }

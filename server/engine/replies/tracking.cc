@@ -1,15 +1,21 @@
-// Who tracks, and what they have read. What they are told is in tracking_messages.cc.
 #include "server/engine/replies/tracking.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/long_work.h"
-#include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/named_keys.h"
+#include "storage/keyspace/changed_keys.h"
 
 namespace kvorum::server {
+
+using storage::Effect;
+using storage::EffectKind;
+using storage::Lsn;
 
 namespace {
 
@@ -27,10 +33,46 @@ void add_keys_read(const Command& command, const Arguments& arguments, Forwarded
                [&](std::string_view key) { read.keys.push_back(base::copy_of_long(key)); });
 }
 
+bool removes_expired(const Effect& effect, const storage::Keyspace& keyspace, int64_t unix_ms) {
+  if (effect.event == storage::CollectionEvent::kHashExpired) return true;
+  if (effect.kind != EffectKind::kDelete) return false;
+  const storage::Entry* entry = keyspace.find(effect.database, effect.key);
+  return entry != nullptr && entry->expires_by(unix_ms);
+}
+
+std::string invalidation_message(resp::Protocol protocol, std::span<const std::string_view> keys) {
+  std::string bytes;
+  resp::ReplyWriter writer(bytes, protocol);
+  if (protocol == resp::Protocol::kResp3) {
+    writer.push(2);
+    writer.bulk("invalidate");
+  } else {
+    writer.array(3);
+    writer.bulk("message");
+    writer.bulk("__redis__:invalidate");
+  }
+  if (keys.empty()) {
+    writer.null();
+  } else {
+    writer.array(keys.size());
+    for (const std::string_view key : keys) writer.bulk(key);
+  }
+  return bytes;
+}
+
 }  // namespace
 
-Tracking::Tracking(Node& node)
-    : node_(node), table_([this](uint64_t id) { return !clients_.contains(id); }) {}
+Tracking::Tracking(const Options& options, const TurnClock& clock, const Sessions& sessions,
+                   RecordLog& log, ReplyGates& gates, const WaitingSessions& waits,
+                   const ClusterHandle& cluster)
+    : options_(options),
+      clock_(clock),
+      sessions_(sessions),
+      log_(log),
+      gates_(gates),
+      waits_(waits),
+      cluster_(cluster),
+      table_([this](uint64_t id) { return !clients_.contains(id); }) {}
 
 // --- Clients.
 
@@ -41,9 +83,9 @@ Tracking::Client* Tracking::find(uint64_t id) {
 
 void Tracking::enable(Session& session, TrackingSettings settings) {
   if (!anyone()) {
-    observe(true);
-    flushed_us_ = node_.clock().monotonic_us();
-    term_ = node_.log().commit().term;
+    log_.tell_records(true);
+    flushed_us_ = clock_.monotonic_us();
+    term_ = log_.commit().term;
   }
   Client& client = clients_[session.id];
   client.session = &session;
@@ -64,22 +106,9 @@ void Tracking::disable(const Session& session) {
   for (const auto& [key, awaited] : client->awaited) forget_undecided(key, session.id);
   clients_.erase(session.id);
   if (anyone()) return;
-  observe(false);
+  log_.tell_records(false);
   table_.clear();
   changes_.clear();
-}
-
-// Commands and their changes get here through the checks that MONITOR and WATCH need anyway. So
-// they cost nothing more while nobody tracks.
-void Tracking::observe(bool wanted) {
-  node_.monitors().set_tracking_active(wanted);
-  node_.log().tell_records(wanted);
-  if (!wanted) return node_.transactions().observe(nullptr);
-  node_.transactions().observe([this](const storage::Effect& effect) {
-    const Session* author = node_.keys().session();
-    changing(effect, node_.log().next().lsn, author == nullptr ? 0 : author->id,
-             node_.clock().now_ms());
-  });
 }
 
 const TrackingSettings* Tracking::settings_of(const Session& session) const {
@@ -103,17 +132,17 @@ void Tracking::command_ran(const CommandContext& context) {
   client->has_read |= has_read;
   // A command that has waited used up its CLIENT CACHING when it first ran.
   if (has_read && !client->settings.broadcast &&
-      (caches_next_reply(client->settings) || node_.waits().tries_again(session))) {
+      (caches_next_reply(client->settings) || waits_.tries_again(session))) {
     for_each_key(command, context.arguments,
                  [&](std::string_view key) { table_.add(key, session.id); });
   }
-  const bool outermost = &command == session.last_command;
+  const bool outermost = &command == session.activity.last_command;
   if (outermost) command_ended(*client, command);
 }
 
 void Tracking::command_refused(const Session& session) {
   Client* client = find(session.id);
-  if (client != nullptr && !session.in_transaction) client->settings.caching_override = false;
+  if (client != nullptr && !session.multi.open) client->settings.caching_override = false;
 }
 
 std::unique_ptr<ForwardedRead> Tracking::command_forwarded(const Session& session,
@@ -124,11 +153,11 @@ std::unique_ptr<ForwardedRead> Tracking::command_forwarded(const Session& sessio
   ForwardedRead read{{}, messages_, is_script(command) && !again && !client->settings.broadcast};
   // A CLIENT CACHING inside the transaction runs only when the leader has answered.
   const bool may_opt_in =
-      std::any_of(session.queued.begin(), session.queued.end(),
+      std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
                   [](const QueuedCommand& each) { return each.command->name == "client|caching"; });
   if (again || may_opt_in || caches_next_reply(client->settings)) {
     add_keys_read(command, arguments, read);
-    for (const QueuedCommand& each : session.queued) {
+    for (const QueuedCommand& each : session.multi.queued) {
       add_keys_read(*each.command, each.arguments, read);
     }
   }
@@ -185,16 +214,17 @@ void Tracking::command_ended(Client& client, const Command& command) {
   const Session& session = *client.session;
   client.has_read = false;
   // CLIENT CACHING holds for a whole transaction, and other CLIENT commands do not use it up.
-  const bool queues = session.in_transaction && !(command.flags & command_flag::kExec);
+  const bool queues = session.multi.open && !(command.flags & command_flag::kExec);
   if (!queues && !command.name.starts_with("client|")) client.settings.caching_override = false;
-  const ClusterStatus& cluster = node_.cluster_status();
-  const size_t quorum = session.write_quorum.value_or(cluster.write_quorum).needed(cluster.voters);
+  const ClusterStatus& cluster = cluster_.status;
+  const size_t quorum =
+      session.settings.write_quorum.value_or(cluster.write_quorum).needed(cluster.voters);
   client.answered_early |= cluster.started && quorum <= cluster.voters / 2;
   limit_table();
 }
 
 void Tracking::limit_table() {
-  const auto limit = static_cast<size_t>(node_.options().values().tracking_table_max_keys);
+  const auto limit = static_cast<size_t>(options_.tracking_table_max_keys);
   // Very long names count as several keys, so that the limit bounds memory too.
   constexpr size_t kNameBytesPerKey = 256;
   const auto counted = [&] {
@@ -203,6 +233,184 @@ void Tracking::limit_table() {
   for (base::LongLoop loop; limit != 0 && counted() > limit; loop.step()) {
     invalidate(table_.next_victim(), /*author=*/0);
   }
+}
+
+// --- Changes.
+
+void Tracking::applying(const storage::RecordView& record, const storage::Keyspace& keyspace) {
+  const storage::RecordHeader& header = record.header;
+  const uint64_t author = cluster_->applying_command(header.source);
+  std::string_view payload = record.payload;
+  Effect effect;
+  for (base::LongLoop loop; !payload.empty(); loop.step()) {
+    CHECK(storage::decode_effect(payload, effect));
+    changing(effect, keyspace, header.lsn, author, static_cast<int64_t>(header.unix_ms()));
+  }
+}
+
+void Tracking::leader_changes(const Effect& effect, const storage::Keyspace& keyspace,
+                              const Session* author) {
+  changing(effect, keyspace, log_.next().lsn, author == nullptr ? 0 : author->id, clock_.now_ms());
+}
+
+void Tracking::changing(const Effect& effect, const storage::Keyspace& keyspace, Lsn lsn,
+                        uint64_t author, int64_t unix_ms) {
+  if (effect.database == storage::kSystemDatabase) return;
+  // A client does not know that its command has met an expired key: NOLOOP does not apply.
+  if (author != 0 && removes_expired(effect, keyspace, unix_ms)) author = 0;
+  storage::for_each_changed_key(effect,
+                                [&](int, std::string_view key) { key_changing(key, lsn, author); });
+  if (storage::replaced_databases(effect) == 0) return;
+  if (!prefixes_.empty()) changes_.push_back({lsn, 0, std::nullopt});
+  flush_table(author);
+}
+
+void Tracking::key_changing(std::string_view key, Lsn lsn, uint64_t author) {
+  // Need not wait for the commit: the client's next read does, and is tracked anew.
+  invalidate(key, author);
+  if (!undecided_.empty()) note_for_scripts(key, author);
+  if (!prefixes_.empty()) changes_.push_back({lsn, author, base::copy_of_long(key)});
+}
+
+// The message follows the script's reply, if the script has read.
+void Tracking::note_for_scripts(std::string_view key, uint64_t author) {
+  const auto row = undecided_.find(key);
+  if (row == undecided_.end()) return;
+  for (const uint64_t id : row->second) {
+    Client& client = clients_.at(id);
+    if (id == author && client.settings.no_loop) continue;
+    client.awaited.find(key)->second.last_message = ++messages_;
+  }
+}
+
+void Tracking::invalidate(std::string_view key, uint64_t author) {
+  for (const uint64_t id : table_.take(key)) {
+    Client* client = find(id);
+    if (client == nullptr || client->settings.broadcast) continue;
+    if (client->settings.no_loop && id == author) {
+      // It stays tracked: the write may be taken back, or a forwarded read may have followed it.
+      table_.add(key, id);
+    } else {
+      send(*client, {&key, 1}, id == author);
+    }
+  }
+}
+
+// --- All keys at once.
+
+void Tracking::flush_table(uint64_t author) {
+  table_.clear();
+  for (auto& [id, client] : clients_) {
+    if (!client.settings.broadcast) send(client, {}, id == author);
+  }
+}
+
+void Tracking::flush_broadcasts() {
+  for (auto& [id, client] : clients_) {
+    if (client.settings.broadcast) send(client, {});
+  }
+}
+
+void Tracking::invalidate_all() {
+  flushed_us_ = clock_.monotonic_us();
+  flush_table();
+  flush_broadcasts();
+}
+
+void Tracking::tick(int64_t current_us, int64_t election_timeout_us) {
+  // Repeated while the node is unsure, because reads on the weaker levels refill the caches.
+  const int64_t unsure_us = clock_.monotonic_us() - std::max(current_us, flushed_us_);
+  if (unsure_us >= kUnsureTimeouts * election_timeout_us) invalidate_all();
+  // A reply that left before its commit may have shown what was then lost with its leader.
+  if (term_ != log_.commit().term) {
+    term_ = log_.commit().term;
+    for (auto& [id, client] : clients_) {
+      if (client.answered_early) send(client, {});
+    }
+  }
+  limit_table();
+}
+
+// --- Broadcasts.
+
+// Broadcasts wait for the commit, because clients with BCAST may read at any node. A client that is
+// told earlier could read the old value again at a follower, and keep it.
+void Tracking::broadcast() {
+  if (changes_.empty() || log_.record_open()) return;
+  const auto waits = [&](Lsn lsn) {
+    return log_.leading() && lsn > log_.commit().lsn && lsn <= log_.last().lsn;
+  };
+  Authors changed;
+  base::LongLoop loop;
+  for (; !changes_.empty() && !waits(changes_.front().lsn); changes_.pop_front()) {
+    loop.step();
+    Change& change = changes_.front();
+    if (!change.key.has_value()) {
+      flush_broadcasts();
+      continue;
+    }
+    uint64_t& author = changed.try_emplace(std::move(*change.key), change.author).first->second;
+    if (author != change.author) author = 0;
+  }
+  if (changed.empty()) return;
+  for (const auto& [prefix, ids] : prefixes_) {
+    const auto first = changed.lower_bound(prefix);
+    if (first == changed.end() || !first->first.starts_with(prefix)) continue;
+    for (const uint64_t id : ids) {
+      loop.step(changed.size());
+      broadcast_prefix(prefix, changed, clients_.at(id));
+    }
+  }
+}
+
+void Tracking::broadcast_prefix(const std::string& prefix, const Authors& changed, Client& client) {
+  std::vector<std::string_view> keys;
+  bool own = true;
+  for (auto row = changed.lower_bound(prefix);
+       row != changed.end() && row->first.starts_with(prefix); ++row) {
+    if (!client.settings.no_loop || row->second != client.session->id) keys.push_back(row->first);
+    own &= row->second == client.session->id;
+  }
+  if (!keys.empty()) send(client, keys, own);
+}
+
+// --- Sending.
+
+void Tracking::send(Client& client, std::span<const std::string_view> keys, bool own) {
+  ++messages_;
+  if (keys.empty()) client.last_flush = messages_;
+  for (const std::string_view key : keys) {
+    const auto row = client.awaited.find(key);
+    if (row != client.awaited.end()) row->second.last_message = messages_;
+  }
+  Session* receiver = receiver_for(client);
+  if (receiver == nullptr || receiver->closing()) return;
+  // In RESP2 only a subscriber can tell a message from a reply.
+  const bool listens = receiver->protocol == resp::Protocol::kResp3 ||
+                       (client.settings.redirect != 0 && receiver->subscriptions.any());
+  if (!listens) return;
+  const std::string message = invalidation_message(receiver->protocol, keys);
+  // As in Redis, the reply of a write comes before what it invalidates.
+  const bool may_wait = own && receiver == client.session && receiver->forwarding.commands != 0;
+  if (may_wait && cluster_->hold_push(*receiver, message)) return;
+  gates_.push_after_reply(*receiver, message);
+}
+
+Session* Tracking::receiver_for(Client& client) {
+  const uint64_t redirect = client.settings.redirect;
+  if (redirect == 0) return client.session;
+  const auto row = sessions_.find(redirect);
+  if (row != sessions_.end() && !row->second->closing()) return row->second.get();
+  client.settings.redirect_broken = true;
+  if (client.session->protocol == resp::Protocol::kResp3) {
+    std::string bytes;
+    resp::ReplyWriter writer(bytes, resp::Protocol::kResp3);
+    writer.push(2);
+    writer.bulk("tracking-redir-broken");
+    writer.integer(static_cast<int64_t>(redirect));
+    gates_.push_after_reply(*client.session, bytes);
+  }
+  return nullptr;
 }
 
 }  // namespace kvorum::server

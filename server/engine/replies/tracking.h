@@ -17,12 +17,21 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 #include "server/engine/replies/tracked_keys.h"
+#include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
 #include "storage/keyspace/effect.h"
+#include "storage/keyspace/keyspace.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
+
+class ReplyGates;
+class WaitingSessions;
 
 // What a client has asked for.
 struct TrackingSettings {
@@ -46,7 +55,8 @@ class Tracking {
   // takes one or two.
   static constexpr int64_t kUnsureTimeouts = 3;
 
-  explicit Tracking(Node& node);
+  Tracking(const Options& options, const TurnClock& clock, const Sessions& sessions, RecordLog& log,
+           ReplyGates& gates, const WaitingSessions& waits, const ClusterHandle& cluster);
 
   // --- Clients.
   // Replaces the session's settings, but keeps its prefixes.
@@ -75,9 +85,12 @@ class Tracking {
   // Its reply is in the session's output now. Messages that have overtaken it are repeated.
   void reply_relayed(const Session& session, const ForwardedRead& read);
 
-  // --- Changes. Those that this node makes as the leader come through Transactions::observe().
+  // --- Changes.
+  // This node, as the leader, is about to apply an effect. `author`: null if no command makes it.
+  void leader_changes(const storage::Effect& effect, const storage::Keyspace& keyspace,
+                      const Session* author);
   // A record of effects from the log is about to be applied.
-  void applying(const storage::RecordView& record);
+  void applying(const storage::RecordView& record, const storage::Keyspace& keyspace);
   // Tells all clients to drop everything.
   void invalidate_all();
   // Tells the clients with BCAST of the changes that are committed by now.
@@ -110,13 +123,12 @@ class Tracking {
   using Authors = std::map<std::string, uint64_t>;  // by key; 0: several, or none
 
   Client* find(uint64_t id);
-  void observe(bool wanted);
   void command_ended(Client& client, const Command& command);
   void limit_table();
   void forget_undecided(std::string_view key, uint64_t id);
 
-  // tracking_messages.cc
-  void changing(const storage::Effect& effect, storage::Lsn lsn, uint64_t author, int64_t unix_ms);
+  void changing(const storage::Effect& effect, const storage::Keyspace& keyspace, storage::Lsn lsn,
+                uint64_t author, int64_t unix_ms);
   void key_changing(std::string_view key, storage::Lsn lsn, uint64_t author);
   void note_for_scripts(std::string_view key, uint64_t author);
   void invalidate(std::string_view key, uint64_t author);
@@ -129,7 +141,13 @@ class Tracking {
   // Null if the session that it redirects to is gone; the client is told so.
   Session* receiver_for(Client& client);
 
-  Node& node_;
+  const Options& options_;
+  const TurnClock& clock_;
+  const Sessions& sessions_;
+  RecordLog& log_;
+  ReplyGates& gates_;
+  const WaitingSessions& waits_;
+  const ClusterHandle& cluster_;
   std::map<uint64_t, Client> clients_;  // by session id
   TrackedKeys table_;
   std::map<std::string, std::set<uint64_t>> prefixes_;  // and their clients

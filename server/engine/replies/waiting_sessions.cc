@@ -7,7 +7,7 @@
 namespace kvorum::server {
 
 void WaitingSessions::block(Session& session, std::unique_ptr<Blocked> blocked) {
-  CHECK(!session.executes_transaction);
+  CHECK(!session.inside.any());
   blocked->since_us = blocked->came_us = clock_.monotonic_us();
   const bool on_keys = !blocked->keys.empty();
   session.waits_for = std::move(blocked);
@@ -154,7 +154,7 @@ void WaitingSessions::postpone(Session& session) {
 
 bool WaitingSessions::counts_as_blocked(const Session& session) const {
   return session.blocked_anywhere() ||
-         (session.state() == SessionState::kPostponed && !session.read_wait.has_value() &&
+         (session.state() == SessionState::kPostponed && !session.reads.wait.has_value() &&
           pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone);
 }
 

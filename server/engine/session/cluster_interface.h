@@ -78,7 +78,8 @@ class ClusterInterface {
   // The session's command waited for something that only the new leader can tell: sends it there.
   // `silent`: its reply is dropped.
   virtual void wait_elsewhere(Session& session, Blocked wait, bool silent) = 0;
-  // CLIENT UNBLOCK of a command that was forwarded: Session::leader_wait tells what comes of it.
+  // CLIENT UNBLOCK of a command that was forwarded: ForwardingState::leader_wait tells what comes
+  // of it.
   virtual void unblock_at_leader(Session& session, bool with_error) = 0;
   // Forgets the keys that the session watches at the leader.
   virtual void unwatch(Session& session) = 0;
@@ -142,6 +143,15 @@ class ClusterInterface {
   virtual void peer_closed(storage::NodeId peer, std::string_view reason) = 0;
   // See ShutDown::MayStop.
   virtual bool may_stop(bool patient) = 0;
+};
+
+// What the parts of the engine hold of the cluster. They are made before it, so they must not call
+// it in their constructors.
+struct ClusterHandle {
+  ClusterInterface* operator->() const { return implementation; }
+
+  ClusterStatus status;
+  ClusterInterface* implementation = nullptr;
 };
 
 }  // namespace kvorum::server

@@ -24,7 +24,7 @@ bool reads(const Command& command) {
 bool runs_inside_multi(const Command& command) { return (command.flags & kRunsInMulti) != 0; }
 
 bool any_queued_has(const Session& session, uint64_t flag) {
-  return std::any_of(session.queued.begin(), session.queued.end(),
+  return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
                      [&](const QueuedCommand& each) { return each.command->flags & flag; });
 }
 
@@ -34,7 +34,7 @@ bool writes_only_options(const Session& session, const Command& command) {
     return (each.command->flags & (kWrite | kMayReplicate)) &&
            !(each.command->flags & kSetsOptions);
   };
-  return std::none_of(session.queued.begin(), session.queued.end(), changes_data) &&
+  return std::none_of(session.multi.queued.begin(), session.multi.queued.end(), changes_data) &&
          any_queued_has(session, kWrite);
 }
 
@@ -60,16 +60,12 @@ bool needs_membership(const Command& command) {
 
 bool publishes(const Session& session, const Command& command) {
   if (!(command.flags & kExec)) return publishes(command);
-  return std::any_of(session.queued.begin(), session.queued.end(),
+  return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
                      [](const QueuedCommand& each) { return publishes(*each.command); });
 }
 
 bool waits_for_followers(const Command& command) {
   return (command.flags & kWaitsForFollowers) != 0;
-}
-
-bool waits_for_keys(const Command& command) {
-  return (command.flags & kBlocking) != 0 && (command.flags & kCollections) != 0;
 }
 
 TimeoutForm timeout_form(const Command& command, resp::Arguments arguments) {
@@ -78,7 +74,7 @@ TimeoutForm timeout_form(const Command& command, resp::Arguments arguments) {
                                                          : TimeoutForm::kBlockOption;
   }
   if (waits_for_followers(command)) return TimeoutForm::kMilliseconds;
-  if (!waits_for_keys(command)) return TimeoutForm::kNone;
+  if (!(command.flags & kBlocking) || !has_keys(command)) return TimeoutForm::kNone;
   return (command.flags & kMovableKeys) != 0 ? TimeoutForm::kSecondsFirst : TimeoutForm::kSeconds;
 }
 

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "server/engine/arguments.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/numbers.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -62,8 +62,6 @@ inline bool changes_subscriptions(const Command& command) {
 }
 // WAIT, WAITAOF.
 bool waits_for_followers(const Command& command);
-// BLPOP and its like: waits until a key holds something for it.
-bool waits_for_keys(const Command& command);
 // Where a command that waits says how long: 0, for ever.
 enum class TimeoutForm : uint8_t {
   kNone,          // it does not wait

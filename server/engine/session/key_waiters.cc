@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/session/session.h"
+#include "storage/keyspace/changed_keys.h"
 #include "storage/values/stream.h"
 
 namespace kvorum::server {
@@ -101,13 +102,13 @@ void KeyWaiters::note(int database, std::string_view key) {
   if (known_filled_.insert(filled).second) filled_.push_back(std::move(filled));
 }
 
-void KeyWaiters::note_all() { note_database(storage::kAllDatabases); }
+void KeyWaiters::note_all() { note_databases(UINT32_MAX); }
 
 // Sorted, so that what happens does not depend on the addresses that the table hashes with.
-void KeyWaiters::note_database(int database) {
+void KeyWaiters::note_databases(uint32_t databases) {
   std::vector<Key> keys;
   for (const auto& [key, sessions] : waiting_) {
-    if (database == storage::kAllDatabases || key.first == database) keys.push_back(key);
+    if (databases >> key.first & 1) keys.push_back(key);
   }
   std::sort(keys.begin(), keys.end());
   for (const Key& key : keys) note(key.first, key.second);
@@ -120,31 +121,11 @@ void KeyWaiters::note(const Effect& effect) {
       effect.event != storage::CollectionEvent::kStreamDestroyGroup) {
     return;
   }
-  switch (effect.kind) {
-    case EffectKind::kSet:
-    case EffectKind::kChange:
-      return note(effect.database, effect.key);
-    case EffectKind::kRename:
-      note(effect.database, effect.key);
-      return note(effect.database, effect.other_key);
-    case EffectKind::kMove:
-      note(effect.database, effect.key);
-      return note(effect.other_database, effect.key);
-    case EffectKind::kCopy:
-      return note(effect.other_database, effect.other_key);
-    case EffectKind::kDelete:
-      return note(effect.database, effect.key);
-    case EffectKind::kSwapDatabases:
-      note_database(effect.database);
-      return note_database(effect.other_database);
-    case EffectKind::kFlush:
-      return note_database(effect.database);
-    case EffectKind::kSplice:
-    case EffectKind::kSetExpiry:
-    case EffectKind::kMerge:
-    case EffectKind::kForgetTombstones:
-      return;
-  }
+  // Nobody waits for a string or an expiry.
+  if (effect.kind == EffectKind::kSplice || effect.kind == EffectKind::kSetExpiry) return;
+  storage::for_each_changed_key(effect,
+                                [&](int database, std::string_view key) { note(database, key); });
+  if (const uint32_t replaced = storage::replaced_databases(effect)) note_databases(replaced);
 }
 
 }  // namespace kvorum::server

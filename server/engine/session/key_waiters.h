@@ -74,7 +74,7 @@ class KeyWaiters {
                  absl::FunctionRef<Again(Session&)> run);
   void note(const storage::Effect& effect);
   void note(int database, std::string_view key);
-  void note_database(int database);  // or kAllDatabases
+  void note_databases(uint32_t databases);  // bit n stands for database n
 
   absl::flat_hash_map<Key, std::map<Place, Session*>> waiting_;
   std::deque<Key> filled_;  // first come first

@@ -12,4 +12,9 @@ struct MessageId {
   uint32_t index = 0;      // among the messages of that command
 };
 
+struct PublisherState {
+  bool has_published = false;  // to other nodes, ever
+  MessageId message_id;        // of the next message that the running command publishes
+};
+
 }  // namespace kvorum::server

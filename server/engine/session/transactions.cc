@@ -16,44 +16,34 @@ void Transactions::watch(Session& session, int database, std::string_view key) {
   std::vector<Session*>& watchers = watchers_[watched];
   if (std::find(watchers.begin(), watchers.end(), &session) != watchers.end()) return;
   watchers.push_back(&session);
-  session.watched.push_back(std::move(watched));
-  effects_wanted_ = true;
+  session.watches.keys_.push_back(std::move(watched));
 }
 
 void Transactions::unwatch(Session& session) {
   base::LongLoop loop;
-  for (const WatchedKey& key : session.watched) {
+  for (const WatchedKey& key : session.watches.keys_) {
     loop.step();
     const auto row = watchers_.find(key);
     std::erase(row->second, &session);
     if (row->second.empty()) watchers_.erase(row);
   }
-  session.watched.clear();
-  session.watch_touched = false;
+  session.watches.keys_.clear();
+  session.watches.touched_ = false;
   if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
-  effects_wanted_ = observer_ != nullptr || !watchers_.empty();
-}
-
-void Transactions::observe(Observer observer) {
-  observer_ = std::move(observer);
-  effects_wanted_ = observer_ != nullptr || !watchers_.empty();
 }
 
 void Transactions::discard(Session& session) {
-  session.in_transaction = false;
-  session.transaction_broken = false;
-  session.queued.clear();
-  session.queued_bytes = session.queued_fields = 0;
+  session.multi.end();
   unwatch(session);
 }
 
 void Transactions::mark(Session& session) {
-  if (std::exchange(session.watch_touched, true)) return;
+  if (std::exchange(session.watches.touched_, true)) return;
   if (touched_in_attempt_.has_value()) touched_in_attempt_->push_back(&session);
 }
 
 void Transactions::roll_back() {
-  for (Session* session : *touched_in_attempt_) session->watch_touched = false;
+  for (Session* session : *touched_in_attempt_) session->watches.touched_ = false;
 }
 
 template <class Predicate>
@@ -75,8 +65,6 @@ void Transactions::touch_key(int database, std::string_view key) {
 }
 
 void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {
-  if (observer_ != nullptr) observer_(effect);
-  if (watchers_.empty()) return;
   // As in Redis, WATCH sees a stream's entries, not its groups and counters.
   if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream) {
     using enum storage::CollectionEvent;

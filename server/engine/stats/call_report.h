@@ -9,13 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "resp/parser.h"
 
 namespace kvorum::server {
 
-class Node;
-class Session;
 struct Command;
 
 class CallReport {
@@ -27,7 +24,9 @@ class CallReport {
 
     bool operator==(const Wanted&) const = default;
   };
-  static Wanted wanted_by(Node& node);
+
+  // The first byte of an entry. docs/replication.md has what follows it.
+  static constexpr char kCallsEntry = 'c', kErrorEntry = 'e', kSlowEntry = 's', kMonitorEntry = 'm';
 
   void want(Wanted wanted) { wanted_ = wanted; }
   // `counted`: the command has begun elsewhere, and was counted and shown there.
@@ -51,13 +50,6 @@ class CallReport {
   // commands after `through` stay: their records may still be undone.
   void take(uint64_t through, std::string& out);
   size_t bytes() const { return detail_bytes_; }
-
-  // At the client's node: enters the whole entries at the front of `bytes` as the session's, and
-  // returns how many bytes they have. Entries that it cannot read are passed over. `before_line` is
-  // called with the sequence and the quoted words of each command that MONITOR is about to show.
-  using BeforeLine = absl::FunctionRef<void(uint64_t sequence, std::string& words)>;
-  static size_t replay(Node& node, Session& session, std::string_view bytes,
-                       BeforeLine before_line);
 
  private:
   // Calls of one command that took about equally long, so that percentiles stay meaningful.

@@ -32,7 +32,7 @@ std::vector<std::string> SlowLog::shown(resp::Arguments arguments) {
 void SlowLog::add(const Session& session, std::vector<std::string> shown, int64_t duration_us,
                   int64_t now_s) {
   entries_.push_front(
-      {next_id_++, now_s, duration_us, std::move(shown), session.address, session.name});
+      {next_id_++, now_s, duration_us, std::move(shown), session.connection.address, session.name});
   const auto limit = static_cast<size_t>(std::max<int64_t>(options_.slowlog_max_len, 0));
   while (entries_.size() > limit) entries_.pop_back();
 }

@@ -1,5 +1,5 @@
 // Expired keys that no command meets.
-#include "server/engine/request_ids.h"
+#include "server/engine/keys/request_id_usage.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

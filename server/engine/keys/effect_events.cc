@@ -1,8 +1,8 @@
-#include "server/engine/replies/effect_events.h"
+#include "server/engine/keys/effect_events.h"
 
 #include <string_view>
 
-#include "server/engine/keys/key_access.h"
+#include "server/engine/keys/expiry.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/replies/publications.h"
 #include "storage/keyspace/entry.h"

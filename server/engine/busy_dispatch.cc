@@ -1,0 +1,65 @@
+#include "server/engine/busy_dispatch.h"
+
+#include <string>
+
+#include "server/engine/arguments.h"
+#include "server/engine/call_accounting.h"
+#include "server/engine/node.h"
+#include "server/engine/refusals.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/script_interface.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// Whether SHUTDOWN with these options will stop the node without a snapshot.
+bool is_valid_nosave(resp::Arguments options) {
+  bool no_save = false;
+  for (const std::string_view word : options) {
+    if (is_word(word, "nosave")) {
+      no_save = true;
+    } else if (!is_word(word, "now") && !is_word(word, "force")) {
+      return false;
+    }
+  }
+  return no_save;
+}
+
+}  // namespace
+
+Execution execute_while_busy(Node& node, Session& session, resp::Arguments arguments) {
+  using namespace command_flag;
+  if (session.forwarding.commands != 0) return Execution::kComeAgain;  // replies keep their order
+  std::string error;
+  const Command* command = node.commands().resolve(session, arguments, error);
+  if (error.empty()) find_refusal(node, session, *command, arguments, error);
+  if (error.empty()) {
+    if (command->flags & (kFromPeers | kWatches)) return Execution::kComeAgain;
+    const bool shuts_down = (command->flags & kShutsDown) != 0;
+    if (shuts_down && is_valid_nosave(arguments.subspan(1))) {
+      node.scripts().kill();
+      return Execution::kComeAgain;
+    }
+    if (shuts_down || !(command->flags & kAllowBusy)) error = node.scripts().busy_error();
+  }
+  session.reads.wait.reset();
+  if (!error.empty()) {
+    node.dispatch().refuse(session, command, error);
+  } else if (session.multi.open && !runs_inside_multi(*command)) {
+    node.dispatch().queue_in_transaction(session, *command, arguments);
+  } else {
+    CommandContext context{node, node.keys(), session, *command, arguments, session.writer()};
+    command->handler(context);
+    account_for_call(context, 0, session.output.unsealed());
+    session.apply_reply_mode();
+    node.gates().seal_now(session);
+  }
+  return Execution::kDone;
+}
+
+void refuse_while_busy(Node& node, Session& session) {
+  node.dispatch().refuse(session, nullptr, node.scripts().busy_error());
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,107 @@
+#include "server/engine/call_replay.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "server/engine/call_accounting.h"
+#include "server/engine/node.h"
+#include "server/engine/session/command_traits.h"
+#include "storage/disk/sized_bytes.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using storage::take_sized;
+using storage::take_varint;
+
+// By the name of its row: "get", "script|load". Null if this build has none.
+const Command* take_command_row(Node& node, std::string_view& entry) {
+  std::string_view name;
+  if (!take_sized(entry, name)) return nullptr;
+  const size_t bar = name.find('|');
+  const Command* command = node.commands().find(name.substr(0, bar));
+  if (command == nullptr || bar == std::string_view::npos) return command;
+  return find_subcommand(*command, name.substr(bar + 1));
+}
+
+void replay_calls(Node& node, Session& session, std::string_view entry) {
+  const Command* command = take_command_row(node, entry);
+  uint64_t calls = 0, microseconds = 0, failed = 0, rejected = 0;
+  if (command == nullptr || !take_varint(entry, calls) || !take_varint(entry, microseconds) ||
+      !take_varint(entry, failed) || !take_varint(entry, rejected)) {
+    return;
+  }
+  if (reads(*command)) node.tracking().leader_has_read(session);
+  Statistics& statistics = node.statistics();
+  CommandStatistics& figures = statistics.commands[command];
+  figures.calls += calls;
+  figures.microseconds += microseconds;
+  figures.failed_calls += failed;
+  figures.rejected_calls += rejected;
+  if (calls > 0) figures.latency.record(static_cast<int64_t>(microseconds / calls), calls);
+  session.activity.commands_processed += calls;
+  statistics.commands_processed += calls;
+  statistics.commands_forwarded += calls;
+}
+
+void replay_error(Node& node, std::string_view entry) {
+  uint64_t count = 0;
+  if (take_varint(entry, count)) node.statistics().count_error_code(entry, count);
+}
+
+void replay_slow(Node& node, const Session& session, std::string_view entry) {
+  const Command* command = take_command_row(node, entry);
+  uint64_t duration = 0;
+  if (command == nullptr || !take_varint(entry, duration)) return;
+  const auto duration_us = static_cast<int64_t>(duration & INT64_MAX);
+  std::vector<std::string> arguments;
+  for (std::string_view argument; take_sized(entry, argument);) arguments.emplace_back(argument);
+  if (node.slow_log().slow(duration_us) && !(command->flags & command_flag::kSkipSlowlog)) {
+    node.slow_log().add(session, std::move(arguments), duration_us,
+                        node.clock().now_us() / 1'000'000);
+  }
+  sample_latency(node, *command, duration_us);
+}
+
+void replay_monitored(Node& node, const Session& session, std::string_view entry,
+                      BeforeMonitorLine before_line) {
+  uint64_t sequence = 0;
+  if (!take_varint(entry, sequence) || entry.size() < 2 || !node.monitors().anyone()) return;
+  // A line break would let the line pass for two.
+  if (entry.find_first_of("\r\n", 2) != std::string_view::npos) return;
+  std::string words(entry.substr(2));
+  before_line(sequence, words);
+  node.monitors().add_line(session, static_cast<uint8_t>(entry[0]), entry[1] != 0, words);
+}
+
+}  // namespace
+
+CallReport::Wanted calls_wanted_by(Node& node) {
+  const Options& options = node.options().values();
+  int64_t slow_us = options.slowlog_log_slower_than_us;
+  if (options.latency_monitor_threshold_ms > 0) {
+    const int64_t us = 1000 * std::min(options.latency_monitor_threshold_ms, INT64_MAX / 1000);
+    slow_us = slow_us < 0 ? us : std::min(slow_us, us);
+  }
+  return {slow_us, node.monitors().anyone()};
+}
+
+size_t replay_call_report(Node& node, Session& session, std::string_view bytes,
+                          BeforeMonitorLine before_line) {
+  size_t used = 0;
+  std::string_view rest = bytes;
+  for (std::string_view entry; take_sized(rest, entry); used = bytes.size() - rest.size()) {
+    if (entry.empty()) continue;
+    const std::string_view fields = entry.substr(1);
+    if (entry[0] == CallReport::kCallsEntry) replay_calls(node, session, fields);
+    if (entry[0] == CallReport::kErrorEntry) replay_error(node, fields);
+    if (entry[0] == CallReport::kSlowEntry) replay_slow(node, session, fields);
+    if (entry[0] == CallReport::kMonitorEntry) replay_monitored(node, session, fields, before_line);
+  }
+  node.monitors().send();
+  return used;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,28 @@
+// The other end of a CallReport: at the client's node it becomes statistics, slow commands and
+// MONITOR lines. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "server/engine/stats/call_report.h"
+
+namespace kvorum::server {
+
+class Node;
+class Session;
+
+// What this node wants to be told of its clients' commands.
+CallReport::Wanted calls_wanted_by(Node& node);
+
+// Enters the whole entries at the front of `bytes` as the session's, and returns how many bytes
+// they have. Entries that it cannot read are passed over. `before_line` is called with the sequence
+// and the quoted words of each command that MONITOR is about to show.
+using BeforeMonitorLine = absl::FunctionRef<void(uint64_t sequence, std::string& words)>;
+size_t replay_call_report(Node& node, Session& session, std::string_view bytes,
+                          BeforeMonitorLine before_line);
+
+}  // namespace kvorum::server

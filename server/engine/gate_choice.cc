@@ -1,0 +1,60 @@
+#include "server/engine/gate_choice.h"
+
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+using storage::Lsn;
+using storage::Position;
+
+replication::WriteQuorum write_quorum_of(const Node& node, const Session& session) {
+  return session.settings.write_quorum.value_or(node.cluster_status().write_quorum);
+}
+
+// The members may change before the gate opens. So "majority" and "all" are counted when it opens.
+void wait_for_voters(Node& node, const Session& session, Gate& gate) {
+  const uint16_t setting = write_quorum_of(node, session).setting();
+  gate.all = setting == replication::WriteQuorum::kAll;
+  if (gate.all || setting == replication::WriteQuorum::kMajority) return;
+  gate.voters = setting;
+  gate.committed = setting >= node.cluster_status().voters / 2 + 1;
+  if (gate.may_open_before_commit()) node.gates().early_write(gate.lsn);
+}
+
+std::optional<Gate> retry_gate(Node& node, const Session& session, Position record) {
+  Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node.gates().deadline_us()};
+  const size_t voters = node.cluster_status().voters;
+  if (write_quorum_of(node, session).needed(voters) > voters / 2)
+    wait_for_voters(node, session, gate);
+  if (node.cluster_interface().gate_view().opens(gate)) return std::nullopt;
+  return gate;
+}
+
+std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_us) {
+  ClusterInterface& cluster = node.cluster_interface();
+  const ReplyBasis& basis = node.keys().basis();
+  Gate gate;
+  if (basis.dependency > node.log().commit().lsn) gate.lsn = basis.dependency;
+  // With consistency `prefix` a read may be old, so nothing has to be confirmed. A write that has
+  // changed nothing, such as SETNX of a key that exists, must not have decided by old data.
+  constexpr uint64_t kMayWrite = command_flag::kWrite | command_flag::kExec;
+  if (basis.reads && !node.cluster_status().only_voter && !cluster.lease_covers(begin_us) &&
+      (node.consistency_of(session) != Consistency::kPrefix ||
+       (session.activity.last_command->flags & kMayWrite))) {
+    gate.read_us = cluster.confirm_leadership(begin_us);
+  }
+  if (gate.lsn == Lsn{0} && gate.read_us == INT64_MIN) return std::nullopt;
+  gate.deadline_us = node.gates().deadline_us();
+  return gate;
+}
+
+Position position_shown(Node& node) {
+  const RecordLog& log = node.log();
+  const Lsn dependency = node.keys().basis().dependency;
+  if (!log.leading()) return log.applied();
+  if (dependency <= log.commit().lsn) return log.commit();
+  const auto term = node.cluster_interface().term_at(dependency);
+  return {term.value_or(log.last().term), dependency};  // not proposed yet
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,101 @@
+#include "server/engine/holds.h"
+
+#include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/shut_down.h"
+#include "server/engine/rule_table.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using namespace command_flag;
+
+constexpr uint64_t kChanges = kWrite | kMayReplicate;
+
+bool stopping(const Attempt& a) { return a.node.shut_down().in_progress(); }
+
+bool paused(const Attempt& a, ClientPause::Mode mode) {
+  return a.node.client_pause().mode(a.node.clock().monotonic_us()) == mode;
+}
+
+// A slow link holds publishers up. A script or ONCE counts as one if its client has published
+// before. And a subscription is not confirmed while messages would pass this node by.
+bool waits_for_messages(Node& node, const Session& session, const Command& command) {
+  const ClusterInterface& cluster = node.cluster_interface();
+  if (changes_subscriptions(command)) return !cluster.receives_messages();
+  const bool may_publish =
+      publishes(session, command) ||
+      (session.publisher.has_published &&
+       has_flag(session, command, command_flag::kScript | command_flag::kGivesRequestId));
+  return may_publish && cluster.messages_backed_up();
+}
+
+bool log_lacks_room(Node& node, const Session& session, const Command& command,
+                    resp::Arguments arguments) {
+  uint64_t bytes = command.flags & kExec ? session.multi.bytes : 0;
+  for (const std::string_view argument : arguments) bytes += argument.size();
+  return node.persistence().must_wait_for_room(bytes) ||
+         node.log().uncommitted_bytes() > node.options().values().max_uncommitted_bytes;
+}
+
+enum class Verdict : uint8_t { kRun, kHold };
+
+struct HoldRule {
+  Verdict verdict;
+  bool (*applies)(const Attempt&);
+};
+
+// Without a rule the command runs.
+constexpr HoldRule kHoldRules[] = {
+    {Verdict::kRun, [](const Attempt& a) { return a.session.peer != storage::NodeId{0}; }},
+    // This node is stopping, and another one is the leader. Commands that were taken before are
+    // answered, and no new ones are taken. So a client whose connection is closed knows that
+    // commands without an answer were not executed.
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return stopping(a) && !a.leads() && a.cluster().voters > 1 && !a.is(kShutsDown);
+     }},
+    {Verdict::kHold, [](const Attempt& a) { return paused(a, ClientPause::Mode::kAll); }},
+    // It is only queued.
+    {Verdict::kRun, [](const Attempt& a) { return a.session.multi.open && !a.is(kExec); }},
+    // It might never end.
+    {Verdict::kHold, [](const Attempt& a) { return stopping(a) && a.does(kScript); }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.cluster().time_unknown && a.does(kWrite | kReadOnly | kKeyspaceWide);
+     }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.is(kPubSub | kScript | kExec | kGivesRequestId) &&
+              waits_for_messages(a.node, a.session, a.command);
+     }},
+    // Without a lease this node may step down before it can confirm the read: the next leader
+    // answers it.
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return (a.cluster().transferring || a.cluster().being_removed) && !a.does(kChanges) &&
+              a.does(kReadOnly) &&
+              !a.node.cluster_interface().lease_covers(a.node.clock().monotonic_us());
+     }},
+    {Verdict::kRun, [](const Attempt& a) { return !a.does(kChanges); }},
+    {Verdict::kHold, [](const Attempt& a) { return a.cluster().transferring || stopping(a); }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return paused(a, ClientPause::Mode::kWrite) && !of_scripts_or_options(a.session, a.command);
+     }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.leads() && (a.cluster().being_removed ||
+                            log_lacks_room(a.node, a.session, a.command, a.arguments));
+     }},
+};
+
+}  // namespace
+
+bool is_held(Node& node, const Session& session, const Command& command,
+             resp::Arguments arguments) {
+  const HoldRule* rule = first_rule<kHoldRules>({node, session, command, arguments});
+  return rule != nullptr && rule->verdict == Verdict::kHold;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,229 @@
+#include "server/engine/keys/expiry.h"
+
+#include <algorithm>
+
+#include "absl/container/flat_hash_set.h"
+#include "base/long_work.h"
+#include "server/engine/session/command.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::server {
+
+using storage::DueFields;
+using storage::EffectKind;
+using storage::Entry;
+using storage::ExpiryMs;
+
+namespace {
+
+// Keys deleted by one expiry record.
+constexpr int kExpiredPerRecord = 64;
+// The work for one record, counted in fields: about a third of a millisecond.
+constexpr uint64_t kFieldsPerRecord = 256;
+
+// How many each field counts as: more than one if they are long.
+uint64_t field_weight(const Entry& hash) {
+  constexpr uint64_t kBytesPerField = 4096;
+  return 1 + hash.value_bytes() / hash.elements(/*hash_seed=*/0).size() / kBytesPerField;
+}
+
+uint64_t fields_per_slice(const Entry& hash) {
+  return std::max<uint64_t>(kFieldsPerRecord / field_weight(hash), 1);
+}
+
+}  // namespace
+
+bool is_pile(const Entry& hash, DueFields due) {
+  return hash.count_due_fields(due) > fields_per_slice(hash) && !hash.all_fields_due(due);
+}
+
+Expiry::Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, const TurnClock& clock,
+               Publications& publications, Statistics& statistics, const ClientPause& pause,
+               Alone alone)
+    : changes_(changes),
+      running_(running),
+      log_(log),
+      clock_(clock),
+      publications_(publications),
+      statistics_(statistics),
+      pause_(pause),
+      alone_(std::move(alone)) {}
+
+void Expiry::note_expiry(std::string_view key, std::span<const std::string_view> names) {
+  if (!noted_.has_value()) return;
+  noted_->push_back({base::copy_of_long(key), {names.begin(), names.end()}});
+}
+
+// --- Keys.
+
+// False: an expired key is only hidden. During CLIENT PAUSE a read deletes nothing, unless another
+// node could become the leader and, with a clock that is behind, show the key again.
+bool Expiry::may_delete_expired() const {
+  if (!log_.leading() || log_.disk_full()) return false;
+  if (pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone) return true;
+  const Session* session = running_.session;
+  const bool reads =
+      session != nullptr && (session->activity.last_command->flags & command_flag::kReadOnly);
+  return !reads || !alone_();
+}
+
+const Entry* Expiry::without_expired(int database, const Entry& entry) {
+  if (!expired(entry)) {
+    return entry.fields_expire() && !has_pile(entry) ? without_due_fields(database, entry) : &entry;
+  }
+  if (may_delete_expired()) {
+    expire(database, entry);
+  } else if (log_.leading()) {
+    running_.basis.expired_unlogged = true;
+    if (alone_() && !entry.told_expired()) {
+      entry.tell_expired();
+      told_expired_.add(database, entry.key());
+    }
+  }
+  return nullptr;
+}
+
+void Expiry::expire(int database, const Entry& entry) {
+  // The entry moves into the inverse: its key stays readable until the record is committed.
+  const std::string_view key = entry.key();
+  note_expiry(key);
+  changes_.apply(
+      {.kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
+  if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
+  publications_.notify('x', "expired", key, database);
+}
+
+bool Expiry::expire_some() {
+  int expired_keys = 0;
+  // First the keys that were hidden from clients as expired: if the clock was set back since, the
+  // loop below does not find them.
+  told_expired_.committed(log_.commit().lsn);
+  for (; expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0; ++expired_keys) {
+    const ToldExpired::Key* key = told_expired_.next(log_.next().lsn);
+    if (key == nullptr) break;
+    const Entry* entry = keyspace().find(key->database, key->name);
+    if (entry != nullptr) without_expired(key->database, *entry);
+  }
+  const bool told_remain = expired_keys == kExpiredPerRecord;
+  // Request ids go first: new ones are refused while expired ones take their room.
+  for (int i = 0; i < storage::kTableCount; ++i) {
+    const int database = (storage::kSystemDatabase + i) % storage::kTableCount;
+    while (expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0) {
+      const Entry* entry = keyspace().next_to_expire(database);
+      if (entry == nullptr || !expired(*entry)) break;
+      expire(database, *entry);
+      ++expired_keys;
+    }
+  }
+  // A slice changes the hash's digest, by which told_expired_ remembers hidden fields. So those go
+  // first.
+  const bool fields_remain = !told_remain && expire_some_fields();
+  if (log_.record_open()) publications_.publish(log_.seal());
+  return expired_keys == kExpiredPerRecord || fields_remain;
+}
+
+// --- Fields of hashes.
+
+// Fields that were hidden from clients are no pile: told_expired_ knows them by the hash's digest,
+// so the first change has to remove them all.
+bool Expiry::has_pile(const Entry& entry) const {
+  const DueFields due{clock_.now_ms()};
+  if (!entry.has_due_fields(due.until_ms) || expired(entry) || !is_pile(entry, due)) return false;
+  return !told_expired_.any_fields() ||
+         told_expired_.fields_until(keyspace().entry_digest(entry)) == 0;
+}
+
+ExpiryMs Expiry::fields_due_until(const Entry& hash) const {
+  if (!told_expired_.any_fields()) return clock_.now_ms();
+  return std::max(clock_.now_ms(), told_expired_.fields_until(keyspace().entry_digest(hash)));
+}
+
+const Entry* Expiry::without_due_fields(int database, const Entry& hash) {
+  const ExpiryMs until_ms = fields_due_until(hash);
+  if (!hash.has_due_fields(until_ms)) return &hash;
+  if (may_delete_expired()) return expire_fields(database, hash, {until_ms});
+  if (log_.leading()) {
+    running_.basis.expired_unlogged = true;
+    if (alone_()) {
+      told_expired_.add_fields(database, hash.key(), keyspace().entry_digest(hash), until_ms);
+    }
+  }
+  if (hash.all_fields_due({until_ms})) return nullptr;
+  return hidden_fields_.hide(keyspace(), hash, until_ms);
+}
+
+const Entry* Expiry::without_pile(int database, const Entry& hash) {
+  if (!hash.has_due_fields(clock_.now_ms())) return &hash;
+  return without_due_fields(database, hash);
+}
+
+const Entry* Expiry::without_named_fields(int database, const Entry& hash,
+                                          std::span<const std::string_view> names) {
+  const DueFields due{clock_.now_ms()};
+  if (!hash.has_due_fields(due.until_ms)) return &hash;
+  const storage::Elements fields = hash.elements_by_name(keyspace().hash_seed());
+  absl::flat_hash_set<std::string_view> seen;
+  std::vector<std::string_view> taken;
+  std::string change;
+  storage::begin_take(change);
+  base::LongLoop loop;
+  for (const std::string_view name : names) {
+    loop.step_over(name.size());
+    const auto field = fields.find(name);
+    if (field.at_end() || !due.covers(field.row().expiry_ms) || !seen.insert(name).second) continue;
+    taken.push_back(name);
+    storage::append_row({.name = name}, storage::RowTail::kNothing, change);
+  }
+  if (taken.empty()) return &hash;
+  // The command's own change may name them again, and has to fit as well.
+  if (!may_delete_expired() || change.size() > changes_.room_in_record() / 4) {
+    return without_pile(database, hash);
+  }
+  const std::string key = base::copy_of_long(hash.key());
+  note_expiry(key, taken);
+  statistics_.expired_fields += taken.size();
+  return remove_as_expired(database, key, change);
+}
+
+const Entry* Expiry::expire_fields(int database, const Entry& hash, DueFields due) {
+  const std::string key = base::copy_of_long(hash.key());
+  note_expiry(key);
+  due.most = hash.count_due_fields(due);
+  statistics_.expired_fields += due.most;
+  return remove_as_expired(database, key, encode_due_fields(due));
+}
+
+const Entry* Expiry::remove_as_expired(int database, std::string_view key,
+                                       std::string_view change) {
+  changes_.apply_to_collection({.kind = storage::EffectKind::kChange,
+                                .database = static_cast<uint8_t>(database),
+                                .type = storage::ValueType::kHash,
+                                .event = storage::CollectionEvent::kHashExpired,
+                                .key = key,
+                                .value = change});
+  return keyspace().find(database, key);
+}
+
+void Expiry::expire_slice_of(int database, const Entry& hash) {
+  expire_fields(database, hash, {clock_.now_ms(), fields_per_slice(hash)});
+  publications_.publish(log_.seal());
+}
+
+bool Expiry::expire_some_fields() {
+  constexpr uint64_t kFieldsPerHash = 3;  // what a change costs by itself
+  uint64_t work = 0;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    while (work < kFieldsPerRecord && changes_.room_in_record() > 0) {
+      const Entry* hash = keyspace().next_with_expiring_field(database);
+      if (hash == nullptr || !hash->has_due_fields(clock_.now_ms())) break;
+      DueFields due{clock_.now_ms()};
+      // A hash that goes as a whole does so at once, and is freed in slices like any other.
+      if (!hash->all_fields_due(due)) due.most = fields_per_slice(*hash);
+      work += kFieldsPerHash + field_weight(*hash) * hash->count_due_fields(due);
+      expire_fields(database, *hash, due);
+    }
+  }
+  return work >= kFieldsPerRecord;
+}
+
+}  // namespace kvorum::server

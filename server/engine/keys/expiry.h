@@ -1,0 +1,115 @@
+// Removes keys and hash fields when they are due, or hides them where no record can be made. A few
+// fields are removed by any look-up of the key. Of a pile, a command removes those that it names,
+// and the rest is left to slices. Belongs to the loop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/hidden_fields.h"
+#include "server/engine/keys/key_changes.h"
+#include "server/engine/keys/running_command.h"
+#include "server/engine/keys/told_expired.h"
+#include "server/engine/session/client_pause.h"
+#include "server/engine/stats/statistics.h"
+#include "storage/keyspace/entry.h"
+
+namespace kvorum::server {
+
+// True if some fields of the hash last, and more are due than a look-up removes.
+[[nodiscard]] bool is_pile(const storage::Entry& hash, storage::DueFields due);
+
+// True if this node may now make records that no command has asked for: expiry and eviction.
+using MayRemoveKeys = std::function<bool()>;
+
+class Expiry {
+ public:
+  // True if no other node can lead. Then a key that this node has once hidden as expired stays
+  // hidden.
+  using Alone = std::function<bool()>;
+  // A key that has expired, or lost fields.
+  struct Removed {
+    std::string key;
+    std::vector<std::string> names;  // empty: all that were due
+  };
+
+  Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, const TurnClock& clock,
+         Publications& publications, Statistics& statistics, const ClientPause& pause, Alone alone);
+
+  // --- What is due.
+  // More of its fields are due than one slice removes, and others are not.
+  bool has_pile(const storage::Entry& entry) const;
+  bool expired(const storage::Entry& entry) const {
+    return entry.expiry_ms() != 0 && (entry.expiry_ms() <= clock_.now_ms() || entry.told_expired());
+  }
+  // A look-up would find nothing: the key has expired, or all of its fields have.
+  bool gone(const storage::Entry& entry) const {
+    return expired(entry) ||
+           (entry.fields_expire() && entry.all_fields_due({fields_due_until(entry)}));
+  }
+  // The key has expired, or one of its fields has.
+  bool anything_due(const storage::Entry& entry) const {
+    return expired(entry) ||
+           (entry.fields_expire() && entry.has_due_fields(fields_due_until(entry)));
+  }
+
+  // --- For look-ups. Each returns what commands see of the entry afterwards; null: nothing.
+  // Removes the key if it has expired, and due fields unless they are a pile.
+  const storage::Entry* without_expired(int database, const storage::Entry& entry);
+  // Removes all due fields, however many.
+  const storage::Entry* without_pile(int database, const storage::Entry& hash);
+  const storage::Entry* without_named_fields(int database, const storage::Entry& hash,
+                                             std::span<const std::string_view> names);
+
+  // --- For a command that may be rolled back: what it has removed has to be removed again.
+  void begin_noting() { noted_.emplace(); }
+  std::vector<Removed> end_noting() {
+    return std::exchange(noted_, std::nullopt).value_or(std::vector<Removed>());
+  }
+
+  // --- Records that no command makes. REQUIRES: this node leads, no record is open.
+  // Deletes some of the keys and hash fields that have expired. True: there are more.
+  bool expire_some();
+  // Deletes one slice of the due fields. REQUIRES: has_pile(hash).
+  void expire_slice_of(int database, const storage::Entry& hash);
+
+  // Called when records were undone: they may have deleted expired keys.
+  void records_undone() { told_expired_.undone(); }
+  // Called between commands, on every node.
+  void tick() { hidden_fields_.tick(clock_.monotonic_us()); }
+
+ private:
+  storage::Keyspace& keyspace() const { return changes_.keyspace(); }
+  void expire(int database, const storage::Entry& entry);
+  bool may_delete_expired() const;
+  const storage::Entry* without_due_fields(int database, const storage::Entry& hash);
+  const storage::Entry* expire_fields(int database, const storage::Entry& hash,
+                                      storage::DueFields due);
+  // Now, unless clients were told of a later time.
+  storage::ExpiryMs fields_due_until(const storage::Entry& hash) const;
+  bool expire_some_fields();
+  const storage::Entry* remove_as_expired(int database, std::string_view key,
+                                          std::string_view change);
+  // `names`: only these fields have expired.
+  void note_expiry(std::string_view key, std::span<const std::string_view> names = {});
+
+  KeyChanges& changes_;
+  RunningCommand& running_;
+  RecordLog& log_;
+  const TurnClock& clock_;
+  Publications& publications_;
+  Statistics& statistics_;
+  const ClientPause& pause_;
+  const Alone alone_;
+  std::optional<std::vector<Removed>> noted_;
+  ToldExpired told_expired_;
+  HiddenFields hidden_fields_;
+};
+
+}  // namespace kvorum::server

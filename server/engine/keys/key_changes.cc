@@ -1,0 +1,72 @@
+#include "server/engine/keys/key_changes.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "server/engine/keys/effect_events.h"
+#include "server/engine/options/keyspace_events.h"
+
+namespace kvorum::server {
+
+using storage::Effect;
+using storage::EffectKind;
+
+KeyChanges::KeyChanges(RecordLog& log, const TurnClock& clock, const RunningCommand& running,
+                       ChangeListeners listeners)
+    : keyspace_(std::make_unique<storage::Keyspace>(0)),
+      log_(log),
+      clock_(clock),
+      running_(running),
+      listeners_(listeners) {}
+
+void KeyChanges::reset(uint64_t hash_seed) {
+  CHECK(!log_.started());
+  replace(std::make_unique<storage::Keyspace>(hash_seed));
+}
+
+std::unique_ptr<storage::Keyspace> KeyChanges::replace(
+    std::unique_ptr<storage::Keyspace> keyspace) {
+  keyspace->access_clock() = keyspace_->access_clock();
+  std::swap(keyspace_, keyspace);
+  return keyspace;
+}
+
+bool KeyChanges::apply(const Effect& effect) {
+  if (listeners_.tracking.anyone()) [[unlikely]] {
+    listeners_.tracking.leader_changes(effect, *keyspace_, running_.session);
+  }
+  listeners_.transactions.touch(effect, *keyspace_);
+  listeners_.waiters.touch(effect);
+  return log_.change(effect, static_cast<uint64_t>(clock_.now_ms()));
+}
+
+void KeyChanges::apply_to_collection(const Effect& effect) {
+  Publications& events = listeners_.publications;
+  const bool told = events.wants_events();
+  const bool appears = told && keyspace_->find(effect.database, effect.key) == nullptr;
+  const bool emptied = apply(effect);
+  if (!told) return;
+  if (appears) events.notify('n', "new", effect.key, effect.database);
+  const std::string_view event = event_name(effect.event);
+  if (!event.empty()) events.notify(event_class(effect.type), event, effect.key, effect.database);
+  if (emptied) events.notify('g', "del", effect.key, effect.database);
+}
+
+void KeyChanges::merge(storage::Stamp stamp, std::string_view effects) {
+  log_.observe(stamp.hlc);
+  apply({.kind = EffectKind::kMerge, .stamp = stamp});
+  Effect effect;
+  while (!effects.empty()) {
+    CHECK(storage::decode_effect(effects, effect));
+    notify_effect(listeners_.publications, *keyspace_, effect, clock_.now_ms());
+    apply(effect);
+  }
+  listeners_.publications.publish(log_.seal());
+}
+
+void KeyChanges::forget_tombstones(storage::Hlc horizon) {
+  apply({.kind = EffectKind::kForgetTombstones, .stamp = {horizon, {}}});
+  log_.seal();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,71 @@
+// Owns the keyspace, and is the leader's one way to change it: each effect is shown to whoever
+// watches, waits for or caches its keys, applied, and added to the open record. Belongs to the
+// loop.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/running_command.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/replies/publications.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/key_waiters.h"
+#include "server/engine/session/multi.h"
+#include "server/engine/session/transactions.h"
+#include "storage/keyspace/effect.h"
+#include "storage/keyspace/keyspace.h"
+
+namespace kvorum::server {
+
+// Who has to hear of each change.
+struct ChangeListeners {
+  Transactions& transactions;
+  KeyWaiters& waiters;
+  Tracking& tracking;
+  Publications& publications;
+};
+
+class KeyChanges {
+ public:
+  KeyChanges(RecordLog& log, const TurnClock& clock, const RunningCommand& running,
+             ChangeListeners listeners);
+
+  storage::Keyspace& keyspace() const { return *keyspace_; }
+  // Begins with an empty keyspace that has the data directory's hash seed. REQUIRES: nothing is
+  // loaded yet.
+  void reset(uint64_t hash_seed);
+  // Replaces the keyspace and returns the old one.
+  std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
+  void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
+
+  // Applies the effect now and adds it to the open record. True if it has emptied a collection.
+  bool apply(const storage::Effect& effect);
+  // The same for a change of a collection (EffectKind::kChange), with all its events: the key may
+  // appear, and goes with the last element.
+  void apply_to_collection(const storage::Effect& effect);
+  [[nodiscard]] uint64_t room_in_record() const {
+    return max_record_bytes_ - std::min(max_record_bytes_, log_.open_bytes());
+  }
+  [[nodiscard]] bool record_too_long() const { return log_.open_bytes() > max_record_bytes_; }
+
+  // --- Records of their own. REQUIRES: this node leads, no record is open.
+  // Applies effects that a deposed leader had given this stamp, and that are newer than what is
+  // there (orphan_merge.h).
+  void merge(storage::Stamp stamp, std::string_view effects);
+  // Forgets tombstones up to `horizon`.
+  void forget_tombstones(storage::Hlc horizon);
+
+ private:
+  std::unique_ptr<storage::Keyspace> keyspace_;
+  RecordLog& log_;
+  const TurnClock& clock_;
+  const RunningCommand& running_;
+  const ChangeListeners listeners_;
+  uint64_t max_record_bytes_ = kMaxTransactionBytes;
+};
+
+}  // namespace kvorum::server

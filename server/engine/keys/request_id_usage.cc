@@ -1,0 +1,26 @@
+#include "server/engine/keys/request_id_usage.h"
+
+#include <string_view>
+
+#include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/table.h"
+
+namespace kvorum::server {
+
+using storage::kSystemDatabase;
+
+// Nothing else in the system database expires.
+size_t request_id_count(const storage::Keyspace& keyspace) {
+  return keyspace.expires(kSystemDatabase);
+}
+
+size_t request_id_bytes(const storage::Keyspace& keyspace) {
+  if (request_id_count(keyspace) == 0) return 0;
+  size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
+  for (const std::string_view other : {storage::kScriptsKey, storage::kFunctionsKey}) {
+    if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
+  }
+  return bytes;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,140 @@
+#include "server/engine/refusals.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "server/engine/gate_choice.h"
+#include "server/engine/keys/eviction.h"
+#include "server/engine/request_ids.h"
+#include "server/engine/rights.h"
+#include "server/engine/rule_table.h"
+#include "server/engine/shared_options.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using namespace command_flag;
+
+constexpr std::string_view kDiskFull =
+    "MISCONF Errors writing to the WAL: No space left on device. Writes are refused until there is "
+    "room.";
+constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
+
+bool lacks_voters(Node& node, const Session& session) {
+  const size_t needed =
+      std::max(write_quorum_of(node, session).needed(node.cluster_status().voters),
+               static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
+  return needed > 1 && needed > node.cluster_interface().reachable_voters();
+}
+
+// Request ids have a limit of their own, so ONCE id DEL key can make room.
+bool needs_memory(Node& node, const Session& session, const Invocation& invocation) {
+  const Command& command = without_request_id(node, session, invocation).command;
+  return has_flag(session, command, command_flag::kDenyOom) && !is_retry(node, session, invocation);
+}
+
+// The leader sees a transaction only at EXEC. So a follower itself refuses to queue with -OOM, if
+// maxmemory is the cluster's and the client's writes are applied here.
+bool follower_checks_maxmemory(Node& node, const Session& session, const Command& command) {
+  return session.multi.open && !(command.flags & command_flag::kExec) &&
+         session.reads.seen <= node.log().applied() &&
+         node.shared_options().has_clusters_value("maxmemory");
+}
+
+struct Refusal {
+  bool (*applies)(const Attempt&);
+  std::string_view error;
+  std::string (*make_error)(const Attempt&) = nullptr;  // in place of `error`
+};
+
+constexpr Refusal kRefusals[] = {
+    {[](const Attempt& a) { return !missing_right(a.session, a.command, a.arguments).empty(); },
+     {},
+     [](const Attempt& a) {
+       return std::string(missing_right(a.session, a.command, a.arguments));
+     }},
+
+    {[](const Attempt& a) {
+       return a.options().maxmemory != 0 &&
+              (a.leads() || follower_checks_maxmemory(a.node, a.session, a.command)) &&
+              a.node.eviction().out_of_memory() &&
+              needs_memory(a.node, a.session, {a.command, a.arguments});
+     },
+     kOutOfMemory},
+
+    // A script may turn out to only read: it asks write_refusal() itself.
+    {[](const Attempt& a) {
+       return a.node.log().disk_full() && a.leads() && a.does(kWrite) && !a.is(kScript) &&
+              !is_retry(a.node, a.session, {a.command, a.arguments});
+     },
+     kDiskFull},
+
+    // The only voter cannot begin a term, and there is no other leader to ask.
+    {[](const Attempt& a) {
+       return a.node.log().disk_full() && !a.leads() && a.cluster().only_voter && a.does(kWrite) &&
+              !(a.session.multi.open && a.is(kScript));
+     },
+     kDiskFull},
+
+    {[](const Attempt& a) {
+       return a.session.protocol == resp::Protocol::kResp2 && a.session.subscriptions.any() &&
+              !a.is(kWhileSubscribed);
+     },
+     {},
+     [](const Attempt& a) {
+       return base::concat("ERR Can't execute '", a.command.name,
+                           "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+                           "allowed in this context");
+     }},
+
+    {[](const Attempt& a) {
+       return !a.cluster().started &&
+              (!a.is(kLoading) || (a.is(kWatches) && a.options().peers.size() > 1));
+     },
+     {},
+     [](const Attempt& a) { return a.node.cluster_interface().why_not_started(); }},
+
+    {[](const Attempt& a) { return a.cluster().removed && needs_membership(a.command); },
+     kNoMember},
+
+    {[](const Attempt& a) { return a.session.multi.open && a.is(kNoMulti); },
+     "ERR Command not allowed inside a transaction"},
+
+    {[](const Attempt& a) {
+       return a.cluster().version < kNewestNeededVersion && a.leads() &&
+              a.cluster().version < needed_version(a.session, a.command);
+     },
+     {},
+     [](const Attempt& a) {
+       return base::concat("ERR '", a.command.name, "' needs version ",
+                           needed_version(a.session, a.command), " of the cluster, which has ",
+                           a.cluster().version, ": ", a.node.cluster_interface().how_to_upgrade());
+     }},
+
+    {[](const Attempt& a) {
+       return a.does(kWrite) && a.leads() && !changes_membership(a.command) &&
+              lacks_voters(a.node, a.session) && !a.is(kScript) &&
+              !writes_only_options(a.session, a.command);
+     },
+     kNoReplicas},
+};
+
+[[gnu::noinline]] void set_error(const Refusal& refusal, Attempt attempt, std::string& error) {
+  error = refusal.make_error == nullptr ? std::string(refusal.error) : refusal.make_error(attempt);
+}
+
+}  // namespace
+
+void find_refusal(Node& node, const Session& session, const Command& command,
+                  resp::Arguments arguments, std::string& error) {
+  const Attempt attempt{node, session, command, arguments};
+  if (const Refusal* refusal = first_rule<kRefusals>(attempt)) set_error(*refusal, attempt, error);
+}
+
+std::string_view write_refusal(Node& node, const Session& session) {
+  if (node.log().disk_full()) return kDiskFull;
+  return lacks_voters(node, session) ? kNoReplicas : std::string_view();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,26 @@
+// Why a command must not run: one table of rules, of which the first that applies gives the error.
+// Belongs to the loop.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+inline constexpr std::string_view kOutOfMemory =
+    "OOM command not allowed when used memory > 'maxmemory'.";
+inline constexpr std::string_view kNoMember =
+    "CLUSTERDOWN This node is no member of the cluster any more: ask another one";
+
+// Sets `error` if the command must not run, and leaves it alone otherwise.
+void find_refusal(Node& node, const Session& session, const Command& command,
+                  resp::Arguments arguments, std::string& error);
+
+// The error for a write of a script: a full disk or too few voters. Empty: it may write. Does not
+// check maxmemory. REQUIRES: this node leads.
+std::string_view write_refusal(Node& node, const Session& session);
+
+}  // namespace kvorum::server

@@ -1,0 +1,49 @@
+// The wait of a session whose command blocks (waiting_sessions.h).
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/values/stream_rows.h"
+#include "storage/values/value_type.h"
+
+namespace kvorum::server {
+
+class Session;
+struct Command;
+
+// What a blocked session waits for, and what to answer when it gives up.
+struct Blocked {
+  int64_t since_us = 0;     // monotonic; set by WaitingSessions::block
+  int64_t came_us = 0;      // the same, but earlier if it has waited for another leader before
+  uint64_t number = 0;      // unique, and growing; set with since_us if it waits for keys
+  int64_t deadline_us = 0;  // 0: for ever
+  bool unblockable = true;  // CLIENT UNBLOCK may end it
+  // Called after every commit and at every tick. True: the wait is over, and this has written the
+  // reply or set `elsewhere`.
+  std::function<bool(Session&)> try_finish;
+  // Another node has become the leader and has to execute the command: its arguments, to be sent
+  // there.
+  std::vector<std::string> elsewhere;
+  // Writes the reply of a wait that timed out.
+  std::function<void(Session&)> on_timeout;
+
+  // In place of try_finish: the command is run again when one of these keys holds a value of the
+  // type (key_waiters.h).
+  std::vector<std::pair<int, std::string>> keys;
+  storage::ValueType type = storage::ValueType::kString;
+  // XREADGROUP: only when this group has a new entry, or when the stream or the group goes.
+  std::optional<std::string> group;
+  // XREAD: only when a stream has an entry after its ID here. One for each key.
+  std::vector<storage::StreamId> after;
+  // If set: called after records were undone, to correct arguments that came from them.
+  std::function<void(Blocked&)> on_undo;
+  const Command* command = nullptr;
+  std::vector<std::string> arguments;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,29 @@
+// Finds the row of a command in the table, which is built on the engine and given to it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+class CommandLookup {
+ public:
+  using Find = const Command* (*)(std::string_view name);
+
+  explicit CommandLookup(Find find) : find_(find) {}
+
+  // Case-insensitive; null if there is none.
+  const Command* find(std::string_view name) const { return find_(name); }
+  // The row of the command or subcommand, or null; `error` says what is wrong with it or its number
+  // of arguments.
+  const Command* resolve(const Session& session, resp::Arguments arguments,
+                         std::string& error) const;
+
+ private:
+  const Find find_;
+};
+
+}  // namespace kvorum::server

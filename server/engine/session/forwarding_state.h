@@ -1,0 +1,47 @@
+// The two ends of a client whose commands run at the leader, as far as the engine has to know them.
+// server/cluster/forwarding/ keeps them up to date.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "storage/log/record.h"
+
+namespace kvorum::server {
+
+class CallReport;
+class RemoteClient;
+class ReplyRecorder;
+
+// The oldest of a session's forwarded commands, if it is one that waits.
+struct LeaderWait {
+  enum class Kind : uint8_t { kNone, kFollowers /* WAIT */, kKey };
+  enum class Unblock : uint8_t { kNo, kAsTimeout, kWithError };
+
+  Kind kind = Kind::kNone;
+  Unblock unblock = Unblock::kNo;  // what CLIENT UNBLOCK wants, until the command is back or done
+  uint32_t unblocked = 0;          // how many of the session's commands it has ended
+};
+
+// At the client's own node.
+struct ForwardingState {
+  // Commands that go to the leader and are not answered yet. While there are any, the session is
+  // not blocked here, and the replies of later commands are held (ClusterInterface::hold_reply).
+  uint32_t commands = 0;
+  bool watches = false;  // a WATCH was forwarded, so its EXEC has to be too
+  size_t bytes = 0;      // what the commands take here; at the leader: the unexecuted ones
+  // Replies that are not in the output yet, as they have come in part or wait for a forwarded one.
+  size_t held_output_bytes = 0;
+  LeaderWait leader_wait;
+};
+
+// At the leader, in a session that stands for a client of another node.
+struct ProxyState {
+  RemoteClient* client = nullptr;  // null: the session is this node's own
+  storage::RecordSource source;    // how a record names its current command
+  uint32_t source_version = 0;     // of the membership that was in force when that command began
+  ReplyRecorder* reply_recorder = nullptr;
+  CallReport* call_report = nullptr;  // set if the other node counts its commands
+};
+
+}  // namespace kvorum::server

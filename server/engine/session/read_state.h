@@ -1,0 +1,38 @@
+// What a session has seen, and what its next read waits for. docs/replication.md, What a connection
+// has seen.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+// What a session's next command, a read, waits for before it is tried again (route.h).
+struct ReadWait {
+  enum class Index : uint8_t { kNotAsked, kAsked, kConfirmed };
+
+  int64_t since_us = 0;  // TurnClock::patience_us()
+  // For a linearizable read at a follower (read_index.h). `round`: the round of requests that it
+  // waits for. `inputs`: ConnectionFacts::inputs when it began to wait. `lsn`: the record that has
+  // to be applied first; of an index, once that is confirmed.
+  Index index = Index::kNotAsked;
+  uint64_t round = 0, inputs = 0;
+  storage::Lsn lsn{0};
+};
+
+struct ReadState {
+  void see(storage::Position position) { seen = std::max(seen, position); }
+
+  // Newest record whose effects this client has seen, through any node: reads at this node wait
+  // until it is applied, or until one of a later term is committed, which proves that it is in the
+  // log or lost. Always the record's own position: positions of one history are ordered.
+  storage::Position seen;
+  std::optional<ReadWait> wait;
+  // Reads that came with this input or before have an index already, and it is applied.
+  uint64_t indexed_inputs = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,35 @@
+// What a session can subscribe to, and what it has subscribed to.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "absl/container/btree_set.h"
+
+namespace kvorum::server {
+
+// There is only one shard, so shard channels are a second set of channels. The numbers are sent
+// between nodes.
+enum class Subscription : uint8_t { kChannel = 0, kPattern = 1, kShardChannel = 2 };
+
+inline constexpr Subscription kSubscriptionKinds[] = {
+    Subscription::kChannel, Subscription::kPattern, Subscription::kShardChannel};
+
+// Of one session. PubSub has the index of all, and changes both.
+class Subscriptions {
+ public:
+  using Names = absl::btree_set<std::string>;
+
+  const Names& of(Subscription kind) const { return names_[static_cast<size_t>(kind)]; }
+  bool any() const { return !names_[0].empty() || !names_[1].empty() || !names_[2].empty(); }
+
+ private:
+  friend class PubSub;
+  Names& change(Subscription kind) { return names_[static_cast<size_t>(kind)]; }
+
+  std::array<Names, 3> names_;
+};
+
+}  // namespace kvorum::server
