@@ -314,7 +314,7 @@ def links(files):
                     yield Violation(file.path, number, f"{wanted} does not exist")
 
 
-LOG_TABLE = "docs/operations.md"
+LOG_TABLE = "docs/log-messages.md"
 LOG_TABLE_HEAD = "| line | level |"
 # (level, folder, beginning of a call that logs at this level or makes a line for it)
 LOG_CALLS = [

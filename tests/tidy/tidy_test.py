@@ -236,7 +236,7 @@ class Tidy(unittest.TestCase):
             ("is full", "warning", True),
         ]:
             with self.subTest(line=line, level=level):
-                planted = {path: code, "docs/operations.md": table % (line, level)}
+                planted = {path: code, "docs/log-messages.md": table % (line, level)}
                 expected = [(path, 3, rule)] if found else []
                 self.assertEqual(self.run_tidy(planted, [rule]), expected)
 
