@@ -161,7 +161,7 @@ void Admission::begin_with_founding_record(ClusterStart& start) {
 
 std::optional<SnapshotLabel> Admission::snapshot_label(bool another_node) const {
   // A snapshot holds the membership in force at its cut.
-  const replication::Membership* membership = cluster_.applied_membership();
+  const replication::Membership* membership = cluster_.driver().applied_membership();
   if (membership == nullptr) return std::nullopt;
   SnapshotLabel label{replication::encode_membership(*membership), cluster_.time_to_write_ms()};
   // The membership of a node alone names only this data directory. The snapshot is for another one,

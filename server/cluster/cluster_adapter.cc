@@ -10,9 +10,11 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/admission.h"
+#include "server/cluster/clean_stop.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/hash_slot.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/forwarding/busy_leader.h"
 #include "server/cluster/forwarding/forwarded_command.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/cluster/forwarding/route.h"
@@ -34,12 +36,19 @@ using storage::Lsn;
 using storage::NodeId;
 using storage::Position;
 
-class ClusterAdapter final : public ClusterInterface {
+class ClusterAdapter final : public ClusterOwner {
  public:
   explicit ClusterAdapter(Node& node)
-      : node_(node), cluster_(node), forwarding_(node), admission_(node, cluster_) {
-    node.set_cluster(cluster_, forwarding_);
+      : ClusterOwner(node),
+        node_(node),
+        forwarding_(node, cluster_, cluster_.read_index()),
+        admission_(node, cluster_),
+        clean_stop_(cluster_, forwarding_, node.options().values(), node.clock(), node.log(),
+                    node.gates()) {
+    cluster_.report_to(forwarding_);
   }
+
+  Forwarding& forwarding() { return forwarding_; }
 
   ClusterStorage& storage() override { return admission_; }
 
@@ -80,7 +89,7 @@ class ClusterAdapter final : public ClusterInterface {
   bool messages_backed_up() const override { return cluster_.message_sender().backed_up(); }
   bool receives_messages() const override {
     if (!cluster_.started()) return cluster_.forming() || !admission_.has_peers();
-    return cluster_.has_had_leader() || cluster_.outage() || cluster_.only_voter();
+    return cluster_.leader_watch().has_had_leader() || cluster_.outage() || cluster_.only_voter();
   }
 
   size_t reachable_voters() const override { return cluster_.replica().reachable_voters(); }
@@ -88,9 +97,9 @@ class ClusterAdapter final : public ClusterInterface {
     return cluster_.replica().lease_covers(read_us);
   }
   int64_t confirm_leadership(int64_t read_us) override {
-    return cluster_.confirm_leadership(read_us);
+    return cluster_.driver().confirm_leadership(read_us);
   }
-  GateView gate_view() const override { return cluster_.gate_view(); }
+  GateView gate_view() const override { return cluster_.driver().gate_view(); }
   std::optional<bool> committed(Position record) const override {
     return cluster_.replica().committed(record);
   }
@@ -110,13 +119,13 @@ class ClusterAdapter final : public ClusterInterface {
     return alone && cluster_.only_voter();
   }
   void digest_reached(Lsn lsn, storage::Digest digest) override {
-    cluster_.digest_reached(lsn, digest);
+    cluster_.keyspace_check().digest_reached(lsn, digest);
   }
   void command_applied(const storage::RecordView& record) override {
     forwarding_.forwarder().command_applied(record);
     cluster_.message_receiver().recorded().command_applied(record);
   }
-  void orphans_saved(const std::string& path) override { cluster_.orphans_saved(path); }
+  void orphans_saved(const std::string& path) override { cluster_.orphan_offer().saved(path); }
 
   int64_t read_clocks(int64_t monotonic_us, int64_t wall_us) override {
     return cluster_.read_clocks(monotonic_us, wall_us);
@@ -140,15 +149,15 @@ class ClusterAdapter final : public ClusterInterface {
     cluster_.session_closed(session);
     forwarding_.session_closed(session);
   }
-  void peer_connected(NodeId peer) override { cluster_.peer_connected(peer); }
+  void peer_connected(NodeId peer) override { cluster_.peer_links().connected(peer); }
   void peer_received(NodeId peer, std::string_view bytes) override {
-    cluster_.peer_received(peer, bytes);
+    cluster_.peer_links().received(peer, bytes);
   }
-  void peer_sent(NodeId peer) override { cluster_.peer_sent(peer); }
+  void peer_sent(NodeId peer) override { cluster_.peer_links().sent(peer); }
   void peer_closed(NodeId peer, std::string_view reason) override {
-    cluster_.peer_closed(peer, reason);
+    cluster_.peer_links().closed(peer, reason);
   }
-  bool may_stop(bool patient) override { return cluster_.may_stop(patient); }
+  bool may_stop(bool patient) override { return clean_stop_.may_stop(patient); }
 
  private:
   std::string redirection(const Session& session, const Command& command,
@@ -160,9 +169,9 @@ class ClusterAdapter final : public ClusterInterface {
   void report_used_keys();
 
   Node& node_;
-  Cluster cluster_;
   Forwarding forwarding_;
   Admission admission_;
+  CleanStop clean_stop_;
 };
 
 void ClusterAdapter::tick_tracking() {
@@ -204,7 +213,10 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
                                 resp::Arguments arguments) {
   using Kind = Placement::Kind;
   if (cluster_.busy_nodes().leader_is_busy()) {
-    if (auto busy = cluster_.busy_nodes().place(session, command, arguments)) return *busy;
+    const peer::Busy script = *cluster_.busy_nodes().leaders_script();
+    if (auto busy = place_while_leader_is_busy(node_, script, session, command, arguments)) {
+      return *busy;
+    }
   }
   switch (route_of(node_, session, command, arguments)) {
     case Route::kHere:
@@ -232,7 +244,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kLeaderless:
       break;
   }
-  return {Kind::kRefused, std::string(why_not_sent(node_))};
+  return {Kind::kRefused, std::string(why_not_sent(cluster_))};
 }
 
 std::string ClusterAdapter::redirection(const Session& session, const Command& command,
@@ -291,6 +303,10 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
 
 std::unique_ptr<ClusterInterface> make_cluster(Node& node) {
   return std::make_unique<ClusterAdapter>(node);
+}
+
+Forwarding& forwarding_of(Node& node) {
+  return static_cast<ClusterAdapter&>(node.cluster_interface()).forwarding();
 }
 
 }  // namespace kvorum::server

@@ -40,9 +40,7 @@
 
 namespace kvorum::server {
 
-class Cluster;
 class Eviction;
-class Forwarding;
 class Persistence;
 class ScriptInterface;
 class SharedOptions;
@@ -149,17 +147,10 @@ class Node {
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
 
-  // --- The cluster, as the engine knows it …
+  // --- The cluster, as the engine knows it.
   ClusterInterface& cluster_interface() { return *cluster_interface_; }
   const ClusterStatus& cluster_status() const { return cluster_status_; }
-  // … and the parts that only cluster/ and its commands use.
-  void set_cluster(Cluster& cluster, Forwarding& forwarding) {
-    cluster_ = &cluster;
-    forwarding_ = &forwarding;
-  }
   void set_cluster_status(const ClusterStatus& status) { cluster_status_ = status; }
-  Cluster& cluster() { return *cluster_; }
-  Forwarding& forwarding() { return *forwarding_; }
 
   // --- Facts.
   // What CLIENT CONSISTENCY has set, or the option.
@@ -212,8 +203,6 @@ class Node {
   Reclaimer reclaimer_{*this};
   Dispatch dispatch_;
   ClusterStatus cluster_status_;
-  Cluster* cluster_ = nullptr;
-  Forwarding* forwarding_ = nullptr;
   std::unique_ptr<ClusterInterface> cluster_interface_;
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<Eviction> eviction_;

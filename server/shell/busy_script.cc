@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/shell/connection.h"
 #include "server/shell/server.h"
 
@@ -48,7 +48,7 @@ void Connection::look_while_busy(short events) {
     session_->make_ready();
     held_input_ = std::make_unique<HeldInput>(
         parser_, server_.peer_limits(), [this](resp::Arguments message) {
-          server_.node().cluster().requests().look_while_busy(*session_, message);
+          cluster_of(server_.node()).requests().look_while_busy(*session_, message);
         });
   }
   std::array<char, 64 * 1024> buffer;

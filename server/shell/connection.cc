@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/shell/address.h"
 #include "server/shell/dead_peer.h"
@@ -251,7 +252,7 @@ void Connection::close_if_waiter_left() {
 void Connection::end_wait_for_key() {
   if (session_->closing()) return;
   if (!session_->awaits_key_here()) {
-    return server_.node().forwarding().forwarder().input_ended(*session_);
+    return forwarding_of(server_.node()).forwarder().input_ended(*session_);
   }
   session_->close_when_sent();  // the replies of earlier commands
   session_->make_ready();

@@ -15,7 +15,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/options/cluster_options.h"
@@ -112,7 +112,7 @@ int Server::run(absl::Status& status) {
   wal_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-wal");
   background_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-snapshot");
   node_ = std::make_unique<Node>(options_, *this, whole_node());
-  const base::KeepAlive keep_alive([this] { node_->cluster().keep_alive(); });
+  const base::KeepAlive keep_alive([this] { cluster_of(*node_).keep_alive(); });
   start_loop_handles();
   status = open();
   if (status.ok()) {

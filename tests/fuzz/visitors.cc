@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "resp/reply_reader.h"
 #include "resp/request.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/wire/peer_fields.h"
 #include "server/engine/node.h"
 #include "storage/log/identity.h"
@@ -126,7 +126,7 @@ class Visit {
     }
     CHECK(run_until([this] {
       return std::any_of(nodes_.begin(), nodes_.end(), [](const auto& node) {
-        return node->leads() && node->node()->cluster().replica().settled();
+        return node->leads() && cluster_of(*node->node()).replica().settled();
       });
     })) << "no leader";
   }

@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 
 namespace kvorum::simulation {
 
@@ -75,7 +75,8 @@ bool Nemesis::disks_are_well() const {
   return std::all_of(nodes_.begin(), nodes_.end(), [this](const auto& node) {
     if (!world_.members.all.contains(node->id())) return true;
     return node->loaded() && !node->needs_repair &&
-           (node->node()->cluster().voters() == 1 || !node->node()->cluster().replica().doubtful());
+           (cluster_of(*node->node()).voters() == 1 ||
+            !cluster_of(*node->node()).replica().doubtful());
   });
 }
 
@@ -157,7 +158,7 @@ bool Nemesis::strike_process(Fault fault) {
       const auto to = static_cast<uint16_t>(random_.below(nodes_.size() + 1));
       from->post([from, to] {
         if (from->leads() && to != from->id()) {
-          from->node()->cluster().transfer(storage::NodeId{to});
+          cluster_of(*from->node()).transfer(storage::NodeId{to});
         }
       });
       return true;
@@ -399,7 +400,8 @@ bool Nemesis::strike_clock(Fault fault) {
 // (docs/operations.md, Clocks).
 bool Nemesis::log_tells_time() const {
   return std::any_of(nodes_.begin(), nodes_.end(), [](const auto& node) {
-    return node->loaded() && node->node()->cluster().version() >= replication::ClusterTime::kSince;
+    return node->loaded() &&
+           cluster_of(*node->node()).version() >= replication::ClusterTime::kSince;
   });
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/node.h"
 #include "tests/simulation/earlier_readers.h"
@@ -56,13 +56,14 @@ void NodeObserver::input_handled(SimulatedNode& machine) {
 }
 
 void NodeObserver::turn_ended(SimulatedNode& machine) {
-  if (machine.loaded() && machine.node()->cluster_status() != machine.node()->cluster().status()) {
+  if (machine.loaded() &&
+      machine.node()->cluster_status() != cluster_of(*machine.node()).status()) {
     world_.fail("the engine of node ", machine.id(), " goes by an old status of its cluster");
   }
   // A node alone keeps no records in memory that could be compared.
   if (!machine.loaded() || world_.parameters.nodes == 1) return;
   Seen& seen = seen_[machine.id()];
-  const server::Cluster& cluster = machine.node()->cluster();
+  const server::Cluster& cluster = cluster_of(*machine.node());
   const replication::Replica& replica = cluster.replica();
   RecordLog& log = machine.node()->log();
   if (seen.generation != machine.generation()) {
@@ -100,7 +101,7 @@ void NodeObserver::follow_members(const replication::Replica& replica) {
 }
 
 void NodeObserver::follow_voters(SimulatedNode& machine, Seen& seen) {
-  const replication::Replica& replica = machine.node()->cluster().replica();
+  const replication::Replica& replica = cluster_of(*machine.node()).replica();
   const bool known =
       seen.voters_of == replica.membership_lsn() && seen.voters_in == replica.log().last();
   if (known) return;
@@ -131,7 +132,7 @@ void NodeObserver::recovered(SimulatedNode& machine, Seen& seen) {
 void NodeObserver::append_from(SimulatedNode& machine, uint64_t after) {
   const server::RecentRecords& recent = machine.node()->log().recent();
   if (recent.last().lsn.value() <= after) return;
-  const uint32_t version = machine.node()->cluster().membership().version;
+  const uint32_t version = cluster_of(*machine.node()).membership().version;
   recent.for_each(Lsn{after}, recent.last().lsn, [&](const storage::RecordView& record) {
     logs_.append(machine.id(), record);
     if (version_that_reads(record) > version) {
@@ -171,7 +172,7 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
     if (same < logs_.last(id)) {
       world_.faults.count(Fault::kLogTruncated);
       world_.print("node ", id, " cuts its log at lsn ", same);
-      const replication::Replica& replica = machine.node()->cluster().replica();
+      const replication::Replica& replica = cluster_of(*machine.node()).replica();
       if (replica.leading() && replica.membership().members.size() == 1) logs_.forget(id, same);
       logs_.truncate(id, same);
       seen.synced = std::min(seen.synced, Lsn{same});
@@ -196,7 +197,7 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
 
 void NodeObserver::follow_keyspace(SimulatedNode& machine, Seen& seen) {
   if (seen.keyspace_damaged) {
-    const bool differs = machine.node()->cluster().keyspace_differs();
+    const bool differs = cluster_of(*machine.node()).keyspace_differs();
     seen.keyspace_damaged = differs || !seen.damage_found;
     seen.damage_found = seen.damage_found || differs;
     return;

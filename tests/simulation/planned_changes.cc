@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "tests/simulation/simulation.h"
 
 namespace kvorum::simulation {
@@ -46,10 +46,10 @@ void PlannedChanges::run() {
 // All members run, know the leader and are connected to each other.
 bool PlannedChanges::whole() {
   SimulatedNode* leader = simulation_.leader();
-  if (leader == nullptr || !leader->node()->cluster().replica().settled()) return false;
+  if (leader == nullptr || !cluster_of(*leader->node()).replica().settled()) return false;
   for (const Endpoint id : world_.members.all) {
     if (!simulation_.node(id).loaded()) return false;
-    server::Cluster& cluster = simulation_.node(id).node()->cluster();
+    server::Cluster& cluster = cluster_of(*simulation_.node(id).node());
     if (cluster.leader() != node_id_of(leader->id())) return false;
     for (const Endpoint other : world_.members.all) {
       if (other != id && cluster.ready_link(node_id_of(other)) == nullptr) return false;
@@ -72,7 +72,7 @@ void PlannedChanges::make(Fault change) {
   world_.print("planned: ", kFaultNames[static_cast<size_t>(change)], ", node ", node.id());
   if (change == Fault::kTransfer) {
     const storage::NodeId to = node_id_of(&node == &leader ? 0 : node.id());
-    leader.post([&leader, to] { leader.node()->cluster().transfer(to); });
+    leader.post([&leader, to] { cluster_of(*leader.node()).transfer(to); });
     wait_for("the leader does not hand over", [&] { return !leader.leads(); });
     return;
   }

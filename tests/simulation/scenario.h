@@ -21,7 +21,7 @@
 
 #include "resp/reply_reader.h"
 #include "resp/request.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "tests/simulation/simulation.h"
 
 namespace kvorum::simulation {
@@ -115,7 +115,7 @@ class Scenario {
   }
   void wait_for_leader() {
     ASSERT_TRUE(simulation_.run_until(
-        [this] { return leader() != 0 && node(leader()).node()->cluster().replica().settled(); },
+        [this] { return leader() != 0 && cluster_of(*node(leader()).node()).replica().settled(); },
         20'000'000))
         << simulation_.world().verdict.text();
   }
@@ -124,7 +124,7 @@ class Scenario {
     Endpoint best = 0;
     for (const auto& each : simulation_.nodes()) {
       if (!each->leads()) continue;
-      if (best == 0 || each->node()->cluster().term() > node(best).node()->cluster().term()) {
+      if (best == 0 || cluster_of(*each->node()).term() > cluster_of(*node(best).node()).term()) {
         best = each->id();
       }
     }
@@ -160,7 +160,7 @@ class Scenario {
   void hand_over(Endpoint to = 0) {
     const Endpoint old = leader();
     node(old).post([this, old, to] {
-      node(old).node()->cluster().transfer(storage::NodeId{static_cast<uint16_t>(to)});
+      cluster_of(*node(old).node()).transfer(storage::NodeId{static_cast<uint16_t>(to)});
     });
     ASSERT_TRUE(simulation_.run_until([&] { return leader() != 0 && leader() != old; }, 5'000'000));
   }

@@ -46,7 +46,7 @@ TEST_F(ScenarioConsistencyTest, ADeposedLeaderAnswersNoReadIndex) {
   ASSERT_NO_FATAL_FAILURE(elect(story));
   ScenarioClient client = client_with(story, "linearizable");
   const Endpoint next = other_than(leader_, follower_);
-  story.node(leader_).node()->cluster().transfer(storage::NodeId{static_cast<uint16_t>(next)});
+  cluster_of(*story.node(leader_).node()).transfer(storage::NodeId{static_cast<uint16_t>(next)});
   ASSERT_TRUE(step_until(
       story, [&] { return replica_of(story, next).role() == Role::kCandidate; }, kSecondUs));
   for (Endpoint id = 1; id <= 5; ++id) {

@@ -42,7 +42,7 @@ class ScenarioDivergenceTest : public testing::Test {
   }
 
   static bool differs(Scenario& story, Endpoint id) {
-    return story.node(id).node()->cluster().keyspace_differs();
+    return cluster_of(*story.node(id).node()).keyspace_differs();
   }
 
   // The next digest record, which follows a write, finds the difference; then the keyspace is

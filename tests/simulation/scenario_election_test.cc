@@ -43,8 +43,8 @@ TEST(ScenarioElectionTest, ATimeoutNowOfAnOldTermDeposesNobody) {
     const Endpoint old = story.leader(), target = story.follower();
     story.cut_off(old);
     // Nobody writes, so the target has the whole log and is told to campaign at once.
-    ASSERT_TRUE(
-        story.node(old).node()->cluster().transfer(storage::NodeId{static_cast<uint16_t>(target)}));
+    ASSERT_TRUE(cluster_of(*story.node(old).node())
+                    .transfer(storage::NodeId{static_cast<uint16_t>(target)}));
     const auto elected = [&] { return story.leader() != 0 && story.leader() != old; };
     ASSERT_TRUE(step_until(story, elected, 10 * kSecondUs));
     story.run_ms(1000);
@@ -248,7 +248,7 @@ TEST(ScenarioElectionTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
   EXPECT_EQ(client.ask({"WATCH", "key"}), "OK");
   EXPECT_EQ(client.ask({"GET", "key"}), "nil");
   story.node(old).post([&] {
-    story.node(old).node()->cluster().transfer(storage::NodeId{static_cast<uint16_t>(next)});
+    cluster_of(*story.node(old).node()).transfer(storage::NodeId{static_cast<uint16_t>(next)});
   });
   ASSERT_TRUE(step_until(
       story, [&] { return story.leader() == next; }, 5 * kSecondUs));
@@ -273,7 +273,7 @@ TEST(ScenarioElectionTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
   const auto make_leader = [&](Endpoint next) {
     const Endpoint leader = story.leader();
     story.node(leader).post([&story, leader, next] {
-      story.node(leader).node()->cluster().transfer(storage::NodeId{static_cast<uint16_t>(next)});
+      cluster_of(*story.node(leader).node()).transfer(storage::NodeId{static_cast<uint16_t>(next)});
     });
     return step_until(
         story, [&] { return story.leader() == next && replica_of(story, next).settled(); },

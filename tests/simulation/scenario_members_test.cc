@@ -87,7 +87,7 @@ TEST_F(ScenarioMembersTest, ARemovedNodeThatWasNotToldRaisesNobodysTerm) {
   story.run_ms(3000);
   story.reconnect();
   story.run_ms(5000);
-  EXPECT_TRUE(story.node(gone).node()->cluster().removed());
+  EXPECT_TRUE(cluster_of(*story.node(gone).node()).removed());
   EXPECT_EQ(replica_of(story, story.leader()).term(), term);
   EXPECT_THAT(story.client(gone).ask({"GET", "k"}), StartsWith("-CLUSTERDOWN"));
   story.expect_recovery();

@@ -377,7 +377,7 @@ TEST(ScenarioStorageTest, ARecordOfAnOldTermIsNotCommittedByAMajorityAlone) {
 // Sends a snapshot as if the leader had still been sending it, on a connection of its own.
 void send_snapshot(Scenario& story, Endpoint from, Endpoint to,
                    const server::PublishedSnapshot& snapshot) {
-  const storage::Identity& identity = story.node(from).node()->cluster().identity();
+  const storage::Identity& identity = cluster_of(*story.node(from).node()).identity();
   server::peer::Hello hello;
   hello.cluster_id = "simulation";
   hello.secret = "a secret that all of them share";

@@ -25,7 +25,7 @@ inline bool step_until(Scenario& story, const std::function<bool()>& condition, 
 }
 
 inline const replication::Replica& replica_of(Scenario& story, Endpoint id) {
-  return story.node(id).node()->cluster().replica();
+  return cluster_of(*story.node(id).node()).replica();
 }
 
 inline const server::RecordLog& log_of(Scenario& story, Endpoint id) {

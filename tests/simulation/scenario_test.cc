@@ -76,7 +76,7 @@ TEST(ScenarioTest, AWipedNodeIsReadmittedAutomatically) {
   ASSERT_TRUE(story.simulation().run_until(
       [&] {
         return story.node(wiped).loaded() &&
-               story.node(wiped).node()->cluster().replica().is_voter();
+               cluster_of(*story.node(wiped).node()).replica().is_voter();
       },
       20'000'000));
   EXPECT_EQ(story.client(wiped).ask({"GET", "k"}), "v");
@@ -128,7 +128,7 @@ TEST(ScenarioTest, ALeaderThatHasSteppedDownIsReplacedThoughCommandsAreSentToIt)
   const Endpoint old = story.leader();
   ScenarioClient client = story.client(story.follower());
   story.node(old).fill_disk(0);  // it does not campaign
-  story.node(old).post([&] { story.node(old).node()->cluster().step_down(); });
+  story.node(old).post([&] { cluster_of(*story.node(old).node()).step_down(); });
   EXPECT_THAT(client.ask({"SET", "k", "v"}), AnyOf("OK", StartsWith("-")));
   ASSERT_TRUE(story.simulation().run_until(
       [&] { return story.leader() != 0 && story.leader() != old; }, 5'000'000));

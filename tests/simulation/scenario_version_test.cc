@@ -100,7 +100,7 @@ TEST_F(ScenarioVersionTest, AVersionThatIsNotCommittedDoesNotCount) {
   story.elect();
   ASSERT_NO_FATAL_FAILURE(replace_builds(story));
   const Endpoint old = story.leader();
-  server::Cluster& cluster = story.node(old).node()->cluster();
+  server::Cluster& cluster = cluster_of(*story.node(old).node());
   story.node(old).post([&cluster] { cluster.versions().raise(); });
   ASSERT_TRUE(step_until(
       story,
@@ -125,7 +125,7 @@ TEST_F(ScenarioVersionTest, AnUpgradeIsNotRefusedByALeaderThatDoesNotKnowTheVers
   story.elect();
   ASSERT_NO_FATAL_FAILURE(replace_builds(story));
   const Endpoint raises = story.leader();
-  server::Cluster& cluster = story.node(raises).node()->cluster();
+  server::Cluster& cluster = cluster_of(*story.node(raises).node());
   story.node(raises).post([&cluster] { cluster.versions().raise(); });
   ASSERT_TRUE(step_until(
       story, [&] { return cluster.version() > storage::kOldestVersion; }, kSecondUs));

@@ -6,7 +6,8 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/cluster_adapter.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/node.h"
 #include "tests/simulation/simulated_node.h"
@@ -75,12 +76,13 @@ void SimulatedConnection::execute_buffered() {
       break;
     }
     if (from_client()) {
-      const bool knows_time = node.loaded() && node.cluster().replica().time().known();
+      const bool knows_time = node.loaded() && cluster_of(node).replica().time().known();
       const bool leading = node.log().leading();
       const bool leaderless =
           node.loaded() && !leading &&
-          (node.cluster().outage() || node.cluster().leader() == storage::NodeId{0});
-      const bool full_and_alone = leading && node.log().disk_full() && node.cluster().only_voter();
+          (cluster_of(node).outage() || cluster_of(node).leader() == storage::NodeId{0});
+      const bool full_and_alone =
+          leading && node.log().disk_full() && cluster_of(node).only_voter();
       facts_.push_back({.leading = leading,
                         .knows_time = knows_time,
                         .cannot_log = leaderless || full_and_alone});
@@ -144,7 +146,7 @@ void SimulatedConnection::other_side_closed() {
 void SimulatedConnection::close_when_answered() {
   if (session_->awaits_key() && !session_->closing()) {
     if (!session_->awaits_key_here()) {
-      return machine_.node()->forwarding().forwarder().input_ended(*session_);
+      return forwarding_of(*machine_.node()).forwarder().input_ended(*session_);
     }
   } else if (command_waits_ || session_->ready() || session_->waits() || session_->forwarded != 0) {
     return;

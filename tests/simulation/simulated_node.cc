@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
 #include "server/engine/persistence/shut_down.h"
 
@@ -204,7 +204,7 @@ void SimulatedNode::work(int64_t for_us) {
 void SimulatedNode::give_sign() {
   after(1 + static_cast<int64_t>(world_.random.below(kSignUs)), [this] {
     if (!paused()) return;
-    node()->cluster().keep_alive();
+    cluster_of(*node()).keep_alive();
     give_sign();
   });
 }

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/log/orphan_file.h"
 
@@ -124,7 +124,7 @@ void Simulation::turn_ended(SimulatedNode& machine) {
   if (world_.faults.of(Fault::kElection) > elections) nemesis_.elected(machine);
   if (machine.needs_repair && machine.loaded()) {
     server::Node& node = *machine.node();
-    const replication::Replica& replica = node.cluster().replica();
+    const replication::Replica& replica = cluster_of(node).replica();
     if (replica.is_voter() && !replica.doubtful() &&
         node.log().wal().synced().lsn.value() >= logs().committed()) {
       machine.needs_repair = false;
@@ -159,8 +159,8 @@ bool Simulation::all_members(const std::function<bool(SimulatedNode&)>& conditio
 
 // The node has offered everything that it had to drop.
 bool Simulation::offered_all(server::Node& node) const {
-  return world_.parameters.divergence != "merge" || !node.cluster().membership().merges() ||
-         node.cluster().orphan_offer().files_left() == 0;
+  return world_.parameters.divergence != "merge" || !cluster_of(node).membership().merges() ||
+         cluster_of(node).orphan_offer().files_left() == 0;
 }
 
 // All tombstones are dropped when every voter is back and has the records of the removals.
@@ -181,7 +181,7 @@ bool Simulation::all_agree() {
     const bool learns = world_.members.learners_for_good.contains(each.id());
     return offered_all(node) && no_tombstones(node) && node.log().applied() == log.last() &&
            node.keyspace().digest() == digest &&
-           (nodes_.size() == 1 || node.cluster().replica().is_voter() != learns);
+           (nodes_.size() == 1 || cluster_of(node).replica().is_voter() != learns);
   });
 }
 
@@ -194,7 +194,7 @@ std::string Simulation::what_is_missing() {
       continue;
     }
     server::Node& node = *each->node();
-    const replication::Replica& replica = node.cluster().replica();
+    const replication::Replica& replica = cluster_of(node).replica();
     text += base::concat(
         node.log().leading() ? "leads" : "follows node ",
         node.log().leading() ? std::string() : std::to_string(replica.leader().value()),
@@ -213,7 +213,7 @@ void Simulation::demand_progress() {
   const bool leads = run_until(
       [this] {
         SimulatedNode* leading = leader();
-        return leading != nullptr && leading->node()->cluster().replica().settled() &&
+        return leading != nullptr && cluster_of(*leading->node()).replica().settled() &&
                nemesis_.changes_no_members() &&
                all_members([](SimulatedNode& each) { return each.loaded(); });
       },
@@ -265,12 +265,12 @@ void Simulation::demand_upgrade() {
     if (leading == nullptr) return false;
     leading->post([leading] {
       if (!leading->leads()) return;
-      server::Cluster& cluster = leading->node()->cluster();
+      server::Cluster& cluster = cluster_of(*leading->node());
       const bool held_back = !cluster.versions().held_back_by(cluster.membership()).empty();
       if (!held_back) cluster.versions().raise();
     });
     return all_members([](SimulatedNode& each) {
-      return each.loaded() && each.node()->cluster().version() == storage::newest_version();
+      return each.loaded() && cluster_of(*each.node()).version() == storage::newest_version();
     });
   };
   if (!run_until(all_are_upgraded, world_.parameters.heal_us) && !world_.verdict.failed()) {

@@ -1,6 +1,6 @@
 #include "tests/simulation/version_checker.h"
 
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
 #include "storage/log/identity.h"
 
@@ -8,7 +8,7 @@ namespace kvorum::simulation {
 
 void VersionChecker::turn_ended(SimulatedNode& machine) {
   if (!machine.loaded()) return;
-  const server::Cluster& cluster = machine.node()->cluster();
+  const server::Cluster& cluster = cluster_of(*machine.node());
   Seen& seen = seen_[machine.id() - 1];
   if (seen.generation != machine.generation()) seen = {machine.generation(), 0, storage::Lsn{0}};
   if (cluster.version() < seen.version) {

@@ -22,7 +22,7 @@ NODE = ENGINE + ["lua/", "server/cluster/", "server/commands/"]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys persistence"
 CLUSTER_ROOMS = (
-    "wire links members leadership shipping merge pubsub requests core forwarding commands"
+    "wire links view members leadership shipping merge pubsub requests core forwarding commands"
 )
 
 

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/session/session.h"
@@ -24,9 +24,9 @@ bool reply_token(Node& node, Session& session) {
   // If the position is not in the log, it was lost with its leader, or the log begins later. Then
   // the token names the commit position.
   const bool there =
-      session.seen == Position() || node.cluster().replica().log().contains(session.seen);
+      session.seen == Position() || cluster_of(node).replica().log().contains(session.seen);
   session.writer().bulk(
-      encode_token(node.cluster().identity().incarnation, there ? session.seen : commit));
+      encode_token(cluster_of(node).identity().incarnation, there ? session.seen : commit));
   return true;
 }
 
@@ -42,8 +42,8 @@ void give_token(CommandContext& context) {
   };
   blocked->try_finish = [&node, give_up](Session& session) {
     if (reply_token(node, session)) return true;
-    if (node.cluster().outage()) give_up(session);
-    return node.cluster().outage();
+    if (cluster_of(node).outage()) give_up(session);
+    return cluster_of(node).outage();
   };
   blocked->on_timeout = give_up;
   node.waits().block(context.session, std::move(blocked));
@@ -51,7 +51,7 @@ void give_token(CommandContext& context) {
 
 // The log shows that the position is from another history.
 bool contradicts(Node& node, Position position) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   const auto term = cluster.replica().log().term_at(position.lsn);
   if (position.lsn <= node.log().commit().lsn) return term.value_or(position.term) != position.term;
   // The position is after the end of the log. Other nodes may have a longer one, unless this is the
@@ -61,7 +61,7 @@ bool contradicts(Node& node, Position position) {
 
 void take_token(CommandContext& context) {
   const auto position =
-      decode_token(context.node.cluster().identity().incarnation, context.arguments[2]);
+      decode_token(cluster_of(context.node).identity().incarnation, context.arguments[2]);
   if (!position.ok()) {
     context.reply.error(base::concat("ERR ", position.status().message()));
   } else if (contradicts(context.node, *position)) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -37,7 +37,7 @@ HostAndPort address_of(std::string_view text) {
 
 std::vector<FollowerView> followers_of(Node& node) {
   std::vector<FollowerView> followers;
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   if (!cluster.started() || !cluster.leads()) return followers;
   const storage::Lsn last = node.log().last().lsn;
   const int64_t now_us = node.clock().monotonic_us();

@@ -7,7 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
 #include "server/engine/shared_options.h"
 #include "storage/keyspace/tombstones.h"
@@ -23,7 +23,7 @@ int64_t seconds_since(const Node& node, int64_t then_us) {
 }
 
 void write_sync(Node& node, InfoLines& lines) {
-  const SnapshotTransfer::Progress sync = node.cluster().snapshots().received();
+  const SnapshotTransfer::Progress sync = cluster_of(node).snapshots().received();
   const uint64_t left = sync.total_bytes - std::min(sync.total_bytes, sync.done_bytes);
   const double percent = sync.total_bytes == 0 ? 0
                                                : 100 * static_cast<double>(sync.done_bytes) /
@@ -36,7 +36,7 @@ void write_sync(Node& node, InfoLines& lines) {
 }
 
 void write_leader_link(Node& node, InfoLines& lines) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   const HostAndPort leader = address_of(cluster.leader_address());
   const bool up = cluster.leader() != NodeId{0};
   const bool syncing = cluster.snapshots().receiving();
@@ -44,14 +44,14 @@ void write_leader_link(Node& node, InfoLines& lines) {
   lines.add("master_port", leader.port);
   lines.add("master_link_status", up ? "up" : "down");
   lines.add("master_last_io_seconds_ago",
-            up ? seconds_since(node, cluster.leader_heard_us()) : int64_t{-1});
+            up ? seconds_since(node, cluster.leader_watch().leader_heard_us()) : int64_t{-1});
   lines.add("master_sync_in_progress", syncing ? 1 : 0);
   lines.add("slave_read_repl_offset", node.log().last().lsn.value());
   lines.add("slave_repl_offset", node.log().applied().lsn.value());
   if (syncing) write_sync(node, lines);
   if (!up) {
     lines.add("master_link_down_since_seconds",
-              std::max<int64_t>(0, seconds_since(node, cluster.leader_lost_us())));
+              std::max<int64_t>(0, seconds_since(node, cluster.leader_watch().leader_lost_us())));
   }
   lines.add("slave_priority", 100);
   lines.add("slave_read_only", node.options().values().follower_writes == "readonly" ? 1 : 0);
@@ -59,7 +59,7 @@ void write_leader_link(Node& node, InfoLines& lines) {
 }
 
 void write_recent(Node& node, InfoLines& lines) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   const bool kept = cluster.started() && cluster.membership().members.size() > 1;
   const RecentRecords& recent = node.log().recent();
   lines.add("repl_backlog_active", kept ? 1 : 0);
@@ -87,7 +87,7 @@ std::string_view role_text(const Cluster& cluster) {
 std::string digest_text(storage::Digest digest) { return absl::StrFormat("%016x", digest); }
 
 void write_followers(Node& node, InfoLines& lines) {
-  const auto& reports = node.cluster().digests().reports();
+  const auto& reports = cluster_of(node).keyspace_check().digests().reports();
   for (const FollowerView& follower : followers_of(node)) {
     const auto report = reports.find(follower.id);
     const bool reported = report != reports.end();
@@ -105,12 +105,12 @@ void write_followers(Node& node, InfoLines& lines) {
 
 // What an operator must know before trusting a failover.
 bool survives_failover(Node& node, size_t needed) {
-  return needed >= node.cluster().voters() / 2 + 1 &&
+  return needed >= cluster_of(node).voters() / 2 + 1 &&
          node.options().values().fsync == storage::FsyncPolicy::kAlways;
 }
 
 void write_version(Node& node, InfoLines& lines) {
-  Cluster& cluster = node.cluster();
+  Cluster& cluster = cluster_of(node);
   const uint32_t newest = node.host().newest_version();
   const std::string held_back_by =
       cluster.version() >= newest ? "" : cluster.versions().held_back_by(cluster.membership());
@@ -120,7 +120,7 @@ void write_version(Node& node, InfoLines& lines) {
 }
 
 void write_membership(Node& node, InfoLines& lines) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   const replication::WriteQuorum quorum = cluster.membership().write_quorum;
   const size_t needed = quorum.needed(cluster.voters());
   lines.add("node_role", role_text(cluster));  // "role" is Redis' word above
@@ -139,14 +139,14 @@ void write_membership(Node& node, InfoLines& lines) {
 
 // What deposed leaders had to drop, and what became of it.
 void write_divergence(Node& node, InfoLines& lines) {
-  if (!node.cluster().started() || !node.cluster().membership().merges()) {
+  if (!cluster_of(node).started() || !cluster_of(node).membership().merges()) {
     lines.add("divergence", "save");
     return;
   }
   const storage::Tombstones* tombstones = node.keyspace().tombstones();
   lines.add("divergence", "merge");
-  lines.add("orphan_files_to_offer", node.cluster().orphan_offer().files_left());
-  lines.add("merged_records", node.cluster().orphan_merge().merged_records());
+  lines.add("orphan_files_to_offer", cluster_of(node).orphan_offer().files_left());
+  lines.add("merged_records", cluster_of(node).orphan_merge().merged_records());
   lines.add("tombstones", tombstones == nullptr ? 0 : tombstones->size());
   lines.add("tombstone_bytes", tombstones == nullptr ? 0 : tombstones->memory_bytes());
 }
@@ -166,7 +166,7 @@ void write_replication_section(Node& node, InfoLines& lines) {
                   "ip=", each.address.host, ",port=", each.address.port, ",state=", each.state,
                   ",offset=", each.durable_lsn.value(), ",lag=", each.silent_us / 1'000'000)));
   }
-  lines.add("master_failover_state", node.cluster().hand_over_state());
+  lines.add("master_failover_state", cluster_of(node).succession().state());
   lines.add("master_replid", node.replication_id());
   lines.add("master_replid2", std::string_view(std::string(40, '0')));
   lines.add("master_repl_offset", node.log().commit().lsn.value());
@@ -176,7 +176,7 @@ void write_replication_section(Node& node, InfoLines& lines) {
 
 void write_quorum_section(Node& node, InfoLines& lines) {
   lines.add("node_id", node.options().values().id);
-  if (node.cluster().started()) write_membership(node, lines);
+  if (cluster_of(node).started()) write_membership(node, lines);
   lines.add("commit_lsn", node.log().commit().lsn.value());
   lines.add("applied_lsn", node.log().applied().lsn.value());
   lines.add("last_lsn", node.log().last().lsn.value());
@@ -186,7 +186,7 @@ void write_quorum_section(Node& node, InfoLines& lines) {
   write_divergence(node, lines);
   const std::string options = node.shared_options().names();
   lines.add("cluster_options", options.empty() ? "none" : std::string_view(options));
-  const auto& reports = node.cluster().digests().reports();
+  const auto& reports = cluster_of(node).keyspace_check().digests().reports();
   const auto own = reports.find(NodeId{static_cast<uint16_t>(node.options().values().id)});
   lines.add("digest", std::string_view(digest_text(node.keyspace().digest())));
   if (own != reports.end()) {

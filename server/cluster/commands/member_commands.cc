@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/members/membership_change.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
@@ -42,14 +42,14 @@ bool check_address(CommandContext& context) {
 
 // Appends the change to the log. The reply waits until it is committed.
 void propose(CommandContext& context, const absl::StatusOr<Membership>& changed) {
-  Cluster& cluster = context.node.cluster();
+  Cluster& cluster = cluster_of(context.node);
   if (!changed.ok()) {
     const bool later = absl::IsUnavailable(changed.status());
     context.reply.error(base::concat(later ? "TRYAGAIN " : "ERR ", changed.status().message()));
     return;
   }
   if (*changed != cluster.membership()) {
-    context.keys.made_record(cluster.change_membership(*changed));
+    context.keys.made_record(cluster.driver().change_membership(*changed));
   }
   context.reply.ok();
 }
@@ -61,7 +61,7 @@ struct MemberView {
 };
 
 MemberView view_of(Node& node, const Member& member, const FollowerView* follower) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   MemberView view;
   const bool leads = member.id == cluster.leader();
   view.role = leads ? "leader" : member.voter ? "voter" : "learner";
@@ -81,7 +81,7 @@ MemberView view_of(Node& node, const Member& member, const FollowerView* followe
 
 // True: the command is answered. An upgrade that has begun goes on, even under another leader.
 bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, bool& begun) {
-  Cluster& cluster = node.cluster();
+  Cluster& cluster = cluster_of(node);
   const uint32_t newest = node.host().newest_version();
   if (cluster.version() >= newest) {
     reply.ok();
@@ -117,13 +117,13 @@ void member_add_command(CommandContext& context) {
     return;
   }
   if (!check_address(context)) return;
-  propose(context, add_member(context.node.cluster().replica(), id, std::string(arguments[3]),
+  propose(context, add_member(cluster_of(context.node).replica(), id, std::string(arguments[3]),
                               stays_learner));
 }
 
 // MEMBER LIST
 void member_list_command(CommandContext& context) {
-  const Cluster& cluster = context.node.cluster();
+  const Cluster& cluster = cluster_of(context.node);
   const std::vector<FollowerView> followers = followers_of(context.node);
   const Membership& membership = cluster.membership();
   if (cluster.leads()) context.keys.depend_on(cluster.replica().membership_lsn());
@@ -155,21 +155,21 @@ void member_move_command(CommandContext& context) {
   NodeId id{0};
   if (!read_id(context, id) || !check_address(context)) return;
   propose(context,
-          move_member(context.node.cluster().replica(), id, std::string(context.arguments[3])));
+          move_member(cluster_of(context.node).replica(), id, std::string(context.arguments[3])));
 }
 
 // MEMBER PROMOTE id
 void member_promote_command(CommandContext& context) {
   NodeId id{0};
   if (!read_id(context, id)) return;
-  propose(context, promote_member(context.node.cluster().replica(), id));
+  propose(context, promote_member(cluster_of(context.node).replica(), id));
 }
 
 // MEMBER REMOVE id
 void member_remove_command(CommandContext& context) {
   NodeId id{0};
   if (!read_id(context, id)) return;
-  propose(context, remove_member(context.node.cluster().replica(), id));
+  propose(context, remove_member(cluster_of(context.node).replica(), id));
 }
 
 // MEMBER UPGRADE. If the leader's build is too old to know the new version, a follower with a newer

@@ -1,7 +1,8 @@
 // The parts of CLIENT, SCRIPT and FUNCTION that concern other nodes.
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/forwarding/remote_client.h"
 #include "server/engine/node.h"
 #include "server/engine/options/client_ids.h"
 
@@ -13,7 +14,7 @@ namespace {
 
 // A transaction cannot wait for the answer, and another node's request goes no further.
 bool may_wait_for_node(CommandContext& context, NodeId node) {
-  const NodeRequests& requests = context.node.cluster().requests();
+  const NodeRequests& requests = cluster_of(context.node).requests();
   return requests.link_to(node) != nullptr && !requests.serves(context.session) &&
          !context.session.executes_transaction;
 }
@@ -21,14 +22,16 @@ bool may_wait_for_node(CommandContext& context, NodeId node) {
 }  // namespace
 
 void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
-  context.node.cluster().pause().pause(context, mode, for_us);
+  cluster_of(context.node).pause().pause(context, mode, for_us);
 }
 
-void unpause_all_nodes(CommandContext& context) { context.node.cluster().pause().unpause(context); }
+void unpause_all_nodes(CommandContext& context) {
+  cluster_of(context.node).pause().unpause(context);
+}
 
 NodeId member_with_client(Node& node, uint64_t id) {
   const NodeId other = other_node_of_client(node.options().values(), id);
-  Cluster& cluster = node.cluster();
+  Cluster& cluster = cluster_of(node);
   // An older build counts 1, 2, 3: in its ids the last digits mean nothing.
   const bool older =
       cluster.ready_link(other) != nullptr && cluster.requests().link_to(other) == nullptr;
@@ -36,7 +39,7 @@ NodeId member_with_client(Node& node, uint64_t id) {
 }
 
 bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
-  NodeRequests& requests = context.node.cluster().requests();
+  NodeRequests& requests = cluster_of(context.node).requests();
   const NodeId member = member_with_client(context.node, id);
   if (member == NodeId{0} || requests.serves(context.session)) return false;
   if (requests.link_to(member) == nullptr) {
@@ -49,7 +52,7 @@ bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
 }
 
 bool pass_on_script_kill(CommandContext& context, bool function) {
-  Cluster& cluster = context.node.cluster();
+  Cluster& cluster = cluster_of(context.node);
   const NodeId target = cluster.busy_nodes().target_of_kill(function);
   if (!may_wait_for_node(context, target)) return false;
   // A script that has just begun hears of it when it has become busy.
@@ -59,7 +62,7 @@ bool pass_on_script_kill(CommandContext& context, bool function) {
 }
 
 bool pass_on_to_busy_leader(CommandContext& context) {
-  Cluster& cluster = context.node.cluster();
+  Cluster& cluster = cluster_of(context.node);
   if (!cluster.busy_nodes().leader_is_busy() || !may_wait_for_node(context, cluster.leader())) {
     return false;
   }
@@ -68,9 +71,12 @@ bool pass_on_to_busy_leader(CommandContext& context) {
 }
 
 void tell_script_busy(CommandContext& context, bool function) {
-  context.node.cluster().busy_nodes().script_became_busy(context.session, function);
+  Cluster& cluster = cluster_of(context.node);
+  const RemoteClient* remote = context.session.remote;
+  cluster.busy_nodes().script_became_busy(
+      remote != nullptr ? remote->follower : cluster.identity().node, function);
 }
 
-void tell_script_ended(Node& node) { node.cluster().busy_nodes().script_ended(); }
+void tell_script_ended(Node& node) { cluster_of(node).busy_nodes().script_ended(); }
 
 }  // namespace kvorum::server

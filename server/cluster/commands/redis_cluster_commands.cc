@@ -9,7 +9,7 @@
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/hash_slot.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
 #include "server/engine/stats/info_lines.h"
 
@@ -36,7 +36,7 @@ std::string shard_node_name(const Node& node, storage::NodeId id) {
 }
 
 ShardNode shard_node_of(Node& node, const replication::Member& member) {
-  Cluster& cluster = node.cluster();
+  Cluster& cluster = cluster_of(node);
   ShardNode shown{shard_node_name(node, member.id), address_of(member.address)};
   shown.myself = member.id == cluster.identity().node;
   // Without a leader this node calls itself the master: clients give up on slots that have none,
@@ -58,11 +58,11 @@ std::vector<ShardNode> shard_nodes(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return {};
   Node& node = context.node;
   std::vector<ShardNode> nodes;
-  for (const replication::Member& member : node.cluster().membership().members) {
+  for (const replication::Member& member : cluster_of(node).membership().members) {
     const ShardNode shown = shard_node_of(node, member);
     nodes.insert(shown.master ? nodes.begin() : nodes.end(), shown);
   }
-  if (node.cluster().removed() || nodes.empty() || !nodes.front().master) {
+  if (cluster_of(node).removed() || nodes.empty() || !nodes.front().master) {
     context.reply.error("CLUSTERDOWN This node is no member of the cluster: ask another one");
     return {};
   }
@@ -102,7 +102,7 @@ void cluster_hint_command(CommandContext& context) {
 // CLUSTER INFO
 void cluster_info_command(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return;
-  const Cluster& cluster = context.node.cluster();
+  const Cluster& cluster = cluster_of(context.node);
   const bool served = !cluster.outage() && !cluster.removed();
   std::string text;
   InfoLines lines(text);
@@ -129,7 +129,7 @@ void cluster_keyslot_command(CommandContext& context) {
 // CLUSTER MYID
 void cluster_myid_command(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return;
-  context.reply.bulk(shard_node_name(context.node, context.node.cluster().identity().node));
+  context.reply.bulk(shard_node_name(context.node, cluster_of(context.node).identity().node));
 }
 
 // CLUSTER NODES
@@ -144,7 +144,7 @@ void cluster_nodes_command(CommandContext& context) {
     text += absl::StrFormat(
         "%s %s:%d@%d %s %s 0 0 %d %s", node.name, node.address.host, node.address.port,
         node.address.port, flags, node.master ? "-" : nodes.front().name,
-        context.node.cluster().term().value(), node.reachable ? "connected" : "disconnected");
+        cluster_of(context.node).term().value(), node.reachable ? "connected" : "disconnected");
     if (node.master) text += base::concat(" 0-", kHashSlots - 1);
     text += '\n';
   }

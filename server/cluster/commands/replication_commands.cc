@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
@@ -96,7 +96,7 @@ bool reply_taken_over(const Cluster& cluster, const NodeRequests::Call& call, Se
 
 // Sends FAILOVER TO with this node's address to the leader, and answers when this node leads.
 void take_over(CommandContext& context) {
-  Cluster& cluster = context.node.cluster();
+  Cluster& cluster = cluster_of(context.node);
   if (const std::string_view why = why_not_take_over(cluster, context.session); !why.empty()) {
     return context.reply.error(base::concat(kCannotLead, why));
   }
@@ -128,13 +128,15 @@ void failover_command(CommandContext& context) {
   }
   FailoverArguments given;
   if (!read_failover(context, given)) return;
-  Cluster& cluster = context.node.cluster();
+  Cluster& cluster = cluster_of(context.node);
   if (given.abort) {
-    if (!cluster.handing_over()) return context.reply.error("ERR No failover in progress.");
-    cluster.abort_hand_over();
+    if (!cluster.succession().handing_over())
+      return context.reply.error("ERR No failover in progress.");
+    cluster.succession().abort();
     return context.reply.simple_string("OK");
   }
-  if (cluster.handing_over()) return context.reply.error("ERR FAILOVER already in progress.");
+  if (cluster.succession().handing_over())
+    return context.reply.error("ERR FAILOVER already in progress.");
   if (!cluster.leads()) {
     return context.reply.error("ERR FAILOVER is not valid when server is a replica.");
   }
@@ -154,7 +156,7 @@ void failover_command(CommandContext& context) {
       return context.reply.error("ERR FAILOVER target HOST and PORT is not a replica.");
     }
   }
-  const absl::Status begun = cluster.hand_over(request);
+  const absl::Status begun = cluster.succession().hand_over(request);
   if (!begun.ok()) return context.reply.error(base::concat("ERR ", begun.message()));
   context.reply.simple_string("OK");
 }
@@ -166,7 +168,7 @@ void replconf_command(CommandContext& context) {
   const bool from_peer = context.session.peer != storage::NodeId{0};
   if (arguments.size() >= 2 && peer::is_peer_word(arguments[1]) &&
       (from_peer || !is_word(arguments[1], "ack"))) {
-    context.node.cluster().receive(context.session, arguments);
+    cluster_of(context.node).receive(context.session, arguments);
     return;
   }
   if (arguments.size() % 2 == 0) {
@@ -182,7 +184,7 @@ void replconf_command(CommandContext& context) {
 // REPLICAOF host port | REPLICAOF NO ONE
 void replicaof_command(CommandContext& context) {
   if (is_word(context.arguments[1], "no") && is_word(context.arguments[2], "one")) {
-    const Cluster& cluster = context.node.cluster();
+    const Cluster& cluster = cluster_of(context.node);
     // A forwarded transaction runs at the leader, but means the client's node.
     const bool leads =
         (cluster.leads() || cluster.only_voter()) && context.session.remote == nullptr;
@@ -219,12 +221,12 @@ std::string_view link_state(const Cluster& cluster) {
 }
 
 void reply_follower(CommandContext& context) {
-  const HostAndPort leader = address_of(context.node.cluster().leader_address());
+  const HostAndPort leader = address_of(cluster_of(context.node).leader_address());
   context.reply.array(5);
   context.reply.bulk("slave");
   context.reply.bulk(leader.host);
   context.reply.integer(leader.port);
-  context.reply.bulk(link_state(context.node.cluster()));
+  context.reply.bulk(link_state(cluster_of(context.node)));
   context.reply.integer(static_cast<int64_t>(context.node.log().applied().lsn.value()));
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/cluster/commands/handlers.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
@@ -35,7 +35,7 @@ int64_t deadline_us(Node& node, int64_t timeout_ms) {
 
 // Followers that have everything up to there on disk.
 int64_t followers_with(Node& node, Lsn lsn) {
-  const auto& followers = node.cluster().replica().progress();
+  const auto& followers = cluster_of(node).replica().progress();
   return std::count_if(followers.begin(), followers.end(),
                        [&](const auto& follower) { return follower.second.match.lsn >= lsn; });
 }
@@ -53,11 +53,11 @@ enum class Fate : uint8_t {
 
 // What has become of a record that this node made, or had, when it led.
 Fate fate_of(Node& node, Position record) {
-  const replication::Replica& replica = node.cluster().replica();
+  const replication::Replica& replica = cluster_of(node).replica();
   if (record.lsn <= replica.log().base().lsn) return Fate::kKept;  // committed long ago
   const std::optional<bool> committed = replica.committed(record);
   if (committed.has_value()) return *committed ? Fate::kKept : Fate::kLost;
-  return node.cluster().leads() && replica.log().contains(record) ? Fate::kKept : Fate::kOpen;
+  return cluster_of(node).leads() && replica.log().contains(record) ? Fate::kKept : Fate::kOpen;
 }
 
 // Whether the command's wait is over, and how it answers, for everything up to a record.
@@ -87,12 +87,12 @@ void wait_until_reached(CommandContext& context, int64_t timeout_ms, Question qu
     const Fate fate = fate_of(node, record);
     if (fate == Fate::kLost) {
       question.answer(session, Lsn::max());
-    } else if (fate == Fate::kKept && !node.cluster().leads()) {
+    } else if (fate == Fate::kKept && !cluster_of(node).leads()) {
       session.waits_for->elsewhere = command;
     } else if (fate == Fate::kKept && question.reached(record.lsn)) {
       question.answer(session, record.lsn);
-    } else if (node.cluster().outage()) {
-      session.writer().error(why_not_sent(node));
+    } else if (cluster_of(node).outage()) {
+      session.writer().error(why_not_sent(cluster_of(node)));
     } else {
       return false;
     }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/long_work.h"
-#include "server/cluster/core/cluster.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
@@ -36,10 +35,10 @@ constexpr std::string_view kLostWhileBusy =
 
 }  // namespace
 
-std::string_view why_not_sent(Node& node) {
-  const NodeId leader = node.cluster().leader();
+std::string_view why_not_sent(const ClusterView& cluster) {
+  const NodeId leader = cluster.leader();
   if (leader == NodeId{0}) return "CLUSTERDOWN The cluster has no leader";
-  return node.cluster().ready_link(leader) == nullptr
+  return cluster.ready_link(leader) == nullptr
              ? "CLUSTERDOWN The leader cannot be reached from this node"
              : "CLUSTERDOWN The leader takes no more commands from this node";
 }
@@ -48,6 +47,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
     : session(of),
       queue(node, of, shared.bytes),
       node_(node),
+      cluster_(shared.cluster),
       shared_(shared),
       writer_(node, shared.links, of, ++shared.newest_id) {}
 
@@ -94,11 +94,11 @@ ForwardedClient::Next ForwardedClient::pump() {
   bool delivered = deliver();
   end_unblocked();
   const Next next = wind_up() ? Next::kNothing : send_some();
-  if (node_.cluster().outage()) refuse_waiting();
+  if (cluster_.outage()) refuse_waiting();
   if (delivered && !queue.empty() && queue.front().state == State::kAnswered) return Next::kMore;
   // Close a finished stream at once: a former leader that is stopping waits for that. An idle
   // stream to this node itself is closed, too.
-  const bool over = closed_ || term_ != node_.cluster().term() ||
+  const bool over = closed_ || term_ != cluster_.term() ||
                     (shared_.links.is_self(leader_) && queue.empty() && !session.watches_at_leader);
   if (over && queue.sent() == 0) close_stream();
   return delivered || next == Next::kMore ? next : Next::kSoon;
@@ -130,7 +130,7 @@ bool ForwardedClient::wind_up() {
 // --- Sending.
 
 bool ForwardedClient::same_leader() const {
-  return leader_ == node_.cluster().leader() && term_ == node_.cluster().term();
+  return leader_ == cluster_.leader() && term_ == cluster_.term();
 }
 
 // False: not now. What was sent in the old stream has to be answered first: replies keep their
@@ -138,11 +138,11 @@ bool ForwardedClient::same_leader() const {
 bool ForwardedClient::begin_stream() {
   if (queue.sent() > 0) return false;
   close_stream();
-  const NodeId leader = node_.cluster().leader();
+  const NodeId leader = cluster_.leader();
   if (leader == NodeId{0} || !shared_.links.up(leader)) return false;
   stream_ = ++shared_.newest_id;
   leader_ = leader;
-  term_ = node_.cluster().term();
+  term_ = cluster_.term();
   sequence_ = applied_sequence_ = 0;
   closed_ = false;
   give_up_us_ = kNeverUs;
@@ -290,7 +290,7 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
                                    storage::Position reflects, bool counted) {
   const size_t new_bytes = bytes.size();
   session.see(reflects);
-  node_.cluster().read_index().reply_relayed(reflects);
+  shared_.read_index.reply_relayed(reflects);
   session.held_output_bytes -= reply_part_.size();
   std::string all = std::exchange(reply_part_, {});
   if (!all.empty()) {
@@ -368,15 +368,14 @@ bool ForwardedClient::waits_for_apply(const ForwardedCommand& command) {
   const bool observed =
       command.sets_options || node_.tracking().anyone() || node_.publications().wants_events();
   if (!observed || command.reflects <= node_.log().applied()) return false;
-  Cluster& cluster = node_.cluster();
   const bool waits_for_commit =
-      replication::WriteQuorum(command.settings.write_quorum).needed(cluster.voters()) >
-      cluster.voters() / 2;
-  if (!waits_for_commit || !same_leader() || cluster.leads() || cluster.read_index().behind())
+      replication::WriteQuorum(command.settings.write_quorum).needed(cluster_.voters()) >
+      cluster_.voters() / 2;
+  if (!waits_for_commit || !same_leader() || cluster_.leads() || shared_.read_index.behind())
     return false;
   const int64_t now_us = node_.clock().patience_us();
-  if (since_us != 0 && now_us - since_us >= int64_t{2000} * cluster.membership().heartbeat_ms) {
-    cluster.read_index().fell_behind(command.reflects.lsn);
+  if (since_us != 0 && now_us - since_us >= int64_t{2000} * cluster_.membership().heartbeat_ms) {
+    shared_.read_index.fell_behind(command.reflects.lsn);
     return false;
   }
   held_since_us_ = since_us != 0 ? since_us : std::max<int64_t>(now_us, 1);
@@ -413,14 +412,14 @@ bool ForwardedClient::tick() {
 // Until when a command that begins to wait now has to be sent. Long commands of other clients may
 // be ahead of it on the link.
 int64_t ForwardedClient::deadline_us() const {
-  const PeerLink* link = node_.cluster().ready_link(node_.cluster().leader());
+  const PeerLink* link = cluster_.ready_link(cluster_.leader());
   const size_t before = link == nullptr ? 0 : link->queued_bytes();
   return node_.clock().patience_us() + write_timeout_us(node_.options().values(), before);
 }
 
 // Stops the deadline when the command is at a leader, and goes on with it when it is not any more.
 void ForwardedClient::move_deadline(ForwardedCommand& command) const {
-  const bool at_leader = command.state == State::kSent || node_.cluster().leads();
+  const bool at_leader = command.state == State::kSent || cluster_.leads();
   if (at_leader == (command.deadline_us == kNeverUs)) return;
   if (at_leader) {
     command.left_us = command.deadline_us - node_.clock().patience_us();
@@ -434,8 +433,8 @@ void ForwardedClient::move_deadline(ForwardedCommand& command) const {
 
 // Refuses commands that have waited too long to be sent. During an outage it refuses all that wait.
 void ForwardedClient::refuse_waiting() {
-  if (queue.waiting() == 0 || node_.cluster().leads()) return;
-  const bool outage = node_.cluster().outage();
+  if (queue.waiting() == 0 || cluster_.leads()) return;
+  const bool outage = cluster_.outage();
   // Then they wait for their own client's earlier commands, not for a leader.
   const bool behind_own = queue.sent() > 0 && same_leader() && !lost_ && !outage;
   const int64_t now_us = node_.clock().patience_us(), renewed_us = deadline_us();
@@ -445,10 +444,10 @@ void ForwardedClient::refuse_waiting() {
     if (behind_own) command.deadline_us = renewed_us;
     if (!outage && now_us < command.deadline_us) continue;
     // The messages of a removed node reach nobody.
-    if (command.is_publish() && !node_.cluster().removed()) {
+    if (command.is_publish() && !cluster_.removed()) {
       queue.answer(command, {});  // this node sends the message itself
     } else {
-      answer_error(command, command.may_have_published() ? kLeaderLost : why_not_sent(node_));
+      answer_error(command, command.may_have_published() ? kLeaderLost : why_not_sent(cluster_));
     }
   }
 }
@@ -458,7 +457,7 @@ void ForwardedClient::refuse_waiting() {
 // Where orphans are merged, a write that the log lacks may still take effect. The record of a
 // command that waits changes a part of a collection, and such records are never merged.
 bool ForwardedClient::shows_in_log(const ForwardedCommand& command) const {
-  const bool may_merge = node_.cluster().membership().divergence == replication::Divergence::kMerge;
+  const bool may_merge = cluster_.membership().divergence == replication::Divergence::kMerge;
   return shared_.version >= storage::kRecordSourceVersion &&
          command.repeat == ForwardedCommand::Repeat::kIfUnlogged &&
          (!may_merge || command.waits_for_key());
@@ -487,11 +486,11 @@ void ForwardedClient::stop_taking_answers() {
 // election timeout to answer. This node always answers itself, and its log does not tell of that.
 void ForwardedClient::look_at_unanswered() {
   if (shared_.links.is_self(leader_)) return;
-  const replication::Membership& membership = node_.cluster().membership();
+  const replication::Membership& membership = cluster_.membership();
   const int64_t now_us = node_.clock().patience_us();
   const bool overdue = now_us >= give_up_us_;
   if (lost_) {
-    if (trace_.complete(node_) || overdue || node_.cluster().outage()) return settle_unanswered();
+    if (trace_.complete(node_.log()) || overdue || cluster_.outage()) return settle_unanswered();
     // If only a connection was lost, no new term ends the stream, so the leader has to. It is asked
     // again soon: it cannot answer before its own connection is up, too.
     if (!shared_.links.takes_commands(leader_) || now_us < ask_us_) return;
@@ -505,7 +504,7 @@ void ForwardedClient::look_at_unanswered() {
                           oldest.sequence > trace_.in_doubt_through();
   if (same_leader()) {
     give_up_us_ = kNeverUs;
-  } else if (unrecorded && trace_.complete(node_)) {
+  } else if (unrecorded && trace_.complete(node_.log())) {
     settle_unanswered();  // nothing has taken effect, so no answer is worth waiting for
   } else if (overdue) {
     stop_taking_answers();
@@ -516,7 +515,7 @@ void ForwardedClient::look_at_unanswered() {
 
 // The newest unanswered command that has had an effect, or may have; 0: none.
 uint64_t ForwardedClient::newest_executed() {
-  const uint64_t in_doubt = trace_.complete(node_) ? trace_.in_doubt_through() : sequence_;
+  const uint64_t in_doubt = trace_.complete(node_.log()) ? trace_.in_doubt_through() : sequence_;
   uint64_t newest = 0;
   for (const ForwardedCommand& command : queue) {
     if (command.state != State::kSent || command.sequence > in_doubt) continue;
@@ -547,7 +546,7 @@ void ForwardedClient::settle(ForwardedCommand& command, uint64_t executed) {
       command.runs_scripts && busy_ms != 0 &&
       (node_.clock().monotonic_us() - command.sent_us) / 1000 >= busy_ms;
   const bool may_have_acted = command.repeat != ForwardedCommand::Repeat::kHarmless;
-  if (const auto* recorded = trace_.committed_answer(node_, command.sequence)) {
+  if (const auto* recorded = trace_.committed_answer(cluster_.replica(), command.sequence)) {
     session.see(recorded->record);
     take_reply(command, recorded->reply);
     queue.count(command);

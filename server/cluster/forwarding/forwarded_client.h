@@ -20,11 +20,13 @@
 #include "server/cluster/forwarding/forwarding_links.h"
 #include "server/cluster/forwarding/stream_trace.h"
 #include "server/cluster/forwarding/stream_writer.h"
+#include "server/cluster/leadership/read_index.h"
+#include "server/cluster/view/cluster_view.h"
 
 namespace kvorum::server {
 
 // The error for a command that was not sent to any leader: it was certainly not executed.
-std::string_view why_not_sent(Node& node);
+std::string_view why_not_sent(const ClusterView& cluster);
 
 class ForwardedClient {
  public:
@@ -33,6 +35,8 @@ class ForwardedClient {
 
   // What all clients of a node share.
   struct Shared {
+    const ClusterView& cluster;
+    ReadIndex& read_index;
     ForwardingLinks& links;
     uint64_t newest_id = 0;  // of streams and publishers: unique across nodes and restarts
     uint32_t version = 0;    // of the cluster: says what the records of this and later leaders tell
@@ -123,6 +127,7 @@ class ForwardedClient {
   void settle(ForwardedCommand& command, uint64_t executed);
 
   Node& node_;
+  const ClusterView& cluster_;
   Shared& shared_;
   uint64_t newest_serial_ = 0;
   uint64_t watch_stream_ = 0;  // in which the delivered WATCH was executed; 0: there is none

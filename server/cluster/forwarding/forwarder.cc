@@ -13,8 +13,13 @@ using storage::NodeId;
 
 // Messages of an earlier run of this node may still be on their way, so ids begin at a random
 // number.
-Forwarder::Forwarder(Node& node, ForwardingLinks& links)
-    : node_(node), shared_{.links = links, .newest_id = node.host().random() >> 1} {}
+Forwarder::Forwarder(Node& node, const ClusterView& cluster, ReadIndex& read_index,
+                     ForwardingLinks& links)
+    : node_(node),
+      shared_{.cluster = cluster,
+              .read_index = read_index,
+              .links = links,
+              .newest_id = node.host().random() >> 1} {}
 
 // REQUIRES: the session has forwarded something.
 ForwardedClient& Forwarder::client_of(const Session& session) {

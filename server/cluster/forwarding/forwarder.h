@@ -15,7 +15,7 @@ namespace kvorum::server {
 
 class Forwarder {
  public:
-  Forwarder(Node& node, ForwardingLinks& links);
+  Forwarder(Node& node, const ClusterView& cluster, ReadIndex& read_index, ForwardingLinks& links);
 
   // --- For dispatch. See ClusterInterface, ForwardedClient and CommandQueue.
   bool has_room(const Session& session);

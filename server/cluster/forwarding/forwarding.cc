@@ -3,8 +3,6 @@
 #include <variant>
 
 #include "base/check.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -25,7 +23,7 @@ void Forwarding::end_turn() {
 
 void Forwarding::receive_own_messages() {
   if (!links_.any_own()) return;
-  const storage::NodeId self = node_.cluster().identity().node;
+  const storage::NodeId self = cluster_.identity().node;
   while (std::optional<peer::Message> message = links_.take_own()) {
     if (auto* commands = std::get_if<peer::Commands>(&*message)) {
       remote_sessions_.receive({self, 0, {}, false}, std::move(*commands));

@@ -5,16 +5,23 @@
 
 #include <utility>
 
+#include "server/cluster/core/cluster_listener.h"
 #include "server/cluster/forwarding/forwarder.h"
 #include "server/cluster/forwarding/forwarding_links.h"
 #include "server/cluster/forwarding/remote_sessions.h"
+#include "server/cluster/leadership/read_index.h"
+#include "server/cluster/view/cluster_view.h"
 
 namespace kvorum::server {
 
-class Forwarding {
+class Forwarding final : public ClusterListener {
  public:
-  explicit Forwarding(Node& node)
-      : node_(node), links_(node), forwarder_(node, links_), remote_sessions_(node, links_) {}
+  Forwarding(Node& node, const ClusterView& cluster, ReadIndex& read_index)
+      : node_(node),
+        cluster_(cluster),
+        links_(cluster),
+        forwarder_(node, cluster, read_index, links_),
+        remote_sessions_(node, cluster, links_) {}
 
   // For dispatch.
   Forwarder& forwarder() { return forwarder_; }
@@ -23,39 +30,43 @@ class Forwarding {
   // leader: the next one will be asked. `silent`: its reply is dropped.
   void wait_elsewhere(Session& session, Blocked wait, bool silent);
 
-  // --- Messages, from the peer whose session they came on.
-  void receive(Session& from, peer::Commands commands) {
+  // --- ClusterListener.
+  void receive(Session& from, peer::Commands&& commands) override {
     remote_sessions_.receive({from.peer, from.id, from.address, false}, std::move(commands));
   }
-  void receive(Session& from, const peer::Forward& forward) {
+  void receive(Session& from, const peer::Forward& forward) override {
     remote_sessions_.receive({from.peer, from.id, from.address, true}, peer::commands_of(forward));
   }
-  void receive(Session& from, const peer::Replies& replies) {
+  void receive(Session& from, const peer::Replies& replies) override {
     forwarder_.receive(from.peer, replies);
   }
-  void receive(Session& from, const peer::Relay& relay) { forwarder_.receive(from.peer, relay); }
-  void receive(Session& from, const peer::Gone& gone) { remote_sessions_.receive(from.peer, gone); }
-  void receive(Session& from, const peer::Recall& recall) {
+  void receive(Session& from, const peer::Relay& relay) override {
+    forwarder_.receive(from.peer, relay);
+  }
+  void receive(Session& from, const peer::Gone& gone) override {
+    remote_sessions_.receive(from.peer, gone);
+  }
+  void receive(Session& from, const peer::Recall& recall) override {
     remote_sessions_.receive(from.peer, recall);
   }
-
-  // --- What has changed.
-  // Our own link to the peer.
-  void link_ready(storage::NodeId peer) { remote_sessions_.link_ready(peer); }
-  void link_lost(storage::NodeId peer) {
+  void link_ready(storage::NodeId peer) override { remote_sessions_.link_ready(peer); }
+  void link_lost(storage::NodeId peer) override {
     forwarder_.connection_lost(peer);
     remote_sessions_.link_lost(peer);
   }
-  // The connection on which the peer's messages came.
-  void peer_session_closed(const Session& session) {
+  void peer_session_closed(const Session& session) override {
     forwarder_.connection_lost(session.peer);
     remote_sessions_.peer_session_closed(session);
   }
-  // Leader, term or role.
-  void leader_changed() {
+  void leader_changed() override {
     forwarder_.leader_changed();
     remote_sessions_.leader_changed();
   }
+  void records_skipped() override { forwarder_.records_skipped(); }
+  bool owes_replies(storage::NodeId peer) const override {
+    return remote_sessions_.owes_replies(peer);
+  }
+
   // A client's session, or a remote one, is about to go.
   void session_closed(Session& session) { forwarder_.session_closed(session); }
 
@@ -73,6 +84,7 @@ class Forwarding {
   void receive_own_messages();
 
   Node& node_;
+  const ClusterView& cluster_;
   ForwardingLinks links_;
   Forwarder forwarder_;
   RemoteSessions remote_sessions_;

@@ -7,15 +7,14 @@
 #include <deque>
 #include <optional>
 
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class ForwardingLinks {
  public:
-  explicit ForwardingLinks(Node& node) : node_(node) {}
+  explicit ForwardingLinks(const ClusterView& cluster) : cluster_(cluster) {}
 
   bool is_self(storage::NodeId node) const;
   bool up(storage::NodeId node) const;
@@ -34,7 +33,7 @@ class ForwardingLinks {
   bool any_own() const { return !own_.empty(); }
 
  private:
-  Node& node_;
+  const ClusterView& cluster_;
   std::deque<peer::Message> own_;
 };
 

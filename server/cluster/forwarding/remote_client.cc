@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
-#include "server/cluster/core/cluster.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/cluster/forwarding/split_transaction.h"
 #include "server/engine/client_memory.h"
@@ -34,14 +33,16 @@ const Command* queueable_command(Node& node, resp::Arguments arguments) {
 
 }  // namespace
 
-RemoteClient::RemoteClient(Node& node, ForwardingLinks& links, SessionOwner& owner,
-                           const CommandOrigin& origin, uint64_t stream_id, storage::Term term)
+RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLinks& links,
+                           SessionOwner& owner, const CommandOrigin& origin, uint64_t stream_id,
+                           storage::Term term)
     : follower(origin.follower),
       stream(stream_id),
       link(origin.link),
       old_build(origin.old_build),
       session(0, owner),
       node_(node),
+      cluster_(cluster),
       links_(links),
       term_(term),
       reply_recorder_(node.log()) {
@@ -58,8 +59,8 @@ RemoteClient::RemoteClient(Node& node, ForwardingLinks& links, SessionOwner& own
 }
 
 // A removed node loses its link, and an element that is taken for its client would be lost with it.
-bool RemoteClient::may_execute(Node& node, storage::NodeId follower, storage::Term term) {
-  const Cluster& cluster = node.cluster();
+bool RemoteClient::may_execute(const ClusterView& cluster, storage::NodeId follower,
+                               storage::Term term) {
   return cluster.leads() && cluster.term() == term &&
          cluster.membership().find(follower) != nullptr;
 }
@@ -120,7 +121,7 @@ void RemoteClient::repeat_refusal() {
 
 RemoteClient::Next RemoteClient::serve() {
   session.looked_at();
-  const bool allowed = may_execute(node_, follower, term_);
+  const bool allowed = may_execute(cluster_, follower, term_);
   if (allowed) execute_some();
   if (session.state() == SessionState::kClosed && !old_build) {
     if (!links_.up(follower)) return Next::kNothing;
@@ -180,7 +181,7 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   session.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
   // By the membership in force: the follower may know that it is committed before a new leader
   // does, and then relies on the name. This node's own clients never need the log to tell.
-  const uint32_t version = links_.is_self(follower) ? 0 : node_.cluster().membership().version;
+  const uint32_t version = links_.is_self(follower) ? 0 : cluster_.membership().version;
   session.source_version = version;
   if (version >= storage::kRecordSourceVersion) session.source = {stream, sequence};
   const bool records_reply = command.records_reply && version >= storage::kRecordOutputVersion;
@@ -260,7 +261,7 @@ void RemoteClient::relay() {
   replies.sequence = answered_;
   replies.reflects = reflected();
   links_.send_to_follower(follower, std::move(replies));
-  node_.cluster().tell_commit();  // the client's next read may be that follower's
+  cluster_.tell_commit();  // the client's next read may be that follower's
 }
 
 std::string RemoteClient::take_replies(size_t max_bytes) {
@@ -292,14 +293,14 @@ void RemoteClient::relay_to_old_build() {
   session.output.sent(batch.consumed);
   links_.send_to_follower(follower, peer::Relay{stream, answered_, reflected(), /*refused=*/false,
                                                 std::move(batch.bytes)});
-  node_.cluster().tell_commit();
+  cluster_.tell_commit();
 }
 
 // With a write quorum below a majority, writes are answered before they are committed. A former
 // leader names only what is committed.
 storage::Position RemoteClient::reflected() const {
   const storage::Position commit = node_.log().commit();
-  const bool leads = node_.cluster().leads() && node_.cluster().term() == term_;
+  const bool leads = cluster_.leads() && cluster_.term() == term_;
   return leads ? std::max(commit, session.seen) : commit;
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "server/cluster/forwarding/forwarding_links.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_commands.h"
 #include "server/engine/dispatch.h"
 #include "server/engine/log/recorded_replies.h"
@@ -33,8 +34,8 @@ class RemoteClient {
   // No further command is executed while so many bytes of replies wait, gated or not.
   static constexpr size_t kMaxOutputBytes = size_t{4} << 20;
 
-  RemoteClient(Node& node, ForwardingLinks& links, SessionOwner& owner, const CommandOrigin& origin,
-               uint64_t stream, storage::Term term);
+  RemoteClient(Node& node, const ClusterView& cluster, ForwardingLinks& links, SessionOwner& owner,
+               const CommandOrigin& origin, uint64_t stream, storage::Term term);
 
   const storage::NodeId follower;
   const uint64_t stream, link;
@@ -43,7 +44,7 @@ class RemoteClient {
   bool scheduled = false;
 
   // This node leads in that term, and the follower is a member.
-  static bool may_execute(Node& node, storage::NodeId follower, storage::Term term);
+  static bool may_execute(const ClusterView& cluster, storage::NodeId follower, storage::Term term);
   static peer::Relay refusal(uint64_t stream, uint64_t sequence);
 
   void receive(const CommandOrigin& origin, peer::Commands commands);
@@ -80,6 +81,7 @@ class RemoteClient {
   storage::Position reflected() const;
 
   Node& node_;
+  const ClusterView& cluster_;
   ForwardingLinks& links_;
   const storage::Term term_;
   ReplyRecorder reply_recorder_;

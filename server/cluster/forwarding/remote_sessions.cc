@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/cluster/core/cluster.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -15,12 +14,12 @@ void RemoteSessions::receive(const CommandOrigin& origin, peer::Commands command
   auto row = clients_.find(key);
   if (row == clients_.end()) {
     if (commands.sequence != 1 ||
-        !RemoteClient::may_execute(node_, origin.follower, commands.term)) {
+        !RemoteClient::may_execute(cluster_, origin.follower, commands.term)) {
       return links_.send_to_follower(origin.follower,
                                      RemoteClient::refusal(commands.stream, commands.sequence));
     }
-    auto client = std::make_unique<RemoteClient>(node_, links_, *this, origin, commands.stream,
-                                                 commands.term);
+    auto client = std::make_unique<RemoteClient>(node_, cluster_, links_, *this, origin,
+                                                 commands.stream, commands.term);
     row = clients_.emplace(key, std::move(client)).first;
   }
   row->second->receive(origin, std::move(commands));
@@ -40,7 +39,7 @@ void RemoteSessions::receive(NodeId from, const peer::Recall& recall) {
   }
   // The stream cannot begin later either: its first command was sent before this message, or on a
   // connection that this one has replaced.
-  if (!node_.cluster().leads()) return;
+  if (!cluster_.leads()) return;
   links_.send_to_follower(
       from, peer::Relay{recall.client, peer::Relay::kEnded, node_.log().last(), false, {}});
 }
@@ -87,7 +86,7 @@ void RemoteSessions::leader_changed() {
 // The clients of a removed node get their commands back while its link is still there.
 void RemoteSessions::tick() {
   if (clients_.empty()) return;
-  const storage::Lsn lsn = node_.cluster().replica().membership_lsn();
+  const storage::Lsn lsn = cluster_.replica().membership_lsn();
   if (std::exchange(membership_lsn_, lsn) != lsn) leader_changed();
 }
 
@@ -127,7 +126,7 @@ void RemoteSessions::for_each(absl::FunctionRef<void(Session&)> visit) {
 }
 
 bool RemoteSessions::owes_replies(NodeId follower) const {
-  const PeerLink* link = node_.cluster().ready_link(follower);
+  const PeerLink* link = cluster_.ready_link(follower);
   if (link == nullptr) return false;
   return link->has_replies() || std::any_of(clients_.begin(), clients_.end(), [&](const auto& row) {
            return row.first.first == follower && row.second->session.output.size() > 0;

@@ -16,7 +16,8 @@ namespace kvorum::server {
 
 class RemoteSessions final : public SessionOwner {
  public:
-  RemoteSessions(Node& node, ForwardingLinks& links) : node_(node), links_(links) {}
+  RemoteSessions(Node& node, const ClusterView& cluster, ForwardingLinks& links)
+      : node_(node), cluster_(cluster), links_(links) {}
 
   void receive(const CommandOrigin& origin, peer::Commands commands);
   void receive(storage::NodeId from, const peer::Gone& gone);
@@ -52,6 +53,7 @@ class RemoteSessions final : public SessionOwner {
   void schedule(RemoteClient& client);
 
   Node& node_;
+  const ClusterView& cluster_;
   ForwardingLinks& links_;
   Clients clients_;
   std::vector<Key> scheduled_;      // have something to do

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarded_command.h"
 #include "server/cluster/links/peer_link.h"
 #include "server/engine/node.h"
@@ -34,7 +34,7 @@ Route route_of_local_read(Node& node, Session& session) {
   // Reads after WATCH must not show older data than WATCH has seen: EXEC would overwrite changes
   // that the client does not know.
   if (level == Consistency::kPrefix && !session.watches_at_leader) return Route::kHere;
-  Cluster& cluster = node.cluster();
+  Cluster& cluster = cluster_of(node);
   // The only voter has all writes that were ever answered, unless its log is damaged.
   const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
                        cluster.read_index().ready(session);
@@ -65,7 +65,7 @@ bool knows_time(const Cluster& cluster) {
 // The key or one of its fields has expired, or this node does not know the time and cannot tell.
 bool may_be_due(Node& node, const storage::Entry& entry) {
   return entry.anything_expires() &&
-         (node.keys().anything_due(entry) || !knows_time(node.cluster()));
+         (node.keys().anything_due(entry) || !knows_time(cluster_of(node)));
 }
 
 inline bool any_due(Node& node, int database) {
@@ -85,7 +85,8 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
   // KEYS and similar ones leave out expired keys, if the time is known. The patterns of SORT_RO may
   // name any key.
   const bool has_patterns = (command.flags & kMovableKeys) != 0;
-  if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(node.cluster()))) return true;
+  if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(cluster_of(node))))
+    return true;
   bool found = false;
   for_each_key(command, arguments,
                [&](std::string_view key) { found = found || due(keyspace.find(database, key)); });
@@ -113,7 +114,7 @@ bool meets_due_key(Node& node, const Session& session, const Command& command,
 // is asked. Without a leader this node decides. If it does not know the time, it first waits as
 // long as an election takes.
 Route route_of_due_key(Node& node) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   if (cluster.outage()) return Route::kHere;
   if (cluster.leader() != storage::NodeId{0}) return Route::kLeader;
   return knows_time(cluster) ? Route::kHere : Route::kLater;
@@ -121,13 +122,13 @@ Route route_of_due_key(Node& node) {
 
 Route route_of_read(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   // The only voter has just started. Its reads wait until it leads again, or, with a full disk,
   // until it has applied its log. If damage has taken records that nobody else has, it will never
   // lead, and its reads do not wait.
   const bool has_all = node.log().disk_full() && node.log().applied() == node.log().last();
   if (cluster.leads_alone() && !has_all) return Route::kLater;
-  if (cluster.reads_refused()) {
+  if (cluster.keyspace_check().reads_refused()) {
     if (cluster.leader() != storage::NodeId{0}) return Route::kLeader;
     return session.forwarded == 0 ? Route::kUnreadable : Route::kLater;
   }
@@ -145,7 +146,7 @@ Route route_of_stream_read(Node& node, Session& session, const Command& command,
   const Route route = route_of_read(node, session, command, arguments);
   if (route != Route::kLeader || !reads_from_end(command, arguments)) return route;
   if (session.forwarded != 0) return Route::kLater;
-  const int64_t limit_us = int64_t{1000} * node.cluster().membership().election_timeout_ms;
+  const int64_t limit_us = int64_t{1000} * cluster_of(node).membership().election_timeout_ms;
   return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kLeader;
 }
 
@@ -154,7 +155,7 @@ Route route_of_stream_read(Node& node, Session& session, const Command& command,
 bool publishes_at_leader(Node& node, const Session& session, const Command& command) {
   const ClusterStatus& status = node.cluster_status();
   if (!publishes(session, command) || status.version < storage::kMessageIdVersion) return false;
-  if (node.cluster().outage() || status.only_voter) return false;
+  if (cluster_of(node).outage() || status.only_voter) return false;
   return obstacle_to_forwarding(session) == nullptr;
 }
 
@@ -177,7 +178,7 @@ Route route_here(const Session& session, const Command& command) {
 // then: this node may not have heard of an upgrade yet.
 bool script_lacks_version(Node& node, const Session& session, const Command& command) {
   return has_flag(session, command, kScript) &&
-         node.cluster().membership().version < needed_version(session, command);
+         cluster_of(node).membership().version < needed_version(session, command);
 }
 
 // REQUIRES: runs_transaction().
@@ -220,7 +221,7 @@ bool waits_for_answered_writes(Node& node, Session& session, const Command& comm
   const bool shows = has_flag(session, command, kShowsOptions);
   if (shows && node.shared_options().behind()) return true;
   if (!shows && !changes_subscriptions(command) && command.name != "client|tracking") return false;
-  Cluster& cluster = node.cluster();
+  Cluster& cluster = cluster_of(node);
   const storage::Position applied = node.log().applied();
   const storage::Position answered = std::max(session.seen, cluster.read_index().relayed());
   if (answered <= applied || cluster.read_index().behind()) return false;
@@ -234,7 +235,7 @@ bool waits_for_answered_writes(Node& node, Session& session, const Command& comm
 
 // The leader's build is older than this one: it would answer that there is no newer version.
 bool leader_is_older(Node& node) {
-  const PeerLink* link = node.cluster().ready_link(node.cluster().leader());
+  const PeerLink* link = cluster_of(node).ready_link(cluster_of(node).leader());
   return link != nullptr && link->version() < node.host().newest_version();
 }
 
@@ -247,7 +248,7 @@ bool read_needs_leader(Node& node, int database, const Command& command,
 }
 
 Route route_of(Node& node, Session& session, const Command& command, resp::Arguments arguments) {
-  const Cluster& cluster = node.cluster();
+  const Cluster& cluster = cluster_of(node);
   const auto here = [&] { return route_here(session, command); };
   if (cluster.leads()) {
     // This node has just become the leader. A WATCH that it has forwarded holds in its stream

@@ -24,7 +24,7 @@ enum class Route : uint8_t {
   kLeaderless,  // refused: only a leader could say what the read has to see
 };
 
-// Of a command that this node would not refuse by itself. REQUIRES: node.cluster().started().
+// Of a command that this node would not refuse by itself. REQUIRES: cluster_of(node).started().
 Route route_of(Node& node, Session& session, const Command& command, resp::Arguments arguments);
 
 // See ClusterInterface::needs_leader.

@@ -2,9 +2,7 @@
 
 #include <string_view>
 
-#include "server/cluster/core/cluster.h"
 #include "server/cluster/forwarding/reply_span.h"
-#include "server/engine/node.h"
 #include "storage/log/record_output.h"
 
 namespace kvorum::server {
@@ -30,15 +28,15 @@ void StreamTrace::relayed_through(uint64_t sequence) {
 }
 
 // A follower applies after the commit, a leader before it.
-bool StreamTrace::complete(Node& node) const {
-  return std::min(node.log().applied(), node.log().commit()) >= end_;
+bool StreamTrace::complete(const RecordLog& log) const {
+  return std::min(log.applied(), log.commit()) >= end_;
 }
 
-const StreamTrace::Answer* StreamTrace::committed_answer(Node& node, uint64_t sequence) const {
+const StreamTrace::Answer* StreamTrace::committed_answer(const replication::Replica& replica,
+                                                         uint64_t sequence) const {
   const auto row = answers_.find(sequence);
   if (row == answers_.end()) return nullptr;
-  return node.cluster().replica().committed(row->second.record).value_or(false) ? &row->second
-                                                                                : nullptr;
+  return replica.committed(row->second.record).value_or(false) ? &row->second : nullptr;
 }
 
 }  // namespace kvorum::server

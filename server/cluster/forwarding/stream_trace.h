@@ -8,12 +8,12 @@
 #include <string>
 
 #include "absl/container/btree_map.h"
+#include "replication/replica.h"
+#include "server/engine/log/record_log.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
-
-class Node;
 
 class StreamTrace {
  public:
@@ -41,10 +41,10 @@ class StreamTrace {
   // Commands up to this one have a record, or would not show in the log, or precede such a one.
   uint64_t in_doubt_through() const { return in_doubt_through_; }
   // All records of the stream that will ever be committed have been seen.
-  bool complete(Node& node) const;
+  bool complete(const RecordLog& log) const;
   bool has_answer(uint64_t sequence) const { return answers_.contains(sequence); }
   // Null unless a committed record has the reply.
-  const Answer* committed_answer(Node& node, uint64_t sequence) const;
+  const Answer* committed_answer(const replication::Replica& replica, uint64_t sequence) const;
 
  private:
   uint64_t in_doubt_through_ = 0, relayed_through_ = 0;

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
@@ -19,7 +17,7 @@ bool ReadIndex::ready(Session& session) {
   if (session.read_wait.has_value() && session.read_wait->index != ReadWait::Index::kNotAsked) {
     const ReadWait& wait = *session.read_wait;
     if (wait.index != ReadWait::Index::kConfirmed) return false;
-    if (node_.log().applied().lsn < wait.lsn) return false;
+    if (log_.applied().lsn < wait.lsn) return false;
     session.indexed_inputs = wait.inputs;
     return true;
   }
@@ -40,11 +38,11 @@ void ReadIndex::ask(Session& session) {
   asking_.push_back(&session);
 }
 
-bool ReadIndex::behind() const { return node_.log().applied().lsn < behind_until_; }
+bool ReadIndex::behind() const { return log_.applied().lsn < behind_until_; }
 
 void ReadIndex::fell_behind(Lsn lsn) {
   behind_until_ = std::max(behind_until_, lsn);
-  for (Session* session : confirmed_) node_.waits().wake(*session);
+  for (Session* session : confirmed_) waits_.wake(*session);
 }
 
 void ReadIndex::session_closed(Session& session) {
@@ -74,25 +72,24 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
   });
   // More than a follower applies in some tens of milliseconds.
   constexpr uint64_t kFarBehindRecords = 50'000;
-  if (ack.index.value() > node_.log().applied().lsn.value() + kFarBehindRecords)
-    fell_behind(ack.index);
+  if (ack.index.value() > log_.applied().lsn.value() + kFarBehindRecords) fell_behind(ack.index);
 }
 
 void ReadIndex::end_turn() {
-  const Lsn applied = node_.log().applied().lsn;
+  const Lsn applied = log_.applied().lsn;
   std::erase_if(confirmed_, [&](Session* session) {
     const bool waits = session->read_wait.has_value() && session->read_wait->lsn > applied;
-    if (!waits) node_.waits().wake(*session);
+    if (!waits) waits_.wake(*session);
     return !waits;
   });
-  const bool may_ask = started() && in_flight_ == 0 && !refused_ && !node_.cluster().leads();
+  const bool may_ask = started() && in_flight_ == 0 && !refused_ && !cluster_.leads();
   if ((asking_.empty() && !probe_due_) || !may_ask) return;
-  PeerLink* link = node_.cluster().ready_link(node_.cluster().leader());
+  PeerLink* link = cluster_.ready_link(cluster_.leader());
   if (link == nullptr) return;
   in_flight_ = round_++;
-  asked_ = node_.cluster().leader();
-  asked_term_ = node_.cluster().term();
-  sent_us_ = node_.clock().monotonic_us();
+  asked_ = cluster_.leader();
+  asked_term_ = cluster_.term();
+  sent_us_ = clock_.monotonic_us();
   probe_due_ = false;
   ++requests_;
   link->send(peer::ReadIndex{asked_term_, first_sequence_ + in_flight_});
@@ -102,7 +99,7 @@ void ReadIndex::wake_all() {
   for (std::vector<Session*>* sessions : {&asking_, &confirmed_}) {
     for (Session* session : std::exchange(*sessions, {})) {
       session->read_wait.reset();
-      node_.waits().wake(*session);
+      waits_.wake(*session);
     }
   }
 }
@@ -110,7 +107,7 @@ void ReadIndex::wake_all() {
 void ReadIndex::leader_changed() {
   in_flight_ = 0;
   refused_ = false;
-  if (node_.cluster().leads()) wake_all();
+  if (cluster_.leads()) wake_all();
 }
 
 void ReadIndex::link_lost(NodeId peer) {
@@ -119,16 +116,15 @@ void ReadIndex::link_lost(NodeId peer) {
 }
 
 void ReadIndex::update_current() {
-  const Cluster& cluster = node_.cluster();
-  const int64_t now_us = node_.clock().monotonic_us();
-  probe_due_ = node_.tracking().anyone() &&
-               now_us - sent_us_ >= int64_t{1000} * cluster.membership().heartbeat_ms;
-  if (node_.log().disk_full()) return;  // keys expire without a record
-  if (cluster.leads_alone()) {
+  const int64_t now_us = clock_.monotonic_us();
+  probe_due_ =
+      tracking_.anyone() && now_us - sent_us_ >= int64_t{1000} * cluster_.membership().heartbeat_ms;
+  if (log_.disk_full()) return;  // keys expire without a record
+  if (cluster_.leads_alone()) {
     current_us_ = now_us;
-  } else if (cluster.leads()) {
-    current_us_ = std::max(current_us_, std::min(now_us, cluster.replica().reads_until_us()));
-  } else if (answer_.has_value() && answer_->index <= node_.log().applied().lsn) {
+  } else if (cluster_.leads()) {
+    current_us_ = std::max(current_us_, std::min(now_us, cluster_.replica().reads_until_us()));
+  } else if (answer_.has_value() && answer_->index <= log_.applied().lsn) {
     current_us_ = std::max(current_us_, answer_->asked_us);
     answer_.reset();
   }
@@ -137,21 +133,20 @@ void ReadIndex::update_current() {
 void ReadIndex::tick() {
   update_current();
   refused_ = false;
-  const int64_t now_us = node_.clock().monotonic_us();
-  const int64_t election_us = int64_t{1000} * node_.cluster().membership().election_timeout_ms;
+  const int64_t now_us = clock_.monotonic_us();
+  const int64_t election_us = int64_t{1000} * cluster_.membership().election_timeout_ms;
   if (in_flight_ != 0 && now_us - sent_us_ >= election_us) in_flight_ = 0;
   const auto overdue = std::find_if(confirmed_.begin(), confirmed_.end(), [&](Session* session) {
     const std::optional<ReadWait>& wait = session->read_wait;
-    return wait.has_value() && node_.clock().patience_us() - wait->since_us >= election_us;
+    return wait.has_value() && clock_.patience_us() - wait->since_us >= election_us;
   });
   if (overdue != confirmed_.end()) fell_behind((*overdue)->read_wait->lsn);
-  const int64_t longest_us = int64_t{1000} * node_.options().values().write_timeout_ms;
+  const int64_t longest_us = int64_t{1000} * options_.write_timeout_ms;
   for (const std::vector<Session*>* sessions : {&asking_, &confirmed_}) {
     for (Session* session : *sessions) {
       const std::optional<ReadWait>& wait = session->read_wait;
-      const bool over =
-          wait.has_value() && node_.clock().patience_us() - wait->since_us >= longest_us;
-      if (over) node_.waits().wake(*session);
+      const bool over = wait.has_value() && clock_.patience_us() - wait->since_us >= longest_us;
+      if (over) waits_.wake(*session);
     }
   }
 }
@@ -160,22 +155,19 @@ void ReadIndex::tick() {
 
 // With a write quorum below a majority a write may be answered before it is committed. Reads have
 // to show it all the same.
-Lsn ReadIndex::index() const {
-  return std::max(node_.log().commit().lsn, node_.gates().newest_early_write());
-}
+Lsn ReadIndex::index() const { return std::max(log_.commit().lsn, gates_.newest_early_write()); }
 
 void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
-  Request request{from.id, message.term, message.sequence, Lsn{0}, node_.clock().monotonic_us()};
-  Cluster& cluster = node_.cluster();
-  if (!cluster.leads() || message.term != cluster.term()) {
+  Request request{from.id, message.term, message.sequence, Lsn{0}, clock_.monotonic_us()};
+  if (!cluster_.leads() || message.term != cluster_.term()) {
     answer(from.peer, request, /*refused=*/true);
     return;
   }
   const auto row = open_.find(from.peer);
   if (row != open_.end() && row->second.sequence > request.sequence) return;  // overtaken
-  if (cluster.replica().settled()) request.index = index();
-  if (!cluster.replica().lease_covers(request.read_us)) {
-    request.read_us = cluster.confirm_leadership(request.read_us);
+  if (cluster_.replica().settled()) request.index = index();
+  if (!cluster_.replica().lease_covers(request.read_us)) {
+    request.read_us = confirm_leadership_(request.read_us);
   }
   open_[from.peer] = request;
   serve();
@@ -183,14 +175,14 @@ void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
 
 void ReadIndex::serve() {
   if (open_.empty()) return;
-  const replication::Replica& replica = node_.cluster().replica();
+  const replication::Replica& replica = cluster_.replica();
   if (!replica.settled()) return;
   for (auto& [follower, request] : open_) {
     if (request.index == Lsn{0}) request.index = index();
   }
   std::erase_if(open_, [&](const auto& row) {
     const Request& request = row.second;
-    if (request.index > node_.log().commit().lsn) return false;
+    if (request.index > log_.commit().lsn) return false;
     if (replica.reads_until_us() < request.read_us) return false;
     answer(row.first, request, /*refused=*/false);
     return true;
@@ -210,9 +202,9 @@ void ReadIndex::peer_session_closed(const Session& session) {
 
 void ReadIndex::answer(NodeId follower, const Request& request, bool refused) {
   // Without a link the follower asks again.
-  if (PeerLink* link = node_.cluster().ready_link(follower)) {
+  if (PeerLink* link = cluster_.ready_link(follower)) {
     link->send(peer::ReadIndexAck{request.term, request.sequence, request.index, refused});
-    node_.cluster().tell_commit();
+    cluster_.tell_commit();
   }
 }
 

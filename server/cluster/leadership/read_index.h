@@ -7,21 +7,42 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
-class Node;
+class Tracking;
 
 class ReadIndex {
  public:
-  explicit ReadIndex(Node& node) : node_(node) {}
+  // See ClusterInterface::confirm_leadership.
+  using ConfirmLeadership = std::function<int64_t(int64_t read_us)>;
+
+  ReadIndex(const ClusterView& cluster, const Options& options, const TurnClock& clock,
+            const RecordLog& log, const ReplyGates& gates, WaitingSessions& waits,
+            const Tracking& tracking, ConfirmLeadership confirm_leadership)
+      : cluster_(cluster),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        gates_(gates),
+        waits_(waits),
+        tracking_(tracking),
+        confirm_leadership_(std::move(confirm_leadership)) {}
 
   // `boot`: the data directory's counter of starts. With it, answers to requests of an earlier
   // process are recognised.
@@ -85,7 +106,14 @@ class ReadIndex {
   void update_current();
   void answer(storage::NodeId follower, const Request& request, bool refused);
 
-  Node& node_;
+  const ClusterView& cluster_;
+  const Options& options_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  const ReplyGates& gates_;
+  WaitingSessions& waits_;
+  const Tracking& tracking_;
+  const ConfirmLeadership confirm_leadership_;
 
   // Follower.
   std::vector<Session*> asking_;     // wait for an answer

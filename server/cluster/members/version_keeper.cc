@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 
 namespace kvorum::server {
@@ -18,7 +16,7 @@ namespace {
 constexpr int64_t kRetryIntervalUs = 1'000'000;
 }
 
-void VersionKeeper::raise() { want(node_.host().newest_version()); }
+void VersionKeeper::raise() { want(host_.newest_version()); }
 
 void VersionKeeper::met(const peer::Hello& theirs) {
   Peer& peer = peers_[theirs.node];
@@ -39,48 +37,49 @@ void VersionKeeper::receive(NodeId peer, const peer::DirectoryVersion& message) 
 }
 
 void VersionKeeper::tick() {
-  const uint32_t version = node_.cluster().version();
+  const uint32_t version = cluster_.version();
   if (std::exchange(shown_, version) < version) {
-    node_.host().log(LogLevel::kInfo, base::concat("the cluster has version ", version));
+    host_.log(LogLevel::kInfo, base::concat("the cluster has version ", version));
   }
-  if (!writing_ && node_.clock().monotonic_us() >= retry_us_) write();
+  if (!writing_ && clock_.monotonic_us() >= retry_us_) write();
 }
 
 // Ignores a version that this build does not know: the cluster cannot get it while this node is a
 // member.
 void VersionKeeper::want(uint32_t version) {
-  if (version <= wanted_ || version > node_.host().newest_version()) return;
+  if (version <= wanted_ || version > host_.newest_version()) return;
   wanted_ = version;
   if (!writing_) write();
 }
 
 void VersionKeeper::write() {
-  if (!node_.cluster().started() || wanted_ <= node_.cluster().identity().version) return;
+  if (!cluster_.started() || wanted_ <= cluster_.identity().version) return;
   // On a full disk the start has not written its identity yet, and is going to.
-  if (!node_.log().wal().begun()) return;
+  if (!log_.wal().begun()) return;
   writing_ = true;
-  node_.persistence().note_version(wanted_, [this, version = wanted_](const absl::Status& status) {
-    writing_ = false;
-    if (!status.ok()) {
-      retry_us_ = node_.clock().monotonic_us() + kRetryIntervalUs;
-      node_.host().log(LogLevel::kWarning,
-                       base::concat("version ", version,
-                                    " cannot be noted in the data directory: ", status.message()));
-      return;
-    }
-    node_.cluster().directory_version_noted(version);
-    for (const auto& [peer, link] : node_.cluster().links()) tell(peer);
-  });
+  events_.persistence().note_version(
+      wanted_, [this, version = wanted_](const absl::Status& status) {
+        writing_ = false;
+        if (!status.ok()) {
+          retry_us_ = clock_.monotonic_us() + kRetryIntervalUs;
+          host_.log(LogLevel::kWarning,
+                    base::concat("version ", version,
+                                 " cannot be noted in the data directory: ", status.message()));
+          return;
+        }
+        events_.noted(version);
+        for (const auto& [peer, link] : cluster_.links()) tell(peer);
+      });
 }
 
 void VersionKeeper::tell(NodeId peer) const {
-  PeerLink* link = node_.cluster().ready_link(peer);
+  PeerLink* link = cluster_.ready_link(peer);
   if (link == nullptr || link->version() < peer::DirectoryVersion::kSince) return;
-  link->send(peer::DirectoryVersion{node_.cluster().identity().version});
+  link->send(peer::DirectoryVersion{cluster_.identity().version});
 }
 
 uint32_t VersionKeeper::noted_by_all(const Membership& membership) const {
-  const storage::Identity& self = node_.cluster().identity();
+  const storage::Identity& self = cluster_.identity();
   uint32_t noted = self.version;
   for (const Member& member : membership.members) {
     if (member.id == self.node) continue;
@@ -98,12 +97,12 @@ bool VersionKeeper::has_noted(NodeId peer, uint32_t version) const {
 }
 
 std::string VersionKeeper::held_back_by(const Membership& membership) const {
-  const uint32_t newest = node_.host().newest_version();
+  const uint32_t newest = host_.newest_version();
   std::string text;
   for (const Member& member : membership.members) {
-    if (member.id == node_.cluster().identity().node || has_noted(member.id, newest)) continue;
+    if (member.id == cluster_.identity().node || has_noted(member.id, newest)) continue;
     std::string reason = "not connected";
-    if (node_.cluster().ready_link(member.id) != nullptr) {
+    if (cluster_.ready_link(member.id) != nullptr) {
       const uint32_t known = peers_.at(member.id).newest;
       if (known >= newest) continue;
       reason = base::concat("its build knows version ", known);

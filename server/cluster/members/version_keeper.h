@@ -6,20 +6,34 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "replication/membership.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
-class Node;
+class Persistence;
 
 class VersionKeeper {
  public:
-  explicit VersionKeeper(Node& node) : node_(node) {}
+  struct Events {
+    std::function<Persistence&()> persistence;  // writes the identity file
+    // The identity file has this version now: ClusterView::identity() has to show it.
+    std::function<void(uint32_t version)> noted;
+  };
+
+  VersionKeeper(const ClusterView& cluster, Host& host, const TurnClock& clock,
+                const RecordLog& log, Events events)
+      : cluster_(cluster), host_(host), clock_(clock), log_(log), events_(std::move(events)) {}
 
   // An operator wants the newest version of this build. REQUIRES: held_back_by() is empty.
   void raise();
@@ -51,7 +65,11 @@ class VersionKeeper {
   void write();
   void tell(storage::NodeId peer) const;
 
-  Node& node_;
+  const ClusterView& cluster_;
+  Host& host_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  const Events events_;
   std::map<storage::NodeId, Peer> peers_;
   uint32_t shown_ = 0;   // the cluster's version that was logged last
   uint32_t wanted_ = 0;  // the newest version that was asked for, or that a peer has noted

@@ -3,10 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/keys/eviction.h"
-#include "server/engine/node.h"
-#include "server/engine/persistence/shut_down.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/orphan_record.h"
 #include "storage/keyspace/tombstones.h"
@@ -50,19 +46,17 @@ Verdict judge_orphan(const storage::Keyspace& keyspace, const OrphanRecord& orph
 }  // namespace
 
 bool OrphanMerge::may_write() const {
-  Cluster& cluster = node_.cluster();
-  const RecordLog& log = node_.log();
-  if (!cluster.leads() || !cluster.replica().settled() || cluster.replica().transferring() ||
-      cluster.being_removed() || node_.shut_down().in_progress() ||
-      node_.keyspace().tombstones() == nullptr) {
+  if (!cluster_.leads() || !cluster_.replica().settled() || cluster_.replica().transferring() ||
+      cluster_.being_removed() || obstacles_.stopping() ||
+      keys_.keyspace().tombstones() == nullptr) {
     return false;
   }
-  return !log.record_open() && !log.disk_full() && !cluster.time_unknown() &&
-         log.uncommitted_bytes() <= node_.options().values().max_uncommitted_bytes &&
-         node_.client_pause().mode(node_.clock().monotonic_us()) == ClientPause::Mode::kNone;
+  return !log_.record_open() && !log_.disk_full() && !cluster_.time_unknown() &&
+         log_.uncommitted_bytes() <= options_.max_uncommitted_bytes &&
+         client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
 }
 
-bool OrphanMerge::has_room() const { return !node_.eviction().out_of_memory(); }
+bool OrphanMerge::has_room() const { return !obstacles_.out_of_memory(); }
 
 std::optional<OrphanMerge::Judged> OrphanMerge::merge(std::string_view records) {
   if (!may_write() || !has_room()) return std::nullopt;
@@ -74,16 +68,16 @@ std::optional<OrphanMerge::Judged> OrphanMerge::merge(std::string_view records) 
   }
   // The newer change that a record lost to may still be undone, as may the records that were
   // merged. So the result is final only when all of this is committed.
-  judged.gate = node_.log().last().lsn;
+  judged.gate = log_.last().lsn;
   merged_records_ += judged.merged;
   return judged;
 }
 
 void OrphanMerge::judge(const RecordView& record, Judged& judged) {
   const OrphanRecord orphan = storage::orphan_record(record);
-  switch (judge_orphan(node_.keyspace(), orphan)) {
+  switch (judge_orphan(keys_.keyspace(), orphan)) {
     case Verdict::kWins:
-      node_.keys().merge(orphan.stamp, orphan.effects);
+      keys_.merge(orphan.stamp, orphan.effects);
       ++judged.merged;
       return;
     case Verdict::kLoses:
@@ -96,9 +90,8 @@ void OrphanMerge::judge(const RecordView& record, Judged& judged) {
 }
 
 void OrphanMerge::receive(const Session& from, const peer::Orphans& orphans) {
-  const Cluster& cluster = node_.cluster();
   // The peer sends it again to the next leader.
-  if (!cluster.leads() || orphans.term != cluster.term()) return;
+  if (!cluster_.leads() || orphans.term != cluster_.term()) return;
   // Only a message without records tells how many files are left: one with records may be overtaken
   // by a newer statement.
   if (orphans.records.empty()) {
@@ -123,9 +116,9 @@ void OrphanMerge::receive(const Session& from, const peer::Orphans& orphans) {
 }
 
 void OrphanMerge::serve() {
-  const Lsn commit = node_.log().commit().lsn;
+  const Lsn commit = log_.commit().lsn;
   while (!waiting_.empty() && waiting_.front().gate <= commit) {
-    PeerLink* link = node_.cluster().ready_link(waiting_.front().peer);
+    PeerLink* link = cluster_.ready_link(waiting_.front().peer);
     if (link != nullptr) link->send(waiting_.front().ack);
     waiting_.pop_front();
   }
@@ -142,35 +135,34 @@ void OrphanMerge::peer_session_closed(const Session& session) {
 }
 
 bool OrphanMerge::everybody_has_offered_all() const {
-  const std::vector<NodeId> voters = node_.cluster().membership().voters();
+  const std::vector<NodeId> voters = cluster_.membership().voters();
   return std::all_of(voters.begin(), voters.end(), [this](NodeId voter) {
-    if (voter == node_.cluster().identity().node) return true;
+    if (voter == cluster_.identity().node) return true;
     const auto stated = stated_.find(voter);
     return stated != stated_.end() && stated->second.files_left == 0;
   });
 }
 
 void OrphanMerge::tick(bool own_files) {
-  const storage::Tombstones* tombstones = node_.keyspace().tombstones();
+  const storage::Tombstones* tombstones = keys_.keyspace().tombstones();
   if (tombstones == nullptr || own_files || !may_write()) return;
-  const replication::Replica& replica = node_.cluster().replica();
+  const replication::Replica& replica = cluster_.replica();
   if (tombstones->size() == 0) {
     // Followers may have tombstones although the leader has none: they begin to keep them when a
     // membership arrives, before they have applied the earlier records.
     if (replica.membership_lsn() <= horizon_told_for_) return;
     horizon_told_for_ = replica.membership_lsn();
-    return node_.keys().forget_tombstones(tombstones->horizon());
+    return keys_.forget_tombstones(tombstones->horizon());
   }
-  if (node_.clock().monotonic_us() - looked_us_ < kForgetIntervalUs) return;
-  looked_us_ = node_.clock().monotonic_us();
+  if (clock_.monotonic_us() - looked_us_ < kForgetIntervalUs) return;
+  looked_us_ = clock_.monotonic_us();
   if (!everybody_has_offered_all()) return;
-  const Lsn passed =
-      std::min(replica.durable_on(node_.cluster().voters()).lsn, node_.log().commit().lsn);
-  const std::optional<Hlc> horizon = node_.log().hlc_of(passed);
+  const Lsn passed = std::min(replica.durable_on(cluster_.voters()).lsn, log_.commit().lsn);
+  const std::optional<Hlc> horizon = log_.hlc_of(passed);
   if (!horizon.has_value() || tombstones->nth_oldest(1) > *horizon) return;
   const Hlc some = tombstones->nth_oldest(kForgottenAtOnce);
   if (some < *horizon) looked_us_ = 0;  // the others with the next ticks
-  node_.keys().forget_tombstones(std::min(some, *horizon));
+  keys_.forget_tombstones(std::min(some, *horizon));
 }
 
 }  // namespace kvorum::server

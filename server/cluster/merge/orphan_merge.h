@@ -5,18 +5,24 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string_view>
+#include <utility>
 
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
+#include "server/engine/session/client_pause.h"
 #include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
-
-class Node;
 
 class OrphanMerge {
  public:
@@ -26,8 +32,21 @@ class OrphanMerge {
     uint64_t merged = 0, lost = 0, kept = 0;
     storage::Lsn gate{0};
   };
+  // Nothing is merged while one of these is true.
+  struct Obstacles {
+    std::function<bool()> stopping;
+    std::function<bool()> out_of_memory;
+  };
 
-  explicit OrphanMerge(Node& node) : node_(node) {}
+  OrphanMerge(const ClusterView& cluster, const Options& options, const TurnClock& clock,
+              RecordLog& log, KeyAccess& keys, const ClientPause& client_pause, Obstacles obstacles)
+      : cluster_(cluster),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        keys_(keys),
+        client_pause_(client_pause),
+        obstacles_(std::move(obstacles)) {}
 
   // `records`: whole and verified, in log order, at least one. nullopt: not now.
   [[nodiscard]] std::optional<Judged> merge(std::string_view records);
@@ -62,7 +81,13 @@ class OrphanMerge {
   void judge(const storage::RecordView& record, Judged& judged);
   bool everybody_has_offered_all() const;
 
-  Node& node_;
+  const ClusterView& cluster_;
+  const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  KeyAccess& keys_;
+  const ClientPause& client_pause_;
+  const Obstacles obstacles_;
   std::map<storage::NodeId, Stated> stated_;
   std::deque<Waiting> waiting_;
   int64_t looked_us_ = 0;

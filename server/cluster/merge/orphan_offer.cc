@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 #include "storage/keyspace/orphan_record.h"
 #include "storage/log/orphan_file.h"
 
@@ -16,16 +14,15 @@ using storage::kNobody;
 using storage::NodeId;
 
 bool OrphanOffer::active() const {
-  const Cluster& cluster = node_.cluster();
-  return cluster.started() && listed_ && cluster.membership().merges() && !node_.log().closing();
+  return cluster_.started() && listed_ && cluster_.membership().merges() && !log_.closing();
 }
 
 void OrphanOffer::start() {
   auto found = std::make_shared<absl::StatusOr<std::vector<std::string>>>();
-  node_.host().run(
+  host_.run(
       Lane::kBackground,
-      [this, found, directory = node_.log().directory()] {
-        *found = storage::list_orphan_files(node_.host().file_system(), directory);
+      [this, found, directory = log_.directory()] {
+        *found = storage::list_orphan_files(host_.file_system(), directory);
       },
       [this, found] {
         listed_ = true;
@@ -38,8 +35,8 @@ void OrphanOffer::start() {
           }
           std::sort(files_.begin(), files_.end());
         } else {
-          node_.host().log(LogLevel::kError, base::concat("orphaned records cannot be looked for: ",
-                                                          found->status().message()));
+          host_.log(LogLevel::kError, base::concat("orphaned records cannot be looked for: ",
+                                                   found->status().message()));
         }
         step();
       });
@@ -54,15 +51,14 @@ void OrphanOffer::saved(std::string path) {
 }
 
 void OrphanOffer::tell_files_left() {
-  Cluster& cluster = node_.cluster();
-  if (cluster.leads()) return;
-  if (told_ == cluster.leader() && told_term_ == cluster.term() && told_files_ == files_left()) {
+  if (cluster_.leads()) return;
+  if (told_ == cluster_.leader() && told_term_ == cluster_.term() && told_files_ == files_left()) {
     return;
   }
-  PeerLink* link = cluster.ready_link(cluster.leader());
+  PeerLink* link = cluster_.ready_link(cluster_.leader());
   if (link == nullptr) return;
-  told_ = cluster.leader();
-  told_term_ = cluster.term();
+  told_ = cluster_.leader();
+  told_term_ = cluster_.term();
   told_files_ = files_left();
   link->send(peer::Orphans{told_term_, told_files_, {}});
 }
@@ -74,7 +70,7 @@ void OrphanOffer::leader_changed() {
 }
 
 void OrphanOffer::link_ready(NodeId peer) {
-  if (!node_.cluster().started() || peer != node_.cluster().leader()) return;
+  if (!cluster_.started() || peer != cluster_.leader()) return;
   asked_ = told_ = kNobody;
   step();
 }
@@ -90,13 +86,12 @@ void OrphanOffer::step() {
   if (files_.empty() || busy_) return;
   if (!loaded_) return load();
   if (offered_ == records_.size()) return file_done();
-  const Cluster& cluster = node_.cluster();
-  const NodeId self = cluster.identity().node;
-  const int64_t now_us = node_.clock().monotonic_us();
+  const NodeId self = cluster_.identity().node;
+  const int64_t now_us = clock_.monotonic_us();
   if (asked_ == self) {
-    if (!cluster.leads() || cluster.term() != asked_term_) {
+    if (!cluster_.leads() || cluster_.term() != asked_term_) {
       asked_ = kNobody;
-    } else if (node_.log().commit().lsn >= own_judged_.gate) {
+    } else if (log_.commit().lsn >= own_judged_.gate) {
       return answered(own_judged_);
     }
   } else if (asked_ != kNobody && now_us - asked_us_ > kAnswerUs) {
@@ -108,10 +103,10 @@ void OrphanOffer::step() {
 void OrphanOffer::load() {
   busy_ = true;
   auto read = std::make_shared<absl::StatusOr<storage::MergeableRecords>>();
-  node_.host().run(
+  host_.run(
       Lane::kBackground,
-      [this, read, path = files_.front(), identity = node_.cluster().identity()] {
-        const auto records = storage::read_orphan_file(node_.host().file_system(), path, identity);
+      [this, read, path = files_.front(), identity = cluster_.identity()] {
+        const auto records = storage::read_orphan_file(host_.file_system(), path, identity);
         if (records.ok()) {
           *read = storage::mergeable_records(*records);
         } else {
@@ -121,9 +116,9 @@ void OrphanOffer::load() {
       [this, read] {
         busy_ = false;
         if (!read->ok()) {
-          node_.host().log(LogLevel::kError,
-                           base::concat("ALARM: orphaned records cannot be offered to the leader: ",
-                                        read->status().message()));
+          host_.log(LogLevel::kError,
+                    base::concat("ALARM: orphaned records cannot be offered to the leader: ",
+                                 read->status().message()));
           return next_file();
         }
         loaded_ = true;
@@ -136,9 +131,8 @@ void OrphanOffer::load() {
 }
 
 void OrphanOffer::offer_some() {
-  Cluster& cluster = node_.cluster();
-  PeerLink* link = cluster.ready_link(cluster.leader());
-  if (!cluster.leads() && (link == nullptr || link->full())) return;
+  PeerLink* link = cluster_.ready_link(cluster_.leader());
+  if (!cluster_.leads() && (link == nullptr || link->full())) return;
   const std::string_view rest = std::string_view(records_).substr(offered_);
   chunk_bytes_ = 0;
   for (std::string_view bytes = rest; !bytes.empty();) {
@@ -147,10 +141,10 @@ void OrphanOffer::offer_some() {
     chunk_bytes_ += record.bytes.size();
     chunk_last_ = {record.header.term, record.header.lsn};
   }
-  asked_term_ = cluster.term();
-  asked_us_ = node_.clock().monotonic_us();
-  if (cluster.leads()) return offer_to_self();
-  asked_ = cluster.leader();
+  asked_term_ = cluster_.term();
+  asked_us_ = clock_.monotonic_us();
+  if (cluster_.leads()) return offer_to_self();
+  asked_ = cluster_.leader();
   link->send_bulk(
       peer::Orphans{asked_term_, files_left(), std::string(rest.substr(0, chunk_bytes_))});
 }
@@ -161,7 +155,7 @@ void OrphanOffer::offer_to_self() {
     again_at_us_ = asked_us_ + kComeAgainUs;
     return;
   }
-  asked_ = node_.cluster().identity().node;
+  asked_ = cluster_.identity().node;
   own_judged_ = *judged;
 }
 
@@ -169,7 +163,7 @@ void OrphanOffer::receive(NodeId from, const peer::OrphansAck& ack) {
   if (asked_ == kNobody || from != asked_ || ack.term != asked_term_) return;
   if (ack.refused) {
     asked_ = kNobody;
-    again_at_us_ = node_.clock().monotonic_us() + kComeAgainUs;
+    again_at_us_ = clock_.monotonic_us() + kComeAgainUs;
   } else if (ack.last == chunk_last_) {
     answered({ack.last, ack.merged, ack.lost, ack.kept, {}});
   }
@@ -187,10 +181,10 @@ void OrphanOffer::answered(const OrphanMerge::Judged& judged) {
 void OrphanOffer::file_done() {
   busy_ = true;
   auto renamed = std::make_shared<absl::StatusOr<std::string>>();
-  node_.host().run(
+  host_.run(
       Lane::kBackground,
-      [this, renamed, directory = node_.log().directory(), path = files_.front()] {
-        *renamed = storage::mark_offered(node_.host().file_system(), directory, path);
+      [this, renamed, directory = log_.directory(), path = files_.front()] {
+        *renamed = storage::mark_offered(host_.file_system(), directory, path);
       },
       [this, renamed] {
         busy_ = false;
@@ -198,17 +192,16 @@ void OrphanOffer::file_done() {
                                               " older than what is there or merged before, ", kept_,
                                               " that cannot be merged");
         if (renamed->ok()) {
-          node_.host().log(
-              LogLevel::kWarning,
-              base::concat("the leader has judged the orphaned records of ", files_.front(), ": ",
-                           told, "; they are kept in ", **renamed));
+          host_.log(LogLevel::kWarning,
+                    base::concat("the leader has judged the orphaned records of ", files_.front(),
+                                 ": ", told, "; they are kept in ", **renamed));
         } else {
-          node_.host().log(LogLevel::kError,
-                           base::concat("the leader has judged the orphaned records of ",
-                                        files_.front(), ": ", told,
-                                        "; the file could not be renamed, and is offered again at "
-                                        "the next start: ",
-                                        renamed->status().message()));
+          host_.log(LogLevel::kError,
+                    base::concat("the leader has judged the orphaned records of ", files_.front(),
+                                 ": ", told,
+                                 "; the file could not be renamed, and is offered again at "
+                                 "the next start: ",
+                                 renamed->status().message()));
         }
         next_file();
       });

@@ -9,17 +9,21 @@
 #include <string>
 
 #include "server/cluster/merge/orphan_merge.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class OrphanOffer {
  public:
-  // `own`: this node's own, used when it is the leader itself. Both outlive this.
-  OrphanOffer(Node& node, OrphanMerge& own) : node_(node), own_(own) {}
+  // `own`: this node's own, used when it is the leader itself.
+  OrphanOffer(const ClusterView& cluster, Host& host, const TurnClock& clock, const RecordLog& log,
+              OrphanMerge& own)
+      : cluster_(cluster), host_(host), clock_(clock), log_(log), own_(own) {}
 
   // Finds files that earlier runs have left.
   void start();
@@ -53,7 +57,10 @@ class OrphanOffer {
   // The first file is finished, or unusable: goes on with the next one.
   void next_file();
 
-  Node& node_;
+  const ClusterView& cluster_;
+  Host& host_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
   OrphanMerge& own_;
   bool listed_ = false;
   std::deque<std::string> files_;  // paths, oldest first

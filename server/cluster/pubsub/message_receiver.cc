@@ -3,8 +3,6 @@
 #include <algorithm>
 
 #include "base/long_work.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
@@ -16,24 +14,26 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
     received_[from.peer] = {from.id, messages.last, /*confirmed=*/false};
     return confirm();
   }
-  const Cluster& cluster = node_.cluster();
   const int64_t until_us =
-      node_.clock().patience_us() + int64_t{2000} * cluster.membership().heartbeat_ms;
-  held_.push_back(
-      {from.peer, from.id, {messages.last, base::copy_of_long(rest)}, 0, cluster.term(), until_us});
+      clock_.patience_us() + int64_t{2000} * cluster_.membership().heartbeat_ms;
+  held_.push_back({from.peer,
+                   from.id,
+                   {messages.last, base::copy_of_long(rest)},
+                   0,
+                   cluster_.term(),
+                   until_us});
 }
 
 bool MessageReceiver::may_wait() const {
-  const bool observed = node_.publications().wants_events() || node_.tracking().anyone();
-  return observed && !node_.log().leading() && !node_.log().disk_full() &&
-         !node_.cluster().read_index().behind();
+  const bool observed = publications_.wants_events() || tracking_.anyone();
+  return observed && !log_.leading() && !log_.disk_full() && !read_index_.behind();
 }
 
 std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,
                                           bool patient) {
   std::string_view rest = bytes;
   for (peer::PackedMessage message; peer::take_message(rest, message); bytes = rest) {
-    if (patient && message.record.lsn > node_.log().applied().lsn) break;
+    if (patient && message.record.lsn > log_.applied().lsn) break;
     if (is_new(sender, message.id)) recorded_.receive(message);
   }
   return bytes;
@@ -42,8 +42,8 @@ std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_vi
 void MessageReceiver::deliver_due() {
   for (; !held_.empty(); held_.pop_front()) {
     Held& oldest = held_.front();
-    const bool patient = may_wait() && oldest.term == node_.cluster().term() &&
-                         node_.clock().patience_us() < oldest.until_us;
+    const bool patient =
+        may_wait() && oldest.term == cluster_.term() && clock_.patience_us() < oldest.until_us;
     const std::string_view all = oldest.messages.bytes;
     const size_t left = deliver(oldest.sender, all.substr(oldest.delivered_bytes), patient).size();
     oldest.delivered_bytes = all.size() - left;
@@ -61,7 +61,7 @@ void MessageReceiver::end_turn() {
 void MessageReceiver::confirm() {
   for (auto& [sender, received] : received_) {
     if (std::exchange(received.confirmed, true)) continue;
-    PeerLink* link = node_.cluster().ready_link(sender);
+    PeerLink* link = cluster_.ready_link(sender);
     if (link != nullptr && link->version() >= peer::Messages::kSince) {
       link->send(peer::MessagesAck{received.last});
     }
@@ -104,7 +104,7 @@ bool MessageReceiver::is_new(storage::NodeId sender, const MessageId& id) {
 
 void MessageReceiver::link_ready(storage::NodeId peer) {
   const auto row = received_.find(peer);
-  PeerLink& link = *node_.cluster().ready_link(peer);
+  PeerLink& link = *cluster_.ready_link(peer);
   if (row == received_.end() || link.version() < peer::Messages::kSince) return;
   link.send(peer::MessagesAck{row->second.last});
 }

@@ -10,18 +10,32 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
+#include "server/cluster/leadership/read_index.h"
 #include "server/cluster/pubsub/recorded_messages.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/replies/publications.h"
 #include "server/engine/session/message_id.h"
 
 namespace kvorum::server {
 
-class Node;
 class Session;
+class Tracking;
 
 class MessageReceiver {
  public:
-  explicit MessageReceiver(Node& node) : node_(node), recorded_(node) {}
+  MessageReceiver(const ClusterView& cluster, const ReadIndex& read_index, const TurnClock& clock,
+                  const RecordLog& log, PubSub& pubsub, const Publications& publications,
+                  const Tracking& tracking)
+      : cluster_(cluster),
+        read_index_(read_index),
+        clock_(clock),
+        log_(log),
+        publications_(publications),
+        tracking_(tracking),
+        recorded_(cluster, clock, log, pubsub) {}
 
   void receive(const Session& from, const peer::Messages& messages);
   void receive(const peer::Published& published);
@@ -65,7 +79,12 @@ class MessageReceiver {
   void deliver_due();
   void confirm();
 
-  Node& node_;
+  const ClusterView& cluster_;
+  const ReadIndex& read_index_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  const Publications& publications_;
+  const Tracking& tracking_;
   RecordedMessages recorded_;
   std::map<storage::NodeId, Received> received_;
   std::deque<Held> held_;  // unconfirmed, so the senders' windows limit them

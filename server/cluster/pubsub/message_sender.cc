@@ -5,19 +5,17 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
 
 using storage::NodeId;
 
 uint64_t MessageSender::add(const peer::PackedMessage& message, storage::Lsn gate) {
-  for (const auto& [peer, link] : node_.cluster().links()) {
+  for (const auto& [peer, link] : cluster_.links()) {
     if (!receivers_.contains(peer)) count_lost(peer, 1);
   }
   if (receivers_.empty()) return 0;
-  Queued& added = queue_.emplace_back(Queued{gate, node_.clock().patience_us(), {}});
+  Queued& added = queue_.emplace_back(Queued{gate, clock_.patience_us(), {}});
   peer::append_message(message, added.bytes);
   bytes_ += sizeof(Queued) + added.bytes.size();
   const bool waits = std::any_of(receivers_.begin(), receivers_.end(),
@@ -40,9 +38,9 @@ bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
     return false;
   }
   const int64_t silent_us =
-      node_.clock().patience_us() -
+      clock_.patience_us() -
       std::max(receiver.confirmed_us, queued(receiver.confirmed + 1).added_us);
-  return silent_us < int64_t{1000} * node_.cluster().membership().election_timeout_ms &&
+  return silent_us < int64_t{1000} * cluster_.membership().election_timeout_ms &&
          subscribers_.has_subscribers(peer);
 }
 
@@ -59,11 +57,10 @@ uint64_t MessageSender::confirmed() const {
 
 void MessageSender::link_ready(NodeId peer) {
   log_end_of_loss(peer);
-  receivers_[peer] = {
-      .confirms = node_.cluster().ready_link(peer)->version() >= peer::Messages::kSince,
-      .sent = newest(),
-      .confirmed = newest(),
-      .progress_us = node_.clock().patience_us()};
+  receivers_[peer] = {.confirms = cluster_.ready_link(peer)->version() >= peer::Messages::kSince,
+                      .sent = newest(),
+                      .confirmed = newest(),
+                      .progress_us = clock_.patience_us()};
 }
 
 void MessageSender::link_lost(NodeId peer) {
@@ -82,27 +79,27 @@ void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
     log_end_of_loss(from);
   }
   while (receiver.confirmed < ack.last) {
-    receiver.confirmed_us = node_.clock().patience_us();
+    receiver.confirmed_us = clock_.patience_us();
     receiver.unconfirmed_bytes -= queued(++receiver.confirmed).bytes.size();
   }
   trim();
-  node_.open_gates();
+  open_gates_();
 }
 
 // --- Sending.
 
 void MessageSender::end_turn() {
   if (queue_.empty()) return;
-  const storage::Lsn commit = node_.log().commit().lsn;
+  const storage::Lsn commit = log_.commit().lsn;
   while (released_ < newest() && queued(released_ + 1).gate <= commit) ++released_;
   for (auto& [peer, receiver] : receivers_) send(peer, receiver);
   const bool was_backed_up = backed_up();
   trim();
-  if (was_backed_up && !backed_up()) node_.waits().wake_all();
+  if (was_backed_up && !backed_up()) waits_.wake_all();
 }
 
 void MessageSender::send(NodeId peer, Receiver& receiver) {
-  PeerLink& link = *node_.cluster().ready_link(peer);
+  PeerLink& link = *cluster_.ready_link(peer);
   if (receiver.skipped_after != 0) {
     if (receiver.confirms || link.full()) return skip(peer, receiver);
     receiver.skipped_after = 0;
@@ -117,7 +114,7 @@ void MessageSender::send(NodeId peer, Receiver& receiver) {
              batch.bytes.size() + queued(receiver.sent + 1).bytes.size() <= peer::kPartBytes);
     batch.last = receiver.sent;
     receiver.unconfirmed_bytes += batch.bytes.size();
-    receiver.progress_us = node_.clock().patience_us();
+    receiver.progress_us = clock_.patience_us();
     link.send_bulk(std::move(batch));
   }
 }
@@ -126,7 +123,7 @@ void MessageSender::send_one_by_one(PeerLink& link, Receiver& receiver) {
   while (receiver.sent < released_ && !link.full()) {
     std::string_view bytes = queued(++receiver.sent).bytes;
     receiver.confirmed = receiver.sent;
-    receiver.progress_us = node_.clock().patience_us();
+    receiver.progress_us = clock_.patience_us();
     peer::PackedMessage message;
     if (!peer::take_message(bytes, message)) continue;  // forgotten
     link.send_bulk(peer::Published{std::string(message.channel), base::copy_of_long(message.text),
@@ -148,12 +145,12 @@ void MessageSender::trim() {
 
 // A node that takes nothing may hang for good. Without subscribers it is given up sooner.
 void MessageSender::tick() {
-  const int64_t now_us = node_.clock().patience_us();
+  const int64_t now_us = clock_.patience_us();
   for (auto& [peer, receiver] : receivers_) {
     if (receiver.sent >= released_) receiver.progress_us = now_us;
     const int64_t limit_ms = subscribers_.has_subscribers(peer)
-                                 ? node_.options().values().write_timeout_ms
-                                 : int64_t{node_.cluster().membership().election_timeout_ms};
+                                 ? options_.write_timeout_ms
+                                 : int64_t{cluster_.membership().election_timeout_ms};
     if (!backed_up() || now_us - receiver.progress_us < 1000 * limit_ms) continue;
     receiver.skipped_after = std::max<uint64_t>(receiver.sent, 1);
     skip(peer, receiver);
@@ -161,7 +158,7 @@ void MessageSender::tick() {
   // Replies may have waited for long enough, or for a link that is gone.
   if (!replies_wait_) return;
   replies_wait_ = confirmed() != UINT64_MAX;
-  node_.open_gates();
+  open_gates_();
 }
 
 void MessageSender::skip(NodeId peer, Receiver& receiver) {
@@ -183,12 +180,12 @@ void MessageSender::give_up() {
 
 void MessageSender::count_lost(NodeId peer, uint64_t messages) {
   if (messages == 0 || !subscribers_.has_subscribers(peer)) return;
-  node_.statistics().messages_lost += messages;
+  statistics_.messages_lost += messages;
   uint64_t& lost = lost_[peer];
   if (lost == 0) {
-    node_.host().log(LogLevel::kWarning,
-                     base::concat("published messages are lost for the subscribers of node ",
-                                  peer.value(), ": its link is down, or takes nothing"));
+    host_.log(LogLevel::kWarning,
+              base::concat("published messages are lost for the subscribers of node ", peer.value(),
+                           ": its link is down, or takes nothing"));
   }
   lost += messages;
 }
@@ -196,10 +193,10 @@ void MessageSender::count_lost(NodeId peer, uint64_t messages) {
 void MessageSender::log_end_of_loss(NodeId peer) {
   const auto row = lost_.extract(peer);
   if (row.empty()) return;
-  node_.host().log(LogLevel::kInfo, base::concat("node ", peer.value(),
-                                                 " gets published messages again; it may "
-                                                 "have missed ",
-                                                 row.mapped()));
+  host_.log(LogLevel::kInfo, base::concat("node ", peer.value(),
+                                          " gets published messages again; it may "
+                                          "have missed ",
+                                          row.mapped()));
 }
 
 }  // namespace kvorum::server

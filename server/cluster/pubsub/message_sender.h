@@ -7,16 +7,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "server/cluster/links/peer_link.h"
 #include "server/cluster/pubsub/subscriber_reports.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_messages.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
-
-class Node;
 
 class MessageSender {
  public:
@@ -25,8 +32,19 @@ class MessageSender {
   // Unconfirmed on one link. This is the messages' own share: records do not use it up.
   static constexpr size_t kWindowBytes = size_t{512} << 10;
 
-  MessageSender(Node& node, const SubscriberReports& subscribers)
-      : node_(node), subscribers_(subscribers) {}
+  // `open_gates` is called when confirmed() may have risen.
+  MessageSender(const ClusterView& cluster, const SubscriberReports& subscribers, Host& host,
+                const Options& options, const TurnClock& clock, const RecordLog& log,
+                WaitingSessions& waits, Statistics& statistics, std::function<void()> open_gates)
+      : cluster_(cluster),
+        subscribers_(subscribers),
+        host_(host),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        waits_(waits),
+        statistics_(statistics),
+        open_gates_(std::move(open_gates)) {}
 
   // The message leaves when the record `gate` is committed, and after those before it. Returns its
   // number if the publisher's reply has to wait for it (Gate::message), else 0.
@@ -77,8 +95,15 @@ class MessageSender {
   void log_end_of_loss(storage::NodeId peer);
   void trim();
 
-  Node& node_;
+  const ClusterView& cluster_;
   const SubscriberReports& subscribers_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  WaitingSessions& waits_;
+  Statistics& statistics_;
+  const std::function<void()> open_gates_;
   std::deque<Queued> queue_;  // until all receivers have confirmed them
   uint64_t before_queue_ = 0;
   uint64_t released_ = 0;  // up to here their records are committed

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 #include "storage/log/record_output.h"
 
 namespace kvorum::server {
@@ -19,24 +17,22 @@ constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 }  // namespace
 
 void RecordedMessages::receive(const peer::PackedMessage& message) {
-  if (message.record != storage::Position()) received_us_ = node_.clock().patience_us();
+  if (message.record != storage::Position()) received_us_ = clock_.patience_us();
   // A leader sends in order, so earlier ones will not come any more.
   const Place place(message.record, message.number == 0 ? UINT32_MAX : message.number);
   while (!awaited_.empty() && awaited_.front().place < place) {
     if (!settle_oldest()) break;
   }
-  if (message.number == 0 || note_delivery(place))
-    node_.pubsub().deliver(message.channel, message.text);
+  if (message.number == 0 || note_delivery(place)) pubsub_.deliver(message.channel, message.text);
 }
 
 void RecordedMessages::command_applied(const storage::RecordView& record) {
   const storage::RecordHeader& header = record.header;
   std::string_view messages = storage::output_of(record).messages;
   // If this node made the record, it queued the messages for its subscribers at that time.
-  if (messages.empty() || header.stamp.origin == node_.cluster().identity().node) return;
-  const TurnClock& clock = node_.clock();
-  const int64_t timeout_ms = node_.cluster().membership().election_timeout_ms;
-  const auto now_ms = static_cast<uint64_t>(clock.now_ms());
+  if (messages.empty() || header.stamp.origin == cluster_.identity().node) return;
+  const int64_t timeout_ms = cluster_.membership().election_timeout_ms;
+  const auto now_ms = static_cast<uint64_t>(clock_.now_ms());
   const auto age_ms = static_cast<int64_t>(now_ms - std::min(now_ms, header.unix_ms()));
   if (age_ms > kMaxMessageAge * timeout_ms) return;
 
@@ -46,7 +42,7 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
     if (delivered(place)) continue;
     if (awaited_bytes_ > kMaxAwaitedBytes) return;
     awaited_.push_back({place, std::string(message->channel), std::string(message->text),
-                        clock.monotonic_us() - 1000 * age_ms, clock.patience_us()});
+                        clock_.monotonic_us() - 1000 * age_ms, clock_.patience_us()});
     awaited_bytes_ += awaited_.back().bytes();
   }
 }
@@ -56,10 +52,10 @@ void RecordedMessages::end_turn() {
     const Awaited& oldest = awaited_.front();
     // While earlier messages keep coming, it is only behind them on a slow link.
     const int64_t due_us = std::max(oldest.applied_us, received_us_) +
-                           int64_t{1000} * node_.cluster().membership().election_timeout_ms;
+                           int64_t{1000} * cluster_.membership().election_timeout_ms;
     const bool may_come = !delivered(oldest.place) &&
-                          oldest.place.first.term >= node_.log().commit().term &&
-                          node_.clock().patience_us() < due_us;
+                          oldest.place.first.term >= log_.commit().term &&
+                          clock_.patience_us() < due_us;
     if (may_come || !settle_oldest()) return;
   }
 }
@@ -67,10 +63,10 @@ void RecordedMessages::end_turn() {
 bool RecordedMessages::settle_oldest() {
   const Awaited& oldest = awaited_.front();
   const storage::Position record = oldest.place.first;
-  if (record > node_.log().commit()) return false;
-  if (node_.cluster().replica().committed(record).value_or(false) && note_delivery(oldest.place)) {
+  if (record > log_.commit()) return false;
+  if (cluster_.replica().committed(record).value_or(false) && note_delivery(oldest.place)) {
     // A client that has subscribed since may have had the message at another node.
-    node_.pubsub().deliver(oldest.channel, oldest.text, oldest.published_us);
+    pubsub_.deliver(oldest.channel, oldest.text, oldest.published_us);
   }
   awaited_bytes_ -= oldest.bytes();
   awaited_.pop_front();

@@ -9,16 +9,20 @@
 #include <utility>
 
 #include "absl/container/btree_set.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_messages.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/replies/pubsub.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
 
-class Node;
-
 class RecordedMessages {
  public:
-  explicit RecordedMessages(Node& node) : node_(node) {}
+  RecordedMessages(const ClusterView& cluster, const TurnClock& clock, const RecordLog& log,
+                   PubSub& pubsub)
+      : cluster_(cluster), clock_(clock), log_(log), pubsub_(pubsub) {}
 
   // Any message from another node, recorded or not.
   void receive(const peer::PackedMessage& message);
@@ -43,7 +47,10 @@ class RecordedMessages {
   // False: it is not known yet whether its record is committed.
   bool settle_oldest();
 
-  Node& node_;
+  const ClusterView& cluster_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  PubSub& pubsub_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;
   int64_t received_us_ = 0;  // when a leader's message last came; TurnClock::patience_us()

@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "base/long_work.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
 
-SubscriberReports::SubscriberReports(Node& node) : node_(node) { node.pubsub().report_to(*this); }
+SubscriberReports::SubscriberReports(const ClusterView& cluster, Host& host, const TurnClock& clock,
+                                     PubSub& pubsub)
+    : cluster_(cluster), host_(host), clock_(clock), pubsub_(pubsub) {
+  pubsub.report_to(*this);
+}
 
 // --- This node's subscribers.
 
@@ -34,7 +36,7 @@ peer::Subscribers SubscriberReports::Outgoing::take_report() {
 }
 
 void SubscriberReports::link_ready(storage::NodeId peer) {
-  if (node_.cluster().ready_link(peer)->version() < peer::Subscribers::kSince) return;
+  if (cluster_.ready_link(peer)->version() < peer::Subscribers::kSince) return;
   const bool has_reported = std::any_of(incoming_.begin(), incoming_.end(), [&](const auto& row) {
     return row.second.session->peer == peer;
   });
@@ -42,9 +44,9 @@ void SubscriberReports::link_ready(storage::NodeId peer) {
   Outgoing& outgoing = outgoing_[peer];
   base::LongLoop loop;
   for (const Subscription kind : kSubscriptionKinds) {
-    for (const std::string_view name : node_.pubsub().names(kind)) {
+    for (const std::string_view name : pubsub_.names(kind)) {
       loop.step_over(name.size());
-      outgoing.note(kind, name, 0, node_.pubsub().subscribers(kind, name));
+      outgoing.note(kind, name, 0, pubsub_.subscribers(kind, name));
     }
   }
   update_reachable();
@@ -61,15 +63,15 @@ void SubscriberReports::changed(Subscription kind, std::string_view name, size_t
 }
 
 void SubscriberReports::report_now() {
-  if (send()) node_.host().flush_peers();
+  if (send()) host_.flush_peers();
 }
 
 bool SubscriberReports::send() {
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = clock_.monotonic_us();
   bool sent = false;
   for (auto& [peer, outgoing] : outgoing_) {
-    while (!outgoing.changes.empty() || (node_.pubsub().anyone() && now_us >= outgoing.due_us)) {
-      PeerLink& link = *node_.cluster().ready_link(peer);
+    while (!outgoing.changes.empty() || (pubsub_.anyone() && now_us >= outgoing.due_us)) {
+      PeerLink& link = *cluster_.ready_link(peer);
       // Reports leave half of the link to records and commands. One that is due takes any room, or
       // a link that is busy with records would never carry one.
       const bool half_full = link.queued_bytes() > PeerLink::kFullBytes / 2;
@@ -88,9 +90,9 @@ bool SubscriberReports::send() {
 void SubscriberReports::receive(const Session& from, const peer::Subscribers& report) {
   Incoming& incoming = incoming_[from.id];
   incoming.session = &from;
-  incoming.heard_us = node_.clock().patience_us();
+  incoming.heard_us = clock_.patience_us();
   for (const peer::Subscribers::Count& count : report.counts) {
-    node_.pubsub().remote().set(incoming.source, count.kind, count.name, count.subscribers);
+    pubsub_.remote().set(incoming.source, count.kind, count.name, count.subscribers);
   }
   if (incoming.source.names > 0) {
     with_subscribers_.insert(from.peer);
@@ -104,12 +106,12 @@ void SubscriberReports::receive(const Session& from, const peer::Subscribers& re
 void SubscriberReports::peer_session_closed(const Session& session) {
   const auto row = incoming_.find(session.id);
   if (row == incoming_.end()) return;
-  node_.pubsub().remote().forget(row->second.source);
+  pubsub_.remote().forget(row->second.source);
   incoming_.erase(row);
 }
 
 void SubscriberReports::update_reachable() {
-  const int64_t now_us = node_.clock().patience_us();
+  const int64_t now_us = clock_.patience_us();
   for (auto& [id, incoming] : incoming_) {
     const Session& session = *incoming.session;
     if (incoming.messages != session.commands_processed) incoming.heard_us = now_us;

@@ -11,12 +11,13 @@
 #include <string_view>
 #include <utility>
 
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
 #include "server/engine/replies/pubsub.h"
 
 namespace kvorum::server {
-
-class Node;
 
 class SubscriberReports final : private PubSub::Reporter {
  public:
@@ -26,7 +27,7 @@ class SubscriberReports final : private PubSub::Reporter {
   // The subscribers of a node that has sent nothing for so long are not counted.
   static constexpr int64_t kSilenceUs = 3'000'000;
 
-  explicit SubscriberReports(Node& node);
+  SubscriberReports(const ClusterView& cluster, Host& host, const TurnClock& clock, PubSub& pubsub);
 
   // Our own link to the peer.
   void link_ready(storage::NodeId peer);
@@ -66,7 +67,10 @@ class SubscriberReports final : private PubSub::Reporter {
   bool send();  // false: nothing was sent
   void update_reachable();
 
-  Node& node_;
+  const ClusterView& cluster_;
+  Host& host_;
+  const TurnClock& clock_;
+  PubSub& pubsub_;
   std::map<storage::NodeId, Outgoing> outgoing_;  // links that are up and know the message
   std::map<uint64_t, Incoming> incoming_;         // by session
   std::set<storage::NodeId> with_subscribers_;

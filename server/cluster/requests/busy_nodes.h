@@ -4,19 +4,23 @@
 #pragma once
 
 #include <map>
-#include <optional>
 
+#include "server/cluster/leadership/read_index.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
-#include "server/engine/session/cluster_interface.h"
+#include "server/engine/host/host.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
 class BusyNodes {
  public:
-  explicit BusyNodes(Node& node) : node_(node) {}
+  BusyNodes(const ClusterView& cluster, Host& host, ReadIndex& read_index)
+      : cluster_(cluster), host_(host), read_index_(read_index) {}
 
   // --- This node. Both only send, so they may be called in the middle of the script.
-  void script_became_busy(const Session& running, bool function);
+  // `client_node`: where the client is connected that has started it.
+  void script_became_busy(storage::NodeId client_node, bool function);
   void script_ended();
 
   // --- The others.
@@ -25,21 +29,22 @@ class BusyNodes {
   void connection_lost(storage::NodeId peer) { busy_.erase(peer); }
 
   bool leader_is_busy() const { return !busy_.empty() && leaders_script() != nullptr; }
+  // Null: the leader is not busy.
+  const peer::Busy* leaders_script() const;
   // Where SCRIPT KILL or FUNCTION KILL goes: to a node that is busy with that kind, the leader
   // first; else to any busy node; else to the leader, whose script may not have run for long yet.
   // 0: there is nobody to ask.
   storage::NodeId target_of_kill(bool function) const;
-  // Refuses a command with -BUSY if it needs the leader. nullopt: it is placed as usual. REQUIRES:
-  // leader_is_busy().
-  std::optional<Placement> place(Session& session, const Command& command,
-                                 resp::Arguments arguments) const;
 
  private:
-  const peer::Busy* leaders_script() const;
-  bool refuses(Session& session, const Command& command, resp::Arguments arguments) const;
+  bool takes_requests(storage::NodeId node) const {
+    return cluster_.link_since(node, peer::Request::kSince) != nullptr;
+  }
   void tell(const peer::Busy& busy);
 
-  Node& node_;
+  const ClusterView& cluster_;
+  Host& host_;
+  ReadIndex& read_index_;
   bool told_ = false;  // that this node is busy
   std::map<storage::NodeId, peer::Busy> busy_;
 };

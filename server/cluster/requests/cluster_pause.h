@@ -6,7 +6,12 @@
 
 #include <cstdint>
 
+#include "server/cluster/requests/node_requests.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/options/options.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/client_pause.h"
 #include "server/engine/session/command.h"
 
@@ -14,7 +19,14 @@ namespace kvorum::server {
 
 class ClusterPause {
  public:
-  explicit ClusterPause(Node& node) : node_(node) {}
+  ClusterPause(const ClusterView& cluster, NodeRequests& requests, const Options& options,
+               const TurnClock& clock, ClientPause& client_pause, WaitingSessions& waits)
+      : cluster_(cluster),
+        requests_(requests),
+        options_(options),
+        clock_(clock),
+        client_pause_(client_pause),
+        waits_(waits) {}
 
   // Both answer the running command with OK when the connected nodes have confirmed, or after an
   // election timeout. In a transaction they answer at once.
@@ -32,8 +44,13 @@ class ClusterPause {
   peer::Pause message(uint64_t number) const;
   void tell_and_reply(CommandContext& context);
 
-  Node& node_;
-  ClientPause pause_;  // Node::client_pause() also has DEBUG SLEEP, which is for one node
+  const ClusterView& cluster_;
+  NodeRequests& requests_;
+  const Options& options_;
+  const TurnClock& clock_;
+  ClientPause& client_pause_;
+  WaitingSessions& waits_;
+  ClientPause pause_;  // client_pause_ also has DEBUG SLEEP, which is for one node
   int64_t begun_ = 0;  // stamp of the newest pause
   int64_t ended_ = 0;  // the pauses up to this stamp are over
 };

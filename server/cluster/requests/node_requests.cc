@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
 #include "server/cluster/wire/peer_words.h"
 #include "server/engine/node.h"
 #include "server/engine/session/script_interface.h"
@@ -30,11 +29,6 @@ bool fits_request(resp::Arguments words) {
 }  // namespace
 
 // --- Asking.
-
-PeerLink* NodeRequests::link_to(NodeId node) const {
-  PeerLink* link = node_.cluster().ready_link(node);
-  return link != nullptr && link->version() >= peer::Request::kSince ? link : nullptr;
-}
 
 std::shared_ptr<const NodeRequests::Call> NodeRequests::expect_answer(NodeId from) {
   while (!calls_.empty() && calls_.begin()->second.expired()) calls_.erase(calls_.begin());
@@ -116,7 +110,7 @@ void NodeRequests::serve(const Session& from, const peer::Request& request, bool
   execute(session, arguments, busy);
   if (session.waits()) return waiting_.push_back(std::move(guest));
   // The script is killed. Said before the answer, so that the client's next command is not refused.
-  if (busy && node_.keys().refused()) node_.cluster().busy_nodes().script_ended();
+  if (busy && node_.keys().refused()) busy_nodes_.script_ended();
   answer(from.peer, request.number, std::string(session.output.unsealed()));
 }
 

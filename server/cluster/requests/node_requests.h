@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
+#include "server/cluster/requests/busy_nodes.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
-
-class PeerLink;
 
 class NodeRequests final : private SessionOwner {
  public:
@@ -31,11 +31,15 @@ class NodeRequests final : private SessionOwner {
   };
 
   // `first_number` differs from process to process, as an answer may outlive the one that asked.
-  NodeRequests(Node& node, uint64_t first_number) : node_(node), number_(first_number) {}
+  // Requests are executed by their commands' handlers, which need the whole node.
+  NodeRequests(Node& node, const ClusterView& cluster, BusyNodes& busy_nodes, uint64_t first_number)
+      : node_(node), cluster_(cluster), busy_nodes_(busy_nodes), number_(first_number) {}
 
   // --- Asking.
   // Null unless the link is up, and the node's build knows requests.
-  PeerLink* link_to(storage::NodeId node) const;
+  PeerLink* link_to(storage::NodeId node) const {
+    return cluster_.link_since(node, peer::Request::kSince);
+  }
   // REQUIRES: link_to(to).
   [[nodiscard]] std::shared_ptr<const Call> ask(storage::NodeId to, resp::Arguments words,
                                                 resp::Protocol protocol);
@@ -76,6 +80,8 @@ class NodeRequests final : private SessionOwner {
   void session_ready(Session& session) override;
 
   Node& node_;
+  const ClusterView& cluster_;
+  BusyNodes& busy_nodes_;
   uint64_t number_;                                // of the newest call
   std::map<uint64_t, std::weak_ptr<Call>> calls_;  // by number
   std::map<uint64_t, uint64_t> served_;            // by the peer's session: the newest number

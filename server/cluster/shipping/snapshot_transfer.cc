@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/core/cluster.h"
-#include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 
 namespace kvorum::server {
@@ -17,7 +15,17 @@ namespace {
 constexpr int64_t kAskIntervalUs = 1'000'000;
 }
 
-SnapshotTransfer::SnapshotTransfer(Node& node, Cluster& cluster) : node_(node), cluster_(cluster) {}
+SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links,
+                                   Host& host, const Options& options, const TurnClock& clock,
+                                   const RecordLog& log, KeyAccess& keys, Events events)
+    : cluster_(cluster),
+      member_links_(member_links),
+      host_(host),
+      options_(options),
+      clock_(clock),
+      log_(log),
+      keys_(keys),
+      events_(std::move(events)) {}
 
 SnapshotTransfer::~SnapshotTransfer() = default;
 
@@ -37,16 +45,16 @@ void SnapshotTransfer::serve() {
 }
 
 void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
-  if (cluster_.member_link(follower) == nullptr || node_.clock().monotonic_us() < order.begin_us)
+  if (member_links_.member_link(follower) == nullptr || clock_.monotonic_us() < order.begin_us)
     return;
-  const PublishedSnapshot* snapshot = node_.persistence().newest_snapshot();
-  const Lsn oldest = node_.log().wal().oldest_lsn();
+  const PublishedSnapshot* snapshot = events_.persistence().newest_snapshot();
+  const Lsn oldest = log_.wal().oldest_lsn();
   const bool useful =
       snapshot != nullptr && snapshot->lsn.next() >= oldest && snapshot->lsn >= order.at_least;
   if (!useful) {
-    if (!node_.persistence().snapshot_in_progress()) {
+    if (!events_.persistence().snapshot_in_progress()) {
       // It fails only while another one is in progress: the next tick looks again.
-      node_.persistence().start_snapshot().IgnoreError();
+      events_.persistence().start_snapshot().IgnoreError();
     }
     return;
   }
@@ -60,10 +68,10 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   events.finished = [this, follower = follower](const absl::Status& status) {
     finished(follower, status);
   };
-  node_.host().log(LogLevel::kInfo,
-                   base::concat("sending node ", follower.value(), " the snapshot at lsn ",
-                                snapshot->lsn.value(), ", ", snapshot->bytes, " bytes"));
-  order.sender = std::make_unique<SnapshotSender>(node_.host(), std::move(source), cluster_.term(),
+  host_.log(LogLevel::kInfo,
+            base::concat("sending node ", follower.value(), " the snapshot at lsn ",
+                         snapshot->lsn.value(), ", ", snapshot->bytes, " bytes"));
+  order.sender = std::make_unique<SnapshotSender>(host_, std::move(source), cluster_.term(),
                                                   order.keyspace_only, std::move(events));
   order.sender->start();
 }
@@ -75,14 +83,14 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
   const bool keyspace_only = found->second.keyspace_only;
   if (!status.ok()) {
     // The follower waits in the same state, for another try.
-    node_.host().log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
-                                                      " did not arrive: ", status.message()));
+    host_.log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
+                                               " did not arrive: ", status.message()));
     found->second.sender = nullptr;
-    found->second.begin_us = node_.clock().monotonic_us() + kAskIntervalUs;
+    found->second.begin_us = clock_.monotonic_us() + kAskIntervalUs;
     return;
   }
   orders_.erase(found);
-  if (!keyspace_only) cluster_.snapshot_sent(follower, cut);
+  if (!keyspace_only) events_.sent(follower, cut);
 }
 
 void SnapshotTransfer::stop_sending() { orders_.clear(); }
@@ -121,7 +129,7 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
   // Only from the current leader: it alone knows what is committed.
   if (from != cluster_.leader() || chunk.term != cluster_.term() || cluster_.leads()) return;
   if (receiver_ == nullptr) {
-    const Lsn here = std::min(node_.log().applied().lsn, node_.log().last().lsn);
+    const Lsn here = std::min(log_.applied().lsn, log_.last().lsn);
     if (chunk.keyspace_only ? wanted_ == Lsn{0} : chunk.cut.lsn <= here) {
       // This node has all of it already: to install it would undo newer changes.
       acknowledge(from, {chunk.term, chunk.cut, chunk.total_bytes, false});
@@ -137,19 +145,19 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
       installed(std::move(keyspace), info, path, bytes);
     };
     events.failed = [this](const absl::Status& status) {
-      node_.host().log(LogLevel::kWarning,
-                       base::concat("a snapshot could not be received: ", status.message()));
+      host_.log(LogLevel::kWarning,
+                base::concat("a snapshot could not be received: ", status.message()));
       over_ = true;
     };
-    events.take_spare = [this] { return node_.persistence().take_spare(); };
-    events.access_clock = [this] { return node_.keyspace().access_clock(); };
-    receiver_ = std::make_unique<SnapshotReceiver>(
-        node_.host(), cluster_.identity(), node_.options().values().data_dir, std::move(events));
-    node_.host().log(LogLevel::kInfo,
-                     base::concat("receiving the snapshot at lsn ", chunk.cut.lsn.value(),
-                                  " from node ", from.value(), ", ", chunk.total_bytes, " bytes"));
+    events.take_spare = [this] { return events_.persistence().take_spare(); };
+    events.access_clock = [this] { return keys_.keyspace().access_clock(); };
+    receiver_ = std::make_unique<SnapshotReceiver>(host_, cluster_.identity(), options_.data_dir,
+                                                   std::move(events));
+    host_.log(LogLevel::kInfo,
+              base::concat("receiving the snapshot at lsn ", chunk.cut.lsn.value(), " from node ",
+                           from.value(), ", ", chunk.total_bytes, " bytes"));
   }
-  heard_us_ = node_.clock().monotonic_us();
+  heard_us_ = clock_.monotonic_us();
   receiver_->receive(std::move(chunk));
 }
 
@@ -175,34 +183,32 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
                                  uint64_t bytes) {
   over_ = true;
   const Lsn cut = info.position.lsn;
-  const RecordLog& log = node_.log();
   const bool keyspace_only = receiver_->keyspace_only();
   if (keyspace_only) {
     // The log goes on from the snapshot's cut: the records after it have to be in memory, and the
     // cut has to be committed.
-    if (cut < log.recent().base().lsn || cut > log.commit().lsn || cut < wanted_) {
-      node_.host().log(LogLevel::kWarning,
-                       base::concat("the snapshot at lsn ", cut.value(),
-                                    " has come too late, asking for another one"));
-      return node_.persistence().snapshot_refused(path);
+    if (cut < log_.recent().base().lsn || cut > log_.commit().lsn || cut < wanted_) {
+      host_.log(LogLevel::kWarning, base::concat("the snapshot at lsn ", cut.value(),
+                                                 " has come too late, asking for another one"));
+      return events_.persistence().snapshot_refused(path);
     }
     wanted_ = Lsn{0};
-  } else if (cut <= std::min(log.applied().lsn, log.last().lsn) || cluster_.leads()) {
-    return node_.persistence().snapshot_refused(path);
+  } else if (cut <= std::min(log_.applied().lsn, log_.last().lsn) || cluster_.leads()) {
+    return events_.persistence().snapshot_refused(path);
   }
-  node_.host().log(LogLevel::kInfo, base::concat("installed the snapshot at lsn ", cut.value(),
-                                                 ": ", info.client_keys(), " keys"));
-  cluster_.snapshot_installed(std::move(keyspace), info, keyspace_only);
-  node_.persistence().snapshot_installed({path, cut, info.wall_ms, bytes});
+  host_.log(LogLevel::kInfo, base::concat("installed the snapshot at lsn ", cut.value(), ": ",
+                                          info.client_keys(), " keys"));
+  events_.installed(std::move(keyspace), info, keyspace_only);
+  events_.persistence().snapshot_installed({path, cut, info.wall_ms, bytes});
 }
 
 void SnapshotTransfer::want_keyspace(Lsn at_least) {
   wanted_ = at_least;
-  asked_us_ = node_.clock().monotonic_us() - kAskIntervalUs;
+  asked_us_ = clock_.monotonic_us() - kAskIntervalUs;
 }
 
 size_t SnapshotTransfer::wanted_record_bytes() const {
-  return wanted_ == Lsn{0} ? 0 : node_.keyspace().memory_bytes();
+  return wanted_ == Lsn{0} ? 0 : keys_.keyspace().memory_bytes();
 }
 
 void SnapshotTransfer::tick() {
@@ -210,7 +216,7 @@ void SnapshotTransfer::tick() {
     over_ = false;
     receiver_ = nullptr;
   }
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = clock_.monotonic_us();
   // The leader is gone, or has stopped sending. The next transfer begins from the start.
   constexpr int64_t kSilenceUs = 10'000'000;
   if (receiver_ != nullptr && (cluster_.leads() || now_us - heard_us_ > kSilenceUs)) {
@@ -220,7 +226,7 @@ void SnapshotTransfer::tick() {
   PeerLink* link = cluster_.ready_link(cluster_.leader());
   if (link == nullptr) return;
   asked_us_ = now_us;
-  link->send(peer::SnapshotWanted{std::max(wanted_, node_.log().recent().base().lsn)});
+  link->send(peer::SnapshotWanted{std::max(wanted_, log_.recent().base().lsn)});
 }
 
 SnapshotTransfer::Progress SnapshotTransfer::received() const {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -11,18 +12,36 @@
 #include <string>
 
 #include "replication/replica.h"
+#include "server/cluster/members/member_links.h"
 #include "server/cluster/shipping/snapshot_receiver.h"
 #include "server/cluster/shipping/snapshot_sender.h"
+#include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 
-class Cluster;
-class Node;
+class Persistence;
 
 class SnapshotTransfer {
  public:
-  SnapshotTransfer(Node& node, Cluster& cluster);
+  struct Events {
+    std::function<Persistence&()> persistence;  // has the snapshots' files
+    // The follower has installed a snapshot, and its log goes on after `cut`.
+    std::function<void(storage::NodeId follower, storage::Position cut)> sent;
+    // A received snapshot is durable: the node's keyspace and log go on from it.
+    std::function<void(std::unique_ptr<storage::Keyspace> keyspace,
+                       const storage::SnapshotInfo& info, bool keyspace_only)>
+        installed;
+  };
+
+  SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links, Host& host,
+                   const Options& options, const TurnClock& clock, const RecordLog& log,
+                   KeyAccess& keys, Events events);
   ~SnapshotTransfer();
 
   // Leading, every tick: begins and goes on with what followers need. A snapshot is taken if the
@@ -79,8 +98,14 @@ class SnapshotTransfer {
   void installed(std::unique_ptr<storage::Keyspace>&& keyspace, const storage::SnapshotInfo& info,
                  const std::string& path, uint64_t bytes);
 
-  Node& node_;
-  Cluster& cluster_;
+  const ClusterView& cluster_;
+  const MemberLinks& member_links_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  KeyAccess& keys_;
+  const Events events_;
   std::map<storage::NodeId, Order> orders_;
   std::unique_ptr<SnapshotReceiver> receiver_;
   bool over_ = false;  // the receiver has ended: the next tick destroys it

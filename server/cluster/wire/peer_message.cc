@@ -281,7 +281,9 @@ Message decode_relay(FieldReader& fields, const storage::Incarnation&) {
 }
 
 Message decode_gone(FieldReader& fields, const storage::Incarnation&) {
-  return Gone{fields.number<uint64_t>("client")};
+  const auto client = fields.number<uint64_t>("client");
+  if (client == 0) return Alive{};
+  return Gone{client};
 }
 
 Message decode_recall(FieldReader& fields, const storage::Incarnation&) {

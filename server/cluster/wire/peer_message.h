@@ -168,8 +168,12 @@ struct ReadIndexAck {
 
 // The follower's client is gone: forget its session.
 struct Gone {
-  uint64_t client = 0;
+  uint64_t client = 0;  // never 0
 };
+
+// The follower is alive, though its answer to the leader waits for the disk. It is sent as the GONE
+// of client 0, which every build passes over.
+struct Alive {};
 
 // The follower wants a command back: the leader refuses it if it still waits. If the leader does
 // not have the stream, it says where its log ends (Relay::kEnded).
@@ -297,7 +301,7 @@ struct Part {
 using Message =
     std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
-                 Relay, Gone, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
+                 Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
                  DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and

@@ -201,6 +201,8 @@ struct Encode {
   std::string operator()(const Gone& gone) const {
     return FieldWriter(kGone, 1).number(gone.client).take();
   }
+
+  std::string operator()(const Alive&) const { return FieldWriter(kGone, 1).number(0).take(); }
   std::string operator()(const Recall& recall) const {
     return FieldWriter(kRecall, 2).number(recall.client).number(recall.sequence).take();
   }

@@ -23,7 +23,7 @@ class AddressesTest : public ClusterFixture {
     open(member);
   }
   std::string recorded(uint16_t id) {
-    return leader()->node->cluster().membership().find(NodeId{id})->address;
+    return cluster_of(*leader()->node).membership().find(NodeId{id})->address;
   }
 };
 
@@ -35,7 +35,7 @@ TEST_F(AddressesTest, AMemberThatHasMovedIsFoundWhenOneCommandSaysWhere) {
   restart(member);
   run_ms(5000);
   ASSERT_TRUE(leader() != nullptr);
-  EXPECT_EQ(leader()->node->cluster().ready_link(member.id), nullptr);
+  EXPECT_EQ(cluster_of(*leader()->node).ready_link(member.id), nullptr);
   EXPECT_EQ(ask(connect(*leader()), {"MEMBER", "MOVE", std::to_string(id), new_address(id)}),
             "+OK\r\n");
   EXPECT_TRUE(wait_for([&] { return settled(); }));
@@ -66,7 +66,7 @@ TEST_F(AddressesTest, MembersThatHaveAllMovedFindEachOtherByTheirConfiguration) 
     return true;
   }));
   const std::string of_leader = new_address(static_cast<uint16_t>(leader()->id.value()));
-  EXPECT_EQ(follower().node->cluster().leader_address(), of_leader);
+  EXPECT_EQ(cluster_of(*follower().node).leader_address(), of_leader);
 }
 
 TEST_F(AddressesTest, AnAddressThatWorksIsNotReplacedByAConfiguredOne) {

@@ -40,7 +40,7 @@ class ConsistencyTest : public ClusterFixture {
     run_ms(ms);
     return client.take();
   }
-  uint64_t requests() { return asked_->node->cluster().read_index().requests(); }
+  uint64_t requests() { return cluster_of(*asked_->node).read_index().requests(); }
 
   Member* leads_ = nullptr;
   Member* asked_ = nullptr;
@@ -154,10 +154,10 @@ TEST_F(ConsistencyTest, ALeaderThatCannotConfirmItsLeadershipAnswersNoReadIndex)
     separate(asked_->id, member->id);
   }
   run_ms(265);  // the lease is 240 ms, check-quorum 300
-  ASSERT_TRUE(leads_->node->cluster().leads());
+  ASSERT_TRUE(cluster_of(*leads_->node).leads());
   client.send({"GET", "k"});
   EXPECT_EQ(after_ms(client, 25), "");
-  ASSERT_TRUE(leads_->node->cluster().leads());
+  ASSERT_TRUE(cluster_of(*leads_->node).leads());
   EXPECT_EQ(requests(), 1u);
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
   EXPECT_THAT(client.take(), StartsWith("-TRYAGAIN"));
@@ -219,8 +219,9 @@ TEST_F(ConsistencyTest, AReadAtAFollowerCountsAsSeen) {
   const Position before = reader.session().seen;
   EXPECT_EQ(before, Position());
   EXPECT_EQ(ask(reader, {"GET", "k"}), "$3\r\nold\r\n");
-  EXPECT_EQ(decode_token(leads_->node->cluster().identity().incarnation, token_of(reader)).value(),
-            asked_->node->log().applied());
+  EXPECT_EQ(
+      decode_token(cluster_of(*leads_->node).identity().incarnation, token_of(reader)).value(),
+      asked_->node->log().applied());
 }
 
 TEST_F(ConsistencyTest, ATokenIsGivenOnlyForWhatIsCommitted) {
@@ -253,7 +254,7 @@ TEST_F(ConsistencyTest, ForeignAndDamagedTokensAreRefused) {
   start_cluster(3);
   TestClient& client = connect(*asked_);
   const Lsn committed = asked_->node->log().commit().lsn;
-  const auto incarnation = leads_->node->cluster().identity().incarnation;
+  const auto incarnation = cluster_of(*leads_->node).identity().incarnation;
   EXPECT_EQ(ask(client, {"CLIENT", "TOKEN", "garbage"}),
             "-ERR this is no token that CLIENT TOKEN has given\r\n");
   EXPECT_EQ(ask(client, {"CLIENT", "TOKEN", encode_token({}, {Term{1}, Lsn{1}})}),

@@ -16,7 +16,7 @@
 
 #include "base/text.h"
 #include "resp/parser.h"
-#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
 #include "tests/unit/node/node_fixture.h"
 
@@ -305,8 +305,8 @@ class ClusterFixture : public testing::Test {
   // --- Leaders and members.
   Member* leader() {
     for (Member* member : alive()) {
-      if (member->node->loaded() && member->node->cluster().leads() &&
-          member->node->cluster().replica().settled()) {
+      if (member->node->loaded() && cluster_of(*member->node).leads() &&
+          cluster_of(*member->node).replica().settled()) {
         return member;
       }
     }
@@ -317,9 +317,9 @@ class ClusterFixture : public testing::Test {
     Member* leads = leader();
     if (leads == nullptr) return false;
     for (Member* member : alive()) {
-      if (!member->node->loaded() || member->node->cluster().leader() != leads->id) return false;
+      if (!member->node->loaded() || cluster_of(*member->node).leader() != leads->id) return false;
       for (Member* other : alive()) {
-        if (other != member && member->node->cluster().ready_link(other->id) == nullptr) {
+        if (other != member && cluster_of(*member->node).ready_link(other->id) == nullptr) {
           return false;
         }
       }

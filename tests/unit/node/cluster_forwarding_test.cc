@@ -1,4 +1,5 @@
 // Any node can be asked: commands through a node that does not lead.
+#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -22,7 +23,7 @@ class ForwardingTest : public ClusterFixture {
     peer::Forward message;
     message.client = 4711;
     message.sequence = sequence;
-    message.term = to.node->cluster().term();
+    message.term = cluster_of(*to.node).term();
     message.commands = {std::move(words)};
     return message;
   }
@@ -69,7 +70,7 @@ TEST_F(ForwardingTest, AReadThatWaitsForARecordThatNeverComesGoesToTheLeader) {
   Member& asked = follower();
   TestClient& client = connect(asked);
   ask(client, {"SET", "key", "value"});
-  client.session().see({leader()->node->cluster().term(), storage::Lsn{1'000'000}});
+  client.session().see({cluster_of(*leader()->node).term(), storage::Lsn{1'000'000}});
   client.send({"GET", "key"});
   run_ms(100);
   EXPECT_EQ(client.take(), "");
@@ -137,7 +138,7 @@ TEST_F(ForwardingTest, FailoverIsRefusedInATransaction) {
   EXPECT_EQ(ask(client, {"EXEC"}),
             "*2\r\n+OK\r\n-ERR Command not allowed inside a transaction\r\n");
   EXPECT_EQ(leader(), first);
-  EXPECT_FALSE(first->node->cluster().handing_over());
+  EXPECT_FALSE(cluster_of(*first->node).succession().handing_over());
 }
 
 TEST_F(ForwardingTest, AReadOnlyTransactionRunsLocally) {
@@ -301,8 +302,8 @@ TEST_F(ForwardingTest, ARefusedCommandIsSentAgainAndExecutedOnce) {
   client.pump();
   run_ms(10);
   EXPECT_EQ(client.session().forwarded, 1u);
-  ASSERT_TRUE(old->node->cluster().transfer(others[1]->id));
-  ASSERT_TRUE(wait_for([&] { return others[1]->node->cluster().leads(); }));
+  ASSERT_TRUE(cluster_of(*old->node).transfer(others[1]->id));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*others[1]->node).leads(); }));
   held.clear();
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
   EXPECT_EQ(client.take(), ":1\r\n");
@@ -318,7 +319,7 @@ TEST_F(ForwardingTest, CommandsThatALeaderPostponedGoToTheNextLeader) {
   client.send({"INCR", "counter"});
   run_ms(old->options.values().write_timeout_ms + 1000);
   ASSERT_EQ(client.take(), "");
-  old->node->cluster().step_down();
+  cluster_of(*old->node).step_down();
   run_ms(50);
   EXPECT_EQ(leader(), nullptr);
   ASSERT_EQ(ask(connect(*old), {"CLIENT", "UNPAUSE"}), "+OK\r\n");
@@ -336,8 +337,8 @@ TEST_F(ForwardingTest, UnsentCommandsWaitForAPauseIfTheirNodeBecomesLeader) {
   run_ms(10);
   ASSERT_EQ(client.session().forwarded, 1u);
   pause_node(next, 60000);
-  ASSERT_TRUE(old->node->cluster().transfer(next.id));
-  ASSERT_TRUE(wait_for([&] { return next.node->cluster().leads(); }));
+  ASSERT_TRUE(cluster_of(*old->node).transfer(next.id));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*next.node).leads(); }));
   held.clear();
   run_ms(next.options.values().write_timeout_ms + 1000);
   EXPECT_EQ(client.take(), "");
@@ -356,11 +357,11 @@ TEST_F(ForwardingTest, CommandsPostponedByThisNodeAsLeaderGoToTheNextOne) {
   run_ms(10);
   ASSERT_EQ(client.session().forwarded, 1u);
   pause_node(next, 60000);
-  ASSERT_TRUE(old->node->cluster().transfer(next.id));
-  ASSERT_TRUE(wait_for([&] { return next.node->cluster().leads(); }));
+  ASSERT_TRUE(cluster_of(*old->node).transfer(next.id));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*next.node).leads(); }));
   held.clear();
   run_ms(next.options.values().write_timeout_ms + 1000);
-  next.node->cluster().step_down();
+  cluster_of(*next.node).step_down();
   run_ms(50);
   EXPECT_EQ(leader(), nullptr);
   EXPECT_EQ(client.take(), "");
@@ -386,7 +387,7 @@ TEST_F(ForwardingTest, NobodyWaitsForEverWhileLeadersChange) {
   for (; leaders < 30 && client.output().empty(); ++leaders) {
     ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
     run_ms(100);
-    leader()->node->cluster().step_down();
+    cluster_of(*leader()->node).step_down();
   }
   EXPECT_GT(leaders, 2);
   EXPECT_THAT(client.take(), StartsWith("-CLUSTERDOWN"));
@@ -403,11 +404,11 @@ TEST_F(ForwardingTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
   held.push_back({old->id, asked->id});
   client.send({"WATCH", "a"});
   run_ms(10);
-  ASSERT_TRUE(old->node->cluster().transfer(others[1]->id));
-  ASSERT_TRUE(wait_for([&] { return others[1]->node->cluster().leads(); }));
+  ASSERT_TRUE(cluster_of(*old->node).transfer(others[1]->id));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*others[1]->node).leads(); }));
   EXPECT_EQ(ask(connect(*others[1]), {"SET", "a", "theirs"}), "+OK\r\n");
-  ASSERT_TRUE(others[1]->node->cluster().transfer(asked->id));
-  ASSERT_TRUE(wait_for([&] { return asked->node->cluster().leads(); }));
+  ASSERT_TRUE(cluster_of(*others[1]->node).transfer(asked->id));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*asked->node).leads(); }));
   EXPECT_EQ(client.take(), "");
   held.clear();
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
@@ -422,9 +423,9 @@ TEST_F(ForwardingTest, ARepeatedCommandIsNotExecutedTwice) {
   start_three();
   Member& at = *leader();
   Session& link = inbound(at, follower());
-  at.node->forwarding().receive(link, forward(at, 1, {"INCR", "counter"}));
-  at.node->forwarding().receive(link, forward(at, 1, {"INCR", "counter"}));
-  at.node->forwarding().receive(link, forward(at, 2, {"INCR", "counter"}));
+  forwarding_of(*at.node).receive(link, forward(at, 1, {"INCR", "counter"}));
+  forwarding_of(*at.node).receive(link, forward(at, 1, {"INCR", "counter"}));
+  forwarding_of(*at.node).receive(link, forward(at, 2, {"INCR", "counter"}));
   run_ms(50);
   EXPECT_EQ(ask(connect(at), {"GET", "counter"}), "$-1\r\n") << "the first was still waiting";
 }
@@ -433,10 +434,10 @@ TEST_F(ForwardingTest, AGapInTheSequenceEndsAClientsStream) {
   start_three();
   Member& at = *leader();
   Session& link = inbound(at, follower());
-  at.node->forwarding().receive(link, forward(at, 1, {"INCR", "counter"}));
+  forwarding_of(*at.node).receive(link, forward(at, 1, {"INCR", "counter"}));
   run_ms(10);
-  at.node->forwarding().receive(link, forward(at, 3, {"INCR", "counter"}));
-  at.node->forwarding().receive(link, forward(at, 2, {"INCR", "counter"}));
+  forwarding_of(*at.node).receive(link, forward(at, 3, {"INCR", "counter"}));
+  forwarding_of(*at.node).receive(link, forward(at, 2, {"INCR", "counter"}));
   run_ms(10);
   EXPECT_EQ(ask(connect(at), {"GET", "counter"}), "$1\r\n1\r\n");
 }
@@ -448,13 +449,13 @@ TEST_F(ForwardingTest, ACommandForAnotherTermIsRefused) {
     peer::Forward message = forward(at, 1, {"SET", "a", "1"});
     message.client += static_cast<uint64_t>(difference);
     message.term = storage::Term{message.term.value() + static_cast<uint64_t>(difference)};
-    at.node->forwarding().receive(inbound(at, follower()), message);
+    forwarding_of(*at.node).receive(inbound(at, follower()), message);
   }
   peer::Forward message = forward(at, 2, {"SET", "a", "1"});  // and one that begins in the middle
-  at.node->forwarding().receive(inbound(at, follower()), message);
+  forwarding_of(*at.node).receive(inbound(at, follower()), message);
   run_ms(50);
   EXPECT_EQ(ask(connect(at), {"EXISTS", "a"}), ":0\r\n");
-  EXPECT_EQ(at.node->forwarding().remote_sessions().size(), 0u);
+  EXPECT_EQ(forwarding_of(*at.node).remote_sessions().size(), 0u);
 }
 
 TEST_F(ForwardingTest, AForwardedCommandIsNeverForwardedAgain) {
@@ -462,7 +463,7 @@ TEST_F(ForwardingTest, AForwardedCommandIsNeverForwardedAgain) {
   std::vector<Member*> others = alive();
   std::erase(others, leader());
   Member& at = *others[0];
-  at.node->forwarding().receive(inbound(at, *others[1]), forward(at, 1, {"SET", "a", "1"}));
+  forwarding_of(*at.node).receive(inbound(at, *others[1]), forward(at, 1, {"SET", "a", "1"}));
   run_ms(100);
   EXPECT_EQ(ask(connect(*leader()), {"EXISTS", "a"}), ":0\r\n");
 }
@@ -472,7 +473,7 @@ TEST_F(ForwardingTest, TheLeaderForgetsAClientThatIsGone) {
   Member& asked = follower();
   TestClient& client = connect(asked);
   ask(client, {"SET", "a", "1"});
-  const RemoteSessions& remote = leader()->node->forwarding().remote_sessions();
+  const RemoteSessions& remote = forwarding_of(*leader()->node).remote_sessions();
   EXPECT_EQ(remote.size(), 1u);
   client.send({"WAIT", "9", "0"});  // blocks at the leader
   run_ms(20);

@@ -45,7 +45,7 @@ TEST_F(ClusterHandOverTest, ATargetThatDoesNotCatchUpDelaysWritesOnlyBriefly) {
   EXPECT_EQ(at_leader.take(), "+OK\r\n");
   EXPECT_EQ(at_follower.take(), ":1\r\n");
   EXPECT_EQ(leader(), old);
-  EXPECT_FALSE(old->node->cluster().handing_over());
+  EXPECT_FALSE(cluster_of(*old->node).succession().handing_over());
 }
 
 TEST_F(ClusterHandOverTest, ALongTimeoutLetsWritesThroughBetweenTheAttempts) {
@@ -59,7 +59,7 @@ TEST_F(ClusterHandOverTest, ALongTimeoutLetsWritesThroughBetweenTheAttempts) {
     EXPECT_EQ(ask(client, {"INCR", "c"}, 400), base::concat(":", i, "\r\n"));
     run_ms(100);
   }
-  EXPECT_TRUE(old->node->cluster().handing_over());
+  EXPECT_TRUE(cluster_of(*old->node).succession().handing_over());
   EXPECT_THAT(ask(connect(*old), {"INFO", "replication"}),
               HasSubstr("master_failover_state:waiting-for-sync"));
   slow_->disk_stuck = false;
@@ -75,7 +75,7 @@ TEST_F(ClusterHandOverTest, ATargetThatIsFarBehindIsRefused) {
   ASSERT_TRUE(wait_for([&] { return client.output().ends_with(":10100\r\n"); }));
   client.take();
   EXPECT_THAT(fail_over(*slow_), HasSubstr("-ERR FAILOVER target replica is too far behind"));
-  EXPECT_FALSE(old->node->cluster().handing_over());
+  EXPECT_FALSE(cluster_of(*old->node).succession().handing_over());
   EXPECT_EQ(ask(client, {"FAILOVER"}), "+OK\r\n");
   EXPECT_TRUE(wait_for([&] { return leader() == quick_; }, 1000));
 }

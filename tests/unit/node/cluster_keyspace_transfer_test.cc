@@ -25,7 +25,7 @@ class KeyspaceTransferTest : public ClusterFixture {
                                    {wrong_->node->log().applied_hlc(), NodeId{1}}, inverse);
     EXPECT_EQ(ask(client, {"SET", "other", "value"}), "+OK\r\n");
     wrong_->background_stuck = true;
-    Cluster& cluster = wrong_->node->cluster();
+    Cluster& cluster = cluster_of(*wrong_->node);
     ASSERT_TRUE(wait_for([&] { return cluster.snapshots().received().total_bytes > 0; }));
     const std::string value(1 << 20, 'v');
     for (int i = 0; i < 20; ++i) {

@@ -52,7 +52,7 @@ class MembersTest : public ClusterFixture {
     return ask(connect(member), words);
   }
   bool is_voter(Member& member) {
-    return member.node->loaded() && member.node->cluster().replica().is_voter();
+    return member.node->loaded() && cluster_of(*member.node).replica().is_voter();
   }
   // A removed node says that it is removed, closes the connections of clients that ask for more,
   // and shows no outdated facts.
@@ -69,7 +69,7 @@ class MembersTest : public ClusterFixture {
                 AllOf(HasSubstr("node_role:removed\r\n"), Not(HasSubstr("voters"))));
   }
   Member& node(uint16_t id) { return *find(NodeId{id}); }
-  const replication::Membership& membership() { return leader()->node->cluster().membership(); }
+  const replication::Membership& membership() { return cluster_of(*leader()->node).membership(); }
 };
 
 TEST_F(MembersTest, ANewNodeIsFedWhileWritesGoOnAndBecomesAVoter) {
@@ -115,8 +115,8 @@ TEST_F(MembersTest, ANewNodeBehindItsAdditionDoesNotConsiderItselfRemoved) {
   }
   isolate(added);
   run_ms(2000);
-  ASSERT_EQ(added.node->cluster().membership().find(added.id), nullptr);
-  ASSERT_EQ(added.node->cluster().leader(), NodeId{0});
+  ASSERT_EQ(cluster_of(*added.node).membership().find(added.id), nullptr);
+  ASSERT_EQ(cluster_of(*added.node).leader(), NodeId{0});
   EXPECT_THAT(say(added, {"INFO", "quorum"}), HasSubstr("node_role:learner\r\n"));
   heal();
   EXPECT_TRUE(wait_for([&] { return is_voter(added); }));
@@ -189,7 +189,7 @@ TEST_F(MembersTest, TheOnlyVoterAnswersReadsWithAFullDisk) {
   writer.send({"SET", "k", std::string(400'000, 'x')});
   ASSERT_TRUE(wait_for([&] { return voter.node->log().disk_full(); }));
   run_ms(100);
-  EXPECT_FALSE(voter.node->cluster().leads()) << "the learner may have what was lost";
+  EXPECT_FALSE(cluster_of(*voter.node).leads()) << "the learner may have what was lost";
   EXPECT_EQ(say(voter, {"GET", "k"}), "$4\r\nkept\r\n");
   voter.host.disk.set_capacity(UINT64_MAX);
   ASSERT_TRUE(wait_for([&] { return leader() == &voter; }));
@@ -253,11 +253,11 @@ TEST_F(MembersTest, ARemovedNodeIsToldAndDisturbsNobody) {
   TestClient& client = connect(removed);
   EXPECT_EQ(ask(client, {"SET", "k", "v"}), "+OK\r\n");
   EXPECT_EQ(ask(client, {"MEMBER", "REMOVE", std::to_string(removed.id.value())}), "+OK\r\n");
-  const storage::Term term = leader()->node->cluster().term();
-  ASSERT_TRUE(wait_for([&] { return removed.node->cluster().removed(); }));
+  const storage::Term term = cluster_of(*leader()->node).term();
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*removed.node).removed(); }));
   expect_no_member(removed);
   run_ms(5000);
-  EXPECT_EQ(leader()->node->cluster().term(), term);
+  EXPECT_EQ(cluster_of(*leader()->node).term(), term);
   EXPECT_EQ(membership().members.size(), 2u);
   EXPECT_EQ(say(*leader(), {"SET", "k", "w"}), "+OK\r\n");
 }
@@ -296,14 +296,14 @@ TEST_F(MembersTest, ANodeThatWasAwayWhenItWasRemovedIsTold) {
   kill(removed);
   run_ms(1000);
   EXPECT_EQ(say(*leader(), {"MEMBER", "REMOVE", std::to_string(removed.id.value())}), "+OK\r\n");
-  const storage::Term term = leader()->node->cluster().term();
+  const storage::Term term = cluster_of(*leader()->node).term();
   open(removed);
   ASSERT_TRUE(
-      wait_for([&] { return removed.node->loaded() && removed.node->cluster().removed(); }));
+      wait_for([&] { return removed.node->loaded() && cluster_of(*removed.node).removed(); }));
   expect_no_member(removed);
   run_ms(5000);
-  EXPECT_EQ(removed.node->cluster().term(), term);
-  EXPECT_EQ(leader()->node->cluster().term(), term);
+  EXPECT_EQ(cluster_of(*removed.node).term(), term);
+  EXPECT_EQ(cluster_of(*leader()->node).term(), term);
 }
 
 // The node that called it removed was behind and did not know it as a member yet. And only this
@@ -321,7 +321,7 @@ TEST_F(MembersTest, ANodeThatWasWronglyCalledRemovedCampaigns) {
   open(restarted);
   ASSERT_TRUE(wait_for([&] { return connections.contains({restarted.id, behind.id}); }));
   restarted.node->peer_received(behind.id, "-REMOVED node id 1 is no member of the cluster\r\n");
-  ASSERT_TRUE(restarted.node->cluster().removed());
+  ASSERT_TRUE(cluster_of(*restarted.node).removed());
   heal();
   cut(restarted.id, behind.id);
   EXPECT_TRUE(wait_for([&] { return leader() == &restarted; }));
@@ -351,12 +351,12 @@ TEST_F(MembersTest, ALeavingLeaderReadsUnderItsLeaseOnly) {
   stays.disk_stuck = true;
   connect(leaving).send({"MEMBER", "REMOVE", std::to_string(leaving.id.value())});
   run_ms(50);
-  ASSERT_TRUE(leaving.node->cluster().being_removed());
+  ASSERT_TRUE(cluster_of(*leaving.node).being_removed());
   held = {{stays.id, leaving.id}};
-  const replication::Replica& replica = leaving.node->cluster().replica();
+  const replication::Replica& replica = cluster_of(*leaving.node).replica();
   ASSERT_TRUE(
       wait_for([&] { return replica.reads_until_us() < leaving.host.monotonic_now_us; }, 300));
-  ASSERT_TRUE(leaving.node->cluster().leads());
+  ASSERT_TRUE(cluster_of(*leaving.node).leads());
   reader.send({"GET", "k"});
   run_ms(5);
   EXPECT_EQ(reader.take(), "");
@@ -376,7 +376,7 @@ TEST_F(MembersTest, WritesLostByALeavingLeadersFullDiskAreOfUnknownOutcome) {
   run_ms(10);
   connect(leaving).send({"MEMBER", "REMOVE", std::to_string(leaving.id.value())});
   run_ms(10);
-  ASSERT_TRUE(leaving.node->cluster().being_removed());
+  ASSERT_TRUE(cluster_of(*leaving.node).being_removed());
   leaving.disk_stuck = false;
   ASSERT_TRUE(wait_for([&] { return leaving.node->log().disk_full(); }, 100));
   EXPECT_EQ(writer.take(), "");
@@ -399,7 +399,7 @@ TEST_F(MembersTest, WritesLostByAFullDiskWithAPromotionAreOfUnknownOutcome) {
   connect(alone).send({"SET", "before", std::string(400'000, 'x')});
   run_ms(10);
   connect(alone).send({"MEMBER", "PROMOTE", std::to_string(learner.id.value())});
-  ASSERT_TRUE(wait_for([&] { return alone.node->cluster().voters() == 2; }, 100));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*alone.node).voters() == 2; }, 100));
   TestClient& writer = connect(alone);
   writer.send({"INCR", "n"});
   run_ms(10);
@@ -416,7 +416,7 @@ TEST_F(MembersTest, ARemovedNodeComesBackWithAnotherDirectoryOrItsOwn) {
     Member& away = follower();
     const std::string id = std::to_string(away.id.value());
     EXPECT_EQ(say(*leader(), {"MEMBER", "REMOVE", id}), "+OK\r\n");
-    ASSERT_TRUE(wait_for([&] { return away.node->cluster().removed(); }));
+    ASSERT_TRUE(wait_for([&] { return cluster_of(*away.node).removed(); }));
     EXPECT_EQ(say(*leader(), {"SET", "k", id}), "+OK\r\n");
     if (wiped) {
       kill(away);
@@ -424,7 +424,7 @@ TEST_F(MembersTest, ARemovedNodeComesBackWithAnotherDirectoryOrItsOwn) {
       open(away);
     }
     EXPECT_EQ(say(*leader(), {"MEMBER", "ADD", id, address(away.id.value())}), "+OK\r\n");
-    ASSERT_TRUE(wait_for([&] { return is_voter(away) && !away.node->cluster().removed(); }));
+    ASSERT_TRUE(wait_for([&] { return is_voter(away) && !cluster_of(*away.node).removed(); }));
     EXPECT_EQ(say(away, {"GET", "k"}), base::concat("$1\r\n", id, "\r\n"));
     ASSERT_TRUE(wait_for([&] { return settled(); }));
   }
@@ -451,8 +451,8 @@ TEST_F(MembersTest, ANodeThatWasAwayWhileAllOthersWereReplacedIsFound) {
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
   EXPECT_EQ(say(*leader(), {"SET", "k", "v"}), "+OK\r\n");
   open(away);
-  ASSERT_TRUE(
-      wait_for([&] { return away.node->loaded() && away.node->cluster().leader() != NodeId{0}; }));
+  ASSERT_TRUE(wait_for(
+      [&] { return away.node->loaded() && cluster_of(*away.node).leader() != NodeId{0}; }));
   ASSERT_TRUE(
       wait_for([&] { return away.node->log().applied().lsn == leader()->node->log().last().lsn; }));
   EXPECT_EQ(say(away, {"GET", "k"}), "$1\r\nv\r\n");

@@ -182,9 +182,9 @@ TEST_F(ClusterMessagesTest, ThoseOfAFormerLeaderAreNoDuplicatesOfLaterOnes) {
   held = {{leads->id, third->id}};
   TestClient& publisher = connect(*asked);
   ask(publisher, {"PUBLISH", "c", "1"});
-  ASSERT_TRUE(leads->node->cluster().transfer(asked->id));
+  ASSERT_TRUE(cluster_of(*leads->node).transfer(asked->id));
   ASSERT_TRUE(wait_for([&] { return leader() == asked; }));
-  ASSERT_TRUE(asked->node->cluster().transfer(third->id));
+  ASSERT_TRUE(cluster_of(*asked->node).transfer(third->id));
   ask(publisher, {"PUBLISH", "c", "2"});
   held.clear();
   run_ms(20);
@@ -197,7 +197,7 @@ TEST_F(ClusterMessagesTest, AClientOfAFormerLeaderDoesNotOvertakeItself) {
   TestClient& listener = subscriber(*third);
   held = {{leads->id, third->id}};
   TestClient& publisher = send(*leads, {{"PUBLISH", "c", "1"}});
-  ASSERT_TRUE(leads->node->cluster().transfer(asked->id));
+  ASSERT_TRUE(cluster_of(*leads->node).transfer(asked->id));
   publisher.send({"PUBLISH", "c", "2"});
   run_ms(100);
   ASSERT_EQ(leader(), leads) << "the hand-over waits for the confirmation";

@@ -157,7 +157,7 @@ TEST_F(OperatorTest, ReplicaOfNoOneMakesAFollowerTheLeader) {
   settle();
   ASSERT_EQ(say(*third_, {"CLIENT", "PAUSE", "60000", "WRITE"}), kOk);
   EXPECT_EQ(say(*third_, {"SLAVEOF", "no", "one"}), kOk);
-  EXPECT_TRUE(third_->node->cluster().leads());
+  EXPECT_TRUE(cluster_of(*third_->node).leads());
   EXPECT_EQ(say(*third_, {"REPLICAOF", "NO", "ONE"}), kOk);
 }
 
@@ -290,7 +290,7 @@ TEST_F(OperatorTest, NothingIsSentToAnOlderBuild) {
   start(3);
   settle();
   const NodeId old{builds.begin()->first};
-  ASSERT_TRUE(leader()->id == old || leader()->node->cluster().transfer(old));
+  ASSERT_TRUE(leader()->id == old || cluster_of(*leader()->node).transfer(old));
   ASSERT_TRUE(wait_for([&] { return settled() && leader()->id == old; }));
   Member& newer = follower();
   EXPECT_THAT(say(newer, {"REPLICAOF", "NO", "ONE"}), HasSubstr("older build"));
@@ -338,8 +338,9 @@ class OperatorBusyTest : public OperatorTest {
     std::ranges::copy(bytes, parser.reserve(bytes.size()).begin());
     parser.commit(bytes.size());
     while (parser.next() == resp::Parser::Result::kCommand) {
-      busy_->node->cluster().requests().look_while_busy(*connection->second.session,
-                                                        parser.arguments());
+      cluster_of(*busy_->node)
+          .requests()
+          .look_while_busy(*connection->second.session, parser.arguments());
     }
   }
   std::string meanwhile(Member& member, const std::vector<Words>& commands) {

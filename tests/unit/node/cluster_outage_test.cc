@@ -81,7 +81,7 @@ TEST_F(OutageTest, TheFirstCommandsAfterAnOutageAreExecuted) {
   for (Member* member : everyone()) {
     if (member->node == nullptr) open(*member);
   }
-  ASSERT_TRUE(wait_for([&] { return last.node->cluster().leader() != NodeId{0}; }));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*last.node).leader() != NodeId{0}; }));
   EXPECT_EQ(ask(client, {"INCR", "n"}), ":1\r\n");
   EXPECT_EQ(ask(client, {"GET", "n"}), "$1\r\n1\r\n");
 }
@@ -96,7 +96,7 @@ TEST_F(OutageTest, ACutOffLeaderAnswersItsClientsWithinASecond) {
   isolate(cut_off);
   writer.send({"INCR", "n"});
   run_ms(400);
-  ASSERT_FALSE(cut_off.node->cluster().leads());
+  ASSERT_FALSE(cluster_of(*cut_off.node).leads());
   late_writer.send({"INCR", "n"});
   reader.send({"GET", "n"});
   run_ms(600);
@@ -113,7 +113,7 @@ TEST_F(OutageTest, AFollowerThatCannotReachItsLeaderIsCutOffToo) {
   separated.push_back({asked.id, leads.id});
   cut(asked.id, leads.id);
   run_ms(1000);
-  ASSERT_EQ(asked.node->cluster().leader(), leads.id);
+  ASSERT_EQ(cluster_of(*asked.node).leader(), leads.id);
   EXPECT_EQ(ask(client, {"SET", "a", "1"}, 10),
             "-CLUSTERDOWN The leader cannot be reached from this node\r\n");
   EXPECT_THAT(ask(client, {"GET", "k"}, 10), StartsWith("-CLUSTERDOWN"));
@@ -137,7 +137,7 @@ TEST_F(OutageTest, AFollowerNoticesThatItsLeaderDoesNotHearIt) {
   EXPECT_EQ(writer.take(), "") << "a new connection could still tell what was executed";
   run_ms(1000);
   EXPECT_THAT(writer.take(), HasSubstr("outcome of the command is unknown"));
-  ASSERT_EQ(asked.node->cluster().leader(), leads.id);
+  ASSERT_EQ(cluster_of(*asked.node).leader(), leads.id);
   EXPECT_THAT(reader.take(), StartsWith("-CLUSTERDOWN"));
   EXPECT_EQ(ask(writer, {"SET", "a", "1"}, 10),
             "-CLUSTERDOWN The leader cannot be reached from this node\r\n");

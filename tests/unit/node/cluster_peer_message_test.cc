@@ -173,6 +173,7 @@ std::vector<Golden> other_messages() {
       {recorded, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k 0 0 2"},
       {Relay{8, 2, {Term{7}, Lsn{43}}, false, "+OK"}, "REPLCONF RELAY 8 2 7 43 0 +OK"},
       {Gone{8}, "REPLCONF GONE 8"},
+      {Alive{}, "REPLCONF GONE 0"},
       {Recall{8, 2}, "REPLCONF RECALL 8 2"},
       {ReadIndex{Term{7}, 12}, "REPLCONF READ-INDEX 7 12"},
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false}, "REPLCONF READ-INDEX-ACK 7 12 43 0"},

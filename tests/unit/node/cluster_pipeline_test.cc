@@ -1,4 +1,5 @@
 // A pipeline through a follower stays a pipeline, and answers as it would at the leader.
+#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/three_nodes.h"
 
@@ -78,11 +79,11 @@ TEST_F(ClusterPipelineTest, ItGoesOnWhenItsNodeBecomesTheLeader) {
     Member* const from = leader();
     Member* const to = from == asked ? third : asked;
     const std::string expected = all_replies(send(*from, repeated(mix)));
-    ASSERT_TRUE(from->node->cluster().transfer(to->id));
+    ASSERT_TRUE(cluster_of(*from->node).transfer(to->id));
     TestClient& client = send(*to, repeated(mix));
     EXPECT_EQ(all_replies(client), expected) << testing::PrintToString(mix);
     ASSERT_TRUE(wait_for([&] { return settled() && leader() == to; }));
-    EXPECT_EQ(to->node->forwarding().remote_sessions().size(), 0u);
+    EXPECT_EQ(forwarding_of(*to->node).remote_sessions().size(), 0u);
   }
 }
 
@@ -90,7 +91,7 @@ TEST_F(ClusterPipelineTest, AWatchIsLostWithItsLeaderButALaterOneHolds) {
   start_three();
   TestClient& client = connect(*asked);
   ask(client, {"WATCH", "n"});
-  ASSERT_TRUE(leads->node->cluster().transfer(third->id));
+  ASSERT_TRUE(cluster_of(*leads->node).transfer(third->id));
   ASSERT_TRUE(wait_for([&] { return settled() && leader() == third; }));
   for (int i = 0; i < 2; ++i) {
     for (const Words& words :
@@ -111,7 +112,7 @@ TEST_F(ClusterPipelineTest, AWatchThatADeposedLeaderCouldNotConfirmStillGuardsIt
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
   ASSERT_THAT(client.take(), StartsWith("-TRYAGAIN"));
   leads->disk_stuck = third->disk_stuck = false;
-  leads->node->cluster().step_down();
+  cluster_of(*leads->node).step_down();
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   say(*third, {"SET", "k", "theirs"});
   for (const Words& words : std::vector<Words>{{"MULTI"}, {"SET", "k", "mine"}, {"EXEC"}})

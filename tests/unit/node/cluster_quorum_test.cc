@@ -88,7 +88,7 @@ TEST_F(QuorumTest, WritesWaitWhileLeadershipIsHandedOver) {
   TestClient& client = connect(*old);
   slow.disk_stuck = true;
   EXPECT_EQ(ask(client, {"SET", "a", "1"}), "+OK\r\n");
-  ASSERT_TRUE(old->node->cluster().transfer(slow.id));  // which has to catch up first
+  ASSERT_TRUE(cluster_of(*old->node).transfer(slow.id));  // which has to catch up first
   client.send({"GET", "a"});
   client.send({"SET", "a", "2"});
   run_ms(50);
@@ -103,16 +103,17 @@ TEST_F(QuorumTest, AWriteInTheTurnOfAHandOverReachesTheNextLeader) {
   start_three();
   Member* old = leader();
   const storage::NodeId next = follower().id;
-  const storage::Term term = old->node->cluster().term();
+  const storage::Term term = cluster_of(*old->node).term();
   TestClient& client = connect(*old);
   client.send({"SET", "a", "1"});
   ASSERT_TRUE(client.pump());  // executed, and the turn goes on
-  ASSERT_TRUE(old->node->cluster().transfer(next));
+  ASSERT_TRUE(cluster_of(*old->node).transfer(next));
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
   EXPECT_EQ(client.take(), "+OK\r\n");
   ASSERT_NE(leader(), nullptr);
   EXPECT_EQ(leader()->id, next);
-  EXPECT_EQ(leader()->node->cluster().term().value(), term.value() + 1) << "the first one has won";
+  EXPECT_EQ(cluster_of(*leader()->node).term().value(), term.value() + 1)
+      << "the first one has won";
 }
 
 TEST_F(QuorumTest, WaitCountsFollowersThatHaveItOnDisk) {
@@ -193,7 +194,7 @@ TEST_F(QuorumTest, AnIsolatedLeaderAnswersNoReadBeyondItsLease) {
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != old; }));
   EXPECT_EQ(ask(connect(*leader()), {"SET", "a", "2"}), "+OK\r\n");
   EXPECT_THAT(client.take(), StartsWith("-TRYAGAIN"));
-  EXPECT_FALSE(old->node->cluster().leads());
+  EXPECT_FALSE(cluster_of(*old->node).leads());
 }
 
 TEST_F(QuorumTest, AFollowerWithAFullDiskLetsTheLeaderRead) {

@@ -169,7 +169,7 @@ TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpDeliversOnlyRecentMessages) 
   TestClient& listener = subscriber(*asked_);
   isolate(*asked_);
   publish_in_a_record("a");
-  run_ms(20 * old_->node->cluster().membership().election_timeout_ms);
+  run_ms(20 * cluster_of(*old_->node).membership().election_timeout_ms);
   publish_in_a_record("b");
   heal();
   run_ms(3000);

@@ -1,4 +1,5 @@
 // Forwarding when one connection of the two fails, and transactions that change their session.
+#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "tests/unit/node/cluster_fixture.h"
@@ -82,7 +83,7 @@ TEST_F(ClusterRelayTest, ARefusalWaitsForTheLeadersConnection) {
 TEST_F(ClusterRelayTest, AWaiterBehindAWriteIsRecalledAfterASnapshot) {
   held = {down_};
   TestClient& worker = begin(*asked_, {{"SET", "a", "1"}, {"BLPOP", "q", "0"}});
-  asked_->node->forwarding().forwarder().records_skipped();
+  forwarding_of(*asked_->node).forwarder().records_skipped();
   held.clear();
   run_ms(50);
   reset(up_);

@@ -1,4 +1,5 @@
 // A forwarded client is the same client at both nodes: for their limits, and for their operators.
+#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/three_nodes.h"
 
@@ -24,8 +25,9 @@ class RemoteClientTest : public ThreeNodes {
   }
   size_t output_at_leader() {
     size_t bytes = 0;
-    leads->node->forwarding().remote_sessions().for_each(
-        [&](Session& each) { bytes += each.output.size(); });
+    forwarding_of(*leads->node).remote_sessions().for_each([&](Session& each) {
+      bytes += each.output.size();
+    });
     return bytes;
   }
 };
@@ -57,7 +59,7 @@ TEST_F(RemoteClientTest, TheLeadersLimitClosesTheClientAtItsOwnNode) {
   TestClient& client = send(*asked, {{"GETDEL", "big"}});
   ASSERT_TRUE(wait_for([&] { return client.closed(); }, 100));
   EXPECT_TRUE(has_logged(*asked, "it has passed a limit of client buffers at node"));
-  EXPECT_EQ(leads->node->forwarding().remote_sessions().size(), 0u);
+  EXPECT_EQ(forwarding_of(*leads->node).remote_sessions().size(), 0u);
 }
 
 TEST_F(RemoteClientTest, ALongPipelineIsNotEvictedForItsCommands) {

@@ -33,7 +33,7 @@ class ClusterSubscribersTest : public ClusterFixture {
     const std::string reply = at_once(connect(member), {"PUBSUB", "NUMSUB", channel});
     return std::stoi(reply.substr(reply.rfind(':') + 1));
   }
-  PeerLink& link_to_here() { return *there_->node->cluster().ready_link(here_->id); }
+  PeerLink& link_to_here() { return *cluster_of(*there_->node).ready_link(here_->id); }
 
   Member* here_ = nullptr;
   Member* there_ = nullptr;

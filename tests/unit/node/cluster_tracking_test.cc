@@ -181,7 +181,7 @@ TEST_F(ClusterTracking, RecordThatIsUndoneAndThenCommittedIsToldAgain) {
   ask(client, {"CLIENT", "CONSISTENCY", "PREFIX"});
   for (Member* member : everyone()) held.push_back({member->id, old.id});
   EXPECT_EQ(pipeline(connect(old), {{"SET", "k", "2"}}), "");
-  old.node->cluster().step_down();
+  cluster_of(*old.node).step_down();
   EXPECT_EQ(ask(client, {"GET", "k"}), "$1\r\n1\r\n");
   heal();
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));

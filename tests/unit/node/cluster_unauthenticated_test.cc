@@ -85,7 +85,7 @@ TEST_F(UnauthenticatedPeerTest, RefusalsAreLoggedOnceASecondAndRepeatedOnesNotAt
 // very session.
 TEST_F(UnauthenticatedPeerTest, ASessionThatEndsIsNotMadeReadyAnyMore) {
   Member& other = follower();
-  const storage::Identity& leads = leader()->node->cluster().identity();
+  const storage::Identity& leads = cluster_of(*leader()->node).identity();
   Session& session = other.node->connect();
   const Words hello = {"REPLCONF",
                        "HELLO",

@@ -35,7 +35,7 @@ class VersionTest : public ClusterFixture {
   std::string say(Member& member, const std::vector<std::string>& words) {
     return ask(connect(member), words);
   }
-  uint32_t version_of(Member& member) { return member.node->cluster().version(); }
+  uint32_t version_of(Member& member) { return cluster_of(*member.node).version(); }
   bool all_have(uint32_t version) {
     const std::vector<Member*> all = alive();
     return std::all_of(all.begin(), all.end(),
@@ -165,7 +165,7 @@ TEST_F(VersionTest, MembersThatHoldTheVersionBackAreNamed) {
               HasSubstr("version_held_back_by:node " + id + " (its build knows version 1)\r\n"));
   kill(old);
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
-  ASSERT_TRUE(wait_for([&] { return leader()->node->cluster().ready_link(old.id) == nullptr; }));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*leader()->node).ready_link(old.id) == nullptr; }));
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}),
             "-ERR version 2 is held back by node " + id + " (not connected)\r\n");
   EXPECT_TRUE(all_have(1));
@@ -196,7 +196,7 @@ TEST_F(VersionTest, TheVersionDoesNotRiseBeforeEveryMemberHasNotedIt) {
   EXPECT_THAT(say(*leader(), {"MEMBER", "UPGRADE"}), StartsWith("-TIMEOUT "));
   run_ms(2000);
   EXPECT_TRUE(all_have(1));
-  EXPECT_EQ(leader()->node->cluster().membership().version, 1u);
+  EXPECT_EQ(cluster_of(*leader()->node).membership().version, 1u);
   EXPECT_EQ(directory_version(*leader()), 2u);
   kill(slow);
   slow.background_stuck = false;
@@ -283,22 +283,22 @@ class LoneVersionTest : public NodeFixture {
 };
 
 TEST_F(LoneVersionTest, ANodeAloneKeepsItsVersionUntilItIsRaised) {
-  EXPECT_EQ(node->cluster().version(), storage::newest_version());
+  EXPECT_EQ(cluster_of(*node).version(), storage::newest_version());
   ASSERT_TRUE(options.set(*OptionTable::find("data-dir"), "of-an-old-build").ok());
   host.newest = 1;
   restart();
   EXPECT_EQ(run({"SET", "k", "v"}), kOk);
   host.newest = 2;
   restart();
-  EXPECT_EQ(node->cluster().version(), 1u);
+  EXPECT_EQ(cluster_of(*node).version(), 1u);
   client = &connect();
   execute(*client, {"MEMBER", "UPGRADE"});
   pass_a_second();
   EXPECT_EQ(take(*client), kOk);
-  EXPECT_EQ(node->cluster().version(), 2u);
+  EXPECT_EQ(cluster_of(*node).version(), 2u);
   restart();
   pass_a_second();
-  EXPECT_EQ(node->cluster().version(), 2u);
+  EXPECT_EQ(cluster_of(*node).version(), 2u);
   EXPECT_EQ(run({"GET", "k"}), "$1\r\nv\r\n");
 }
 

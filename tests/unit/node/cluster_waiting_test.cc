@@ -138,7 +138,7 @@ TEST_F(ClusterWaitingTest, ALeaderThatIsElectedAgainRefusesWhatWasStillInTheSock
   held = {{asked_->id, old_->id}};
   TestClient& client = begin(*asked_, {{"INCR", "n"}});
   for (Member* next : {third_, old_}) {
-    ASSERT_TRUE(leader()->node->cluster().transfer(next->id));
+    ASSERT_TRUE(cluster_of(*leader()->node).transfer(next->id));
     run_ms(100);
     ASSERT_EQ(leader(), next);
   }
@@ -191,7 +191,7 @@ TEST_F(ClusterWaitingTest, WorkersOfAllNodesKeepTheirOrderOverManyElections) {
   std::vector<TestClient*> workers;
   for (Member* at : {asked_, old_, third_, old_, asked_}) workers.push_back(&worker(*at));
   for (int round = 0; round < 8; ++round) {
-    leader()->node->cluster().step_down();
+    cluster_of(*leader()->node).step_down();
     wait_for_next_leader();
   }
   say({"RPUSH", "q", "0", "1", "2", "3", "4"});
@@ -243,7 +243,7 @@ TEST_F(ClusterWaitingTest, ATimeoutThatADeposedLeaderCannotConfirmComesFromTheNe
 TEST_F(ClusterWaitingTest, AFormerLeaderServesNobodyFromTheRecordsThatItApplies) {
   start_three();
   TestClient& client = worker(*old_);
-  ASSERT_TRUE(old_->node->cluster().transfer(third_->id));
+  ASSERT_TRUE(cluster_of(*old_->node).transfer(third_->id));
   run_ms(100);
   expect_still_waiting(client);
   run_ms(100);
@@ -284,7 +284,7 @@ TEST_F(ClusterWaitingTest, AWorkerFromBeforeTheUpgradeOutlivesTheLeader) {
   open(*members[2]);
   find_roles();
   TestClient& client = worker(*asked_);
-  ASSERT_EQ(old_->node->cluster().version(), 4u);
+  ASSERT_EQ(cluster_of(*old_->node).version(), 4u);
   ASSERT_EQ(say({"MEMBER", "UPGRADE"}), kOk);
   run_ms(100);
   kill_leader();

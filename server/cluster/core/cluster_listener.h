@@ -1,0 +1,38 @@
+// What Cluster tells forwarding, which is built on it. Belongs to the loop.
+#pragma once
+
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/session.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+class ClusterListener {
+ public:
+  // --- Messages, from the peer whose session they came on.
+  virtual void receive(Session& from, peer::Commands&& commands) = 0;
+  virtual void receive(Session& from, const peer::Forward& forward) = 0;
+  virtual void receive(Session& from, const peer::Replies& replies) = 0;
+  virtual void receive(Session& from, const peer::Relay& relay) = 0;
+  virtual void receive(Session& from, const peer::Gone& gone) = 0;
+  virtual void receive(Session& from, const peer::Recall& recall) = 0;
+
+  // --- What has changed.
+  // Our own link to the peer.
+  virtual void link_ready(storage::NodeId peer) = 0;
+  virtual void link_lost(storage::NodeId peer) = 0;
+  // The connection on which the peer's messages came.
+  virtual void peer_session_closed(const Session& session) = 0;
+  // Leader, term or role.
+  virtual void leader_changed() = 0;
+  // A snapshot takes the place of records that this node has not seen.
+  virtual void records_skipped() = 0;
+
+  // Replies for clients of the peer have not left yet, so its link is still needed.
+  virtual bool owes_replies(storage::NodeId peer) const = 0;
+
+ protected:
+  ~ClusterListener() = default;
+};
+
+}  // namespace kvorum::server

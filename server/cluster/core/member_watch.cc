@@ -1,0 +1,57 @@
+#include "server/cluster/core/member_watch.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <optional>
+
+#include "base/text.h"
+#include "server/cluster/members/membership_keeper.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+// A wrong clock does no harm as long as most clocks are right. An operator has to keep it so.
+void MemberWatch::log_wrong_clocks() {
+  constexpr int64_t kIntervalUs = 60'000'000;
+  const int64_t now_us = clock_.monotonic_us();
+  const int64_t limit_us = int64_t{1000} * cluster_.membership().max_clock_drift_ms;
+  if (limit_us == 0 || now_us < next_clock_log_us_) return;
+  for (const replication::Member& member : cluster_.membership().members) {
+    const int64_t ahead_us = cluster_.replica().clock_ahead_us(member.id);
+    if (!member.voter || std::abs(ahead_us) <= limit_us) continue;
+    next_clock_log_us_ = now_us + kIntervalUs;
+    host_.log(LogLevel::kError,
+              base::concat("ALARM: the wall clock of node ", member.id.value(), " is ",
+                           std::abs(ahead_us) / 1000, " ms ", ahead_us > 0 ? "ahead of" : "behind",
+                           " the cluster's time of day: correct it"));
+  }
+}
+
+// If our messages reach a follower, but its messages do not reach us, it goes on sending commands
+// that never arrive, and waits for the answers. Closing its connection tells it.
+void MemberWatch::hang_up_on_the_silent() {
+  const int64_t limit_us =
+      clock_.monotonic_us() - int64_t{3000} * cluster_.membership().election_timeout_ms;
+  for (const auto& [peer, progress] : cluster_.replica().progress()) {
+    const int64_t heard = std::max(progress.heard_us, sessions_.heard_us(peer));
+    if (heard <= limit_us && member_links_.member_link(peer) != nullptr) {
+      sessions_.close_of(peer, limit_us);
+    }
+  }
+}
+
+void MemberWatch::propose_membership() {
+  const auto find = [this](NodeId peer) -> std::optional<MembershipKeeper::Found> {
+    const peer::Hello* hello = links_.hello_of(peer);
+    if (hello == nullptr) return std::nullopt;
+    return MembershipKeeper::Found{hello->instance, links_.find(peer)->address()};
+  };
+  const auto changed = MembershipKeeper::next(cluster_.replica(), find,
+                                              versions_.noted_by_all(cluster_.membership()));
+  if (!changed.has_value() || log_.record_open()) return;
+  driver_.change_membership(*changed);
+  driver_.do_ready();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,54 @@
+// What a leader does about its members at each tick: it reports wrong clocks, hangs up on those it
+// cannot hear, and changes the membership as MembershipKeeper says. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+
+#include "server/cluster/core/replica_driver.h"
+#include "server/cluster/links/peer_links.h"
+#include "server/cluster/links/peer_sessions.h"
+#include "server/cluster/members/member_links.h"
+#include "server/cluster/members/version_keeper.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+
+namespace kvorum::server {
+
+// REQUIRES of all methods: this node leads.
+class MemberWatch {
+ public:
+  MemberWatch(const ClusterView& cluster, ReplicaDriver& driver, const PeerLinks& links,
+              PeerSessions& sessions, const MemberLinks& member_links,
+              const VersionKeeper& versions, Host& host, const TurnClock& clock,
+              const RecordLog& log)
+      : cluster_(cluster),
+        driver_(driver),
+        links_(links),
+        sessions_(sessions),
+        member_links_(member_links),
+        versions_(versions),
+        host_(host),
+        clock_(clock),
+        log_(log) {}
+
+  void log_wrong_clocks();
+  void hang_up_on_the_silent();
+  // REQUIRES: the replica is settled, and does not transfer its leadership.
+  void propose_membership();
+
+ private:
+  const ClusterView& cluster_;
+  ReplicaDriver& driver_;
+  const PeerLinks& links_;
+  PeerSessions& sessions_;
+  const MemberLinks& member_links_;
+  const VersionKeeper& versions_;
+  Host& host_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  int64_t next_clock_log_us_ = 0;
+};
+
+}  // namespace kvorum::server

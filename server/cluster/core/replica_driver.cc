@@ -1,0 +1,302 @@
+#include "server/cluster/core/replica_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/engine/node.h"
+#include "server/engine/persistence/persistence.h"
+
+namespace kvorum::server {
+
+using replication::Message;
+using replication::Ready;
+using replication::Replica;
+using storage::Position;
+
+namespace {
+
+// Time between two calls of advance_time(). What goes beyond it counts as a pause.
+constexpr int64_t kUsualTurnUs = 50'000;
+
+}  // namespace
+
+ReplicaDriver::ReplicaDriver(Node& node, ClusterView& cluster, MemberLinks& member_links,
+                             LeaderWatch& leader_watch, Shipper& shipper,
+                             MessageSender& message_sender, Listener& listener)
+    : node_(node),
+      host_(node.host()),
+      clock_(node.clock()),
+      log_(node.log()),
+      cluster_(cluster),
+      member_links_(member_links),
+      leader_watch_(leader_watch),
+      shipper_(shipper),
+      message_sender_(message_sender),
+      listener_(listener) {}
+
+void ReplicaDriver::start(ClusterStart start) {
+  replication::ReplicaStart replica;
+  replica.id = start.identity.node;
+  replica.instance = start.identity.instance;
+  replica.seed = host_.random();
+  replica.now_us = host_.monotonic_us();
+  replica.hard_state = start.hard_state;
+  replica.log = std::move(start.log);
+  replica.commit = start.commit;
+  replica.membership = std::move(start.membership);
+  replica.membership_lsn = start.membership_lsn;
+  replica.earlier_membership = std::move(start.earlier_membership);
+  replica.earlier_membership_lsn = start.earlier_membership_lsn;
+  replica.newborn = start.newborn;
+  replica.claim = start.claim;
+  replica.claim_unknown = start.claim_unknown;
+  replica.cut_by_damage = start.cut_by_damage;
+  replica.known_membership = start.known_membership;
+  replica.commit_news_delay_us = host_.soon_us();
+  replica.lease_based_reads = node_.options().values().lease_based_reads;
+  if (replica.membership.version >= replication::ClusterTime::kSince) {
+    replica.log_time_us = static_cast<int64_t>(start.log_time_ms) * 1000;
+  }
+  replica_ = std::make_unique<Replica>(std::move(replica));
+  cluster_.set_replica(*replica_);
+  advanced_us_ = host_.monotonic_us();
+  leader_watch_.start(advanced_us_);
+  doubted_ = replica_->doubtful();
+}
+
+void ReplicaDriver::warn_of_damage() const {
+  if (!doubted_ || replica_->may_waive_doubt()) return;
+  host_.log(LogLevel::kError,
+            base::concat(
+                "ALARM: damage has cut this node's log at lsn ", log_.last().lsn.value(),
+                cluster_.only_voter()
+                    ? ", and no other voter has what it had acknowledged after that: "
+                      "it will not lead without that"
+                    : ", and with it perhaps a change of members: it votes only for "
+                      "a node that knows of that change, or has what this node had acknowledged"));
+}
+
+// --- Inputs.
+
+void ReplicaDriver::advance_time() {
+  node_.refresh_clock();
+  propose_sealed();
+  // The loop was busy with a large value, or the machine with other programs. That time is not the
+  // silence of the other nodes. But the usual length of a turn counts as silence, so that elections
+  // still happen, if late, where every turn is slow.
+  const int64_t now_us = clock_.monotonic_us();
+  const int64_t usual_us =
+      std::max(kUsualTurnUs, int64_t{1000} * replica_->membership().heartbeat_ms);
+  const int64_t slept_us = now_us - std::exchange(advanced_us_, now_us) - usual_us;
+  if (slept_us > 0) {
+    const int64_t silent_us = std::max(silent_us_, now_us - sign_us_);
+    replica_->overslept(slept_us,
+                        silent_us < int64_t{1000} * replica_->membership().election_timeout_ms);
+    leader_watch_.overslept(slept_us);
+  }
+  sign_us_ = now_us;
+  silent_us_ = 0;
+  replica_->tick();
+  do_ready();
+}
+
+void ReplicaDriver::propose_sealed() {
+  if (!log_.leading()) return;
+  if (log_.last() != proposed_) {
+    proposed_ = log_.last();
+    replica_->propose(proposed_);
+  }
+  // The next leader's messages would overtake those that are still on their way from here.
+  replica_->hold_transfer(message_sender_.confirmed() != UINT64_MAX);
+}
+
+void ReplicaDriver::receive(const Session& from, Message& message) {
+  if (replica_ == nullptr || log_.closing()) return;
+  message.from = from.peer;
+  message.to = cluster_.identity().node;
+  if (const auto told = members_before_vote_.find(from.id); told != members_before_vote_.end()) {
+    message.membership = &told->second.membership;
+    message.membership_lsn = told->second.lsn;
+  }
+  // A leader of an older build sends its own clock, not the cluster's time of day.
+  if (message.kind == replication::MessageKind::kAppend &&
+      cluster_.link_since(from.peer, replication::ClusterTime::kSince) == nullptr) {
+    message.wall_us = 0;
+  }
+  // On a full disk a follower cannot take records, and only notes that the leader is alive. If it
+  // answered, the leader would at once send more.
+  uint64_t bytes = 0;
+  for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
+  if (bytes > 0 && (log_.disk_full() || node_.persistence().must_wait_for_room(bytes))) {
+    replica_->heard_from_leader(message.from, message.term);
+    return;
+  }
+  advance_time();
+  const int64_t confirmed_us = confirming_us_ == 0 ? 0 : replica_->reads_until_us();
+  replica_->step(message, from.peer_instance);
+  do_ready();
+  // The answer may have to wait for the disk, and a leader closes the connection of a follower that
+  // is silent for long. So this tells it that we are alive.
+  PeerLink* const link = held_.empty() ? nullptr : cluster_.ready_link(from.peer);
+  if (link != nullptr && from.peer == cluster_.leader()) link->send(peer::Alive{});
+  if (!log_.leading()) return;
+  if (confirming_us_ != 0 && replica_->reads_until_us() > confirmed_us) {
+    if (replica_->reads_until_us() >= confirming_us_) confirming_us_ = 0;
+    listener_.progressed();  // reads were waiting for this
+  }
+  ship();
+}
+
+Position ReplicaDriver::change_membership(const replication::Membership& changed) {
+  proposed_ = log_.add(storage::RecordKind::kMembership, replication::encode_membership(changed),
+                       cluster_.time_to_write_ms());
+  host_.log(LogLevel::kInfo, base::concat("membership changes with lsn ", proposed_.lsn.value(),
+                                          ": ", changed.voters().size(), " voters of ",
+                                          changed.members.size(), " members"));
+  replica_->propose(proposed_, &changed);
+  update_status();
+  return proposed_;
+}
+
+void ReplicaDriver::step_down() {
+  propose_sealed();
+  replica_->step_down();
+  do_ready();
+}
+
+void ReplicaDriver::log_tail_lost(Position kept) {
+  if (log_.leading() && kept > proposed_) replica_->propose(kept);
+  proposed_ = kept;
+  message_sender_.forget_above(kept.lsn);
+  if (replica_->committed_membership_lsn() > kept.lsn) {
+    lost_membership_lsn_ = replica_->committed_membership_lsn();
+    lost_membership_ = replica_->committed_membership();
+  }
+  replica_->lost_tail(kept);
+}
+
+// --- Outputs.
+
+void ReplicaDriver::do_ready() {
+  if (in_ready_) return;
+  in_ready_ = true;
+  bool moved = false;
+  while (replica_->has_ready()) {
+    const Ready ready = replica_->ready();
+    moved = true;
+    // A node that is no longer the leader first undoes what is not committed: a follower's keyspace
+    // has only committed records.
+    if (ready.role_changed && log_.leading() &&
+        !(replica_->leading() && replica_->term() == log_.term())) {
+      stop_leading();
+    }
+    do_log_changes(ready);
+    for (const Message& message : ready.send_now) send(message);
+    held_.insert(held_.end(), ready.send_after_save.begin(), ready.send_after_save.end());
+    if (ready.commit.has_value()) log_.commit_to(*ready.commit);
+    if (ready.membership_changed) listener_.membership_changed();
+    if (ready.role_changed) listener_.role_changed();
+  }
+  send_held();
+  if (doubted_ && !replica_->doubtful()) {
+    doubted_ = false;
+    log_.wal().end_doubt(replica_->membership_lsn());
+  }
+  in_ready_ = false;
+  // Also if nothing was ready: a hand-over may have timed out, or an answer has settled the time.
+  if (moved || cluster_.status() != node_.cluster_status()) update_status();
+  if (moved) listener_.progressed();
+}
+
+void ReplicaDriver::update_status() { node_.set_cluster_status(cluster_.status()); }
+
+void ReplicaDriver::do_log_changes(const Ready& ready) {
+  const bool cuts = ready.truncate.has_value() && ready.truncate->lsn < log_.last().lsn;
+  if (cuts) {
+    log_.truncate(*ready.truncate);
+    message_sender_.forget_above(ready.truncate->lsn);
+  }
+  log_.accept(ready.append);
+  if (cuts) node_.drop_gates_above(ready.truncate->lsn, /*for_good=*/false);
+  if (ready.save.has_value()) log_.save_hard_state(*ready.save);
+}
+
+void ReplicaDriver::begin_leading() {
+  node_.refresh_clock();  // the voters' answers have brought the time
+  log_.set_tells_time(replica_->version() >= replication::ClusterTime::kSince);
+  log_.lead(replica_->term(), cluster_.time_to_write_ms());
+  proposed_ = log_.last();
+  replica_->propose(proposed_);
+}
+
+void ReplicaDriver::stop_leading() {
+  CHECK(log_.last() == proposed_) << "a record the replica never heard of";
+  log_.stop_leading();
+  shipper_.stop();
+  listener_.leadership_ended();
+}
+
+void ReplicaDriver::ship() {
+  log_.recent().close_block();
+  shipper_.ship(*replica_);
+}
+
+void ReplicaDriver::send(const Message& message) {
+  // The log of the node that is asked may lack the membership that makes it a voter, or have lost
+  // it.
+  if (message.kind == replication::MessageKind::kVoteRequest)
+    member_links_.tell_members(message.to);
+  PeerLink* const link = member_links_.member_link(message.to);
+  if (link == nullptr) return;
+  if (message.in_order) {
+    link->send_bulk(message);
+  } else {
+    link->send(message);
+  }
+}
+
+// Votes and other promises are sent when the term and vote are on disk.
+void ReplicaDriver::send_held() {
+  if (!log_.hard_state_saved()) return;
+  for (const Message& message : std::exchange(held_, {})) send(message);
+}
+
+// Called in the middle of long work, so it reads and decides nothing.
+void ReplicaDriver::keep_alive() {
+  if (replica_ == nullptr) return;
+  const int64_t now_us = host_.monotonic_us();
+  const int64_t silent_us = now_us - sign_us_;
+  if (silent_us < int64_t{1000} * replica_->membership().heartbeat_ms) return;
+  silent_us_ = std::max(silent_us_, silent_us);
+  sign_us_ = now_us;
+  for (const replication::Message& sign : replica_->signs_of_life(now_us, host_.wall_us())) {
+    send(sign);
+  }
+  host_.flush_peers();
+}
+
+// --- Questions.
+
+const replication::Membership* ReplicaDriver::applied_membership() const {
+  const bool lost = lost_membership_lsn_ > replica_->membership_lsn();
+  const storage::Lsn lsn = lost ? lost_membership_lsn_ : replica_->membership_lsn();
+  if (lsn > log_.applied().lsn) return nullptr;
+  return lost ? &lost_membership_ : &replica_->membership();
+}
+
+GateView ReplicaDriver::gate_view() const {
+  const size_t voters = cluster_.voters();
+  GateView view;
+  view.commit = log_.commit().lsn;
+  view.majority = voters / 2 + 1;
+  durable_on_.resize(voters);
+  for (size_t i = 0; i < voters; ++i) durable_on_[i] = replica_->durable_on(i + 1).lsn;
+  view.durable_on = durable_on_;
+  view.reads_until_us = replica_->reads_until_us();
+  view.messages_confirmed = message_sender_.confirmed();
+  return view;
+}
+
+}  // namespace kvorum::server

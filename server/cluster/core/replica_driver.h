@@ -1,0 +1,150 @@
+// Owns the Replica: gives it its inputs (time, messages, what the log reports), and does what its
+// Ready says with the log and the links. docs/replication.md is the contract. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "replication/replica.h"
+#include "server/cluster/leadership/leader_watch.h"
+#include "server/cluster/members/member_links.h"
+#include "server/cluster/pubsub/message_sender.h"
+#include "server/cluster/shipping/shipper.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/output_queue.h"
+#include "server/engine/session/session.h"
+#include "storage/log/identity.h"
+
+namespace kvorum::server {
+
+class Node;
+
+// What the replica has to know from the data directory.
+struct ClusterStart {
+  storage::Identity identity;
+  storage::HardState hard_state;
+  replication::TermIndex log;
+  storage::Position commit;
+  replication::Membership membership;
+  storage::Lsn membership_lsn{0};
+  std::optional<replication::Membership> earlier_membership;
+  storage::Lsn earlier_membership_lsn{0};
+  bool newborn = false;
+  storage::Position claim;
+  bool claim_unknown = false;
+  bool cut_by_damage = false;
+  storage::Lsn known_membership{0};
+  uint64_t log_time_ms = 0;          // time of day in the newest record
+  std::optional<peer::Birth> birth;  // offered to nodes that come later; a node alone has none
+};
+
+class ReplicaDriver {
+ public:
+  class Listener {
+   public:
+    // The log has undone what was not committed, and takes no more records from this node.
+    virtual void leadership_ended() = 0;
+    virtual void membership_changed() = 0;
+    // Leader, term or role. A node that was elected calls begin_leading() in here.
+    virtual void role_changed() = 0;
+    // The commit, a durable position or the lease may have moved.
+    virtual void progressed() = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  ReplicaDriver(Node& node, ClusterView& cluster, MemberLinks& member_links,
+                LeaderWatch& leader_watch, Shipper& shipper, MessageSender& message_sender,
+                Listener& listener);
+
+  // Makes the replica, a follower.
+  void start(ClusterStart start);
+  // Gives the engine ClusterView::status(). It has to be called after everything that changes the
+  // status; the simulator checks that.
+  void update_status();
+  // During long work (base/long_work.h): tells the peers that this node is alive, if a heartbeat is
+  // due. It sends, and does nothing else.
+  void keep_alive();
+
+  // --- Messages.
+  void receive(const Session& from, replication::Message& message);
+  // A VOTE that follows this message at once is judged by it.
+  void note_members(const Session& from, const peer::Members& members) {
+    members_before_vote_[from.id] = members;
+  }
+  // Another message has come on the session, or it is closed.
+  void forget_members(const Session& from) { members_before_vote_.erase(from.id); }
+
+  // --- REQUIRES of all that follow: start() was called.
+  // Whoever changes it calls do_ready(), or leaves that to the end of the turn.
+  replication::Replica& replica() { return *replica_; }
+  // Tells the replica what time it is, which may change this node's role. Call it before a message
+  // is handled, so that after a stall of the loop neither the message nor this node's leadership is
+  // judged by an old time.
+  void advance_time();
+  // Tells the replica of all sealed records. Always before anything that may end its leadership:
+  // otherwise it would not know that they have to be cut off.
+  void propose_sealed();
+  // Does what the replica wants.
+  void do_ready();
+  // Sends the followers what they may be sent now. REQUIRES: this node leads.
+  void ship();
+  void begin_leading();
+  // Gives up leadership, though there is no successor. Commands that wait to be executed here are
+  // refused.
+  void step_down();
+  // Appends it to the log; it is in force by the end of this turn. REQUIRES: this node leads, no
+  // record is open, may_change_membership().
+  storage::Position change_membership(const replication::Membership& changed);
+  // A read at this clock reading waits until reads_until_us() reaches what this returns.
+  int64_t confirm_leadership(int64_t read_us) {
+    return confirming_us_ = replica_->confirm_leadership(read_us);
+  }
+  // A full disk has cut the records after `kept` off the log. do_ready() has to follow.
+  void log_tail_lost(storage::Position kept);
+  void warn_of_damage() const;
+
+  // The membership in force at the newest applied record; nullptr: a newer one has to be applied
+  // first.
+  const replication::Membership* applied_membership() const;
+  GateView gate_view() const;
+
+ private:
+  void do_log_changes(const replication::Ready& ready);
+  void stop_leading();
+  void send(const replication::Message& message);
+  void send_held();
+
+  Node& node_;
+  Host& host_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  ClusterView& cluster_;
+  MemberLinks& member_links_;
+  LeaderWatch& leader_watch_;
+  Shipper& shipper_;
+  MessageSender& message_sender_;
+  Listener& listener_;
+  std::unique_ptr<replication::Replica> replica_;
+  std::map<uint64_t, peer::Members> members_before_vote_;  // by session
+  std::vector<replication::Message> held_;                 // sent when the hard state is saved
+  mutable std::vector<storage::Lsn> durable_on_;           // for gate_view()
+  // The committed membership whose record a full disk has cut off the log; 0: none.
+  storage::Lsn lost_membership_lsn_{0};
+  replication::Membership lost_membership_;
+  storage::Position proposed_;  // leading: end of the log, as the replica knows it
+  int64_t confirming_us_ = 0;   // the newest that confirm_leadership() returned; 0: it is reached
+  int64_t advanced_us_ = 0;     // last advance_time()
+  // Since then: when the others were last sent a sign of life, and the longest time that they had
+  // to wait for one.
+  int64_t sign_us_ = 0, silent_us_ = 0;
+  bool doubted_ = false;  // the replica was doubtful at the start, and the log still says so
+  bool in_ready_ = false;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,91 @@
+#include "server/cluster/core/succession.h"
+
+#include <algorithm>
+#include <functional>
+#include <vector>
+
+#include "base/text.h"
+
+namespace kvorum::server {
+
+using replication::Replica;
+using storage::Lsn;
+using storage::NodeId;
+
+namespace {
+
+// The newest record that a majority of voters has on disk without this node's; 0: there is none.
+Lsn durable_elsewhere(const Replica& replica, size_t majority) {
+  std::vector<Lsn> others;
+  for (const auto& [id, progress] : replica.progress()) {
+    if (progress.counts) others.push_back(progress.match.lsn);
+  }
+  if (others.size() < majority) return Lsn{0};
+  std::sort(others.begin(), others.end(), std::greater<>());
+  return others[majority - 1];
+}
+
+}  // namespace
+
+bool Succession::transfer(NodeId to) {
+  driver_.propose_sealed();  // the next leader needs all records
+  Replica& replica = driver_.replica();
+  const bool begun =
+      replica.transfer(to == NodeId{0} ? replica.successor(snapshots_.receivers()) : to);
+  driver_.do_ready();
+  driver_.update_status();
+  return begun;
+}
+
+absl::Status Succession::hand_over(const HandOver::Request& request) {
+  driver_.advance_time();  // the lease that ends now has to cover all reads up to now
+  if (!cluster_.leads())
+    return absl::UnavailableError("FAILOVER is not valid when server is a replica.");
+  absl::Status begun =
+      hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
+  if (begun.ok()) host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
+  driver_.do_ready();
+  driver_.update_status();
+  return begun;
+}
+
+void Succession::abort() {
+  hand_over_.abort(driver_.replica());
+  driver_.update_status();
+}
+
+std::string_view Succession::state() const {
+  return cluster_.started() ? hand_over_.state(cluster_.replica()) : "no-failover";
+}
+
+void Succession::tick() {
+  if (!handing_over()) return;
+  hand_over_.tick(driver_.replica(), snapshots_.receivers(), clock_.monotonic_us());
+  if (handing_over() || !cluster_.leads()) return;
+  host_.log(LogLevel::kWarning,
+            "leadership could not be handed over in time: this node goes on leading");
+}
+
+void Succession::look_at_disk() {
+  const int64_t now_us = clock_.monotonic_us();
+  if (cluster_.voters() < 2 || handing_over() || cluster_.replica().transferring()) return;
+  if (hand_over_.pausing(now_us)) return;
+  const int64_t started_us = log_.write_started_us();
+  const bool slow = disk_watch_.look(
+      {.now_us = now_us,
+       .election_timeout_us = int64_t{1000} * cluster_.membership().election_timeout_ms,
+       .write_started_us = started_us,
+       .last = log_.last().lsn,
+       .elsewhere = durable_elsewhere(driver_.replica(), cluster_.voters() / 2 + 1)});
+  if (!slow && !log_.disk_full()) return;
+  if (!hand_over_.begin(driver_.replica(), {}, snapshots_.receivers(), now_us).ok()) return;
+  if (slow) disk_watch_.handed_over(now_us);
+  host_.log(LogLevel::kWarning,
+            slow
+                ? base::concat("the disk is slow or stuck, those of the other nodes are not (a "
+                               "write has taken ",
+                               (now_us - started_us) / 1000, " ms so far): handing leadership over")
+                : "the disk is full: handing leadership over");
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,57 @@
+// When and to whom a leader hands its leadership over: for FAILOVER, before a stop, or because its
+// disk is full or slow. Belongs to the loop.
+#pragma once
+
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "server/cluster/core/replica_driver.h"
+#include "server/cluster/leadership/disk_watch.h"
+#include "server/cluster/leadership/hand_over.h"
+#include "server/cluster/shipping/snapshot_transfer.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+
+namespace kvorum::server {
+
+class Succession {
+ public:
+  Succession(const ClusterView& cluster, ReplicaDriver& driver, const SnapshotTransfer& snapshots,
+             Host& host, const TurnClock& clock, const RecordLog& log)
+      : cluster_(cluster),
+        driver_(driver),
+        snapshots_(snapshots),
+        host_(host),
+        clock_(clock),
+        log_(log) {}
+
+  // One attempt. `to` 0: the voter with the most complete log. False: there is no such node.
+  bool transfer(storage::NodeId to);
+  // FAILOVER: see HandOver. REQUIRES: this node leads, !handing_over().
+  [[nodiscard]] absl::Status hand_over(const HandOver::Request& request);
+  bool handing_over() const { return hand_over_.in_progress(); }
+  // REQUIRES: handing_over().
+  void abort();
+  std::string_view state() const;  // as INFO shows it
+
+  // Goes on with a hand-over.
+  void tick();
+  // Hands leadership over if this disk is full, as the leader can execute no writes then, or slow,
+  // as records that wait for it take memory. Another node's disk may be fine. REQUIRES: this node
+  // leads.
+  void look_at_disk();
+
+ private:
+  const ClusterView& cluster_;
+  ReplicaDriver& driver_;
+  const SnapshotTransfer& snapshots_;
+  Host& host_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  HandOver hand_over_;
+  DiskWatch disk_watch_;
+};
+
+}  // namespace kvorum::server

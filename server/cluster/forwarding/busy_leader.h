@@ -1,0 +1,18 @@
+// What a follower does with its clients' commands while a script keeps the leader busy
+// (requests/busy_nodes.h). Belongs to the loop.
+#pragma once
+
+#include <optional>
+
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/cluster_interface.h"
+
+namespace kvorum::server {
+
+// Refuses a command with -BUSY if it needs the leader. nullopt: it is placed as usual. `script`:
+// what the leader has told.
+std::optional<Placement> place_while_leader_is_busy(Node& node, const peer::Busy& script,
+                                                    Session& session, const Command& command,
+                                                    resp::Arguments arguments);
+
+}  // namespace kvorum::server

@@ -1,0 +1,118 @@
+#include "server/cluster/leadership/leader_watch.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+
+namespace kvorum::server {
+
+using replication::Role;
+using storage::NodeId;
+
+namespace {
+
+// Elections take less, unless something is wrong.
+constexpr int64_t kLeaderlessUs = 5'000'000;
+
+}  // namespace
+
+void LeaderWatch::start(int64_t now_us) {
+  leader_lost_us_ = now_us;
+  outage_watch_.start(now_us);
+}
+
+void LeaderWatch::role_changed() {
+  log_election();
+  if (cluster_.leader() != NodeId{0}) {
+    leader_lost_us_ = 0;
+    has_had_leader_ = true;
+  } else if (leader_lost_us_ == 0) {
+    leader_lost_us_ = clock_.monotonic_us();
+  }
+}
+
+// Logs the steps of an election: a line for each change of leader or term.
+void LeaderWatch::log_election() {
+  if (cluster_.leader() == shown_leader_ && cluster_.term() == shown_term_) return;
+  const uint64_t term = cluster_.term().value();
+  std::string line = base::concat("term ", term, ": ");
+  switch (cluster_.replica().role()) {
+    case Role::kLeader:
+      line += base::concat("leading, log ends at lsn ", log_.last().lsn.value());
+      break;
+    case Role::kPreCandidate:
+      line += "no leader heard of, asking whether an election would be won";
+      break;
+    case Role::kCandidate:
+      line += "campaigning";
+      break;
+    case Role::kFollower:
+      if (cluster_.leader() == NodeId{0}) {
+        line += "no leader";
+      } else {
+        line += base::concat("following node ", cluster_.leader().value(), " (",
+                             cluster_.leader_address(), ")");
+      }
+      break;
+  }
+  shown_leader_ = cluster_.leader();
+  shown_term_ = cluster_.term();
+  host_.log(LogLevel::kInfo, line);
+}
+
+void LeaderWatch::log_missing_leader() {
+  const int64_t now_us = clock_.monotonic_us();
+  if (leader_lost_us_ == 0) {
+    if (leaderless_us_ == 0) return;
+    const int64_t seconds = (now_us - std::exchange(leaderless_us_, 0)) / 1'000'000;
+    host_.log(LogLevel::kInfo, base::concat("there is a leader again, after ", seconds, " s"));
+    return;
+  }
+  const int64_t limit_us =
+      std::max(kLeaderlessUs, int64_t{4000} * cluster_.membership().election_timeout_ms);
+  if (leaderless_us_ != 0 || cluster_.removed() || now_us - leader_lost_us_ < limit_us) return;
+  leaderless_us_ = leader_lost_us_;
+  host_.log(LogLevel::kError, base::concat("ALARM: no leader heard of for ", limit_us / 1'000'000,
+                                           " s; silent voters: ", silent_voters()));
+}
+
+bool LeaderWatch::update_outage() {
+  const int64_t now_us = clock_.monotonic_us();
+  const int64_t timeout_us = int64_t{1000} * cluster_.membership().election_timeout_ms;
+  const bool led = cluster_.leads() || cluster_.ready_link(cluster_.leader()) != nullptr;
+  const bool elects = cluster_.leader() == NodeId{0};
+  const bool majority_heard =
+      elects && voters_heard_since(now_us - 2 * timeout_us) >= cluster_.voters() / 2 + 1;
+  outage_watch_.look(
+      {.now_us = now_us,
+       .election_timeout_us = timeout_us,
+       .led = led,
+       .heard_us = cluster_.leads() ? cluster_.replica().majority_heard_us() : leader_heard_us(),
+       .majority_heard = majority_heard});
+  if (outage_watch_.outage() == cluster_.outage()) return false;
+  cluster_.set_outage(outage_watch_.outage());
+  return true;
+}
+
+// Includes this node.
+size_t LeaderWatch::voters_heard_since(int64_t since_us) const {
+  const std::vector<NodeId> voters = cluster_.membership().voters();
+  return static_cast<size_t>(std::count_if(voters.begin(), voters.end(), [&](NodeId voter) {
+    return voter == cluster_.identity().node || sessions_.heard_us(voter) > since_us;
+  }));
+}
+
+// Voters that were not heard from since the leader was lost.
+std::string LeaderWatch::silent_voters() const {
+  std::string silent;
+  for (const NodeId voter : cluster_.membership().voters()) {
+    const bool heard =
+        voter == cluster_.identity().node || sessions_.heard_us(voter) > leader_lost_us_;
+    if (!heard) silent += base::concat(" ", voter.value());
+  }
+  return silent.empty() ? "none" : silent.substr(1);
+}
+
+}  // namespace kvorum::server

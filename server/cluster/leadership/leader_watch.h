@@ -1,0 +1,60 @@
+// Who leads, as this node sees it: logs elections and the lack of a leader, and decides when that
+// lack is an outage. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "server/cluster/leadership/outage_watch.h"
+#include "server/cluster/links/peer_sessions.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+
+namespace kvorum::server {
+
+class LeaderWatch {
+ public:
+  LeaderWatch(ClusterView& cluster, const PeerSessions& sessions, Host& host,
+              const TurnClock& clock, const RecordLog& log)
+      : cluster_(cluster), sessions_(sessions), host_(host), clock_(clock), log_(log) {}
+
+  void start(int64_t now_us);
+  // The loop has not run for so long, so that time is not the others' silence.
+  void overslept(int64_t us) { outage_watch_.overslept(us); }
+  // Leader, term or role has changed.
+  void role_changed();
+  // Logs an alarm, once, when there has been no leader for too long, and a line when there is one
+  // again.
+  void log_missing_leader();
+  // Decides ClusterView::outage(). True: it has changed.
+  [[nodiscard]] bool update_outage();
+
+  // There has been a leader since this node started.
+  bool has_had_leader() const { return has_had_leader_; }
+  // When the leader last said anything (monotonic); 0: never.
+  int64_t leader_heard_us() const { return sessions_.heard_us(cluster_.leader()); }
+  // Since when there is no leader; 0: there is one.
+  int64_t leader_lost_us() const { return leader_lost_us_; }
+
+ private:
+  void log_election();
+  size_t voters_heard_since(int64_t since_us) const;
+  std::string silent_voters() const;
+
+  ClusterView& cluster_;
+  const PeerSessions& sessions_;
+  Host& host_;
+  const TurnClock& clock_;
+  const RecordLog& log_;
+  OutageWatch outage_watch_;
+  storage::NodeId shown_leader_{0};  // in the last line of log_election()
+  storage::Term shown_term_{0};
+  int64_t leader_lost_us_ = 0;
+  int64_t leaderless_us_ = 0;  // since when there is no leader, if that was logged
+  bool has_had_leader_ = false;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,148 @@
+#include "server/cluster/members/handshake.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/cluster/links/hello_check.h"
+#include "server/cluster/links/hello_secret.h"
+
+namespace kvorum::server {
+
+using storage::kNobody;
+using storage::NodeId;
+
+namespace {
+
+// Of a node that belongs to no cluster.
+constexpr storage::Incarnation kNoIncarnation{};
+// Rate-limits log lines about unauthenticated peers: at most one in this time.
+constexpr int64_t kUnauthenticatedLogIntervalUs = 1'000'000;
+
+}  // namespace
+
+peer::Hello Handshake::our_hello() const {
+  const storage::Identity& identity = cluster_.identity();
+  peer::Hello hello;
+  hello.version = host_.newest_version();
+  hello.cluster_version = cluster_.started() ? cluster_.version() : identity.version;
+  hello.cluster_id = options_.cluster_id;
+  hello.secret = options_.cluster_secret;
+  hello.node = identity.node;
+  hello.instance = identity.instance;
+  hello.incarnation = identity.incarnation;
+  hello.boot = identity.boot;
+  hello.noted = identity.version;
+  hello.start = start_number_;
+  return hello;
+}
+
+bool Handshake::may_decode(Session& session, resp::Arguments arguments, bool founded) {
+  if (!base::equal_ignoring_case(arguments[1], "hello")) {
+    session.writer().error("NOAUTH messages between nodes begin with REPLCONF HELLO");
+    return false;
+  }
+  // Until the secret is right, nothing else is decoded. A node alone has no secret to ask for, and
+  // one that is still loading does not know which cluster it belongs to.
+  absl::Status status;
+  if (!founded && links_.all().empty()) {
+    status = absl::UnavailableError("this node belongs to no cluster, or is still loading");
+  } else if (!peer::shows_secret(arguments, options_.cluster_secret)) {
+    status = absl::UnauthenticatedError("wrong cluster secret");
+  }
+  if (!status.ok()) refuse(session, peer::Hello(), status);
+  return status.ok();
+}
+
+bool Handshake::accept(Session& session, const peer::Hello& hello) {
+  const peer::Hello ours = our_hello();
+  absl::Status status = check_dialler(ours, hello);
+  PeerLink* link = links_.find(hello.node);
+  if (status.ok() && link != nullptr) status = link->admit(hello);
+  if (status.ok()) status = sessions_.replace(session, hello);
+  if (absl::IsAborted(status)) sessions_.close_of(hello.node, clock_.monotonic_us());
+  if (!status.ok()) {
+    refuse(session, hello, status);
+    return false;
+  }
+  refusals_.erase(hello.node);
+  links_.note_incarnation(hello);
+  versions_.met(hello);
+  session.authenticated = true;
+  session.peer = hello.node;
+  session.peer_instance = hello.instance;
+  session.output.buffer().append(peer::encode_hello_answer(ours));
+  return true;
+}
+
+absl::Status Handshake::check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const {
+  std::vector<NodeId> known;
+  for (const auto& [peer, link] : links_.all()) {
+    if (!member_links_.closing(peer)) known.push_back(peer);
+  }
+  const bool unknown = std::find(known.begin(), known.end(), theirs.node) == known.end();
+  const bool judged = ours.incarnation != kNoIncarnation || theirs.incarnation != kNoIncarnation;
+  if (unknown && judged) known.push_back(theirs.node);
+  absl::Status status = peer::check_hello(ours, theirs, known);
+  return status.ok() && unknown ? check_unknown_node(theirs) : status;
+}
+
+// Whether to let in a node that this node does not know as a member. It belongs to this cluster, or
+// to none. Its membership may be newer than ours, so while this node has no leader it lets the
+// other one in: that may be the next leader.
+absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
+  if (cluster_.identity().incarnation == kNoIncarnation) return absl::OkStatus();
+  const std::string id = std::to_string(theirs.node.value());
+  if (theirs.incarnation == kNoIncarnation) {
+    return absl::FailedPreconditionError(
+        base::concat("node id ", id, " is no member: MEMBER ADD lets it in"));
+  }
+  // The leader that this node follows is a member, even if that membership has not arrived here
+  // yet.
+  if (cluster_.started() && (cluster_.leader() == kNobody || cluster_.leader() == theirs.node)) {
+    return absl::OkStatus();
+  }
+  if (!cluster_.started() || !cluster_.replica().membership_committed()) {
+    return absl::FailedPreconditionError(base::concat("node id ", id, " is perhaps no member"));
+  }
+  return absl::NotFoundError(base::concat("node id ", id, " is no member of the cluster"));
+}
+
+void Handshake::refuse(Session& session, const peer::Hello& theirs, const absl::Status& status) {
+  log_refusal(session, theirs, base::view(status.message()));
+  session.writer().error(peer::refusal(status));
+  session.close_when_sent();
+}
+
+void Handshake::refuse_malformed(Session& session, const absl::Status& status) {
+  if (session.peer != kNobody || may_log_unauthenticated()) {
+    host_.log(LogLevel::kWarning,
+              base::concat("closed the connection of ", session.address, ": ", status.message()));
+  }
+  session.writer().error(base::concat("ERR ", status.message()));
+  session.close_when_sent();
+}
+
+// Logs the same reason once for each node. If the rate limit drops the line, the next attempt logs
+// it. Nodes that have not proven who they are (id 0) are told apart by their host.
+void Handshake::log_refusal(const Session& session, const peer::Hello& theirs,
+                            std::string_view reason) {
+  std::string told(reason);
+  if (theirs.node == NodeId{0}) told += session.address.substr(0, session.address.rfind(':'));
+  const auto logged = refusals_.find(theirs.node);
+  if (logged != refusals_.end() && logged->second == told) return;
+  if (!may_log_unauthenticated()) return;
+  refusals_[theirs.node] = std::move(told);
+  host_.log(LogLevel::kWarning,
+            base::concat("refused the peer at ", session.address, ": ", reason));
+}
+
+bool Handshake::may_log_unauthenticated() {
+  const int64_t now_us = clock_.monotonic_us();
+  if (now_us < next_unauthenticated_log_us_) return false;
+  next_unauthenticated_log_us_ = now_us + kUnauthenticatedLogIntervalUs;
+  return true;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,70 @@
+// What this node says in HELLO, and which nodes it lets in when they dial it. Refusals are logged,
+// but a node that has not shown the secret cannot fill the log. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "resp/parser.h"
+#include "server/cluster/links/peer_links.h"
+#include "server/cluster/links/peer_sessions.h"
+#include "server/cluster/members/member_links.h"
+#include "server/cluster/members/version_keeper.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/options/options.h"
+
+namespace kvorum::server {
+
+class Handshake {
+ public:
+  Handshake(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
+            const MemberLinks& member_links, VersionKeeper& versions, Host& host,
+            const Options& options, const TurnClock& clock)
+      : cluster_(cluster),
+        links_(links),
+        sessions_(sessions),
+        member_links_(member_links),
+        versions_(versions),
+        host_(host),
+        options_(options),
+        clock_(clock) {}
+
+  peer::Hello our_hello() const;
+  // Differs from process to process (Hello::start).
+  uint64_t start_number() const { return start_number_; }
+
+  // For a message on a session that is no peer's yet: true if it is a HELLO with the right secret.
+  // Otherwise the session has been answered. `founded`: this node has a founding record, or waits
+  // for one.
+  bool may_decode(Session& session, resp::Arguments arguments, bool founded);
+  // Answers the HELLO. True: the session is that peer's from now on.
+  bool accept(Session& session, const peer::Hello& hello);
+  // Closes a session whose message could not be decoded.
+  void refuse_malformed(Session& session, const absl::Status& status);
+
+ private:
+  absl::Status check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const;
+  absl::Status check_unknown_node(const peer::Hello& theirs) const;
+  void refuse(Session& session, const peer::Hello& theirs, const absl::Status& status);
+  void log_refusal(const Session& session, const peer::Hello& theirs, std::string_view reason);
+  bool may_log_unauthenticated();
+
+  const ClusterView& cluster_;
+  PeerLinks& links_;
+  PeerSessions& sessions_;
+  const MemberLinks& member_links_;
+  VersionKeeper& versions_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  const uint64_t start_number_ = host_.random() >> 16;
+  std::map<storage::NodeId, std::string> refusals_;  // logged, by node id
+  int64_t next_unauthenticated_log_us_ = 0;
+};
+
+}  // namespace kvorum::server

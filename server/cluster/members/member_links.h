@@ -1,0 +1,78 @@
+// Keeps the links in line with the membership: dials the members, tells them who the members are,
+// and hangs up on nodes that were removed. docs/replication.md, Membership. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/cluster/links/peer_links.h"
+#include "server/cluster/links/peer_sessions.h"
+#include "server/cluster/members/version_keeper.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
+
+namespace kvorum::server {
+
+class MemberLinks {
+ public:
+  // Whether replies for clients of the peer have not left yet.
+  using OwesReplies = std::function<bool(storage::NodeId peer)>;
+
+  MemberLinks(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
+              const VersionKeeper& versions, const Options& options, const TurnClock& clock,
+              RecordLog& log, OwesReplies owes_replies)
+      : cluster_(cluster),
+        links_(links),
+        sessions_(sessions),
+        versions_(versions),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        owes_replies_(std::move(owes_replies)) {}
+
+  // The link to a peer that has joined our cluster and may be sent records of our log. Else null.
+  PeerLink* member_link(storage::NodeId peer) const;
+  // The peer was removed: its link is only kept for a moment.
+  bool closing(storage::NodeId peer) const { return closing_links_.contains(peer); }
+
+  // A peer has told who the members are. False: that is not news.
+  bool note(const peer::Members& members);
+  // What peers have told, with the highest lsn. It may be newer than the log.
+  const std::optional<peer::Members>& newest_members() const { return newest_members_; }
+  // REQUIRES: the cluster has started.
+  void tell_members(storage::NodeId peer);
+
+  // Call it when the membership or newest_members() has changed.
+  void review();
+  // Closes the connections of nodes that are not members. They were let in while there was no
+  // leader, or were removed since. When they dial again, they are told.
+  void drop_nonmembers();
+  // REQUIRES: the cluster has started.
+  void tick();
+
+ private:
+  std::map<storage::NodeId, std::vector<std::string>> known_addresses() const;
+
+  const ClusterView& cluster_;
+  PeerLinks& links_;
+  PeerSessions& sessions_;
+  const VersionKeeper& versions_;
+  const Options& options_;
+  const TurnClock& clock_;
+  RecordLog& log_;
+  const OwesReplies owes_replies_;
+  // Links to nodes that were removed, and when to close them; 0: the removal is not committed yet.
+  std::map<storage::NodeId, int64_t> closing_links_;
+  std::optional<peer::Members> newest_members_;
+  storage::Lsn reviewed_{0};   // committed membership that the links match
+  storage::Lsn announced_{0};  // leading: newest membership that all were told
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,109 @@
+// What every part of the cluster may know: who this node is, who leads, who the members are, and
+// the links to them. It is the base of Cluster, so that a part needs nothing else of that class.
+// Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "replication/replica.h"
+#include "server/cluster/links/peer_links.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/session/cluster_interface.h"
+#include "storage/log/identity.h"
+
+namespace kvorum::server {
+
+class ClusterView {
+ public:
+  ClusterView(const ClusterView&) = delete;
+  ClusterView& operator=(const ClusterView&) = delete;
+
+  // --- At any time.
+  const storage::Identity& identity() const { return identity_; }
+  // The log is loaded, and there is a replica.
+  bool started() const { return replica_ != nullptr; }
+  // This node executes: it leads, has applied its whole log, and may accept writes.
+  bool leads() const { return log_.leading(); }
+  storage::NodeId leader() const { return started() ? replica_->leader() : storage::kNobody; }
+  std::string leader_address() const;  // host:port; empty: no leader known
+  // It leads, but does not know the time of day yet, because the voters' clocks that it has heard
+  // of disagree. For a moment, until the other voters have answered, commands that need the time
+  // cannot be executed.
+  bool time_unknown() const { return leads() && !replica_->time().known(); }
+  // It leads only until its own removal is committed. New writes should wait for the next leader.
+  bool being_removed() const { return leads() && !replica_->is_voter(); }
+  // As far as this node knows, it is no longer a member, and it has no leader. It answers neither
+  // reads nor writes and does not campaign.
+  bool removed() const { return removed_; }
+  // There has been no leader to ask for longer than an election takes. Commands that need one are
+  // refused at once, until there is.
+  bool outage() const { return outage_; }
+  size_t voters() const { return voters_; }
+  // By the membership in this log. Damage may have taken a newer one: see leads_alone().
+  bool only_voter() const { return voters_ == 1 && replica_->is_voter(); }
+  // The only voter, which leads, or will in a moment if its disk has room. False if damage has
+  // taken records that no other node has: then it never leads.
+  bool leads_alone() const {
+    return only_voter() && (!replica_->doubtful() || replica_->may_waive_doubt());
+  }
+  // What the engine needs to know of the cluster. Node::cluster_status() is always an equal copy.
+  ClusterStatus status() const;
+
+  // --- Links.
+  const PeerLinks::Map& links() const { return links_.all(); }
+  // The link to a peer, if it is up. Null if not, and for this node and nodes that are not members.
+  PeerLink* ready_link(storage::NodeId peer) const {
+    PeerLink* link = links_.find(peer);
+    return link != nullptr && link->ready() ? link : nullptr;
+  }
+  // The same, but null unless both builds know this version.
+  PeerLink* link_since(storage::NodeId peer, uint32_t version) const {
+    PeerLink* link = ready_link(peer);
+    return link != nullptr && link->version() >= version ? link : nullptr;
+  }
+
+  // --- REQUIRES: started().
+  const replication::Replica& replica() const { return *replica_; }
+  storage::Term term() const { return replica_->term(); }
+  const replication::Membership& membership() const { return replica_->membership(); }
+  // The cluster's version; a node alone has one too. The log, snapshots and backups contain nothing
+  // that a later version introduced (storage/disk/cluster_version.h). It never falls, but a node
+  // that has just started or become leader may not know the newest one before replica().settled().
+  uint32_t version() const { return replica_->version(); }
+  // The time of day to write into records and snapshots. While it is not known, this is the newest
+  // time in the log: a wrong clock's time would be believed after the next start.
+  uint64_t time_to_write_ms() const {
+    return replica_->time().known() ? static_cast<uint64_t>(clock_.now_ms()) : log_.time_ms();
+  }
+  // Tells followers the commit index soon: one of them was just sent something that refers to a
+  // newer commit than it knows. It changes nothing that is shown here.
+  void tell_commit() const { replica_->tell_commit(); }
+
+  // --- Each is for the one part that decides it. All others get a const view.
+  void set_replica(replication::Replica& replica) { replica_ = &replica; }  // ReplicaDriver
+  void set_removed(bool removed) { removed_ = removed; }                    // OwnMembership
+  void set_outage(bool outage) { outage_ = outage; }                        // LeaderWatch
+
+ protected:
+  ClusterView(Host& host, const TurnClock& clock, RecordLog& log, PeerLinks::Events events)
+      : clock_(clock), log_(log), links_(host, std::move(events)) {}
+  ~ClusterView() = default;
+
+  const TurnClock& clock_;
+  RecordLog& log_;
+  PeerLinks links_;
+  storage::Identity identity_;
+  size_t voters_ = 0;  // of membership()
+
+ private:
+  replication::Replica* replica_ = nullptr;
+  bool removed_ = false;
+  bool outage_ = false;
+};
+
+}  // namespace kvorum::server
