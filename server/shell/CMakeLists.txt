@@ -2,6 +2,7 @@ kvorum_library(
   kvorum_shell
   kvorum_commands
   PkgConfig::libuv
+  spdlog::spdlog
   tomlplusplus::tomlplusplus
   Threads::Threads)
 

@@ -1,57 +1,51 @@
-// Takes log lines from any thread and writes them on a thread of its own, so that nobody waits for
-// a pipe that is not read or for a full disk. Lines that cannot be written yet are kept, up to a
-// limit. Beyond it they are dropped, and one line in their place says how many.
+// The process' log as an asynchronous logger of spdlog: any thread queues lines, and spdlog's
+// thread formats and writes them, so that nobody waits for a pipe that is not read or for a full
+// disk. When the queue is full its oldest lines are dropped, and one line in their place says how
+// many.
 #pragma once
 
-#include <atomic>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
-#include <string>
+#include <memory>
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "server/engine/host/host.h"
 #include "server/shell/log_file.h"
+
+namespace spdlog {
+class logger;
+}  // namespace spdlog
 
 namespace kvorum::server {
 
 class LogWriter {
  public:
-  static constexpr size_t kMaxQueuedBytes = size_t{1} << 20;
+  // spdlog allocates the whole queue at the start, about 400 bytes for each line.
+  static constexpr size_t kMaxQueuedLines = 4096;
 
-  // Opens the log and starts the thread. A thread that waits in a system call cannot be ended, so a
-  // writer lives as long as the process.
+  // Opens the log and starts the thread. A writer lives as long as the process: the destructor of
+  // spdlog's thread pool waits for the thread, and so for ever if nobody reads the pipe.
   static absl::Status start(LogFile::Settings settings, LogWriter*& writer);
 
-  // Any thread; never waits. `line` ends with a newline.
-  void write(std::string_view line);
+  // Any thread; never waits. `text` is written as it is, after the time, process id and level.
+  void write(LogLevel level, std::string_view text);
   // Any thread: reopens the file before the next line is written, and logs that.
   void reopen();
   // Waits until everything is written. False if that takes longer than `timeout_ms`, or if writing
   // fails. Async-signal-safe.
   bool drain(int timeout_ms) const;
   // Lines dropped since the start. Any thread.
-  uint64_t dropped() const { return dropped_; }
+  uint64_t dropped() const;
 
  private:
-  enum class State : uint8_t { kIdle, kWriting, kFailing };
+  class Sink;
 
-  explicit LogWriter(LogFile::Settings settings) : file_(std::move(settings)) {}
+  explicit LogWriter(std::shared_ptr<Sink> sink);
   ~LogWriter() = default;
 
-  void serve();
-  void write_all(std::string_view lines, std::unique_lock<std::mutex>& lock);
-  bool open_again(std::unique_lock<std::mutex>& lock);
-
-  LogFile file_;  // used by the writer's thread only
-  std::mutex mutex_;
-  std::condition_variable arrived_;
-  std::string queue_;     // guarded by mutex_
-  uint64_t missing_ = 0;  // guarded by mutex_: lines dropped after those in the queue
-  bool reopen_ = false;   // guarded by mutex_
-  std::atomic<uint64_t> dropped_ = 0;
-  std::atomic<State> state_ = State::kIdle;
+  const std::shared_ptr<Sink> sink_;
+  const std::shared_ptr<spdlog::logger> logger_;
 };
 
 }  // namespace kvorum::server

@@ -26,8 +26,6 @@ uint64_t dropped_log_lines();
 // Before the process ends: waits for at most a second until the log is written.
 void drain_log();
 
-// A line as it is written to the log. Any thread.
-std::string log_line(LogLevel level, std::string_view message);
 // Exposed for its test.
 std::string printable(std::string_view message);
 

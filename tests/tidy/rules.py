@@ -67,6 +67,7 @@ ARROWS = {
         "server/cluster/commands/handlers.h",
         "server/cluster/commands/info_replication.h",
     ],
+    "server/shell/net/": ENGINE + ["server/shell/net/"],
     "server/shell/": NODE + ["server/shell/"],
     "tools/": ["base/", "storage/", "tools/"],
     "tests/support/": ["base/", "storage/", "server/engine/host/host.h", "tests/support/"],
@@ -101,6 +102,9 @@ PACKAGES = [
     (r"uv\.h$|uv/", ["server/shell/", "tests/unit/shell/"]),
     (r"toml\+\+/", ["server/shell/", "tests/unit/shell/"]),
     (r"jemalloc/", ["server/shell/"]),
+    (r"spdlog/", ["server/shell/log_writer.cc"]),
+    (r"CLI/", ["tools/arguments.cc"]),
+    (r"nlohmann/", ["tools/json."]),
     (r"isa-l", ["storage/"]),
     (r"xxhash", ["storage/"]),
     (r"lua\.hpp$", ["lua/", "server/commands/scripting/"]),
@@ -153,6 +157,8 @@ LIBRARIES = {"base/", "lua/", "resp/", "storage/", "replication/", "server/shell
 PRINTERS = {"base/", "server/shell/"}  # a failed CHECK; --help, and what goes wrong before the log
 PRINTING = r"\b(printf|fprintf|puts|fputs|fopen)\s*\(|\bstd::(cout|cerr|clog)\b"
 SLEEPING = r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep)\s*\("
+SOCKET_CALLS = r"(?<!\w)::(recv|send|read|write)\w*\(|\buv_(try_write|write|read_start)\("
+TRANSPORT_USERS = ["server/shell/connection", "server/shell/server", "server/shell/net/peer"]
 
 # (folder, expression that its code may not contain, why)
 BANNED_CODE = [
@@ -163,6 +169,7 @@ BANNED_CODE = [
     *((folder, PRINTING, "a library does not print") for folder in LIBRARIES - PRINTERS),
     ("replication/", r"\brandom_device\b", "random numbers are seeded"),
     *((folder, r"\brandom_device\b", "random numbers come from the host") for folder in SERVER),
+    *((files, SOCKET_CALLS, "connections use a Transport") for files in TRANSPORT_USERS),
     ("tests/unit/", SLEEPING, "wait for a condition"),
     ("tests/simulation/", SLEEPING, "time is virtual"),
 ]
