@@ -1,7 +1,11 @@
 #include "tools/arguments.h"
 
+#include <CLI/App.hpp>
+#include <CLI/Config.hpp>
+#include <CLI/Formatter.hpp>
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include "base/text.h"
 
@@ -13,29 +17,42 @@ constexpr std::array<std::string_view, 6> kCommands = {"dump", "verify",  "stats
 
 absl::Status wrong(std::string message) { return absl::InvalidArgumentError(std::move(message)); }
 
-absl::Status take_value(std::string_view option, const std::string& value, Arguments& arguments) {
-  if (option == "--from") {
-    arguments.from = value;
-  } else if (option == "--to") {
-    arguments.to = value;
-  } else if (option == "--snapshot") {
-    arguments.snapshots.push_back(value);
-  } else {
+// Options take effect in the order in which they are given, so --help and the first error both end
+// the parsing.
+void add_options(CLI::App& app, Arguments& arguments) {
+  const auto add_value = [&](const char* name,
+                             const std::function<void(const std::string&)>& take) {
+    app.add_option_function<std::string>(name, take)->trigger_on_parse();
+  };
+  app.set_help_flag();
+  app.add_flag_callback("-h,--help", [] { throw CLI::CallForHelp(); })->trigger_on_parse();
+  app.add_flag("--json", arguments.json);
+  add_value("--from", [&](const std::string& value) { arguments.from = value; });
+  add_value("--to", [&](const std::string& value) { arguments.to = value; });
+  add_value("--snapshot", [&](const std::string& value) { arguments.snapshots.push_back(value); });
+  add_value("--until", [&](const std::string& value) {
     const auto point = parse_point(value);
-    if (!point.ok()) return point.status();
+    if (!point.ok()) throw CLI::ValidationError(std::string(point.status().message()));
     arguments.until = *point;
-  }
-  return absl::OkStatus();
+  });
+  app.add_flag("--rejoin", arguments.rejoin);
+  app.add_flag("--dry-run", arguments.dry_run);
+  app.add_flag("--skip-unsupported", arguments.skip_unsupported);
+  app.add_flag("--keep-expired", arguments.keep_expired);
 }
 
-// An option that is given by its name alone; null: there is none.
-bool* find_flag(std::string_view word, Arguments& arguments) {
-  if (word == "--json") return &arguments.json;
-  if (word == "--rejoin") return &arguments.rejoin;
-  if (word == "--dry-run") return &arguments.dry_run;
-  if (word == "--skip-unsupported") return &arguments.skip_unsupported;
-  if (word == "--keep-expired") return &arguments.keep_expired;
-  return nullptr;
+absl::Status parse_options(CLI::App& app, const std::vector<std::string>& words,
+                           Arguments& arguments) {
+  try {
+    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // it takes the last first
+  } catch (const CLI::CallForHelp&) {
+    arguments.help = true;
+  } catch (const CLI::ArgumentMismatch&) {
+    return wrong(base::concat(words.back(), " needs a value"));
+  } catch (const CLI::ParseError& error) {
+    return wrong(error.what());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status check_import(const Arguments& arguments) {
@@ -134,27 +151,22 @@ const std::string_view kHelp =
 
 absl::StatusOr<Arguments> parse_arguments(const std::vector<std::string>& words) {
   Arguments arguments;
-  for (size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i];
-    if (word == "--help" || word == "-h") {
-      arguments.help = true;
-      return arguments;
-    }
-    if (bool* flag = find_flag(word, arguments); flag != nullptr) {
-      *flag = true;
-    } else if (word == "--from" || word == "--to" || word == "--until" || word == "--snapshot") {
-      if (i + 1 == words.size()) return wrong(base::concat(word, " needs a value"));
-      if (absl::Status status = take_value(word, words[++i], arguments); !status.ok()) {
-        return status;
-      }
-    } else if (word.starts_with('-')) {
-      return wrong(base::concat("unknown option '", word, "'"));
-    } else if (arguments.command.empty()) {
+  CLI::App app;
+  // The command and the paths are what CLI11 leaves over. As its subcommands and positionals, a
+  // directory called "dump" would be a second command, and one called "[a,b]" two paths.
+  app.allow_extras();
+  add_options(app, arguments);
+  const absl::Status parsed = parse_options(app, words, arguments);
+  for (const std::string& word : app.remaining()) {
+    if (word.starts_with('-')) return wrong(base::concat("unknown option '", word, "'"));
+    if (arguments.command.empty()) {
       arguments.command = word;
     } else {
       arguments.paths.push_back(word);
     }
   }
+  if (!parsed.ok()) return parsed;
+  if (arguments.help) return arguments;
   if (absl::Status status = check(arguments); !status.ok()) return status;
   return arguments;
 }

@@ -17,7 +17,7 @@ constexpr size_t kSliceBytes = size_t{1} << 20;
 // The newest good snapshot's position is put into `cut`.
 absl::Status verify_snapshots(storage::FileSystem& files, const std::string& directory,
                               const std::function<void(std::string_view)>& line,
-                              storage::Position& cut, Progress& progress) {
+                              storage::Position& cut, base::Progress& progress) {
   const auto names = list_snapshots(files, directory);
   if (!names.ok()) return names.status();
   absl::Status result;
@@ -35,7 +35,8 @@ absl::Status verify_snapshots(storage::FileSystem& files, const std::string& dir
 }
 
 absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions options,
-                        const std::function<void(std::string_view)>& line, Progress& progress) {
+                        const std::function<void(std::string_view)>& line,
+                        base::Progress& progress) {
   const storage::Position snapshot = options.cut;
   const auto list = list_segments(files, options);
   if (!list.ok()) return list.status();
@@ -68,7 +69,7 @@ absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions opt
 
 absl::Status verify_orphan_files(storage::FileSystem& files, const std::string& directory,
                                  const std::function<void(std::string_view)>& line,
-                                 Progress& progress) {
+                                 base::Progress& progress) {
   const auto names = files.list(directory);
   if (!names.ok()) return names.status();
   absl::Status result;
@@ -88,7 +89,7 @@ absl::Status verify_orphan_files(storage::FileSystem& files, const std::string& 
 
 absl::StatusOr<storage::SnapshotReport> verify_snapshot(storage::FileSystem& files,
                                                         const std::string& path,
-                                                        Progress& progress) {
+                                                        base::Progress& progress) {
   bool begun = false;
   auto report = storage::verify_snapshot(files, path, [&](uint64_t bytes, uint64_t total_bytes) {
     if (!begun) progress.begin(base::concat("verify ", path), total_bytes);
@@ -101,7 +102,7 @@ absl::StatusOr<storage::SnapshotReport> verify_snapshot(storage::FileSystem& fil
 
 absl::Status verify_directory(storage::FileSystem& files, const std::string& directory,
                               const std::function<void(std::string_view)>& line,
-                              Progress& progress) {
+                              base::Progress& progress) {
   const auto identity = storage::read_identity(files, directory);
   if (absl::IsNotFound(identity.status())) {
     return absl::FailedPreconditionError(

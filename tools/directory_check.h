@@ -9,9 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/snapshot/snapshot_reader.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 
@@ -20,11 +20,11 @@ namespace kvorum::tools {
 [[nodiscard]] absl::Status verify_directory(storage::FileSystem& files,
                                             const std::string& directory,
                                             const std::function<void(std::string_view)>& line,
-                                            Progress& progress);
+                                            base::Progress& progress);
 
 // storage::verify_snapshot, with a progress bar.
 [[nodiscard]] absl::StatusOr<storage::SnapshotReport> verify_snapshot(storage::FileSystem& files,
                                                                       const std::string& path,
-                                                                      Progress& progress);
+                                                                      base::Progress& progress);
 
 }  // namespace kvorum::tools

@@ -32,7 +32,7 @@ constexpr storage::NodeId kAnyNode{1};  // the directory becomes that of the nod
 
 class Import {
  public:
-  Import(storage::FileSystem& files, const ImportOptions& options, Progress& progress,
+  Import(storage::FileSystem& files, const ImportOptions& options, base::Progress& progress,
          ImportReport& report)
       : files_(files),
         options_(options),
@@ -57,7 +57,7 @@ class Import {
 
   storage::FileSystem& files_;
   const ImportOptions& options_;
-  Progress& progress_;
+  base::Progress& progress_;
   ImportReport& report_;
   const storage::Stamp stamp_;
   storage::Keyspace keyspace_;
@@ -136,7 +136,7 @@ absl::Status Import::add(storage::RdbKey& key) {
   const auto number = static_cast<uint8_t>(key.database);
   if (keyspace_.find(number, key.name) != nullptr) {
     return absl::DataLossError(base::concat(options_.file, ": offset ", key.offset,
-                                            ": has the key ", quoted(key.name),
+                                            ": has the key ", tools::quoted(key.name),
                                             " twice in database ", key.database));
   }
   const bool has_two_encodings = !is_string && key.value.type != storage::ValueType::kList &&
@@ -168,7 +168,8 @@ std::string Import::settle_expired_fields(std::string_view rows) {
 
 void Import::note_unsupported(const std::string& what, const storage::RdbKey& key) {
   ImportReport::Unsupported& found = report_.unsupported[what];
-  if (found.keys++ == 0) found.first = base::concat("db ", key.database, " ", quoted(key.name));
+  if (found.keys++ == 0)
+    found.first = base::concat("db ", key.database, " ", tools::quoted(key.name));
 }
 
 absl::Status Import::check_all_supported() const {
@@ -259,27 +260,23 @@ std::string ImportReport::json(const absl::Status& status) const {
   object.flag("aof_base", facts.aof_base).number("keys", keys());
   object.number("kept_expired", kept_expired).number("expired_fields", expired_fields);
   object.number("kept_expired_fields", kept_expired_fields);
-  std::vector<std::string> list;
+  JsonList by_database;
   for (const auto& [number, database] : databases) {
-    list.push_back(JsonObject()
-                       .number("database", number)
-                       .number("keys", database.keys)
-                       .number("expired", database.expired)
-                       .str());
+    by_database.json(JsonObject()
+                         .number("database", number)
+                         .number("keys", database.keys)
+                         .number("expired", database.expired));
   }
-  object.json("databases", json_list(list));
+  object.json("databases", by_database);
   JsonObject by_type;
   for (size_t i = 0; i < types.size(); ++i) by_type.number(kTypeNames[i], types[i]);
-  object.json("types", by_type.str());
-  list.clear();
+  object.json("types", by_type);
+  JsonList left_out;
   for (const auto& [what, found] : unsupported) {
-    list.push_back(JsonObject()
-                       .text("what", what)
-                       .number("keys", found.keys)
-                       .text("first", found.first)
-                       .str());
+    left_out.json(
+        JsonObject().text("what", what).number("keys", found.keys).text("first", found.first));
   }
-  object.json("unsupported", json_list(list)).number("functions", libraries);
+  object.json("unsupported", left_out).number("functions", libraries);
   object.number("old_functions", facts.old_functions);
   object.number("module_parts", facts.module_parts).number("bytes", snapshot_bytes);
   if (!status.ok()) object.text("error", base::view(status.message()));
@@ -287,7 +284,7 @@ std::string ImportReport::json(const absl::Status& status) const {
 }
 
 absl::Status import_file(storage::FileSystem& files, const ImportOptions& options,
-                         Progress& progress, ImportReport& report) {
+                         base::Progress& progress, ImportReport& report) {
   Import import(files, options, progress, report);
   if (options.dry_run) return import.read();
   if (absl::Status status = storage::begin_restored_directory(files, options.to); !status.ok()) {

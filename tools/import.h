@@ -9,11 +9,11 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
 #include "storage/rdb/rdb_reader.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 
@@ -61,6 +61,6 @@ struct ImportReport {
 // found until then. kAlreadyExists: `to` is not empty. kDataLoss: the file is damaged.
 // kFailedPrecondition: it is no such file, of an unknown version, or some of it is not supported.
 [[nodiscard]] absl::Status import_file(storage::FileSystem& files, const ImportOptions& options,
-                                       Progress& progress, ImportReport& report);
+                                       base::Progress& progress, ImportReport& report);
 
 }  // namespace kvorum::tools

@@ -1,29 +1,52 @@
-// Writes JSON: for `kvorum-wal --json`. Pure functions, any thread.
+// The JSON of `kvorum-wal --json`, written by nlohmann::json. Its header takes seconds to compile,
+// so only json.cc includes it. One thread at a time.
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace kvorum::tools {
 
-// In quotes. The bytes need not be UTF-8: each becomes the character of its value (0 … 255), so
-// nothing is lost.
-[[nodiscard]] std::string json_text(std::string_view bytes);
-[[nodiscard]] std::string json_list(const std::vector<std::string>& values);
-
-class JsonObject {
+// Texts need not be UTF-8: each byte becomes the character of its value (0 … 255), so nothing is
+// lost.
+class Json {
  public:
-  JsonObject& text(std::string_view name, std::string_view value);
-  JsonObject& number(std::string_view name, uint64_t value);
-  JsonObject& flag(std::string_view name, bool value);
-  // `value` is JSON already.
-  JsonObject& json(std::string_view name, std::string_view value);
-  [[nodiscard]] std::string str() const { return "{" + members_ + "}"; }
+  Json(Json&& other) noexcept;
+  Json& operator=(Json&& other) noexcept;
+  ~Json();
+
+  [[nodiscard]] bool empty() const;
+  // One line of printable ASCII; every other character is written as \u00xx.
+  [[nodiscard]] std::string str() const;
+
+ protected:
+  explicit Json(nlohmann::ordered_json value);
+  nlohmann::ordered_json& value() { return *value_; }
+  static const nlohmann::ordered_json& value_of(const Json& json) { return *json.value_; }
 
  private:
-  std::string members_;
+  std::unique_ptr<nlohmann::ordered_json> value_;
+};
+
+// Members keep the order in which they are added.
+class JsonObject : public Json {
+ public:
+  JsonObject();
+  JsonObject& text(std::string_view name, std::string_view bytes);
+  JsonObject& number(std::string_view name, uint64_t number);
+  JsonObject& flag(std::string_view name, bool flag);
+  JsonObject& json(std::string_view name, const Json& json);
+};
+
+class JsonList : public Json {
+ public:
+  JsonList();
+  JsonList& text(std::string_view bytes);
+  JsonList& number(uint64_t number);
+  JsonList& json(const Json& json);
 };
 
 }  // namespace kvorum::tools

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/progress.h"
 #include "base/text.h"
 #include "storage/disk/posix_file_system.h"
 #include "storage/log/orphan_file.h"
@@ -21,7 +22,6 @@
 #include "tools/json.h"
 #include "tools/log_diff.h"
 #include "tools/print.h"
-#include "tools/progress.h"
 #include "tools/restore.h"
 #include "tools/segment_dump.h"
 #include "tools/stats.h"
@@ -60,7 +60,7 @@ class Tool {
  public:
   explicit Tool(Arguments arguments)
       : arguments_(std::move(arguments)),
-        progress_(has_place_for_bar(arguments_.command == "dump")) {}
+        progress_(base::has_place_for_bar(arguments_.command == "dump")) {}
 
   int run();
 
@@ -83,7 +83,7 @@ class Tool {
   int import();
 
   const Arguments arguments_;
-  Progress progress_;
+  base::Progress progress_;
   const std::unique_ptr<storage::FileSystem> files_ = storage::make_posix_file_system();
 };
 
@@ -152,11 +152,11 @@ absl::StatusOr<SegmentSummary> Tool::walk(const std::string& path, LogVisitor& v
 }
 
 int Tool::verify(const std::string& path) {
-  std::vector<std::string> found;
+  JsonList found;
   const auto line = [&](std::string_view text) {
     progress_.clear();
     if (arguments_.json) {
-      found.push_back(json_text(text));
+      found.text(text);
     } else {
       print_line(text);
     }
@@ -165,7 +165,7 @@ int Tool::verify(const std::string& path) {
                                                  : verify_file(path, line);
   if (arguments_.json) {
     JsonObject object;
-    object.text("path", path).flag("sound", status.ok()).json("found", json_list(found));
+    object.text("path", path).flag("sound", status.ok()).json("found", found);
     if (!status.ok()) object.text("error", base::view(status.message()));
     print_line(object.str());
   }
@@ -226,10 +226,10 @@ int Tool::restore_directory() {
   options.incarnation = random_incarnation();
   const auto done = restore(*files_, options, progress_);
   if (!done.ok()) return finish(done.status());
-  std::vector<std::string> passed_over;
+  JsonList passed_over;
   for (const std::string& damage : done->passed_over) {
     std::fprintf(stderr, "kvorum-wal: passed over: %s\n", damage.c_str());
-    passed_over.push_back(json_text(damage));
+    passed_over.text(damage);
   }
   const uint64_t lsn = done->position.lsn.value();
   if (arguments_.json) {
@@ -238,7 +238,7 @@ int Tool::restore_directory() {
     object.number("term", done->position.term.value()).number("unix_ms", done->unix_ms);
     object.number("snapshot_lsn", done->base.value()).number("records", done->records);
     object.number("keys", done->keys).number("bytes", done->bytes);
-    object.number("commit", done->commit.value()).json("passed_over", json_list(passed_over));
+    object.number("commit", done->commit.value()).json("passed_over", passed_over);
     print_line(object.str());
     return kGood;
   }

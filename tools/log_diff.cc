@@ -31,7 +31,8 @@ std::string describe_whole(const storage::RecordView& record) {
 
 class Comparison {
  public:
-  Comparison(storage::FileSystem& files, Progress& progress) : files_(files), progress_(progress) {}
+  Comparison(storage::FileSystem& files, base::Progress& progress)
+      : files_(files), progress_(progress) {}
 
   absl::StatusOr<LogDiff> run(const std::array<std::string, 2>& directories);
 
@@ -43,7 +44,7 @@ class Comparison {
   absl::Status compare_snapshots();
 
   storage::FileSystem& files_;
-  Progress& progress_;
+  base::Progress& progress_;
   std::array<std::unique_ptr<LogCursor>, 2> cursors_;
   std::array<const storage::RecordView*, 2> records_{};  // null: that log has ended
   LogDiff diff_;
@@ -201,41 +202,40 @@ std::string LogDiff::text() const {
 }
 
 std::string LogDiff::json() const {
-  std::vector<std::string> logs, ranges, records, cuts;
+  JsonList logs, ranges, records, cuts;
   for (const Side& side : sides) {
     JsonObject object;
     object.text("directory", side.directory).number("node", side.node.value());
     object.number("first_lsn", side.first.value()).number("last_lsn", side.last.lsn.value());
     object.number("last_term", side.last.term.value()).number("commit", side.commit.value());
-    logs.push_back(object.str());
+    logs.json(object);
   }
   for (const auto& [first, last] : differing) {
-    ranges.push_back(json_list({std::to_string(first.value()), std::to_string(last.value())}));
+    ranges.json(JsonList().number(first.value()).number(last.value()));
   }
   for (const Difference& difference : differences) {
     JsonObject object;
     object.number("lsn", difference.lsn.value()).flag("same_position", difference.same_position);
-    object.json("records",
-                json_list({json_text(difference.records[0]), json_text(difference.records[1])}));
-    records.push_back(object.str());
+    object.json("records", JsonList().text(difference.records[0]).text(difference.records[1]));
+    records.json(object);
   }
   for (const SnapshotDifference& snapshot : snapshots) {
-    cuts.push_back(std::to_string(snapshot.lsn.value()));
+    cuts.number(snapshot.lsn.value());
   }
   JsonObject object;
-  object.json("logs", json_list(logs)).number("equal_records", equal_records);
+  object.json("logs", logs).number("equal_records", equal_records);
   object.number("equal_first_lsn", equal_first.value());
   object.number("equal_last_lsn", equal_last.lsn.value());
   object.number("equal_last_term", equal_last.term.value());
-  object.json("differing_lsns", json_list(ranges)).json("differences", json_list(records));
+  object.json("differing_lsns", ranges).json("differences", records);
   object.number("same_position_differs", same_position_differs);
   object.number("committed_differences", committed_differences());
-  return object.json("differing_snapshots", json_list(cuts)).str();
+  return object.json("differing_snapshots", cuts).str();
 }
 
 absl::StatusOr<LogDiff> diff_logs(storage::FileSystem& files,
                                   const std::array<std::string, 2>& directories,
-                                  Progress& progress) {
+                                  base::Progress& progress) {
   return Comparison(files, progress).run(directories);
 }
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 
@@ -57,6 +57,6 @@ struct LogDiff {
 // kFailedPrecondition: not two directories of one cluster. kDataLoss: damage, with file and offset.
 [[nodiscard]] absl::StatusOr<LogDiff> diff_logs(storage::FileSystem& files,
                                                 const std::array<std::string, 2>& directories,
-                                                Progress& progress);
+                                                base::Progress& progress);
 
 }  // namespace kvorum::tools

@@ -2,7 +2,6 @@
 
 #include <cstdio>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
@@ -231,17 +230,17 @@ std::string describe_output(const storage::RecordView& record) {
 
 void add_output(const storage::RecordView& record, JsonObject& object) {
   storage::RecordOutput output = storage::output_of(record);
-  std::vector<std::string> replies, messages;
+  JsonList replies, messages;
   while (const auto reply = storage::take_reply(output.replies)) {
     const uint64_t sequence = record.header.source.sequence - reply->commands_before;
-    replies.push_back(JsonObject().number("sequence", sequence).text("reply", reply->bytes).str());
+    replies.json(JsonObject().number("sequence", sequence).text("reply", reply->bytes));
   }
   while (const auto message = storage::take_message(output.messages)) {
     const auto [command, channel] = published_by(*message);
-    messages.push_back(JsonObject().text(command, channel).text("text", message->text).str());
+    messages.json(JsonObject().text(command, channel).text("text", message->text));
   }
-  if (!replies.empty()) object.json("replies", json_list(replies));
-  if (!messages.empty()) object.json("messages", json_list(messages));
+  if (!replies.empty()) object.json("replies", replies);
+  if (!messages.empty()) object.json("messages", messages);
 }
 
 class TextPrinter final : public LogVisitor {
@@ -286,7 +285,7 @@ class JsonPrinter final : public LogVisitor {
     object.number("claim_lsn", start.claim.lsn.value());
     object.number("claim_term", start.claim.term.value());
     object.flag("claim_unknown", start.claim_unknown).flag("cut_by_damage", start.cut_by_damage);
-    print_line(JsonObject().json("start", object.str()).str());
+    print_line(JsonObject().json("start", object).str());
   }
   void hard_state(const storage::HardState& state, storage::Lsn membership) override {
     print_line(JsonObject().json("hard_state", json(state, membership)).str());
@@ -311,11 +310,11 @@ class JsonPrinter final : public LogVisitor {
   }
 
  private:
-  static std::string json(const storage::HardState& state, storage::Lsn membership) {
+  static JsonObject json(const storage::HardState& state, storage::Lsn membership) {
     JsonObject object;
     object.number("term", state.term.value()).number("voted_for", state.voted_for.value());
     object.number("membership", membership.value());
-    return object.str();
+    return object;
   }
 
   storage::Lsn lsn_{0};  // of the newest record

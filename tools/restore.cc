@@ -43,7 +43,7 @@ std::string choice(const MomentSearch::Place& place) {
 
 class Restore {
  public:
-  Restore(storage::FileSystem& files, const RestoreOptions& options, Progress& progress)
+  Restore(storage::FileSystem& files, const RestoreOptions& options, base::Progress& progress)
       : files_(files), options_(options), progress_(progress) {}
 
   absl::StatusOr<RestoreReport> run();
@@ -73,7 +73,7 @@ class Restore {
 
   storage::FileSystem& files_;
   const RestoreOptions& options_;
-  Progress& progress_;
+  base::Progress& progress_;
   storage::Identity identity_;
   bool alone_ = false;  // `from` is of a node that has no cluster
   std::vector<std::unique_ptr<storage::SnapshotReader>> snapshots_;  // oldest first
@@ -406,7 +406,7 @@ absl::Status Restore::copy_birth() {
 }  // namespace
 
 absl::StatusOr<RestoreReport> restore(storage::FileSystem& files, const RestoreOptions& options,
-                                      Progress& progress) {
+                                      base::Progress& progress) {
   return Restore(files, options, progress).run();
 }
 

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
 #include "tools/point.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 
@@ -47,6 +47,6 @@ struct RestoreReport {
 // choose from. kDataLoss: damage before it. kFailedPrecondition: not what it should be.
 [[nodiscard]] absl::StatusOr<RestoreReport> restore(storage::FileSystem& files,
                                                     const RestoreOptions& options,
-                                                    Progress& progress);
+                                                    base::Progress& progress);
 
 }  // namespace kvorum::tools

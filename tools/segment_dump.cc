@@ -18,7 +18,7 @@ using storage::FrameKind;
 class SegmentWalker {
  public:
   SegmentWalker(std::string path, std::unique_ptr<storage::File> file, LogVisitor& visitor,
-                Progress& progress)
+                base::Progress& progress)
       : path_(std::move(path)), file_(std::move(file)), visitor_(visitor), progress_(progress) {}
 
   absl::StatusOr<SegmentSummary> walk();
@@ -40,7 +40,7 @@ class SegmentWalker {
   const std::string path_;
   const std::unique_ptr<storage::File> file_;
   LogVisitor& visitor_;
-  Progress& progress_;
+  base::Progress& progress_;
   SegmentSummary summary_;
   storage::SegmentStart start_;
   FrameHeader start_header_;
@@ -177,7 +177,7 @@ absl::StatusOr<SegmentSummary> SegmentWalker::walk() {
 }  // namespace
 
 absl::StatusOr<SegmentSummary> walk_segment(storage::FileSystem& files, const std::string& path,
-                                            LogVisitor& visitor, Progress& progress) {
+                                            LogVisitor& visitor, base::Progress& progress) {
   auto file = files.open(path, storage::OpenMode::kRead);
   if (!file.ok()) return file.status();
   auto summary = SegmentWalker(path, *std::move(file), visitor, progress).walk();
@@ -186,7 +186,7 @@ absl::StatusOr<SegmentSummary> walk_segment(storage::FileSystem& files, const st
 }
 
 absl::StatusOr<SegmentSummary> walk_orphan_file(storage::FileSystem& files, const std::string& path,
-                                                LogVisitor& visitor, Progress& progress) {
+                                                LogVisitor& visitor, base::Progress& progress) {
   auto summary = walk_segment(files, path, visitor, progress);
   if (!summary.ok() || (summary->clean_stop && summary->end == summary->file_bytes)) return summary;
   return absl::DataLossError(base::concat(path, ": corrupt at offset ", summary->end,

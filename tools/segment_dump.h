@@ -8,11 +8,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/keyspace/effect.h"
 #include "storage/log/frame.h"
 #include "storage/log/record.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 
@@ -44,13 +44,14 @@ class LogVisitor {
 // kDataLoss names file, offset and reason of damage, after what is before it was shown.
 [[nodiscard]] absl::StatusOr<SegmentSummary> walk_segment(storage::FileSystem& files,
                                                           const std::string& path,
-                                                          LogVisitor& visitor, Progress& progress);
+                                                          LogVisitor& visitor,
+                                                          base::Progress& progress);
 
 // The same for a file of orphaned records (storage/log/orphan_file.h). Such a file is written
 // completely before it gets its name, so it is damaged if its end is missing.
 [[nodiscard]] absl::StatusOr<SegmentSummary> walk_orphan_file(storage::FileSystem& files,
                                                               const std::string& path,
                                                               LogVisitor& visitor,
-                                                              Progress& progress);
+                                                              base::Progress& progress);
 
 }  // namespace kvorum::tools

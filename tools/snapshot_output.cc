@@ -16,13 +16,13 @@ absl::StatusOr<SnapshotOutput> write_snapshot(storage::FileSystem& files,
                                               const std::string& directory,
                                               storage::Keyspace& keyspace,
                                               storage::SnapshotInfo info, std::string what,
-                                              Progress& progress) {
+                                              base::Progress& progress) {
   storage::SnapshotWriter writer(keyspace, std::move(info));
   SnapshotOutput output;
   output.keys = writer.info().client_keys();
   auto file = storage::SnapshotFile::create(files, directory, writer.info().position.lsn);
   if (!file.ok()) return file.status();
-  progress.begin(std::move(what), writer.info().total_keys(), Unit::kKeys);
+  progress.begin(std::move(what), writer.info().total_keys(), base::Unit::kKeys);
   while (!writer.complete()) {
     writer.step(kStepEntries);
     if (absl::Status status = (*file)->write(writer.take_blocks()); !status.ok()) return status;

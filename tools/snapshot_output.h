@@ -6,10 +6,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/snapshot/snapshot_format.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 
@@ -19,10 +19,8 @@ struct SnapshotOutput {
 };
 
 // `info`: as SnapshotWriter wants it. `what`: for the bar.
-[[nodiscard]] absl::StatusOr<SnapshotOutput> write_snapshot(storage::FileSystem& files,
-                                                            const std::string& directory,
-                                                            storage::Keyspace& keyspace,
-                                                            storage::SnapshotInfo info,
-                                                            std::string what, Progress& progress);
+[[nodiscard]] absl::StatusOr<SnapshotOutput> write_snapshot(
+    storage::FileSystem& files, const std::string& directory, storage::Keyspace& keyspace,
+    storage::SnapshotInfo info, std::string what, base::Progress& progress);
 
 }  // namespace kvorum::tools

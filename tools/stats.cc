@@ -29,23 +29,23 @@ std::string list(const std::map<std::string_view, uint64_t>& counts) {
   return text.empty() ? "none" : text;
 }
 
-std::string json(const std::map<std::string_view, uint64_t>& counts) {
+JsonObject json(const std::map<std::string_view, uint64_t>& counts) {
   JsonObject object;
   for (const auto& [name, count] : counts) object.number(name, count);
-  return object.str();
+  return object;
 }
 
 }  // namespace
 
 absl::Status Stats::add(storage::FileSystem& files, const std::string& path, bool directory,
-                        Progress& progress) {
+                        base::Progress& progress) {
   if (directory) return add_directory(files, path, progress);
   if (path.ends_with(".kvs")) return add_snapshot(files, path);
   return add_log_file(files, path, is_orphan_path(path) ? orphaned_ : segments_, progress);
 }
 
 absl::Status Stats::add_directory(storage::FileSystem& files, const std::string& directory,
-                                  Progress& progress) {
+                                  base::Progress& progress) {
   const auto names = files.list(directory);
   if (!names.ok()) return names.status();
   absl::Status result;
@@ -70,7 +70,7 @@ absl::Status Stats::add_directory(storage::FileSystem& files, const std::string&
 }
 
 absl::Status Stats::add_log_file(storage::FileSystem& files, const std::string& path, Files& kind,
-                                 Progress& progress) {
+                                 base::Progress& progress) {
   if (absl::Status status = add_size(files, path, kind); !status.ok()) return status;
   const auto summary = is_orphan_path(path) ? walk_orphan_file(files, path, *this, progress)
                                             : walk_segment(files, path, *this, progress);
@@ -147,19 +147,21 @@ std::string Stats::text() const {
 
 JsonObject Stats::json() const {
   const auto files = [](const Files& kind) {
-    return JsonObject().number("files", kind.files).number("bytes", kind.bytes).str();
+    JsonObject object;
+    object.number("files", kind.files).number("bytes", kind.bytes);
+    return object;
   };
-  std::vector<std::string> snapshots;
+  JsonList snapshots;
   for (const Snapshot& snapshot : snapshots_) {
     JsonObject object;
     object.text("path", snapshot.path).number("lsn", snapshot.info.position.lsn.value());
     object.number("keys", snapshot.info.client_keys()).number("bytes", snapshot.bytes);
-    snapshots.push_back(object.number("unix_ms", snapshot.info.wall_ms).str());
+    snapshots.json(object.number("unix_ms", snapshot.info.wall_ms));
   }
   JsonObject object;
   object.json("segments", files(segments_)).json("orphaned", files(orphaned_));
   object.json("spares", files(spare_)).json("put_aside", files(aside_));
-  object.number("valid_bytes", valid_bytes_).json("snapshots", json_list(snapshots));
+  object.number("valid_bytes", valid_bytes_).json("snapshots", snapshots);
   object.json("frames", tools::json(frames_)).json("records", tools::json(records_));
   object.json("effects", tools::json(effects_)).number("record_bytes", record_bytes_);
   if (record_count_ == 0) return object;

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/snapshot/snapshot_format.h"
 #include "tools/json.h"
-#include "tools/progress.h"
 #include "tools/segment_dump.h"
 
 namespace kvorum::tools {
@@ -21,7 +21,7 @@ class Stats final : public LogVisitor {
   // A data directory, or one file of a log. Everything that is written there counts, records that a
   // later segment has superseded too. kDataLoss: the figures end before damage.
   [[nodiscard]] absl::Status add(storage::FileSystem& files, const std::string& path,
-                                 bool directory, Progress& progress);
+                                 bool directory, base::Progress& progress);
 
   [[nodiscard]] std::string text() const;  // several lines, without a newline at the end
   [[nodiscard]] JsonObject json() const;
@@ -42,9 +42,9 @@ class Stats final : public LogVisitor {
   };
 
   absl::Status add_directory(storage::FileSystem& files, const std::string& directory,
-                             Progress& progress);
+                             base::Progress& progress);
   absl::Status add_log_file(storage::FileSystem& files, const std::string& path, Files& kind,
-                            Progress& progress);
+                            base::Progress& progress);
   absl::Status add_snapshot(storage::FileSystem& files, const std::string& path);
   absl::Status add_size(storage::FileSystem& files, const std::string& path, Files& kind);
 

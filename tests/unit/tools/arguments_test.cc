@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "tools/json.h"
-#include "tools/progress.h"
 
 namespace kvorum::tools {
 namespace {
@@ -50,23 +49,45 @@ TEST(ArgumentsTest, TheErrorNamesTheWrongArgument) {
   EXPECT_THAT(error({"import", "a", "b", "c"}), HasSubstr("takes no 'c'"));
 }
 
-TEST(JsonTest, EachByteBecomesTheCharacterOfItsNumber) {
-  EXPECT_EQ(json_text(std::string_view("a\"\\\n\0\xff", 6)), R"("a\"\\\u000a\u0000\u00ff")");
-  EXPECT_EQ(JsonObject().str(), "{}");
-  EXPECT_EQ(JsonObject().number("n", 1).flag("f", false).json("l", json_list({"1", "2"})).str(),
-            R"({"n":1,"f":false,"l":[1,2]})");
+TEST(ArgumentsTest, PathsAndValuesAreTakenLiterally) {
+  const std::vector<std::string> paths = {"dump", "[a,b]", "", "++", "{}", "a=b", "\xff"};
+  std::vector<std::string> words = {"verify"};
+  words.insert(words.end(), paths.begin(), paths.end());
+  EXPECT_EQ(parse_arguments(words)->paths, paths);
+  const auto arguments = parse_arguments(
+      {"restore", "--from", "--help", "--to", "--", "--snapshot", "[a,b]", "--snapshot", ""});
+  ASSERT_TRUE(arguments.ok()) << arguments.status();
+  EXPECT_EQ(arguments->from, "--help");
+  EXPECT_EQ(arguments->to, "--");
+  EXPECT_EQ(arguments->snapshots, (std::vector<std::string>{"[a,b]", ""}));
 }
 
-TEST(ProgressTest, TheLineSaysHowFarHowFastAndHowLong) {
-  EXPECT_EQ(progress_line("verify", 0, 100, Unit::kBytes, 0),
-            "[------------------------------]   0 %  verify");
-  EXPECT_EQ(progress_line("verify", 50'000'000, 100'000'000, Unit::kBytes, 2),
-            "[###############---------------]  50 %  25.0 MB/s  2 s left  verify");
-  EXPECT_EQ(progress_line("restore: writing", 30, 40, Unit::kKeys, 0.5),
-            "[######################--------]  75 %  60 keys/s  0 s left  restore: writing");
-  // A file that grows while it is read.
-  EXPECT_EQ(progress_line("verify", 30'000'000, 20'000'000, Unit::kBytes, 3),
-            "[##############################] 100 %  10.0 MB/s  0 s left  verify");
+TEST(ArgumentsTest, TheLastOfARepeatedOptionCounts) {
+  const auto arguments =
+      parse_arguments({"restore", "--from", "a", "--json", "--from=b", "--to", "c", "--json"});
+  ASSERT_TRUE(arguments.ok()) << arguments.status();
+  EXPECT_EQ(arguments->from, "b");
+  EXPECT_TRUE(arguments->json);
+}
+
+TEST(ArgumentsTest, NothingAfterHelpIsRead) {
+  EXPECT_TRUE(parse_arguments({"-h", "--frob", "--to"})->help);
+  EXPECT_THAT(error({"--frob", "-h"}), HasSubstr("unknown option '--frob'"));
+}
+
+TEST(JsonTest, EachByteBecomesTheCharacterOfItsNumber) {
+  EXPECT_EQ(JsonList().text(std::string_view("a\"\\\n\0\xff", 6)).str(),
+            R"(["a\"\\\u000a\u0000\u00ff"])");
+  EXPECT_EQ(JsonList().text("\\n\b\t\f\r\x7f\xc3\xbc/").str(),
+            R"(["\\n\u0008\u0009\u000c\u000d\u007f\u00c3\u00bc/"])");
+  EXPECT_EQ(JsonObject().str(), "{}");
+  EXPECT_EQ(
+      JsonObject().number("n", 1).flag("f", false).json("l", JsonList().number(1).number(2)).str(),
+      R"({"n":1,"f":false,"l":[1,2]})");
+}
+
+TEST(JsonTest, NumbersKeepAllTheirBits) {
+  EXPECT_EQ(JsonList().number(UINT64_MAX).str(), "[18446744073709551615]");
 }
 
 }  // namespace

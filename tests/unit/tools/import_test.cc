@@ -47,7 +47,7 @@ class ImportTest : public testing::Test {
     const std::string bytes = base::concat("REDIS0010", contents, kEnd);
     const std::array<std::string_view, 1> pieces = {bytes};
     EXPECT_TRUE((*storage::create_anew(disk_, options_.file))->write_at(0, pieces).ok());
-    Progress progress(false);
+    base::Progress progress(false);
     report_ = {};
     return import_file(disk_, options_, progress, report_);
   }

@@ -80,7 +80,7 @@ class RestoreTest : public testing::Test {
     options.to = "new";
     options.until.unix_ms = unix_ms;
     options.incarnation.fill(7);
-    Progress progress(false);
+    base::Progress progress(false);
     return restore(disk_, options, progress);
   }
   void expect_too_early(uint64_t unix_ms, const std::string& words) {

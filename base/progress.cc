@@ -1,4 +1,4 @@
-#include "tools/progress.h"
+#include "base/progress.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -7,9 +7,10 @@
 #include <cstdio>
 #include <utility>
 
+#include "base/standard_error.h"
 #include "base/text.h"
 
-namespace kvorum::tools {
+namespace kvorum::base {
 namespace {
 
 constexpr auto kInterval = std::chrono::milliseconds(100);
@@ -33,7 +34,7 @@ std::string progress_line(std::string_view what, uint64_t done, uint64_t total, 
                   bytes ? rate / 1e6 : rate, bytes ? "MB/s" : "keys/s", left);
     line += numbers;
   }
-  return base::concat(line, what);
+  return concat(line, what);
 }
 
 void Progress::begin(std::string what, uint64_t total, Unit unit) {
@@ -49,19 +50,21 @@ void Progress::reach(uint64_t done) {
   const auto now = std::chrono::steady_clock::now();
   if (now - drawn_at_ < kInterval) return;
   drawn_at_ = now;
-  drawn_ = true;
   const double seconds = std::chrono::duration<double>(now - begun_).count();
-  const std::string line = progress_line(what_, done, total_, unit_, seconds);
+  draw(progress_line(what_, done, total_, unit_, seconds));
+}
+
+void Progress::draw(std::string_view line) {
+  if (!shown_) return;
+  drawn_ = true;
   // Line wrap is off meanwhile: a bar that had wrapped to a second line could not be erased.
-  std::fprintf(stderr, "\r\x1b[?7l%s\x1b[K\x1b[?7h", line.c_str());
-  std::fflush(stderr);
+  write_standard_error(concat("\r\x1b[?7l", line, "\x1b[K\x1b[?7h"));
 }
 
 void Progress::clear() {
   if (!drawn_) return;
   drawn_ = false;
-  std::fputs("\r\x1b[K", stderr);
-  std::fflush(stderr);
+  write_standard_error("\r\x1b[K");
 }
 
 bool has_place_for_bar(bool many_lines) {
@@ -71,4 +74,4 @@ bool has_place_for_bar(bool many_lines) {
   return !many_lines || (::fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode));
 }
 
-}  // namespace kvorum::tools
+}  // namespace kvorum::base

@@ -1,4 +1,4 @@
-// How far a long command has come: a bar on standard error where that is a terminal, nothing
+// How far long work has come: a bar on standard error where that is a terminal, nothing
 // elsewhere. One thread.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace kvorum::tools {
+namespace kvorum::base {
 
 enum class Unit { kBytes, kKeys };
 
@@ -23,6 +23,8 @@ class Progress {
   void begin(std::string what, uint64_t total, Unit unit = Unit::kBytes);
   // So much of it is done. Draws the first time, and then at most ten times a second.
   void reach(uint64_t done);
+  // For a caller that keeps the time itself: draws this progress_line() now.
+  void draw(std::string_view line);
   // Takes the bar away, before anything else is printed.
   void clear();
 
@@ -44,4 +46,4 @@ class Progress {
 // prints many lines to standard output, which must then be a file.
 [[nodiscard]] bool has_place_for_bar(bool many_lines);
 
-}  // namespace kvorum::tools
+}  // namespace kvorum::base
