@@ -1,4 +1,5 @@
-// CONFIG REWRITE: writes the options in force into a file that people edit by hand.
+#include "server/shell/config_rewrite.h"
+
 #include <fcntl.h>
 #include <toml++/toml.h>
 #include <unistd.h>

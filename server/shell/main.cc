@@ -12,7 +12,7 @@
 #include "base/standard_error.h"
 #include "base/text.h"
 #include "server/shell/command_line.h"
-#include "server/shell/config_file.h"
+#include "server/shell/config_rewrite.h"
 #include "server/shell/logging.h"
 #include "server/shell/server.h"
 #include "storage/disk/fail_point.h"

@@ -14,6 +14,7 @@
 #include "server/engine/options/options.h"
 #include "server/shell/command_line.h"
 #include "server/shell/config_file.h"
+#include "server/shell/config_rewrite.h"
 
 namespace kvorum::server {
 namespace {

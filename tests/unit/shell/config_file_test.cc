@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "server/shell/config_rewrite.h"
 
 namespace kvorum::server {
 namespace {
