@@ -1,19 +1,11 @@
 #include "server/shell/connection.h"
 
-#include <linux/sockios.h>
-#include <poll.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#include <algorithm>
 #include <array>
+#include <utility>
 
-#include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/core/cluster.h"
 #include "server/cluster/forwarding/forwarding.h"
-#include "server/shell/address.h"
-#include "server/shell/dead_peer.h"
 #include "server/shell/server.h"
 
 namespace kvorum::server {
@@ -47,48 +39,37 @@ bool is_peer_hello(resp::Arguments arguments) {
 
 }  // namespace
 
-Connection::Connection(Server& server, bool unix_socket)
-    : server_(server), parser_(resp::kUnauthenticatedLimits) {
-  if (unix_socket) {
-    CHECK_EQ(uv_pipe_init(server.loop(), &handle_.pipe, 0), 0);
-  } else {
-    CHECK_EQ(uv_tcp_init(server.loop(), &handle_.tcp), 0);
-  }
-  stream()->data = this;
-  write_request_.data = this;
-}
+Connection::Connection(Server& server, SocketKind kind)
+    : server_(server),
+      transport_(make_socket_transport(server.loop(), kind, *this)),
+      parser_(resp::kUnauthenticatedLimits) {}
 
-void Connection::open(Server& server, int socket, bool unix_socket) {
-  auto* connection = new Connection(server, unix_socket);
-  const int error = unix_socket ? uv_pipe_open(&connection->handle_.pipe, socket)
-                                : uv_tcp_open(&connection->handle_.tcp, socket);
-  if (error != 0) ::close(socket);
-  if (error == 0 && connection->open_session(unix_socket)) {
+void Connection::open(Server& server, int socket, SocketKind kind) {
+  auto* connection = new Connection(server, kind);
+  if (connection->transport_.accept(socket).ok() && connection->open_session(kind)) {
     connection->start_reading();
   } else {
     connection->close();
   }
 }
 
-bool Connection::open_session(bool unix_socket) {
-  const SocketAddresses addresses = socket_addresses(stream(), unix_socket);
+bool Connection::open_session(SocketKind kind) {
+  const SocketAddresses addresses = transport_.addresses();
   refusal_ = server_.refusal(addresses.loopback);
   if (!refusal_.empty() && !server_.make_room_for_peer()) {
     ++server_.node().statistics().connections_rejected;
-    refuse(refusal_);
+    transport_.write_now(refusal_);  // best effort: the connection closes either way
     return false;
   }
-  configure_socket();
+  const int64_t keepalive_s = server_.options().tcp_keepalive_s;
+  if (keepalive_s > 0) transport_.probe_when_idle(static_cast<int>(keepalive_s));
   session_ = &server_.node().connect();
   session_->address = addresses.peer;
   session_->local_address = addresses.local;
   session_->loopback = addresses.loopback;
-  session_->unix_socket = unix_socket;
+  session_->unix_socket = kind == SocketKind::kUnix;
   session_->host_tag = reinterpret_cast<uintptr_t>(this);
-  uv_os_fd_t descriptor = -1;
-  if (uv_fileno(reinterpret_cast<uv_handle_t*>(stream()), &descriptor) == 0) {
-    session_->file_descriptor = descriptor;
-  }
+  session_->file_descriptor = transport_.descriptor();
   set_standing(refusal_.empty() ? Standing::kClient : Standing::kUnproven);
   update_limits();
   return true;
@@ -107,7 +88,7 @@ void Connection::update_limits() {
   if (peer ? standing_ == Standing::kPeer : trusted == trusted_limits_) return;
   if (peer) {
     set_standing(Standing::kPeer);
-    end_when_machine_is_silent(stream());
+    transport_.end_when_machine_is_silent();
   }
   trusted_limits_ = trusted;
   parser_.set_limits(peer      ? server_.peer_limits()
@@ -117,53 +98,28 @@ void Connection::update_limits() {
 
 void Connection::refuse_unproven() {
   ++server_.node().statistics().connections_rejected;
-  refuse(refusal_);
+  transport_.write_now(refusal_);  // best effort: the connection closes either way
   session_->close_now();
-}
-
-void Connection::refuse(std::string_view error) {
-  uv_buf_t buffer =
-      uv_buf_init(const_cast<char*>(error.data()), static_cast<unsigned>(error.size()));
-  uv_try_write(stream(), &buffer, 1);  // best effort: the connection closes either way
-}
-
-void Connection::configure_socket() {
-  if (stream()->type != UV_TCP) return;
-  uv_tcp_nodelay(&handle_.tcp, 1);
-  const int64_t keepalive_s = server_.options().tcp_keepalive_s;
-  if (keepalive_s > 0) probe_when_idle(stream(), static_cast<int>(keepalive_s));
 }
 
 void Connection::start_reading() {
   if (reading_ || closing_ || input_ended_ || held_input_ != nullptr) return;
   reading_ = true;
-  const int result = uv_read_start(
-      stream(),
-      [](uv_handle_t* handle, size_t, uv_buf_t* buffer) {
-        auto* self = static_cast<Connection*>(handle->data);
-        if (self->command_waits_) {
-          *buffer = uv_buf_init(nullptr, 0);
-          return;
-        }
-        const std::span<char> room =
-            self->parser_.reserve(self->standing_ == Standing::kPeer ? kPeerReadBytes : kReadBytes);
-        *buffer = uv_buf_init(room.data(),
-                              static_cast<unsigned>(std::min<size_t>(room.size(), 1u << 30)));
-      },
-      [](uv_stream_t* handle, ssize_t bytes, const uv_buf_t*) {
-        static_cast<Connection*>(handle->data)->read_finished(bytes);
-      });
-  if (result != 0) close();
+  if (!transport_.start_reading().ok()) close();
 }
 
 void Connection::stop_reading() {
   if (!reading_) return;
   reading_ = false;
-  uv_read_stop(stream());
+  transport_.stop_reading();
 }
 
-void Connection::read_finished(ssize_t bytes) {
-  if (bytes == 0) return;
+std::span<char> Connection::input_room() {
+  if (command_waits_) return {};
+  return parser_.reserve(standing_ == Standing::kPeer ? kPeerReadBytes : kReadBytes);
+}
+
+void Connection::received(Transfer transfer) {
   if (command_waits_) {
     // More input could move the arguments of the command that waits, so reading stops. Not before
     // there is input: most clients send nothing while they wait, and to stop and start reading
@@ -172,22 +128,22 @@ void Connection::read_finished(ssize_t bytes) {
     close_if_waiter_left();
     return;
   }
-  if (bytes == UV_ENOBUFS) {
+  if (transfer.outcome == Transfer::Outcome::kNoRoom) {
     server_.log_client(LogLevel::kWarning, *session_, "closed: its query buffer is full");
     close();
     return;
   }
-  if (bytes < 0 && standing_ == Standing::kClient) {
-    if (bytes != UV_EOF) client_is_gone();
+  if (!transfer.done() && standing_ == Standing::kClient) {
+    if (transfer.outcome != Transfer::Outcome::kEnded) client_is_gone();
     end_input();
     return;
   }
-  if (bytes < 0) {
+  if (!transfer.done()) {
     close();
     return;
   }
-  server_.count_input(static_cast<size_t>(bytes));
-  parser_.commit(static_cast<size_t>(bytes));
+  server_.count_input(transfer.bytes);
+  parser_.commit(transfer.bytes);
   ++session_->inputs;
   server_.node().refresh_clock();
   session_->last_interaction_us = server_.node().clock().monotonic_us();
@@ -207,7 +163,7 @@ void Connection::read_finished(ssize_t bytes) {
 void Connection::end_input() {
   input_ended_ = true;
   stop_reading();
-  probe_when_idle(stream(), kHalfClosedProbeS);
+  transport_.probe_when_idle(kHalfClosedProbeS);
   close_when_answered();
 }
 
@@ -244,8 +200,8 @@ void Connection::close_when_answered() {
 // client that has left.
 void Connection::close_if_waiter_left() {
   if (reading_ || session_->closing() || !session_->awaits_key()) return;
-  pollfd socket = {session_->file_descriptor, POLLRDHUP, 0};
-  if (::poll(&socket, 1, 0) > 0) end_wait_for_key();
+  const Readiness readiness = transport_.poll_now();
+  if (readiness.input_ended || readiness.broken) end_wait_for_key();
 }
 
 void Connection::end_wait_for_key() {
@@ -260,9 +216,7 @@ void Connection::end_wait_for_key() {
 void Connection::look_after_input() {
   close_if_waiter_left();
   if (!input_ended_ && !gone_) return;
-  pollfd socket = {session_->file_descriptor, 0, 0};
-  // There was an error, or both sides are closed.
-  if (::poll(&socket, 1, 0) > 0) client_is_gone();
+  if (transport_.poll_now().broken) client_is_gone();
   session_->make_ready();
 }
 
@@ -353,56 +307,116 @@ void Connection::handle_deferred() {
   handle_ready();
 }
 
+void Connection::look_while_busy(Readiness readiness) {
+  constexpr int kReadsAtOnce = 16;
+  if (!session_->open()) return;
+  if (held_input_ == nullptr) {
+    stop_reading();
+    session_->make_ready();
+    held_input_ = std::make_unique<HeldInput>(
+        parser_, server_.peer_limits(), [this](resp::Arguments message) {
+          server_.node().cluster().requests().look_while_busy(*session_, message);
+        });
+  }
+  std::array<char, 64 * 1024> buffer;
+  for (int i = 0; readiness.readable && i < kReadsAtOnce; ++i) {
+    if (held_input_->size() >= HeldInput::kMaxBytes) return;
+    const Transfer input = transport_.read_now(buffer);
+    if (!input.done()) return;
+    server_.count_input(input.bytes);
+    held_input_->add({buffer.data(), input.bytes});
+  }
+}
+
+// A message that is executed here may run the next busy script, which holds more input.
+void Connection::execute_held_input() {
+  while (held_input_ != nullptr && session_->open()) {
+    if (!command_waits_) held_input_->move_to(parser_);
+    if (held_input_->size() == 0) held_input_.reset();
+    server_.node().refresh_clock();
+    execute_buffered();
+  }
+}
+
+// The end of the input and all errors are left to the loop, which will meet them again. Only new
+// clients are closed here: those that reconnect on -BUSY would use up maxclients, and keep SCRIPT
+// KILL out.
+void Connection::serve_while_busy(Readiness readiness) {
+  // Nothing is read behind a command that waits, such as WATCH, so a read would not see the end.
+  if (command_waits_ && !served_by_loop_ && !deferred_ && readiness.input_ended) {
+    command_waits_ = false;
+    server_.node().dispatch().refuse_while_busy(*session_);
+    session_->close_when_sent();
+  }
+  if (readiness.readable && session_->open() && !command_waits_ && parser_.error().empty()) {
+    const Transfer input = transport_.read_now(parser_.reserve(4096));
+    const bool left =
+        input.outcome == Transfer::Outcome::kEnded || input.outcome == Transfer::Outcome::kReset;
+    if (input.done()) {
+      server_.count_input(input.bytes);
+      parser_.commit(input.bytes);
+      ++session_->inputs;
+      session_->last_interaction_us = server_.monotonic_us();
+      session_->make_ready();
+    } else if (!served_by_loop_ && !deferred_ && left) {
+      session_->close_when_sent();
+    }
+  }
+  while (session_->open()) {
+    if (!command_waits_ && parser_.next() != resp::Parser::Result::kCommand) break;
+    if (is_http(parser_.arguments())) return close();
+    command_waits_ = server_.node().dispatch().execute_while_busy(*session_, parser_.arguments()) ==
+                     Execution::kComeAgain;
+    if (command_waits_) break;
+    update_limits();
+  }
+  flush();
+}
+
+// The session must outlive the script, but the client need not wait for that.
+void Connection::close_after_script() {
+  transport_.shut_down();
+  session_->close_now();
+}
+
 void Connection::flush() {
   if (session_->state() == SessionState::kClosed) {
     close();
     return;
   }
   OutputQueue& output = session_->output;
-  while (!gone_ && !write_out_ && !output.sendable().empty()) {
-    const std::string_view bytes = output.sendable();
-    uv_buf_t buffer = uv_buf_init(const_cast<char*>(bytes.data()),
-                                  static_cast<unsigned>(std::min<size_t>(bytes.size(), 1u << 30)));
-    const int sent = uv_try_write(stream(), &buffer, 1);
-    if (sent == UV_EAGAIN) {
+  while (!gone_ && writing_bytes_ == 0 && !output.sendable().empty()) {
+    const Transfer sent = transport_.write_now(output.sendable());
+    if (sent.outcome == Transfer::Outcome::kNotNow) {
       queue_write();
       return;
     }
-    if (sent < 0) {
+    if (!sent.done()) {
       client_is_gone();
       break;
     }
-    server_.count_output(static_cast<size_t>(sent));
-    output.sent(static_cast<size_t>(sent));
+    server_.count_output(sent.bytes);
+    output.sent(sent.bytes);
     if (!session_->subscribed())
       session_->last_interaction_us = server_.node().clock().monotonic_us();
   }
   if (gone_) output.sent(output.sendable().size());
-  if (session_->closing() && !write_out_ && (gone_ || output.size() == 0)) close();
+  if (session_->closing() && writing_bytes_ == 0 && (gone_ || output.size() == 0)) close();
 }
 
 void Connection::queue_write() {
-  writing_.assign(session_->output.sendable().substr(0, kWriteBytes));
-  session_->output.sent(writing_.size());
-  uv_buf_t buffer = uv_buf_init(writing_.data(), static_cast<unsigned>(writing_.size()));
-  write_out_ = true;
-  const int result =
-      uv_write(&write_request_, stream(), &buffer, 1, [](uv_write_t* request, int status) {
-        static_cast<Connection*>(request->data)->write_finished(status);
-      });
-  if (result == 0) return;
-  write_out_ = false;
-  client_is_gone();
+  const std::string_view bytes = session_->output.sendable().substr(0, kWriteBytes);
+  if (!transport_.write_later(bytes)) return client_is_gone();
+  writing_bytes_ = bytes.size();
+  session_->output.sent(writing_bytes_);
 }
 
-void Connection::write_finished(int status) {
-  write_out_ = false;
-  if (closing_) return;
-  if (status != 0) return client_is_gone();
-  server_.count_output(writing_.size());
+void Connection::write_finished(bool succeeded) {
+  const size_t bytes = std::exchange(writing_bytes_, 0);
+  if (!succeeded) return client_is_gone();
+  server_.count_output(bytes);
   session_->last_interaction_us = server_.node().clock().monotonic_us();
   flush();
-  if (!write_out_) std::string().swap(writing_);
 }
 
 void Connection::close() {
@@ -418,13 +432,12 @@ void Connection::close() {
     server_.node().disconnect(*session_);
     session_ = nullptr;
   }
-  uv_close(reinterpret_cast<uv_handle_t*>(stream()),
-           [](uv_handle_t* handle) { delete static_cast<Connection*>(handle->data); });
+  transport_.close();
 }
 
 bool Connection::idle_since(int64_t monotonic_us) const {
   // With a write under way, it is the client that does not read.
-  if (session_->output.size() > 0 && !write_out_) return false;
+  if (session_->output.size() > 0 && writing_bytes_ == 0) return false;
   return session_->last_interaction_us < monotonic_us && !session_->waits() &&
          session_->forwarded == 0 && !session_->subscribed() && !session_->monitor &&
          standing_ != Standing::kPeer;
@@ -436,19 +449,14 @@ void Connection::release_memory() {
 
 size_t Connection::undelivered_bytes() const {
   if (gone_ || standing_ != Standing::kClient) return 0;
-  int in_socket = 0;
-  // A Unix socket keeps what was sent for its reader, whatever happens to this side.
-  if (!session_->unix_socket) ::ioctl(session_->file_descriptor, SIOCOUTQ, &in_socket);
-  return (write_out_ ? writing_.size() : 0) + session_->output.sendable().size() +
-         static_cast<size_t>(in_socket);
+  return session_->output.sendable().size() + transport_.unconfirmed_bytes();
 }
 
 void Connection::discard_socket_input() {
   std::array<char, kReadBytes> ignored;
   // A client that never stops sending must not keep the node from stopping.
   for (int reads = 0; reads < 1024; ++reads) {
-    if (::recv(session_->file_descriptor, ignored.data(), ignored.size(), MSG_DONTWAIT) <= 0)
-      return;
+    if (!transport_.read_now(ignored).done()) return;
   }
 }
 

@@ -2,16 +2,16 @@
 // only.
 #pragma once
 
-#include <uv.h>
-
 #include <cstdint>
 #include <memory>
-#include <string>
+#include <span>
 #include <string_view>
 
 #include "resp/parser.h"
 #include "server/engine/session/session.h"
 #include "server/shell/held_input.h"
+#include "server/shell/net/socket_transport.h"
+#include "server/shell/net/transport.h"
 
 namespace kvorum::server {
 
@@ -25,24 +25,25 @@ enum class Standing : uint8_t {
   kPeer,      // another node, which has authenticated
 };
 
-class Connection {
+class Connection final : private TransportEvents {
  public:
   // Takes over an accepted socket and registers it with the node, or refuses it with an error. The
   // connection deletes itself when it has been closed.
-  static void open(Server& server, int socket, bool unix_socket);
+  static void open(Server& server, int socket, SocketKind kind);
 
   // The node has made the session ready: sends replies that may leave, executes commands that
   // waited, or closes.
   void handle_ready();
   // Executes input that was left over by an earlier turn, as that one had taken too long.
   void handle_deferred();
-  // See Host::serve_while_busy. `events`: what poll() has reported for the socket.
-  void serve_while_busy(short events);
+  // See Host::serve_while_busy.
+  void serve_while_busy(Readiness readiness);
   // The same for another node's connection: only its requests are answered.
-  void look_while_busy(short events);
+  void look_while_busy(Readiness readiness);
   void close();
 
   Session& session() { return *session_; }
+  const Transport& transport() const { return transport_; }
   Standing standing() const { return standing_; }
   bool idle_since(int64_t monotonic_us) const;
   // Sends the error that says why it is not served; the next turn closes the connection. REQUIRES:
@@ -61,18 +62,20 @@ class Connection {
   void discard_socket_input();
 
  private:
-  Connection(Server& server, bool unix_socket);
+  Connection(Server& server, SocketKind kind);
   ~Connection() = default;
 
-  uv_stream_t* stream() { return reinterpret_cast<uv_stream_t*>(&handle_); }
-  bool open_session(bool unix_socket);
+  // TransportEvents.
+  std::span<char> input_room() override;
+  void received(Transfer transfer) override;
+  void write_finished(bool succeeded) override;
+  void closed() override { delete this; }
+
+  bool open_session(SocketKind kind);
   void set_standing(Standing standing);
   void update_limits();
-  void refuse(std::string_view error);
-  void configure_socket();
   void start_reading();
   void stop_reading();
-  void read_finished(ssize_t bytes);
   void end_input();
   void client_is_gone();
   bool waits_without_end() const;
@@ -86,13 +89,9 @@ class Connection {
   bool is_http(resp::Arguments arguments);
   void flush();
   void queue_write();
-  void write_finished(int status);
 
   Server& server_;
-  union {
-    uv_tcp_t tcp;
-    uv_pipe_t pipe;
-  } handle_;
+  Transport& transport_;
   resp::Parser parser_;
   std::unique_ptr<HeldInput> held_input_;  // while there is some, the loop does not read
   Session* session_ = nullptr;
@@ -110,9 +109,7 @@ class Connection {
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
   size_t foreseen_ = 0;         // following commands whose keys have been prefetched
   bool deferred_ = false;       // its input waits for a later turn: handle_deferred()
-  std::string writing_;         // bytes of the write request that is under way
-  uv_write_t write_request_;
-  bool write_out_ = false;
+  size_t writing_bytes_ = 0;    // of the write_later() that is under way; 0: none is
 };
 
 }  // namespace kvorum::server

@@ -20,7 +20,6 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/shut_down.h"
-#include "server/shell/loading_bar.h"
 #include "server/shell/logging.h"
 #include "server/shell/open_files.h"
 #include "server/shell/process_figures.h"
@@ -39,7 +38,6 @@ constexpr int64_t kClientMemoryIntervalUs = 100'000;
 constexpr int64_t kIdleMemoryUs = 5'000'000;
 // How long a stopping server waits for clients to read more of their last replies, and in all.
 constexpr int64_t kDrainUs = 1'000'000, kLongestDrainUs = 10'000'000;
-constexpr int64_t kLoadingLogIntervalUs = 2'000'000;
 constexpr int64_t kHttpLogIntervalUs = 60'000'000;
 // Open files that belong to no client or peer: log, snapshots, backups, listening sockets, the
 // loop's own.
@@ -96,7 +94,8 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
     : options_(options),
       files_(files),
       settings_(std::move(settings)),
-      listeners_(*this),
+      listeners_(&loop_, *this,
+                 [this](int socket, SocketKind kind) { Connection::open(*this, socket, kind); }),
       peers_(&loop_, *this) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
 }
@@ -247,6 +246,33 @@ void Server::serve_ready() {
     }
     serving_ = nullptr;
   }
+}
+
+// Called from inside a script that takes long. The loop does not turn meanwhile: connections are
+// polled here, so no timer or finished job can reach the node, and of the messages of peers only
+// requests.
+void Server::serve_while_busy(const Session& running) {
+  script_busy_ = true;
+  listeners_.accept_now();
+  std::vector<Connection*> connections;
+  std::vector<const Transport*> transports;
+  for (const auto& [id, session] : node_->sessions()) {
+    auto* connection = reinterpret_cast<Connection*>(session->host_tag);
+    const Standing standing = connection->standing();
+    if (session.get() == &running) continue;
+    if (standing != Standing::kClient && standing != Standing::kPeer) continue;
+    connections.push_back(connection);
+    transports.push_back(&connection->transport());
+  }
+  const std::vector<Readiness> readiness = Transport::poll_now(transports);
+  for (size_t i = 0; i < connections.size(); ++i) {
+    if (connections[i]->standing() == Standing::kPeer) {
+      connections[i]->look_while_busy(readiness[i]);
+    } else {
+      connections[i]->serve_while_busy(readiness[i]);
+    }
+  }
+  script_busy_ = false;
 }
 
 void Server::tick() {
@@ -456,13 +482,7 @@ uint64_t Server::random() {
 }
 
 void Server::show_loading(const LoadingProgress& progress) {
-  const int64_t now_us = monotonic_us();
-  if (isatty(STDERR_FILENO)) {
-    draw_loading_bar(progress);
-  } else if (!progress.loading || now_us - loading_logged_us_ >= kLoadingLogIntervalUs) {
-    loading_logged_us_ = now_us;
-    log(LogLevel::kInfo, loading_text(progress));
-  }
+  loading_report_.show(progress, monotonic_us());
 }
 
 std::array<uint8_t, 16> Server::kernel_boot() {

@@ -22,8 +22,9 @@
 #include "server/engine/options/options.h"
 #include "server/shell/connection.h"
 #include "server/shell/lane.h"
-#include "server/shell/listener.h"
-#include "server/shell/peer_connection.h"
+#include "server/shell/loading_report.h"
+#include "server/shell/net/listener.h"
+#include "server/shell/net/peer_connection.h"
 
 namespace kvorum::server {
 
@@ -144,7 +145,7 @@ class Server : public Host, private PeerEvents {
   size_t client_room_ = 0;            // how many of them the limit of open files allows
   std::deque<Connection*> unproven_;  // oldest first
   uint64_t input_bytes_ = 0, output_bytes_ = 0;
-  int64_t loading_logged_us_ = 0;
+  LoadingReport loading_report_;
   int64_t last_idle_check_us_ = 0, last_memory_check_us_ = 0, last_http_log_us_ = 0;
   bool signalled_ = false;  // a signal has asked it to stop
   bool script_busy_ = false;

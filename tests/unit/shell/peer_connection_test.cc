@@ -1,4 +1,4 @@
-#include "server/shell/peer_connection.h"
+#include "server/shell/net/peer_connection.h"
 
 #include <arpa/inet.h>
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-#include "server/shell/name_lookups.h"
+#include "server/shell/net/name_lookups.h"
 
 #include <pthread.h>
 #include <signal.h>

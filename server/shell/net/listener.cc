@@ -1,4 +1,4 @@
-#include "server/shell/listener.h"
+#include "server/shell/net/listener.h"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -12,8 +12,6 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/shell/connection.h"
-#include "server/shell/server.h"
 
 namespace kvorum::server {
 
@@ -125,7 +123,7 @@ absl::Status Listeners::listen(int socket, bool unix_socket, const std::string& 
                                int64_t backlog) {
   if (::listen(socket, static_cast<int>(backlog)) != 0) return cannot_listen(name, errno, socket);
   auto* listener = new Listener{this, unix_socket, socket, {}};
-  CHECK_EQ(uv_poll_init(server_.loop(), &listener->readable, socket), 0);
+  CHECK_EQ(uv_poll_init(loop_, &listener->readable, socket), 0);
   listener->readable.data = listener;
   listeners_.push_back(listener);
   watch(*listener);
@@ -143,7 +141,7 @@ void Listeners::accept_some(Listener& listener) {
   for (int i = 0; i < kAcceptedPerTurn; ++i) {
     const int socket = ::accept4(listener.socket, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (socket >= 0) {
-      Connection::open(server_, socket, listener.unix_socket);
+      accepted_(socket, listener.unix_socket ? SocketKind::kUnix : SocketKind::kTcp);
     } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
       pause(errno);
       return;
@@ -160,11 +158,11 @@ void Listeners::accept_now() {
 void Listeners::pause(int error) {
   paused_ = true;
   for (Listener* listener : listeners_) uv_poll_stop(&listener->readable);
-  const int64_t now_us = server_.monotonic_us();
+  const int64_t now_us = host_.monotonic_us();
   if (pause_logged_us_ != 0 && now_us - pause_logged_us_ < kPauseLogIntervalUs) return;
   pause_logged_us_ = now_us;
-  server_.log(LogLevel::kWarning, base::concat("new connections have to wait: ",
-                                               uv_strerror(uv_translate_sys_error(error))));
+  host_.log(LogLevel::kWarning, base::concat("new connections have to wait: ",
+                                             uv_strerror(uv_translate_sys_error(error))));
 }
 
 void Listeners::tick() {

@@ -4,15 +4,17 @@
 #include <uv.h>
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/engine/host/host.h"
 #include "server/engine/options/options.h"
+#include "server/shell/net/socket_transport.h"
 
 namespace kvorum::server {
-
-class Server;
 
 class Listeners {
  public:
@@ -20,7 +22,12 @@ class Listeners {
   // next.
   static constexpr int kAcceptedPerTurn = 16;
 
-  explicit Listeners(Server& server) : server_(server) {}
+  // Takes over an accepted socket.
+  using Accepted = std::function<void(int socket, SocketKind kind)>;
+
+  // `host` has the clock and the log. It and `loop` outlive this object.
+  Listeners(uv_loop_t* loop, Host& host, Accepted accepted)
+      : loop_(loop), host_(host), accepted_(std::move(accepted)) {}
 
   // Binds and listens on all addresses in the options; the error names the address.
   absl::Status open(const Options& options);
@@ -52,7 +59,9 @@ class Listeners {
   void accept_some(Listener& listener);
   void pause(int error);
 
-  Server& server_;
+  uv_loop_t* loop_;
+  Host& host_;
+  const Accepted accepted_;
   std::vector<Listener*> listeners_;  // each deletes itself when its handle has been closed
   std::string unix_path_;
   bool paused_ = false;

@@ -12,6 +12,6 @@ struct SocketAddresses {
   bool loopback = false;    // a Unix socket counts as one
 };
 
-SocketAddresses socket_addresses(uv_stream_t* stream, bool unix_socket);
+SocketAddresses socket_addresses(const uv_stream_t* stream, bool unix_socket);
 
 }  // namespace kvorum::server

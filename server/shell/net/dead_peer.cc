@@ -1,4 +1,4 @@
-#include "server/shell/dead_peer.h"
+#include "server/shell/net/dead_peer.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -15,7 +15,8 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "server/shell/name_lookups.h"
+#include "server/shell/net/name_lookups.h"
+#include "server/shell/net/transport.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -69,11 +70,10 @@ class PeerConnections {
   void look_up(Peer& peer, const std::string& host, uint16_t port);
   void looked_up(Peer& peer, int error, const NameLookups::Addresses& addresses);
   void connect_next(Peer& peer);
-  void not_connected(Peer& peer, int error);
-  void connected(Socket& socket, int status);
-  void received(Socket& socket, ssize_t bytes);
+  void not_connected(Peer& peer, const absl::Status& status);
+  void connected(Socket& socket, absl::Status status);
+  void received(Socket& socket, Transfer transfer);
   void flush(Peer& peer);
-  void wait_for_room(Socket& socket);
   void taken(Peer& peer, size_t bytes);
   // Ends the connection; the node is told at the end of the turn.
   void fail(Peer& peer, std::string reason);
@@ -87,7 +87,8 @@ class PeerConnections {
   absl::btree_map<storage::NodeId, std::unique_ptr<Peer>> peers_;
   // The addresses of each peer that have not answered in time, the latest one last.
   absl::btree_map<storage::NodeId, NameLookups::Addresses> silent_;
-  std::array<char, 64 * 1024> buffer_;  // what one read brings
+  std::array<char, 64 * 1024> buffer_;      // what one read brings
+  std::vector<std::string_view> gathered_;  // what one write takes
   uint64_t sent_bytes_ = 0, received_bytes_ = 0;
 };
 

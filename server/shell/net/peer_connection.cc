@@ -1,19 +1,16 @@
-#include "server/shell/peer_connection.h"
+#include "server/shell/net/peer_connection.h"
 
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
-#include "server/shell/dead_peer.h"
+#include "server/shell/net/socket_transport.h"
 
 namespace kvorum::server {
 
@@ -21,14 +18,11 @@ using storage::NodeId;
 
 namespace {
 
-// How many pieces one system call gets.
-constexpr size_t kPiecesPerWrite = 128;
+// How many pieces one system call gets. Each has a head and a body.
+constexpr size_t kPiecesPerWrite = Transport::kMaxPieces / 2;
 // In one turn of the loop, a peer whose socket takes everything may send more this many times. Then
 // the others get their turn.
 constexpr int kRoundsPerTurn = 8;
-
-uv_handle_t* as_handle(uv_tcp_t* tcp) { return reinterpret_cast<uv_handle_t*>(tcp); }
-uv_stream_t* as_stream(uv_tcp_t* tcp) { return reinterpret_cast<uv_stream_t*>(tcp); }
 
 // True if it was among them.
 bool remove_address(NameLookups::Addresses& addresses, const sockaddr_storage& address) {
@@ -47,35 +41,32 @@ struct PeerConnections::Piece {
 
   size_t size() const { return head.size() + (body ? body->size() : 0); }
   // The unsent rest, as one buffer or two.
-  void append_to(std::vector<uv_buf_t>& buffers) const {
+  void append_to(std::vector<std::string_view>& buffers) const {
     const auto append = [&](std::string_view bytes) {
-      if (bytes.empty()) return;
-      buffers.push_back(
-          uv_buf_init(const_cast<char*>(bytes.data()), static_cast<unsigned>(bytes.size())));
+      if (!bytes.empty()) buffers.push_back(bytes);
     };
     append(std::string_view(head).substr(std::min(done, head.size())));
     if (body) append(std::string_view(*body).substr(done - std::min(done, head.size())));
   }
 };
 
-// Deletes itself when its handles have been closed.
-struct PeerConnections::Socket {
-  uv_tcp_t tcp;
-  uv_connect_t connect_request;
-  // Reports when the socket has room, by a duplicate of its descriptor. With a write request of
-  // libuv, the rest would only be sent in a turn of the loop, and never by flush_now().
-  uv_poll_t room;
-  int room_descriptor = -1;
-  int handles = 1;
-  PeerConnections* connections;
-  Peer* peer;  // null: given up, being closed
-  bool connected = false;
-  bool waits = false;  // for room
+// Deletes itself when its transport has been closed. It waits for room and does not use
+// write_later(): those bytes would only be sent in a turn of the loop, and never by flush_now().
+struct PeerConnections::Socket final : TransportEvents {
+  Socket(PeerConnections& all, Peer& owner)
+      : connections(all),
+        peer(owner),
+        transport(make_socket_transport(all.loop_, SocketKind::kTcp, *this)) {}
+
+  PeerConnections& connections;
+  Peer& peer;  // may be gone once the transport is being closed
+  Transport& transport;
+  bool established = false;
   std::deque<Piece> pieces;
   size_t unsent = 0;
 
   // Adds the buffers of the first pieces; returns how many bytes they have.
-  size_t gather(std::vector<uv_buf_t>& buffers) const {
+  size_t gather(std::vector<std::string_view>& buffers) const {
     size_t bytes = 0;
     for (size_t i = 0; i < std::min(pieces.size(), kPiecesPerWrite); ++i) {
       pieces[i].append_to(buffers);
@@ -93,27 +84,12 @@ struct PeerConnections::Socket {
       if (first.done == first.size()) pieces.pop_front();
     }
   }
-  // 0, or libuv's error.
-  int watch_room() {
-    uv_os_fd_t descriptor = -1;
-    if (const int error = uv_fileno(as_handle(&tcp), &descriptor); error != 0) return error;
-    room_descriptor = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
-    if (room_descriptor < 0) return uv_translate_sys_error(errno);
-    if (const int error = uv_poll_init(tcp.loop, &room, room_descriptor); error != 0) return error;
-    room.data = this;
-    ++handles;
-    return 0;
-  }
-  void abandon() {
-    peer = nullptr;
-    const auto closed = [](uv_handle_t* handle) {
-      auto* self = static_cast<Socket*>(handle->data);
-      if (--self->handles == 0) delete self;
-    };
-    if (handles > 1) uv_close(reinterpret_cast<uv_handle_t*>(&room), closed);
-    if (room_descriptor >= 0) ::close(room_descriptor);
-    uv_close(as_handle(&tcp), closed);
-  }
+
+  std::span<char> input_room() override { return connections.buffer_; }
+  void received(Transfer transfer) override { connections.received(*this, transfer); }
+  void connected(const absl::Status& status) override { connections.connected(*this, status); }
+  void has_room() override { connections.flush(peer); }
+  void closed() override { delete this; }
 };
 
 struct PeerConnections::Peer {
@@ -130,7 +106,7 @@ struct PeerConnections::Peer {
   ~Peer() { release(); }
   void release() {
     if (lookups != nullptr) std::exchange(lookups, nullptr)->forget(lookup);
-    if (socket != nullptr) std::exchange(socket, nullptr)->abandon();
+    if (socket != nullptr) std::exchange(socket, nullptr)->transport.close();
   }
 };
 
@@ -198,72 +174,50 @@ void PeerConnections::connect_next(Peer& peer) {
   }
   const sockaddr_storage address = peer.trying = peer.addresses.back();
   peer.addresses.pop_back();
-  auto* socket = peer.socket = new Socket();
-  socket->connections = this;
-  socket->peer = &peer;
-  CHECK_EQ(uv_tcp_init(loop_, &socket->tcp), 0);
-  socket->tcp.data = socket->connect_request.data = socket;
-  const int error = uv_tcp_connect(&socket->connect_request, &socket->tcp,
-                                   reinterpret_cast<const sockaddr*>(&address),
-                                   [](uv_connect_t* request, int status) {
-                                     auto* self = static_cast<Socket*>(request->data);
-                                     if (self->peer != nullptr)
-                                       self->connections->connected(*self, status);
-                                   });
-  if (error != 0) not_connected(peer, error);
+  peer.socket = new Socket(*this, peer);
+  const absl::Status status = peer.socket->transport.connect(address);
+  if (!status.ok()) not_connected(peer, status);
 }
 
-void PeerConnections::not_connected(Peer& peer, int error) {
+void PeerConnections::not_connected(Peer& peer, const absl::Status& status) {
   if (peer.addresses.empty()) {
-    fail(peer, uv_strerror(error));
+    fail(peer, std::string(status.message()));
     return;
   }
-  std::exchange(peer.socket, nullptr)->abandon();
+  std::exchange(peer.socket, nullptr)->transport.close();
   connect_next(peer);
 }
 
-void PeerConnections::connected(Socket& socket, int status) {
-  Peer& peer = *socket.peer;
-  if (status == 0) status = socket.watch_room();
-  if (status == 0) {
-    uv_tcp_nodelay(&socket.tcp, 1);
-    end_when_machine_is_silent(as_stream(&socket.tcp));
-    status = uv_read_start(
-        as_stream(&socket.tcp),
-        [](uv_handle_t* handle, size_t, uv_buf_t* buffer) {
-          auto& room = static_cast<Socket*>(handle->data)->connections->buffer_;
-          *buffer = uv_buf_init(room.data(), static_cast<unsigned>(room.size()));
-        },
-        [](uv_stream_t* stream, ssize_t bytes, const uv_buf_t*) {
-          auto* self = static_cast<Socket*>(stream->data);
-          if (self->peer != nullptr) self->connections->received(*self, bytes);
-        });
+void PeerConnections::connected(Socket& socket, absl::Status status) {
+  Peer& peer = socket.peer;
+  if (status.ok()) {
+    socket.transport.end_when_machine_is_silent();
+    status = socket.transport.start_reading();
   }
-  if (status != 0) {
+  if (!status.ok()) {
     not_connected(peer, status);
     return;
   }
-  socket.connected = true;
+  socket.established = true;
   peer.addresses.clear();
   events_.peer_connected(peer.id);
 }
 
-void PeerConnections::received(Socket& socket, ssize_t bytes) {
-  if (bytes == 0) return;
-  if (bytes < 0) {
-    fail(*socket.peer,
-         bytes == UV_EOF ? "it closed the connection" : uv_strerror(static_cast<int>(bytes)));
+void PeerConnections::received(Socket& socket, Transfer transfer) {
+  if (!transfer.done()) {
+    const bool ended = transfer.outcome == Transfer::Outcome::kEnded;
+    fail(socket.peer, ended ? "it closed the connection" : transfer.reason);
     return;
   }
-  received_bytes_ += static_cast<size_t>(bytes);
-  events_.peer_received(socket.peer->id, {buffer_.data(), static_cast<size_t>(bytes)});
+  received_bytes_ += transfer.bytes;
+  events_.peer_received(socket.peer.id, {buffer_.data(), transfer.bytes});
 }
 
 void PeerConnections::send(NodeId id, std::string head, std::shared_ptr<const std::string> body) {
   Peer* peer = find(id);
   CHECK(peer != nullptr) << "peer " << id.value() << " is not connected";
   if (peer->failed) return;  // the node is about to be told
-  CHECK(peer->socket != nullptr && peer->socket->connected);
+  CHECK(peer->socket != nullptr && peer->socket->established);
   Piece piece{std::move(head), std::move(body)};
   if (piece.size() == 0) return;
   peer->socket->unsent += piece.size();
@@ -278,7 +232,7 @@ size_t PeerConnections::unsent_bytes(NodeId id) const {
 
 void PeerConnections::hang_up(NodeId id) {
   const Peer* peer = find(id);
-  if (peer != nullptr && peer->socket != nullptr && !peer->socket->connected) {
+  if (peer != nullptr && peer->socket != nullptr && !peer->socket->established) {
     remove_address(silent_[id], peer->trying);
     silent_[id].push_back(peer->trying);
   }
@@ -294,32 +248,20 @@ void PeerConnections::fail(Peer& peer, std::string reason) {
 
 void PeerConnections::flush(Peer& peer) {
   while (peer.socket != nullptr && peer.socket->unsent > 0) {
-    std::vector<uv_buf_t> buffers;
-    const size_t wanted = peer.socket->gather(buffers);
-    const int result = uv_try_write(as_stream(&peer.socket->tcp), buffers.data(),
-                                    static_cast<unsigned>(buffers.size()));
-    if (result < 0 && result != UV_EAGAIN) {
-      fail(peer, uv_strerror(result));
+    gathered_.clear();
+    const size_t wanted = peer.socket->gather(gathered_);
+    const Transfer sent = peer.socket->transport.write_now(gathered_);
+    if (!sent.done() && sent.outcome != Transfer::Outcome::kNotNow) {
+      fail(peer, sent.reason);
       return;
     }
-    const size_t sent = result > 0 ? static_cast<size_t>(result) : 0;
-    taken(peer, sent);
-    if (sent < wanted) return wait_for_room(*peer.socket);
+    taken(peer, sent.bytes);
+    if (sent.bytes < wanted) return peer.socket->transport.wait_for_room();
   }
 }
 
 void PeerConnections::flush_now() {
   for (const auto& [id, peer] : peers_) flush(*peer);
-}
-
-void PeerConnections::wait_for_room(Socket& socket) {
-  if (std::exchange(socket.waits, true)) return;
-  uv_poll_start(&socket.room, UV_WRITABLE, [](uv_poll_t* handle, int, int) {
-    auto* self = static_cast<Socket*>(handle->data);
-    uv_poll_stop(handle);
-    self->waits = false;
-    if (self->peer != nullptr) self->connections->flush(*self->peer);
-  });
 }
 
 void PeerConnections::taken(Peer& peer, size_t bytes) {
@@ -357,7 +299,8 @@ void PeerConnections::end_turn() {
   }
   // The rest is sent in the next turn, which begins as soon as a socket has room.
   for (const auto& [id, peer] : peers_) {
-    if (peer->socket != nullptr && peer->socket->unsent > 0) wait_for_room(*peer->socket);
+    if (peer->socket != nullptr && peer->socket->unsent > 0)
+      peer->socket->transport.wait_for_room();
   }
 }
 

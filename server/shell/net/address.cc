@@ -1,4 +1,4 @@
-#include "server/shell/address.h"
+#include "server/shell/net/address.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -34,17 +34,17 @@ std::string as_text(const sockaddr_storage& address) {
 
 }  // namespace
 
-SocketAddresses socket_addresses(uv_stream_t* stream, bool unix_socket) {
+SocketAddresses socket_addresses(const uv_stream_t* stream, bool unix_socket) {
   SocketAddresses result;
   if (unix_socket) {
     char path[256];
     size_t size = sizeof(path);
-    if (uv_pipe_getsockname(reinterpret_cast<uv_pipe_t*>(stream), path, &size) != 0) size = 0;
+    if (uv_pipe_getsockname(reinterpret_cast<const uv_pipe_t*>(stream), path, &size) != 0) size = 0;
     result.peer = result.local = base::concat(std::string_view(path, size), ":0");
     result.loopback = true;
     return result;
   }
-  auto* tcp = reinterpret_cast<uv_tcp_t*>(stream);
+  const auto* tcp = reinterpret_cast<const uv_tcp_t*>(stream);
   sockaddr_storage address{};
   int size = sizeof(address);
   if (uv_tcp_getpeername(tcp, reinterpret_cast<sockaddr*>(&address), &size) == 0) {

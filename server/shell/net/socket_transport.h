@@ -1,0 +1,17 @@
+// The transport of plain TCP and Unix sockets, on a libuv loop. Loop thread only.
+#pragma once
+
+#include <uv.h>
+
+#include <cstdint>
+
+#include "server/shell/net/transport.h"
+
+namespace kvorum::server {
+
+enum class SocketKind : uint8_t { kTcp, kUnix };
+
+// `events` lives until its closed() is called. Only kTcp can connect().
+Transport& make_socket_transport(uv_loop_t* loop, SocketKind kind, TransportEvents& events);
+
+}  // namespace kvorum::server
