@@ -220,8 +220,8 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
   }
   switch (route_of(node_, session, command, arguments)) {
     case Route::kHere:
-      return session.forwarded == 0 ? Placement{Kind::kHere}
-                                    : run_ahead(session, command, arguments);
+      return session.forwarding.commands == 0 ? Placement{Kind::kHere}
+                                              : run_ahead(session, command, arguments);
     case Route::kLater:
       return {Kind::kRetryLater};
     case Route::kIndexed:
@@ -266,26 +266,27 @@ void ClusterAdapter::note_script_flushes(const Session& session, const Invocatio
     }
   };
   note(invocation.command, invocation.arguments);
-  for (const QueuedCommand& queued : session.queued) note(*queued.command, queued.arguments);
+  for (const QueuedCommand& queued : session.multi.queued) note(*queued.command, queued.arguments);
 }
 
 Placement ClusterAdapter::run_ahead(Session& session, const Command& command,
                                     resp::Arguments arguments) {
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
-  if (!session.in_transaction && database_selected_by(command, arguments))
+  if (!session.multi.open && database_selected_by(command, arguments))
     forwarder.database_selected(session);
   return {Placement::Kind::kHere};
 }
 
 Placement ClusterAdapter::forward(Session& session, const Command& command,
                                   resp::Arguments arguments) {
-  CHECK(session.remote == nullptr) << "never forwarded twice";
+  CHECK(session.proxy.client == nullptr) << "never forwarded twice";
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
   // Its messages from when this node led are not confirmed yet, and later ones must not overtake
   // them.
-  if (session.has_published && session.output.gated()) return {Placement::Kind::kRetryLater};
+  if (session.publisher.has_published && session.output.gated())
+    return {Placement::Kind::kRetryLater};
   if (const Command* obstacle = obstacle_to_forwarding(session)) {
     return {Placement::Kind::kRefused,
             base::concat("ERR '", obstacle->name,

@@ -25,13 +25,13 @@ SimulatedConnection::SimulatedConnection(World& world, SimulatedNode& machine,
                                          SimulatedNetwork::ConnectionId id, Endpoint from)
     : world_(world), machine_(machine), id_(id), from_(from) {
   session_ = &machine.node()->connect();
-  session_->address = base::concat(from_client() ? "client-" : "node-", from, ":", id);
-  session_->host_tag = reinterpret_cast<uintptr_t>(this);
+  session_->connection.address = base::concat(from_client() ? "client-" : "node-", from, ":", id);
+  session_->connection.host_tag = reinterpret_cast<uintptr_t>(this);
 }
 
 void SimulatedConnection::received(std::string_view bytes) {
   machine_.node()->refresh_clock();
-  session_->last_interaction_us = machine_.node()->clock().monotonic_us();
+  session_->activity.last_interaction_us = machine_.node()->clock().monotonic_us();
   input_ += bytes;
   read();
   if (!closed()) flush();
@@ -49,7 +49,7 @@ void SimulatedConnection::read() {
     std::memcpy(room.data(), input_.data(), size);
     input_.erase(0, size);
     parser_.commit(size);
-    ++session_->inputs;
+    ++session_->connection.inputs;
     execute_buffered();
     if (!session_->open()) break;
   }
@@ -148,7 +148,8 @@ void SimulatedConnection::close_when_answered() {
     if (!session_->awaits_key_here()) {
       return forwarding_of(*machine_.node()).forwarder().input_ended(*session_);
     }
-  } else if (command_waits_ || session_->ready() || session_->waits() || session_->forwarded != 0) {
+  } else if (command_waits_ || session_->ready() || session_->waits() ||
+             session_->forwarding.commands != 0) {
     return;
   }
   session_->close_when_sent();

@@ -20,13 +20,13 @@ using storage::Position;
 // leader, and then no other node could show it.
 bool reply_token(Node& node, Session& session) {
   const Position commit = node.log().commit();
-  if (session.seen > commit) return false;
+  if (session.reads.seen > commit) return false;
   // If the position is not in the log, it was lost with its leader, or the log begins later. Then
   // the token names the commit position.
-  const bool there =
-      session.seen == Position() || cluster_of(node).replica().log().contains(session.seen);
+  const bool there = session.reads.seen == Position() ||
+                     cluster_of(node).replica().log().contains(session.reads.seen);
   session.writer().bulk(
-      encode_token(cluster_of(node).identity().incarnation, there ? session.seen : commit));
+      encode_token(cluster_of(node).identity().incarnation, there ? session.reads.seen : commit));
   return true;
 }
 
@@ -67,7 +67,7 @@ void take_token(CommandContext& context) {
   } else if (contradicts(context.node, *position)) {
     context.reply.error("ERR the token is of another history of this cluster");
   } else {
-    context.session.see(*position);
+    context.session.reads.see(*position);
     context.reply.ok();
   }
 }

@@ -16,7 +16,7 @@ namespace {
 bool may_wait_for_node(CommandContext& context, NodeId node) {
   const NodeRequests& requests = cluster_of(context.node).requests();
   return requests.link_to(node) != nullptr && !requests.serves(context.session) &&
-         !context.session.executes_transaction;
+         !context.session.inside.any();
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
   if (requests.link_to(member) == nullptr) {
     context.reply.error(base::concat("TRYAGAIN The client belongs to node ", member.value(),
                                      ", which cannot be reached"));
-  } else if (requests.pass_on(context, member) && context.session.executes_transaction) {
+  } else if (requests.pass_on(context, member) && context.session.inside.any()) {
     context.reply.integer(1);
   }
   return true;
@@ -72,7 +72,7 @@ bool pass_on_to_busy_leader(CommandContext& context) {
 
 void tell_script_busy(CommandContext& context, bool function) {
   Cluster& cluster = cluster_of(context.node);
-  const RemoteClient* remote = context.session.remote;
+  const RemoteClient* remote = context.session.proxy.client;
   cluster.busy_nodes().script_became_busy(
       remote != nullptr ? remote->follower : cluster.identity().node, function);
 }

@@ -68,7 +68,7 @@ std::vector<ShardNode> shard_nodes(CommandContext& context) {
   }
   // A node alone has not been told its address.
   if (nodes.size() == 1 && node.options().values().peers.empty()) {
-    nodes.front().address = {address_of(context.session.local_address).host,
+    nodes.front().address = {address_of(context.session.connection.local_address).host,
                              static_cast<uint16_t>(node.options().values().port)};
   }
   return nodes;

@@ -67,7 +67,7 @@ constexpr std::string_view kCannotLead = "ERR this node cannot become the leader
 
 // Empty: it can ask the leader to hand over.
 std::string_view why_not_take_over(Cluster& cluster, const Session& session) {
-  if (session.executes_transaction) return "a transaction cannot wait for that";
+  if (session.inside.any()) return "a transaction cannot wait for that";
   if (!cluster.replica().is_voter()) return "it is not a voter";
   if (cluster.ready_link(cluster.leader()) == nullptr) return "it is not connected to a leader";
   if (cluster.requests().link_to(cluster.leader()) == nullptr) {
@@ -123,7 +123,7 @@ void take_over(CommandContext& context) {
 // FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]
 void failover_command(CommandContext& context) {
   // The rest of the transaction would write while this node is giving up leadership.
-  if (context.session.executes_transaction) {
+  if (context.session.inside.any()) {
     return context.reply.error("ERR Command not allowed inside a transaction");
   }
   FailoverArguments given;
@@ -187,7 +187,7 @@ void replicaof_command(CommandContext& context) {
     const Cluster& cluster = cluster_of(context.node);
     // A forwarded transaction runs at the leader, but means the client's node.
     const bool leads =
-        (cluster.leads() || cluster.only_voter()) && context.session.remote == nullptr;
+        (cluster.leads() || cluster.only_voter()) && context.session.proxy.client == nullptr;
     return leads ? context.reply.ok() : take_over(context);
   }
   context.reply.error(

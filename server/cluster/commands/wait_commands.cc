@@ -71,8 +71,8 @@ struct Question {
 void wait_until_reached(CommandContext& context, int64_t timeout_ms, Question question) {
   Node& node = context.node;
   // `seen` includes what the session wrote through another leader.
-  const Position record = std::max(context.session.last_write, context.session.seen);
-  if (question.reached(record.lsn) || context.session.executes_transaction) {
+  const Position record = std::max(context.session.last_write, context.session.reads.seen);
+  if (question.reached(record.lsn) || context.session.inside.any()) {
     question.answer(context.session, record.lsn);
     return;
   }
@@ -127,7 +127,7 @@ void waitaof_command(CommandContext& context) {
     return;
   }
   if (!read_timeout_ms(context, context.arguments[3], timeout_ms)) return;
-  if (local == 1 && !context.session.executes_transaction &&
+  if (local == 1 && !context.session.inside.any() &&
       !durable_here(node, context.session.last_write.lsn)) {
     node.log().wal().request_sync();  // goes out at the end of this turn
   }

@@ -15,7 +15,7 @@ namespace {
 
 bool reads_or_runs_reads(const Session& session, const Command& command) {
   if (!(command.flags & command_flag::kExec)) return reads(command);
-  return std::ranges::any_of(session.queued,
+  return std::ranges::any_of(session.multi.queued,
                              [](const QueuedCommand& queued) { return reads(*queued.command); });
 }
 
@@ -23,7 +23,7 @@ bool needs_busy_leader(Node& node, const peer::Busy& script, Session& session,
                        const Command& command, resp::Arguments arguments) {
   using namespace command_flag;
   // A program that has started a script asks with PING whether it has become busy.
-  if (&command == node.dispatch().find("ping")) {
+  if (&command == node.commands().find("ping")) {
     return script.client_node == cluster_of(node).identity().node;
   }
   if (node.consistency_of(session) == Consistency::kLinearizable &&
@@ -32,10 +32,10 @@ bool needs_busy_leader(Node& node, const peer::Busy& script, Session& session,
   }
   const Route route = route_of(node, session, command, arguments);
   if (route == Route::kLeader || route == Route::kIndexed) return true;
-  if (route != Route::kHere || !session.in_transaction) return false;
+  if (route != Route::kHere || !session.multi.open) return false;
   // As in Redis, a write is refused when it is queued, and the EXEC that follows says why. A script
   // may turn out to only read.
-  if (command.flags & kExec) return session.transaction_broken;
+  if (command.flags & kExec) return session.multi.broken;
   return (command.flags & (kWrite | kScript)) == kWrite;
 }
 
@@ -48,7 +48,8 @@ std::optional<Placement> place_while_leader_is_busy(Node& node, const peer::Busy
   const bool allowed = (command.flags & command_flag::kAllowBusy) != 0;
   if (allowed ? !reads(command) : !needs_busy_leader(node, script, session, command, arguments))
     return std::nullopt;
-  if (session.forwarded != 0) return Placement{Placement::Kind::kRetryLater};  // replies in order
+  if (session.forwarding.commands != 0)
+    return Placement{Placement::Kind::kRetryLater};  // replies in order
   if (allowed) return Placement{Placement::Kind::kHere};
   const bool function = script.with == peer::Busy::With::kFunction;
   return Placement{Placement::Kind::kRefused,

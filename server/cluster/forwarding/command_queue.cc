@@ -50,8 +50,8 @@ bool CommandQueue::has_room() const {
   const uint64_t limit = limit_of_client_buffers(options);
   if (limit != 0)
     room = std::clamp<uint64_t>(all_bytes_ < limit / 4 ? limit / 16 : 0, kLeastQueuedBytes, room);
-  return commands_.size() < peer::Commands::kMaxUnderWay && session_.forwarded_bytes < room &&
-         session_.held_output_bytes <= kMaxHeldOutputBytes;
+  return commands_.size() < peer::Commands::kMaxUnderWay && session_.forwarding.bytes < room &&
+         session_.forwarding.held_output_bytes <= kMaxHeldOutputBytes;
 }
 
 void CommandQueue::add(ForwardedCommand added) {
@@ -63,8 +63,8 @@ void CommandQueue::add(ForwardedCommand added) {
   }
   command.bytes = memory_of(command);
   all_bytes_ += command.bytes;
-  session_.forwarded_bytes += command.bytes;
-  session_.forwarded = static_cast<uint32_t>(commands_.size());
+  session_.forwarding.bytes += command.bytes;
+  session_.forwarding.commands = static_cast<uint32_t>(commands_.size());
   show(command.command);
   show_oldest();
 }
@@ -74,7 +74,7 @@ void CommandQueue::hold_reply() {
   const size_t bytes = reply.size();
   base::append_long(commands_.back().following, reply);
   session_.output.drop_unsealed();
-  session_.held_output_bytes += bytes;
+  session_.forwarding.held_output_bytes += bytes;
   node_.gates().output_grew(session_, bytes);
   if (node_.monitors().anyone())
     commands_.back().more().monitor_lines += node_.monitors().take_lines();
@@ -102,14 +102,14 @@ void CommandQueue::show_lines(ForwardedCommand& command) {
 
 void CommandQueue::hold_push(ForwardedCommand& after, std::string_view bytes) {
   base::append_long(after.more().pushes, bytes);
-  session_.held_output_bytes += bytes.size();
+  session_.forwarding.held_output_bytes += bytes.size();
   node_.gates().output_grew(session_, bytes.size());
 }
 
 void CommandQueue::release_pushes(ForwardedCommand& command) {
   if (command.extras == nullptr || command.extras->pushes.empty()) return;
   const std::string pushes = std::exchange(command.extras->pushes, {});
-  session_.held_output_bytes -= pushes.size();
+  session_.forwarding.held_output_bytes -= pushes.size();
   node_.gates().push(session_, pushes, {});
 }
 
@@ -126,7 +126,7 @@ void CommandQueue::set_state(ForwardedCommand& command, State state) {
 void CommandQueue::answer(ForwardedCommand& command, std::string_view reply) {
   set_state(command, State::kAnswered);
   base::append_long(command.answer, reply);
-  session_.held_output_bytes += reply.size();
+  session_.forwarding.held_output_bytes += reply.size();
 }
 
 // Without a report its time is that of the round trip, and EXEC's includes that of its commands.
@@ -144,7 +144,7 @@ void CommandQueue::count(const ForwardedCommand& command) {
       statistics.commands[queued].count_call(0, false);
     calls += command.extras->queued.size();
   }
-  session_.commands_processed += calls;
+  session_.activity.commands_processed += calls;
   statistics.commands_processed += calls;
   statistics.commands_forwarded += calls;
 }
@@ -155,10 +155,10 @@ void CommandQueue::deliver_front() {
   ForwardedCommand& command = commands_.front();
   CHECK(command.state == State::kAnswered);
   ReplyGates& gates = node_.gates();
-  session_.held_output_bytes -= command.answer.size() + command.following.size();
+  session_.forwarding.held_output_bytes -= command.answer.size() + command.following.size();
   pass_database_on(command);
   if (command.sets_options && (command.answer.starts_with('+') || command.exec_has_run())) {
-    node_.shared_options().set_at_leader(peer::unpack_words(command.words), session_.seen);
+    node_.shared_options().set_at_leader(peer::unpack_words(command.words), session_.reads.seen);
   }
   gates.reply_begins(session_);
   write_reply(command);
@@ -204,9 +204,9 @@ void CommandQueue::finish_publish(ForwardedCommand& command) {
                            (counts_own ? 0 : pubsub.remote().receivers(kind, arguments[1]));
   command.answer = base::concat(":", receivers, "\r\n");
   if (!sends) return;
-  session_.message_id = command.message_id;  // a leader may have sent it to some nodes
+  session_.publisher.message_id = command.message_id;  // a leader may have sent it to some nodes
   pubsub.publish(session_, kind, arguments[1], arguments[2], {});
-  session_.message_id = {};
+  session_.publisher.message_id = {};
   count(command);
 }
 
@@ -223,33 +223,33 @@ void CommandQueue::pass_database_on(const ForwardedCommand& command) {
 
 void CommandQueue::pop() {
   all_bytes_ -= commands_.front().bytes;
-  session_.forwarded_bytes -= commands_.front().bytes;
+  session_.forwarding.bytes -= commands_.front().bytes;
   commands_.pop_front();
-  session_.forwarded = static_cast<uint32_t>(commands_.size());
-  session_.leader_wait.unblock = LeaderWait::Unblock::kNo;
+  session_.forwarding.commands = static_cast<uint32_t>(commands_.size());
+  session_.forwarding.leader_wait.unblock = LeaderWait::Unblock::kNo;
   if (!commands_.empty()) commands_.front().begin_wait(node_.clock().monotonic_us());
   show_oldest();
 }
 
 void CommandQueue::clear() {
   while (!commands_.empty()) pop();
-  waiting_ = sent_ = session_.held_output_bytes = 0;
+  waiting_ = sent_ = session_.forwarding.held_output_bytes = 0;
 }
 
 // For CLIENT LIST and CLIENT UNBLOCK.
 void CommandQueue::show_oldest() {
   using Kind = LeaderWait::Kind;
-  session_.leader_wait.kind = Kind::kNone;
+  session_.forwarding.leader_wait.kind = Kind::kNone;
   if (commands_.empty() || !commands_.front().waits()) return;
   const ForwardedCommand& oldest = commands_.front();
-  session_.leader_wait.kind = oldest.waits_for_key() ? Kind::kKey : Kind::kFollowers;
+  session_.forwarding.leader_wait.kind = oldest.waits_for_key() ? Kind::kKey : Kind::kFollowers;
   show(oldest.command);
 }
 
 void CommandQueue::show(const Command* command) {
-  if (command == nullptr || command == session_.last_command) return;
-  session_.last_command = command;
-  session_.last_statistics = &node_.statistics().commands[command];
+  if (command == nullptr || command == session_.activity.last_command) return;
+  session_.activity.last_command = command;
+  session_.activity.last_statistics = &node_.statistics().commands[command];
 }
 
 }  // namespace kvorum::server

@@ -70,12 +70,12 @@ void ForwardedClient::unwatch() {
 void ForwardedClient::unblock(bool with_error) {
   using Unblock = LeaderWait::Unblock;
   if (recall())
-    session.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
+    session.forwarding.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
 }
 
 void ForwardedClient::end_unblocked() {
   using Unblock = LeaderWait::Unblock;
-  LeaderWait& wait = session.leader_wait;
+  LeaderWait& wait = session.forwarding.leader_wait;
   if (wait.unblock == Unblock::kNo || queue.front().state != State::kWaiting) return;
   ForwardedCommand& command = queue.front();
   ++wait.unblocked;
@@ -98,8 +98,9 @@ ForwardedClient::Next ForwardedClient::pump() {
   if (delivered && !queue.empty() && queue.front().state == State::kAnswered) return Next::kMore;
   // Close a finished stream at once: a former leader that is stopping waits for that. An idle
   // stream to this node itself is closed, too.
-  const bool over = closed_ || term_ != cluster_.term() ||
-                    (shared_.links.is_self(leader_) && queue.empty() && !session.watches_at_leader);
+  const bool over =
+      closed_ || term_ != cluster_.term() ||
+      (shared_.links.is_self(leader_) && queue.empty() && !session.forwarding.watches);
   if (over && queue.sent() == 0) close_stream();
   return delivered || next == Next::kMore ? next : Next::kSoon;
 }
@@ -159,7 +160,7 @@ void ForwardedClient::close_stream() {
   closed_ = true;
   lost_ = false;
   trace_ = StreamTrace();
-  session.held_output_bytes -= std::exchange(reply_part_, {}).size();
+  session.forwarding.held_output_bytes -= std::exchange(reply_part_, {}).size();
   calls_part_ = std::string();
 }
 
@@ -229,7 +230,8 @@ void ForwardedClient::send(size_t index) {
 }
 
 void ForwardedClient::send_again(ForwardedCommand& command) {
-  if (command.first_leader_only && session.leader_wait.unblock == LeaderWait::Unblock::kNo) {
+  if (command.first_leader_only &&
+      session.forwarding.leader_wait.unblock == LeaderWait::Unblock::kNo) {
     return answer_error(command, kAskAgain);
   }
   queue.set_state(command, State::kWaiting);
@@ -278,7 +280,7 @@ void ForwardedClient::receive(const peer::Replies& replies) {
     const auto before_line = [&](uint64_t sequence, std::string& words) {
       queue.prepare_line(stream_, sequence, words);
     };
-    calls_part_.erase(0, CallReport::replay(node_, session, calls_part_, before_line));
+    calls_part_.erase(0, replay_call_report(node_, session, calls_part_, before_line));
     // The rest of the report comes after these replies.
     if (replies.calls.size() == peer::Replies::kMaxBytes) node_.tracking().leader_has_read(session);
   }
@@ -289,9 +291,9 @@ void ForwardedClient::receive(const peer::Replies& replies) {
 void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
                                    storage::Position reflects, bool counted) {
   const size_t new_bytes = bytes.size();
-  session.see(reflects);
+  session.reads.see(reflects);
   shared_.read_index.reply_relayed(reflects);
-  session.held_output_bytes -= reply_part_.size();
+  session.forwarding.held_output_bytes -= reply_part_.size();
   std::string all = std::exchange(reply_part_, {});
   if (!all.empty()) {
     base::append_long(all, bytes);
@@ -310,7 +312,7 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
   }
   trace_.relayed_through(std::min(through, sequence_));
   reply_part_ = begin == 0 && !all.empty() ? std::move(all) : std::string(bytes.substr(begin));
-  session.held_output_bytes += reply_part_.size();
+  session.forwarding.held_output_bytes += reply_part_.size();
   node_.gates().output_grew(session, new_bytes);
 }
 
@@ -355,7 +357,7 @@ void ForwardedClient::note_watch(const ForwardedCommand& oldest) {
   } else if (oldest.answer.starts_with("-CLUSTERDOWN") &&
              std::none_of(queue.begin() + 1, queue.end(), is_watch)) {
     // No leader has had it, and the client knows that before it goes on.
-    session.watches_at_leader = watch_stream_ != 0;
+    session.forwarding.watches = watch_stream_ != 0;
   } else if (watch_stream_ != oldest.stream) {
     watch_stream_ = watch_stream_ == 0 ? oldest.stream : kFailedWatch;
   }
@@ -547,7 +549,7 @@ void ForwardedClient::settle(ForwardedCommand& command, uint64_t executed) {
       (node_.clock().monotonic_us() - command.sent_us) / 1000 >= busy_ms;
   const bool may_have_acted = command.repeat != ForwardedCommand::Repeat::kHarmless;
   if (const auto* recorded = trace_.committed_answer(cluster_.replica(), command.sequence)) {
-    session.see(recorded->record);
+    session.reads.see(recorded->record);
     take_reply(command, recorded->reply);
     queue.count(command);
     ++node_.statistics().replies_from_log;

@@ -28,7 +28,7 @@ bool acts_outside_log(const Command& command) {
 Repeat repeat_of(const Session& session, const Command& command, uint32_t version) {
   const auto acts = [](const QueuedCommand& each) { return acts_outside_log(*each.command); };
   if (acts_outside_log(command) ||
-      std::any_of(session.queued.begin(), session.queued.end(), acts)) {
+      std::any_of(session.multi.queued.begin(), session.multi.queued.end(), acts)) {
     return Repeat::kNever;
   }
   // A function that only reads here may have been replaced at the leader by one that writes.
@@ -44,9 +44,10 @@ Repeat repeat_of(const Session& session, const Command& command, uint32_t versio
 
 ForwardedCommand with_settings_of(Node& node, const Session& session) {
   ForwardedCommand forwarded;
-  forwarded.settings = {static_cast<uint8_t>(session.database), session.protocol,
-                        session.write_quorum.value_or(node.cluster_status().write_quorum).setting(),
-                        session.rolls_back, session.in_transaction};
+  forwarded.settings = {
+      static_cast<uint8_t>(session.database), session.protocol,
+      session.settings.write_quorum.value_or(node.cluster_status().write_quorum).setting(),
+      session.settings.rolls_back, session.multi.open};
   forwarded.taken_us = node.clock().monotonic_us();
   return forwarded;
 }
@@ -62,16 +63,16 @@ void find_timeout(const Invocation& inner, resp::Arguments arguments, ForwardedC
 
 void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded) {
   ForwardedCommand::Extras& extras = forwarded.more();
-  extras.queued.reserve(session.queued.size());
+  extras.queued.reserve(session.multi.queued.size());
   base::LongLoop loop;
-  for (QueuedCommand& queued : session.queued) {
+  for (QueuedCommand& queued : session.multi.queued) {
     extras.queued.push_back(queued.command);
     if (const auto database = database_selected_by(*queued.command, queued.arguments))
       extras.selects = database;
     peer::append_words(std::exchange(queued.arguments, {}), forwarded.words);
     loop.step();
   }
-  if (std::exchange(session.watches_at_leader, false)) {
+  if (std::exchange(session.forwarding.watches, false)) {
     forwarded.watch = ForwardedCommand::Watch::kEnds;
   }
   node.transactions().discard(session);
@@ -88,13 +89,12 @@ ForwardedCommand forwarded_command(Node& node, Session& session, const Command& 
     auto tracked = node.tracking().command_forwarded(session, command, arguments, /*again=*/false);
     if (tracked != nullptr) forwarded.more().tracked = std::move(tracked);
   }
-  if (session.in_transaction && may_split(session))
-    forwarded.more().kept = split_transaction(session);
+  if (session.multi.open && may_split(session)) forwarded.more().kept = split_transaction(session);
   const Invocation inner = without_request_id(node, session, {command, arguments});
   forwarded.repeat = repeat_of(session, command, node.cluster_status().version);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
-  if (session.in_transaction) {
+  if (session.multi.open) {
     take_transaction(node, session, forwarded);
     forwarded.extras->exec_word = arguments[0];
     return forwarded;
@@ -106,7 +106,7 @@ ForwardedCommand forwarded_command(Node& node, Session& session, const Command& 
   }
   if (command.flags & kWatches) {
     forwarded.watch = ForwardedCommand::Watch::kBegins;
-    session.watches_at_leader = true;
+    session.forwarding.watches = true;
   }
   return forwarded;
 }

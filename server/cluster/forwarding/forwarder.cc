@@ -37,11 +37,11 @@ ForwardedClient* Forwarder::client_of_stream(uint64_t stream) const {
 // --- For dispatch.
 
 bool Forwarder::has_room(const Session& session) {
-  return session.forwarded == 0 || client_of(session).queue.has_room();
+  return session.forwarding.commands == 0 || client_of(session).queue.has_room();
 }
 
 void Forwarder::take(Session& session, ForwardedCommand command) {
-  if (session.forwarded == 0) {
+  if (session.forwarding.commands == 0) {
     std::unique_ptr<ForwardedClient>& client = clients_[session.id];
     if (client == nullptr) client = std::make_unique<ForwardedClient>(node_, shared_, session);
     last_used_ = client.get();
@@ -52,7 +52,7 @@ void Forwarder::take(Session& session, ForwardedCommand command) {
 }
 
 void Forwarder::unwatch(Session& session) {
-  if (!std::exchange(session.watches_at_leader, false)) return;
+  if (!std::exchange(session.forwarding.watches, false)) return;
   ForwardedClient& client = client_of(session);
   client.unwatch();
   schedule(client);
@@ -94,7 +94,7 @@ void Forwarder::receive(NodeId from, const peer::Replies& replies) {
   if (replies.cut_off) {
     node_.host().log(
         LogLevel::kWarning,
-        base::concat("client id=", client->session.id, " addr=", client->session.address,
+        base::concat("client id=", client->session.id, " addr=", client->session.connection.address,
                      " closed: it has passed a limit of client buffers at node ", from.value()));
   }
   client->receive(replies);

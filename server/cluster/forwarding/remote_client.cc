@@ -22,7 +22,7 @@ constexpr size_t kExecutedBytes = 8 * 1024;
 
 // Null if this build does not have it.
 const Command* queueable_command(Node& node, resp::Arguments arguments) {
-  const Command* command = node.dispatch().find(arguments[0]);
+  const Command* command = node.commands().find(arguments[0]);
   if (command != nullptr && !command->subcommands.empty()) {
     command = arguments.size() < 2 ? nullptr : find_subcommand(*command, arguments[1]);
   }
@@ -46,14 +46,14 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
       links_(links),
       term_(term),
       reply_recorder_(node.log()) {
-  session.remote = this;
-  session.reply_recorder = &reply_recorder_;
-  if (!links.is_self(follower)) session.call_report = &report_;
+  session.proxy.client = this;
+  session.proxy.reply_recorder = &reply_recorder_;
+  if (!links.is_self(follower)) session.proxy.call_report = &report_;
   session.authenticated = true;
   // The strictest level, whatever the client has asked for.
-  session.consistency = Consistency::kLinearizable;
-  session.address = origin.address;  // an older build does not say the client's
-  session.created_us = session.last_interaction_us = node.clock().monotonic_us();
+  session.settings.consistency = Consistency::kLinearizable;
+  session.connection.address = origin.address;  // an older build does not say the client's
+  session.activity.created_us = session.activity.last_interaction_us = node.clock().monotonic_us();
   // What the client wrote before is not known here, so its WAIT waits for the whole log.
   session.last_write = node.log().last();
 }
@@ -77,7 +77,7 @@ void RemoteClient::receive(const CommandOrigin& origin, peer::Commands commands)
   const bool has_room = received_ - executed_ + commands.count <= peer::Commands::kMaxUnderWay;
   if (!follows || commands.term != term_ || !has_room) return refuse_unexecuted();
   received_ += commands.count;
-  session.forwarded_bytes += commands.bytes.size();
+  session.forwarding.bytes += commands.bytes.size();
   waiting_.push_back(std::move(commands));
 }
 
@@ -102,7 +102,7 @@ void RemoteClient::refuse_unexecuted() {
   if (refused_ != 0) return;
   refused_ = executed_ + 1;
   waiting_.clear();
-  session.forwarded_bytes = waiting_offset_ = 0;
+  session.forwarding.bytes = waiting_offset_ = 0;
   repeat_refusal();
 }
 
@@ -161,7 +161,7 @@ void RemoteClient::execute_some() {
     const size_t bytes = commands.bytes.size() - rest.size() - waiting_offset_;
     done += bytes;
     waiting_offset_ += bytes;
-    session.forwarded_bytes -= bytes;
+    session.forwarding.bytes -= bytes;
     if (!rest.empty()) continue;
     waiting_.pop_front();
     waiting_offset_ = 0;
@@ -176,21 +176,21 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
     session.database = std::min<int>(settings.database, storage::kDatabaseCount - 1);
   }
   session.protocol = settings.protocol;
-  session.write_quorum = replication::WriteQuorum(settings.write_quorum);
-  session.rolls_back = settings.rolls_back;
-  session.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
+  session.settings.write_quorum = replication::WriteQuorum(settings.write_quorum);
+  session.settings.rolls_back = settings.rolls_back;
+  session.publisher.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
   // By the membership in force: the follower may know that it is committed before a new leader
   // does, and then relies on the name. This node's own clients never need the log to tell.
   const uint32_t version = links_.is_self(follower) ? 0 : cluster_.membership().version;
-  session.source_version = version;
-  if (version >= storage::kRecordSourceVersion) session.source = {stream, sequence};
+  session.proxy.source_version = version;
+  if (version >= storage::kRecordSourceVersion) session.proxy.source = {stream, sequence};
   const bool records_reply = command.records_reply && version >= storage::kRecordOutputVersion;
   reply_recorder_.command_begins(sequence, records_reply ? oldest_unanswered : 0);
   report_.command_begins(sequence, command.counted);
 
   if (settings.transaction) return execute_transaction(command.words);
   if (!command.script.empty())
-    node_.scripts().prepare(*node_.dispatch().find("eval"), command.script);
+    node_.scripts().prepare(*node_.commands().find("eval"), command.script);
   std::string_view words = command.words;
   CHECK(peer::take_words(words, arguments_));
   const Execution execution = node_.execute(session, arguments_);
@@ -202,23 +202,23 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
 void RemoteClient::describe(std::string_view bytes) {
   peer::ClientDescription description;
   CHECK(peer::unpack_description(bytes, description));
-  session.address = std::move(description.address);
+  session.connection.address = std::move(description.address);
   session.name = std::move(description.name);
-  session.no_touch = description.no_touch;
-  session.no_evict = description.no_evict;
+  session.settings.no_touch = description.no_touch;
+  session.settings.no_evict = description.no_evict;
   publisher_ = description.publisher;
   report_.want(description.wanted);
 }
 
 Execution RemoteClient::execute_transaction(std::string_view words) {
-  session.in_transaction = true;
+  session.multi.open = true;
   base::LongLoop loop;
   while (peer::take_words(words, arguments_)) {
     const Command* command = queueable_command(node_, arguments_);
-    session.transaction_broken |= command == nullptr;
+    session.multi.broken |= command == nullptr;
     if (command == nullptr) continue;
     std::vector<std::string>& copies =
-        session.queued.emplace_back(QueuedCommand{command, {}}).arguments;
+        session.multi.queued.emplace_back(QueuedCommand{command, {}}).arguments;
     copies.reserve(arguments_.size());
     for (const std::string_view argument : arguments_) {
       copies.push_back(base::copy_of_long(argument));
@@ -228,8 +228,8 @@ Execution RemoteClient::execute_transaction(std::string_view words) {
   static constexpr std::string_view kExecWords[] = {"EXEC"};
   const Execution execution = node_.execute(session, kExecWords);
   if (execution == Execution::kComeAgain) {
-    session.in_transaction = session.transaction_broken = false;
-    session.queued.clear();
+    session.multi.open = session.multi.broken = false;
+    session.multi.queued.clear();
   }
   return execution;
 }
@@ -301,7 +301,7 @@ void RemoteClient::relay_to_old_build() {
 storage::Position RemoteClient::reflected() const {
   const storage::Position commit = node_.log().commit();
   const bool leads = cluster_.leads() && cluster_.term() == term_;
-  return leads ? std::max(commit, session.seen) : commit;
+  return leads ? std::max(commit, session.reads.seen) : commit;
 }
 
 }  // namespace kvorum::server

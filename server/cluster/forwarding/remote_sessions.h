@@ -28,7 +28,7 @@ class RemoteSessions final : public SessionOwner {
   // Commands on their way on it are lost.
   void peer_session_closed(const Session& closed);
   void leader_changed();
-  void session_ready(Session& session) override { schedule(*session.remote); }
+  void session_ready(Session& session) override { schedule(*session.proxy.client); }
   // Executes and relays.
   void end_turn();
   void tick();

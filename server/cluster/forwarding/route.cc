@@ -23,8 +23,8 @@ using namespace command_flag;
 // For how long the session's next command has waited; the first call begins the wait.
 int64_t read_waited_us(Node& node, Session& session) {
   const int64_t now_us = node.clock().patience_us();
-  if (!session.read_wait.has_value()) session.read_wait = ReadWait{.since_us = now_us};
-  return now_us - session.read_wait->since_us;
+  if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};
+  return now_us - session.reads.wait->since_us;
 }
 
 // For a read at a follower: if need be it waits until this node can show what the session's
@@ -33,12 +33,12 @@ Route route_of_local_read(Node& node, Session& session) {
   const Consistency level = node.consistency_of(session);
   // Reads after WATCH must not show older data than WATCH has seen: EXEC would overwrite changes
   // that the client does not know.
-  if (level == Consistency::kPrefix && !session.watches_at_leader) return Route::kHere;
+  if (level == Consistency::kPrefix && !session.forwarding.watches) return Route::kHere;
   Cluster& cluster = cluster_of(node);
   // The only voter has all writes that were ever answered, unless its log is damaged.
   const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
                        cluster.read_index().ready(session);
-  if (indexed && session.seen <= node.log().applied()) return Route::kHere;
+  if (indexed && session.reads.seen <= node.log().applied()) return Route::kHere;
   const bool can_catch_up = cluster.read_index().started() && !node.log().disk_full();
   if (!can_catch_up && cluster.leader() != storage::NodeId{0}) return Route::kLeader;
   if (cluster.read_index().behind() && cluster.ready_link(cluster.leader()) != nullptr) {
@@ -65,7 +65,7 @@ bool knows_time(const Cluster& cluster) {
 // The key or one of its fields has expired, or this node does not know the time and cannot tell.
 bool may_be_due(Node& node, const storage::Entry& entry) {
   return entry.anything_expires() &&
-         (node.keys().anything_due(entry) || !knows_time(cluster_of(node)));
+         (node.keys().expiry().anything_due(entry) || !knows_time(cluster_of(node)));
 }
 
 inline bool any_due(Node& node, int database) {
@@ -103,7 +103,7 @@ bool meets_due_key(Node& node, const Session& session, const Command& command,
       if (any_due(node, each)) return true;
     }
   }
-  for (const QueuedCommand& queued : session.queued) {
+  for (const QueuedCommand& queued : session.multi.queued) {
     database = database_selected_by(*queued.command, queued.arguments).value_or(database);
     if (names_due_key(node, database, *queued.command, queued.arguments)) return true;
   }
@@ -130,10 +130,11 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   if (cluster.leads_alone() && !has_all) return Route::kLater;
   if (cluster.keyspace_check().reads_refused()) {
     if (cluster.leader() != storage::NodeId{0}) return Route::kLeader;
-    return session.forwarded == 0 ? Route::kUnreadable : Route::kLater;
+    return session.forwarding.commands == 0 ? Route::kUnreadable : Route::kLater;
   }
   // It follows the commands that are under way. But SCRIPT EXISTS also asks for this node's cache.
-  if (session.forwarded != 0) return command.flags & kOfScripts ? Route::kLater : Route::kLeader;
+  if (session.forwarding.commands != 0)
+    return command.flags & kOfScripts ? Route::kLater : Route::kLeader;
   const Route route = route_of_local_read(node, session);
   const bool due = route == Route::kHere && meets_due_key(node, session, command, arguments);
   return due ? route_of_due_key(node) : route;
@@ -145,7 +146,7 @@ Route route_of_stream_read(Node& node, Session& session, const Command& command,
                            resp::Arguments arguments) {
   const Route route = route_of_read(node, session, command, arguments);
   if (route != Route::kLeader || !reads_from_end(command, arguments)) return route;
-  if (session.forwarded != 0) return Route::kLater;
+  if (session.forwarding.commands != 0) return Route::kLater;
   const int64_t limit_us = int64_t{1000} * cluster_of(node).membership().election_timeout_ms;
   return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kLeader;
 }
@@ -160,15 +161,15 @@ bool publishes_at_leader(Node& node, const Session& session, const Command& comm
 }
 
 bool runs_transaction(const Session& session, const Command& command) {
-  return (command.flags & kExec) && session.in_transaction && !session.transaction_broken &&
-         !session.watch_touched;
+  return (command.flags & kExec) && session.multi.open && !session.multi.broken &&
+         !session.watches.touched();
 }
 
 // For a command that needs no leader. Behind forwarded commands it runs at once if its result
 // cannot depend on them, so that a pipeline does not stop at each MULTI.
 Route route_here(const Session& session, const Command& command) {
-  if (session.forwarded == 0) return Route::kHere;
-  if (session.in_transaction && !runs_inside_multi(command)) return Route::kHere;  // only queued
+  if (session.forwarding.commands == 0) return Route::kHere;
+  if (session.multi.open && !runs_inside_multi(command)) return Route::kHere;  // only queued
   const bool independent = (command.flags & kRunsAhead) ||
                            ((command.flags & kExec) && !runs_transaction(session, command));
   return independent ? Route::kHere : Route::kLater;
@@ -184,28 +185,29 @@ bool script_lacks_version(Node& node, const Session& session, const Command& com
 // REQUIRES: runs_transaction().
 Route route_of_exec(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
-  if (writes(session, command) || session.watches_at_leader ||
+  if (writes(session, command) || session.forwarding.watches ||
       script_lacks_version(node, session, command) || publishes_at_leader(node, session, command)) {
     return Route::kLeader;
   }
   const auto any_queued = [&](bool (*is)(const Command&)) {
-    return std::any_of(session.queued.begin(), session.queued.end(),
+    return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
                        [&](const QueuedCommand& queued) { return is(*queued.command); });
   };
-  if (session.forwarded != 0 && (any_queued(belongs_to_own_node) || any_queued(publishes))) {
+  if (session.forwarding.commands != 0 &&
+      (any_queued(belongs_to_own_node) || any_queued(publishes))) {
     return Route::kLater;
   }
   if (any_queued(reads)) return route_of_read(node, session, command, arguments);
-  return session.forwarded == 0 ? Route::kHere : Route::kLeader;
+  return session.forwarding.commands == 0 ? Route::kHere : Route::kLeader;
 }
 
 // For a write that follower-writes does not let this node forward. A script may turn out to only
 // read: it is being queued, or has been loaded so recently that this node does not have it yet.
 Route route_of_refused(Node& node, Session& session, Route refusal, const Command& command,
                        resp::Arguments arguments) {
-  if (session.forwarded != 0) return Route::kLater;
+  if (session.forwarding.commands != 0) return Route::kLater;
   if (!(command.flags & kScript)) return refusal;
-  if (session.in_transaction && node.scripts().prepare(command, arguments[1])) return Route::kHere;
+  if (session.multi.open && node.scripts().prepare(command, arguments[1])) return Route::kHere;
   const bool unknown_sha = (command.flags & kScriptBySha) && !node.scripts().knows(arguments[1]);
   if (unknown_sha || (command.flags & kScriptByName)) {
     const Route read = route_of_local_read(node, session);
@@ -223,13 +225,13 @@ bool waits_for_answered_writes(Node& node, Session& session, const Command& comm
   if (!shows && !changes_subscriptions(command) && command.name != "client|tracking") return false;
   Cluster& cluster = cluster_of(node);
   const storage::Position applied = node.log().applied();
-  const storage::Position answered = std::max(session.seen, cluster.read_index().relayed());
+  const storage::Position answered = std::max(session.reads.seen, cluster.read_index().relayed());
   if (answered <= applied || cluster.read_index().behind()) return false;
   // Writes that are answered during the wait do not prolong it.
-  if (!session.read_wait.has_value()) {
-    session.read_wait = ReadWait{.since_us = node.clock().patience_us(), .lsn = answered.lsn};
+  if (!session.reads.wait.has_value()) {
+    session.reads.wait = ReadWait{.since_us = node.clock().patience_us(), .lsn = answered.lsn};
   }
-  return (session.seen > applied || session.read_wait->lsn > applied.lsn) &&
+  return (session.reads.seen > applied || session.reads.wait->lsn > applied.lsn) &&
          read_waited_us(node, session) < int64_t{2000} * cluster.membership().heartbeat_ms;
 }
 
@@ -253,14 +255,14 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   if (cluster.leads()) {
     // This node has just become the leader. A WATCH that it has forwarded holds in its stream
     // alone.
-    const bool watches = (command.flags & kWatches) && !session.in_transaction;
-    return session.watches_at_leader && (watches || runs_transaction(session, command))
+    const bool watches = (command.flags & kWatches) && !session.multi.open;
+    return session.forwarding.watches && (watches || runs_transaction(session, command))
                ? Route::kLeader
                : here();
   }
   if ((command.flags & kRaisesVersion) && leader_is_older(node)) return here();
   // Most commands at a follower are plain reads: the special cases below do not concern them.
-  if (!session.in_transaction && reads(command) && !(command.flags & (kWrite | kScript))) {
+  if (!session.multi.open && reads(command) && !(command.flags & (kWrite | kScript))) {
     if (command.flags & kBlocking) return route_of_stream_read(node, session, command, arguments);
     return route_of_read(node, session, command, arguments);
   }
@@ -273,14 +275,13 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
       return route_of_refused(node, session, Route::kReadOnly, command, arguments);
     }
     const bool client_can_follow =
-        session.capability_redirect || node.options().values().emulate_redis_cluster;
+        session.settings.capability_redirect || node.options().values().emulate_redis_cluster;
     if (mode == "redirect" && client_can_follow && cluster.leader() != storage::NodeId{0}) {
       return route_of_refused(node, session, Route::kRedirect, command, arguments);
     }
   }
   if (runs_transaction(session, command)) return route_of_exec(node, session, command, arguments);
-  if (session.in_transaction || (command.flags & kExec))
-    return here();  // queued, or an error, or nil
+  if (session.multi.open || (command.flags & kExec)) return here();  // queued, or an error, or nil
   // Only the leader knows how far each member is. Without one this node answers what it knows.
   const bool members_asked = lists_members(command) && cluster.leader() != storage::NodeId{0};
   if (writing || waits_for_followers(command) || (command.flags & kWatches) || members_asked ||
@@ -290,7 +291,7 @@ Route route_of(Node& node, Session& session, const Command& command, resp::Argum
   if (reads(command)) return route_of_read(node, session, command, arguments);
   // TIME has to follow the commands before it, but need not wait for their replies.
   const bool follows =
-      (command.flags & (kNoEffect | kRunsAhead)) == kNoEffect && session.forwarded != 0;
+      (command.flags & (kNoEffect | kRunsAhead)) == kNoEffect && session.forwarding.commands != 0;
   return follows ? Route::kLeader : here();
 }
 

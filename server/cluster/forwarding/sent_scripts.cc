@@ -17,7 +17,7 @@ namespace {
 template <class Word>
 std::span<Word> evalsha_in(Node& node, std::span<Word> arguments, bool transaction) {
   const auto has = [&](uint64_t flag) {
-    return (node.dispatch().find(arguments[0])->flags & flag) != 0;
+    return (node.commands().find(arguments[0])->flags & flag) != 0;
   };
   if (!transaction && has(command_flag::kGivesRequestId)) arguments = arguments.subspan(kOnceWords);
   return has(command_flag::kScriptBySha) ? arguments : std::span<Word>();
@@ -50,7 +50,7 @@ void SentScripts::add_bodies(Node& node, peer::Words& commands, bool transaction
     if (!script) continue;
     auto& sent = transaction && !script->logged ? in_transaction : serials_;
     if (!sent.insert(script->serial).second) continue;
-    const bool writes = node.dispatch().find(arguments[0])->flags & command_flag::kWrite;
+    const bool writes = node.commands().find(arguments[0])->flags & command_flag::kWrite;
     arguments[0] = writes ? "eval" : "eval_ro";
     arguments[1] = base::copy_of_long(script->body);
   }

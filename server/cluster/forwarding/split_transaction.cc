@@ -26,15 +26,17 @@ bool needs_own_connection(const Command& command) {
 }
 
 bool may_split(const Session& session) {
-  return !session.rolls_back && !any_queued_has(session, kGivesRequestId) &&
-         std::none_of(session.queued.begin(), session.queued.end(), [](const QueuedCommand& each) {
-           return each.command->name == "hello" || changes_subscriptions(*each.command);
-         });
+  return !session.settings.rolls_back && !any_queued_has(session, kGivesRequestId) &&
+         std::none_of(session.multi.queued.begin(), session.multi.queued.end(),
+                      [](const QueuedCommand& each) {
+                        return each.command->name == "hello" ||
+                               changes_subscriptions(*each.command);
+                      });
 }
 
 const Command* obstacle_to_forwarding(const Session& session) {
-  if (session.queued.empty() || may_split(session)) return nullptr;
-  for (const QueuedCommand& each : session.queued) {
+  if (session.multi.queued.empty() || may_split(session)) return nullptr;
+  for (const QueuedCommand& each : session.multi.queued) {
     if (needs_own_connection(*each.command)) return each.command;
   }
   return nullptr;
@@ -42,7 +44,7 @@ const Command* obstacle_to_forwarding(const Session& session) {
 
 std::vector<KeptCommand> split_transaction(Session& session) {
   std::vector<KeptCommand> kept;
-  std::vector<QueuedCommand>& queued = session.queued;
+  std::vector<QueuedCommand>& queued = session.multi.queued;
   size_t others = 0;
   for (size_t place = 0; place < queued.size(); ++place) {
     if (belongs_to_own_node(*queued[place].command)) {
@@ -60,7 +62,7 @@ void complete_transaction(Node& node, Session& session, const std::vector<KeptCo
   const size_t head = reply.find("\r\n");
   const size_t others = base::parse_integer<size_t>(reply.substr(1, head - 1)).value_or(0);
   session.writer().array(others + kept.size());
-  session.executes_transaction = true;
+  session.inside.transaction = true;
   std::vector<std::string_view> arguments;
   size_t begin = head + 2, place = 0;
   for (const KeptCommand& each : kept) {
@@ -75,7 +77,7 @@ void complete_transaction(Node& node, Session& session, const std::vector<KeptCo
     node.dispatch().call(context);
   }
   base::append_long(session.output.buffer(), reply.substr(begin));
-  session.executes_transaction = false;
+  session.inside.transaction = false;
 }
 
 }  // namespace kvorum::server

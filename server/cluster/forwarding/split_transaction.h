@@ -28,7 +28,7 @@ struct KeptCommand {
   size_t place = 0;  // in the transaction
   QueuedCommand queued;
 };
-// Takes them out of session.queued.
+// Takes them out of session.multi.queued.
 std::vector<KeptCommand> split_transaction(Session& session);
 // Runs them, and appends the whole reply to the session's output, unsealed. `reply`: the leader's
 // array for the other commands. REQUIRES: no command is running.

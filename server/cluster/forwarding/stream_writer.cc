@@ -56,14 +56,16 @@ void StreamWriter::send_to_old_build(const ForwardedCommand& command,
 
 // True if it has changed.
 bool StreamWriter::update_description() {
-  const CallReport::Wanted wanted = CallReport::wanted_by(node_);
+  const CallReport::Wanted wanted = calls_wanted_by(node_);
   if (described_.wanted == wanted && described_.name == session_.name &&
-      described_.address == session_.address && described_.no_touch == session_.no_touch &&
-      described_.no_evict == session_.no_evict) {
+      described_.address == session_.connection.address &&
+      described_.no_touch == session_.settings.no_touch &&
+      described_.no_evict == session_.settings.no_evict) {
     return false;
   }
-  described_ = {session_.address, session_.name,     described_.publisher,
-                wanted,           session_.no_touch, session_.no_evict};
+  described_ = {session_.connection.address, session_.name,
+                described_.publisher,        wanted,
+                session_.settings.no_touch,  session_.settings.no_evict};
   return true;
 }
 

@@ -14,27 +14,28 @@ using storage::NodeId;
 // --- Follower.
 
 bool ReadIndex::ready(Session& session) {
-  if (session.read_wait.has_value() && session.read_wait->index != ReadWait::Index::kNotAsked) {
-    const ReadWait& wait = *session.read_wait;
+  if (session.reads.wait.has_value() && session.reads.wait->index != ReadWait::Index::kNotAsked) {
+    const ReadWait& wait = *session.reads.wait;
     if (wait.index != ReadWait::Index::kConfirmed) return false;
     if (log_.applied().lsn < wait.lsn) return false;
-    session.indexed_inputs = wait.inputs;
+    session.reads.indexed_inputs = wait.inputs;
     return true;
   }
   // Commands that were in the parser when the request was sent had come before it, too. So a
   // pipeline asks only once.
-  return session.inputs != 0 && session.indexed_inputs == session.inputs;
+  return session.connection.inputs != 0 &&
+         session.reads.indexed_inputs == session.connection.inputs;
 }
 
 void ReadIndex::ask(Session& session) {
-  CHECK(session.read_wait.has_value());
-  ReadWait& wait = *session.read_wait;
+  CHECK(session.reads.wait.has_value());
+  ReadWait& wait = *session.reads.wait;
   if (wait.index != ReadWait::Index::kNotAsked) return;
   wait.index = ReadWait::Index::kAsked;
   // Waits for the next request, not for the one under way: the leader may have answered that one
   // before this read came.
   wait.round = round_;
-  wait.inputs = session.inputs;
+  wait.inputs = session.connection.inputs;
   asking_.push_back(&session);
 }
 
@@ -61,7 +62,7 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
   }
   if (!answer_.has_value()) answer_ = Answer{sent_us_, ack.index};
   std::erase_if(asking_, [&](Session* session) {
-    std::optional<ReadWait>& wait = session->read_wait;
+    std::optional<ReadWait>& wait = session->reads.wait;
     // It does not wait for this any more.
     if (!wait.has_value() || wait->index != ReadWait::Index::kAsked) return true;
     if (wait->round > round) return false;
@@ -78,7 +79,7 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
 void ReadIndex::end_turn() {
   const Lsn applied = log_.applied().lsn;
   std::erase_if(confirmed_, [&](Session* session) {
-    const bool waits = session->read_wait.has_value() && session->read_wait->lsn > applied;
+    const bool waits = session->reads.wait.has_value() && session->reads.wait->lsn > applied;
     if (!waits) waits_.wake(*session);
     return !waits;
   });
@@ -98,7 +99,7 @@ void ReadIndex::end_turn() {
 void ReadIndex::wake_all() {
   for (std::vector<Session*>* sessions : {&asking_, &confirmed_}) {
     for (Session* session : std::exchange(*sessions, {})) {
-      session->read_wait.reset();
+      session->reads.wait.reset();
       waits_.wake(*session);
     }
   }
@@ -137,14 +138,14 @@ void ReadIndex::tick() {
   const int64_t election_us = int64_t{1000} * cluster_.membership().election_timeout_ms;
   if (in_flight_ != 0 && now_us - sent_us_ >= election_us) in_flight_ = 0;
   const auto overdue = std::find_if(confirmed_.begin(), confirmed_.end(), [&](Session* session) {
-    const std::optional<ReadWait>& wait = session->read_wait;
+    const std::optional<ReadWait>& wait = session->reads.wait;
     return wait.has_value() && clock_.patience_us() - wait->since_us >= election_us;
   });
   if (overdue != confirmed_.end()) fell_behind((*overdue)->read_wait->lsn);
   const int64_t longest_us = int64_t{1000} * options_.write_timeout_ms;
   for (const std::vector<Session*>* sessions : {&asking_, &confirmed_}) {
     for (Session* session : *sessions) {
-      const std::optional<ReadWait>& wait = session->read_wait;
+      const std::optional<ReadWait>& wait = session->reads.wait;
       const bool over = wait.has_value() && clock_.patience_us() - wait->since_us >= longest_us;
       if (over) waits_.wake(*session);
     }

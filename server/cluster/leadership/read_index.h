@@ -54,7 +54,7 @@ class ReadIndex {
   // that was answered before the read came.
   bool ready(Session& session);
   // It is not ready: the session is woken when it is, when this node leads, or when it has waited
-  // for write-timeout-ms. REQUIRES: session.read_wait.
+  // for write-timeout-ms. REQUIRES: session.reads.wait.
   void ask(Session& session);
   void session_closed(Session& session);
   // Wakes all sessions that wait: each checks again whether it still has to.

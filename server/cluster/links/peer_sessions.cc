@@ -25,7 +25,7 @@ absl::Status PeerSessions::replace(Session& session, const peer::Hello& hello) {
 
 void PeerSessions::close_of(NodeId peer, int64_t created_until_us) {
   for (const auto& [id, session] : sessions_) {
-    if (session->peer != peer || session->created_us > created_until_us) continue;
+    if (session->peer != peer || session->activity.created_us > created_until_us) continue;
     session->close_now();
   }
 }

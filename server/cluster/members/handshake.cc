@@ -117,8 +117,8 @@ void Handshake::refuse(Session& session, const peer::Hello& theirs, const absl::
 
 void Handshake::refuse_malformed(Session& session, const absl::Status& status) {
   if (session.peer != kNobody || may_log_unauthenticated()) {
-    host_.log(LogLevel::kWarning,
-              base::concat("closed the connection of ", session.address, ": ", status.message()));
+    host_.log(LogLevel::kWarning, base::concat("closed the connection of ",
+                                               session.connection.address, ": ", status.message()));
   }
   session.writer().error(base::concat("ERR ", status.message()));
   session.close_when_sent();
@@ -129,13 +129,14 @@ void Handshake::refuse_malformed(Session& session, const absl::Status& status) {
 void Handshake::log_refusal(const Session& session, const peer::Hello& theirs,
                             std::string_view reason) {
   std::string told(reason);
-  if (theirs.node == NodeId{0}) told += session.address.substr(0, session.address.rfind(':'));
+  if (theirs.node == NodeId{0})
+    told += session.connection.address.substr(0, session.connection.address.rfind(':'));
   const auto logged = refusals_.find(theirs.node);
   if (logged != refusals_.end() && logged->second == told) return;
   if (!may_log_unauthenticated()) return;
   refusals_[theirs.node] = std::move(told);
   host_.log(LogLevel::kWarning,
-            base::concat("refused the peer at ", session.address, ": ", reason));
+            base::concat("refused the peer at ", session.connection.address, ": ", reason));
 }
 
 bool Handshake::may_log_unauthenticated() {

@@ -77,7 +77,7 @@ void OrphanMerge::judge(const RecordView& record, Judged& judged) {
   const OrphanRecord orphan = storage::orphan_record(record);
   switch (judge_orphan(keys_.keyspace(), orphan)) {
     case Verdict::kWins:
-      keys_.merge(orphan.stamp, orphan.effects);
+      keys_.changes().merge(orphan.stamp, orphan.effects);
       ++judged.merged;
       return;
     case Verdict::kLoses:
@@ -152,7 +152,7 @@ void OrphanMerge::tick(bool own_files) {
     // membership arrives, before they have applied the earlier records.
     if (replica.membership_lsn() <= horizon_told_for_) return;
     horizon_told_for_ = replica.membership_lsn();
-    return keys_.forget_tombstones(tombstones->horizon());
+    return keys_.changes().forget_tombstones(tombstones->horizon());
   }
   if (clock_.monotonic_us() - looked_us_ < kForgetIntervalUs) return;
   looked_us_ = clock_.monotonic_us();
@@ -162,7 +162,7 @@ void OrphanMerge::tick(bool own_files) {
   if (!horizon.has_value() || tombstones->nth_oldest(1) > *horizon) return;
   const Hlc some = tombstones->nth_oldest(kForgottenAtOnce);
   if (some < *horizon) looked_us_ = 0;  // the others with the next ticks
-  keys_.forget_tombstones(std::min(some, *horizon));
+  keys_.changes().forget_tombstones(std::min(some, *horizon));
 }
 
 }  // namespace kvorum::server

@@ -114,8 +114,8 @@ void SubscriberReports::update_reachable() {
   const int64_t now_us = clock_.patience_us();
   for (auto& [id, incoming] : incoming_) {
     const Session& session = *incoming.session;
-    if (incoming.messages != session.commands_processed) incoming.heard_us = now_us;
-    incoming.messages = session.commands_processed;
+    if (incoming.messages != session.activity.commands_processed) incoming.heard_us = now_us;
+    incoming.messages = session.activity.commands_processed;
     const bool heard = now_us - incoming.heard_us < kSilenceUs;
     // A connection that was replaced is closing, and its successor reports the same subscribers.
     // Without our own link, what is published here does not reach them.

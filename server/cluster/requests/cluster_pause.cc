@@ -72,7 +72,7 @@ void ClusterPause::tell_and_reply(CommandContext& context) {
     calls.push_back(requests_.expect_answer(peer));
     link->send(message(calls.back()->number));
   }
-  if (calls.empty() || context.session.executes_transaction) return context.reply.ok();
+  if (calls.empty() || context.session.inside.any()) return context.reply.ok();
   const int64_t wait_ms =
       cluster_.started() ? cluster_.membership().election_timeout_ms : options_.election_timeout_ms;
   auto blocked = std::make_unique<Blocked>();

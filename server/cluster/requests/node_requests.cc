@@ -52,7 +52,7 @@ bool NodeRequests::pass_on(CommandContext& context, NodeId to, int64_t more_ms) 
     return false;
   }
   const std::shared_ptr<const Call> call = ask(to, context.arguments, context.session.protocol);
-  if (context.session.executes_transaction) return true;
+  if (context.session.inside.any()) return true;
   constexpr int64_t kLongestMs = 3'600'000;
   const int64_t wait_ms = node_.options().values().write_timeout_ms + std::min(more_ms, kLongestMs);
   auto blocked = std::make_unique<Blocked>();
@@ -116,7 +116,7 @@ void NodeRequests::serve(const Session& from, const peer::Request& request, bool
 
 void NodeRequests::execute(Session& session, resp::Arguments arguments, bool busy) {
   std::string error;
-  const Command* command = node_.dispatch().resolve(session, arguments, error);
+  const Command* command = node_.commands().resolve(session, arguments, error);
   if (!error.empty()) return session.writer().error(error);
   if (std::ranges::count(kRequestedCommands, command->name) == 0) {
     return session.writer().error("ERR this command is not taken from another node");

@@ -22,8 +22,8 @@ TEST_F(ClientCommands, IdsRiseWithEachConnection) {
 
 TEST_F(ClientCommands, InfoTellsWhatTheClientDid) {
   Session& session = connect();
-  session.address = "127.0.0.1:50001";
-  session.local_address = "127.0.0.1:7000";
+  session.connection.address = "127.0.0.1:50001";
+  session.connection.local_address = "127.0.0.1:7000";
   run(session, {"CLIENT", "SETNAME", "bob"});
   run(session, {"CLIENT", "SETINFO", "LIB-NAME", "redis-py"});
   run(session, {"CLIENT", "SETINFO", "lib-ver", "5.0"});
@@ -132,7 +132,7 @@ TEST_F(ClientCommands, SetInfoKnowsTwoAttributes) {
 TEST_F(ClientCommands, CapabilitiesAreRemembered) {
   Session& session = connect();
   EXPECT_EQ(run(session, {"CLIENT", "CAPA", "redirect", "future"}), "+OK\r\n");
-  EXPECT_TRUE(session.capability_redirect);
+  EXPECT_TRUE(session.settings.capability_redirect);
 }
 
 TEST_F(ClientCommands, NoTouchLeavesTheAccessTimeAlone) {

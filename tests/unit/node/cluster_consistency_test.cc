@@ -91,14 +91,14 @@ TEST_F(ConsistencyTest, OneRequestServesEveryReadThatWaits) {
 TEST_F(ConsistencyTest, APipelineSendsOneReadIndexRequestAndLaterInputAnother) {
   start_cluster(3);
   TestClient& client = connect_with(*asked_, "linearizable");
-  client.session().inputs = 7;
+  client.session().connection.inputs = 7;
   for (int i = 0; i < 20; ++i) client.send({"GET", "k"});
   run_ms(20);
   EXPECT_EQ(requests(), 1u);
   EXPECT_EQ(client.take().size(), 20 * std::string("$3\r\nold\r\n").size());
   hold();
   EXPECT_EQ(ask(connect(*leads_), {"SET", "k", "new"}), "+OK\r\n");
-  client.session().inputs = 8;
+  client.session().connection.inputs = 8;
   client.send({"GET", "k"});
   EXPECT_EQ(after_ms(client, 50), "");
   EXPECT_EQ(requests(), 2u);
@@ -216,7 +216,7 @@ TEST_F(ConsistencyTest, ATokenMakesAnotherNodeShowWhatAConnectionHasSeen) {
 TEST_F(ConsistencyTest, AReadAtAFollowerCountsAsSeen) {
   start_cluster(3);
   TestClient& reader = connect(*asked_);
-  const Position before = reader.session().seen;
+  const Position before = reader.session().reads.seen;
   EXPECT_EQ(before, Position());
   EXPECT_EQ(ask(reader, {"GET", "k"}), "$3\r\nold\r\n");
   EXPECT_EQ(
@@ -262,13 +262,13 @@ TEST_F(ConsistencyTest, ForeignAndDamagedTokensAreRefused) {
   EXPECT_EQ(ask(client, {"CLIENT", "TOKEN", encode_token(incarnation, {Term{99}, committed})}),
             "-ERR the token is of another history of this cluster\r\n");
   EXPECT_THAT(ask(client, {"CLIENT", "TOKEN", "a", "b"}), StartsWith("-ERR"));
-  EXPECT_EQ(client.session().seen, Position());
+  EXPECT_EQ(client.session().reads.seen, Position());
 }
 
 TEST_F(ConsistencyTest, APrefixReadDoesNotEvenWaitForOwnWrites) {
   start_cluster(3);
   TestClient& client = connect_with(*asked_, "prefix");
-  client.session().see(leads_->node->log().next());
+  client.session().reads.see(leads_->node->log().next());
   client.send({"GET", "k"});
   client.pump();
   EXPECT_EQ(client.take(), "$3\r\nold\r\n");
@@ -277,7 +277,7 @@ TEST_F(ConsistencyTest, APrefixReadDoesNotEvenWaitForOwnWrites) {
 TEST_F(ConsistencyTest, TheOptionIsTheDefaultAndResetGoesBackToIt) {
   start_cluster(3, {{"read-consistency", "prefix"}});
   TestClient& client = connect(*asked_);
-  client.session().see(leads_->node->log().next());
+  client.session().reads.see(leads_->node->log().next());
   EXPECT_EQ(ask(client, {"GET", "k"}), "$3\r\nold\r\n");
   EXPECT_EQ(ask(client, {"CLIENT", "CONSISTENCY", "session"}), "+OK\r\n");
   client.send({"GET", "k"});
@@ -286,7 +286,7 @@ TEST_F(ConsistencyTest, TheOptionIsTheDefaultAndResetGoesBackToIt) {
   client.send({"GET", "k"});
   ask(connect(*leads_), {"SET", "k", "new"});
   EXPECT_EQ(after_ms(client, 50), "$3\r\nnew\r\n+RESET\r\n$3\r\nnew\r\n");
-  client.session().see(leads_->node->log().next());
+  client.session().reads.see(leads_->node->log().next());
   EXPECT_EQ(ask(client, {"GET", "k"}, 20), "$3\r\nnew\r\n");
   set(*asked_, "read-consistency", "session");
   client.send({"GET", "k"});

@@ -231,7 +231,7 @@ class ClusterFixture : public testing::Test {
       }
       Connection& connection = connections[{member.id, peer}];
       connection.session = &other->node->connect();
-      connection.session->address = base::concat("node-", member.id.value());
+      connection.session->connection.address = base::concat("node-", member.id.value());
       member.node->peer_connected(peer);
     }
     return moved;
@@ -337,7 +337,7 @@ class ClusterFixture : public testing::Test {
   // --- Clients.
   TestClient& connect(Member& member) {
     Session& session = member.node->connect();
-    session.address = "127.0.0.1:50000";
+    session.connection.address = "127.0.0.1:50000";
     return *member.clients.emplace_back(std::make_unique<TestClient>(*member.node, session));
   }
   // Sends the command and waits for an answer.

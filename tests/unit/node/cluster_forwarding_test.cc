@@ -42,7 +42,8 @@ TEST_F(ForwardingTest, AReadRunsLocallyIfNothingIsForwarded) {
   TestClient& client = connect(follower());
   ask(client, {"CLIENT", "CONSISTENCY", "session"});
   ask(client, {"SET", "key", "value"});
-  ASSERT_TRUE(wait_for([&] { return client.session().seen <= follower().node->log().applied(); }));
+  ASSERT_TRUE(
+      wait_for([&] { return client.session().reads.seen <= follower().node->log().applied(); }));
   client.send({"GET", "key"});
   client.pump();
   EXPECT_EQ(client.take(), "$5\r\nvalue\r\n");
@@ -54,12 +55,12 @@ TEST_F(ForwardingTest, AReadWaitsUntilThisNodeHasAppliedWhatTheClientHasSeen) {
   TestClient& client = connect(asked);
   ask(client, {"SET", "key", "old"});
   // As after a reply that reflects the next record, which has not arrived at this node.
-  client.session().see(leader()->node->log().next());
+  client.session().reads.see(leader()->node->log().next());
   client.send({"GET", "key"});
   client.send({"DBSIZE"});
   client.pump();
   EXPECT_EQ(client.take(), "");
-  EXPECT_EQ(client.session().forwarded, 0u);
+  EXPECT_EQ(client.session().forwarding.commands, 0u);
   ask(connect(*leader()), {"SET", "key", "new"});
   ASSERT_TRUE(wait_for([&] { return client.output().ends_with(":1\r\n"); }, 200));
   EXPECT_EQ(client.take(), "$3\r\nnew\r\n:1\r\n");
@@ -70,7 +71,7 @@ TEST_F(ForwardingTest, AReadThatWaitsForARecordThatNeverComesGoesToTheLeader) {
   Member& asked = follower();
   TestClient& client = connect(asked);
   ask(client, {"SET", "key", "value"});
-  client.session().see({cluster_of(*leader()->node).term(), storage::Lsn{1'000'000}});
+  client.session().reads.see({cluster_of(*leader()->node).term(), storage::Lsn{1'000'000}});
   client.send({"GET", "key"});
   run_ms(100);
   EXPECT_EQ(client.take(), "");
@@ -109,7 +110,7 @@ TEST_F(ForwardingTest, ALongPipelineArrivesWholeAndInOrder) {
     expected += base::concat(":", i, "\r\n");
   }
   client.pump();
-  EXPECT_EQ(client.session().forwarded, kMax);  // the rest stays with the host
+  EXPECT_EQ(client.session().forwarding.commands, kMax);  // the rest stays with the host
   EXPECT_EQ(client.unexecuted(), 2000u);
   ASSERT_TRUE(wait_for([&] { return client.output().size() >= expected.size(); }));
   EXPECT_EQ(client.take(), expected);
@@ -301,7 +302,7 @@ TEST_F(ForwardingTest, ARefusedCommandIsSentAgainAndExecutedOnce) {
   client.send({"INCR", "counter"});
   client.pump();
   run_ms(10);
-  EXPECT_EQ(client.session().forwarded, 1u);
+  EXPECT_EQ(client.session().forwarding.commands, 1u);
   ASSERT_TRUE(cluster_of(*old->node).transfer(others[1]->id));
   ASSERT_TRUE(wait_for([&] { return cluster_of(*others[1]->node).leads(); }));
   held.clear();
@@ -335,7 +336,7 @@ TEST_F(ForwardingTest, UnsentCommandsWaitForAPauseIfTheirNodeBecomesLeader) {
   held.push_back({next.id, old->id});
   client.send({"INCR", "counter"});
   run_ms(10);
-  ASSERT_EQ(client.session().forwarded, 1u);
+  ASSERT_EQ(client.session().forwarding.commands, 1u);
   pause_node(next, 60000);
   ASSERT_TRUE(cluster_of(*old->node).transfer(next.id));
   ASSERT_TRUE(wait_for([&] { return cluster_of(*next.node).leads(); }));
@@ -355,7 +356,7 @@ TEST_F(ForwardingTest, CommandsPostponedByThisNodeAsLeaderGoToTheNextOne) {
   held.push_back({next.id, old->id});
   client.send({"INCR", "counter"});
   run_ms(10);
-  ASSERT_EQ(client.session().forwarded, 1u);
+  ASSERT_EQ(client.session().forwarding.commands, 1u);
   pause_node(next, 60000);
   ASSERT_TRUE(cluster_of(*old->node).transfer(next.id));
   ASSERT_TRUE(wait_for([&] { return cluster_of(*next.node).leads(); }));
@@ -381,7 +382,7 @@ TEST_F(ForwardingTest, NobodyWaitsForEverWhileLeadersChange) {
   TestClient& client = connect(asked);
   client.send({"INCR", "counter"});
   run_ms(10);
-  ASSERT_EQ(client.session().forwarded, 1u);
+  ASSERT_EQ(client.session().forwarding.commands, 1u);
   pause(asked);
   int leaders = 0;
   for (; leaders < 30 && client.output().empty(); ++leaders) {

@@ -93,7 +93,7 @@ TEST_F(RemoteClientTest, MonitorShowsTheClientAtBothNodes) {
   start_three();
   TestClient &here = send(*asked, {{"MONITOR"}}), &there = send(*leads, {{"MONITOR"}});
   TestClient& client = connect(*asked);
-  client.session().address = "10.1.2.3:4";
+  client.session().connection.address = "10.1.2.3:4";
   for (const Words& words : std::vector<Words>{{"SET", "k", "a\r\nb"},
                                                {"SELECT", "2"},
                                                {"MULTI"},
@@ -130,13 +130,13 @@ TEST_F(RemoteClientTest, TheSlowLogNamesTheClientAndGoesByEachNodesThreshold) {
   const SlowLog::Entry& entry = asked->node->slow_log().entries().front();
   EXPECT_THAT(entry.arguments, testing::ElementsAre("SET", "k", "v"));
   EXPECT_EQ(entry.name, "worker");
-  EXPECT_EQ(entry.address, client.session().address);
+  EXPECT_EQ(entry.address, client.session().connection.address);
   EXPECT_TRUE(leads->node->slow_log().entries().empty());
   set(*leads, "slowlog-log-slower-than", "0");
   ask(client, {"CLIENT", "SETNAME", "renamed"});
   ask(client, {"DEL", "k"});
   EXPECT_EQ(leads->node->slow_log().entries().front().name, "renamed");
-  EXPECT_EQ(leads->node->slow_log().entries().front().address, client.session().address);
+  EXPECT_EQ(leads->node->slow_log().entries().front().address, client.session().connection.address);
 }
 
 TEST_F(RemoteClientTest, TheSlowLogHasAWaiterOnceAndOnlyIfItIsServed) {

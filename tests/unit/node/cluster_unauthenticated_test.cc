@@ -20,7 +20,7 @@ constexpr std::string_view kWrongSecret = "-NOAUTH wrong cluster secret\r\n";
 // Sends this on a new connection, which the node has to close.
 std::string say(Node& node, const Words& words, const std::string& host = "10.0.0.9") {
   Session& session = node.connect();
-  session.address = host + ":50000";
+  session.connection.address = host + ":50000";
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   node.refresh_clock();
   EXPECT_EQ(node.execute(session, arguments), Execution::kDone);
@@ -102,7 +102,7 @@ TEST_F(UnauthenticatedPeerTest, ASessionThatEndsIsNotMadeReadyAnyMore) {
   const std::vector<std::string_view> set = {"SET", "key", "value"};
   other.node->execute(session, set);
   other.node->end_turn();
-  ASSERT_EQ(session.forwarded, 1u);
+  ASSERT_EQ(session.forwarding.commands, 1u);
   std::erase(other.host.ready, &session);
   session.looked_at();
   other.node->disconnect(session);

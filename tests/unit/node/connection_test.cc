@@ -58,7 +58,7 @@ TEST_F(ConnectionCommands, FailuresAreLoggedOnceASecondWithoutThePassword) {
   const size_t before = host.log_lines.size();
   for (int i = 0; i < 50; ++i) run(session, {"AUTH", "hunter2"});
   ASSERT_EQ(host.log_lines.size(), before + 1);
-  EXPECT_THAT(host.log_lines.back(), HasSubstr(session.address));
+  EXPECT_THAT(host.log_lines.back(), HasSubstr(session.connection.address));
   advance_ms(1001);
   run(session, {"AUTH", "hunter2"});
   EXPECT_EQ(host.log_lines.size(), before + 2);
@@ -104,10 +104,10 @@ TEST_F(ConnectionCommands, ResetForgetsEverything) {
   EXPECT_EQ(session.database, 0);
   EXPECT_EQ(session.protocol, resp::Protocol::kResp2);
   EXPECT_TRUE(session.name.empty());
-  EXPECT_FALSE(session.subscribed());
-  EXPECT_FALSE(session.monitor);
-  EXPECT_FALSE(session.in_transaction);
-  EXPECT_TRUE(session.watched.empty());
+  EXPECT_FALSE(session.subscriptions.any());
+  EXPECT_FALSE(session.is_monitor());
+  EXPECT_FALSE(session.multi.open);
+  EXPECT_TRUE(session.watches.keys().empty());
   EXPECT_FALSE(node->monitors().anyone());
   EXPECT_EQ(run({"PUBLISH", "news", "x"}), ":0\r\n");
 }

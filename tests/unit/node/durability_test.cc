@@ -458,14 +458,14 @@ TEST_F(DurabilityTest, ATransactionHasALimit) {
   std::string reply;
   for (int i = 0; i < 11; ++i) reply = run(session, {"SET", "k", large});
   EXPECT_EQ(reply, "-ERR the transaction is larger than 1 GiB\r\n");
-  EXPECT_TRUE(session.queued.empty());
+  EXPECT_TRUE(session.multi.queued.empty());
   EXPECT_THAT(run(session, {"EXEC"}), testing::StartsWith("-EXECABORT "));
 }
 
 TEST_F(DurabilityTest, ATransactionHasNoMoreFieldsThanAMessageToTheLeader) {
   Session& session = connect();
   run(session, {"MULTI"});
-  session.queued_fields = kMaxTransactionFields - 3;
+  session.multi.fields = kMaxTransactionFields - 3;
   EXPECT_EQ(run(session, {"GET", "k"}), "+QUEUED\r\n");
   EXPECT_THAT(run(session, {"GET", "k"}), HasSubstr("more than 16 million"));
   EXPECT_THAT(run(session, {"EXEC"}), testing::StartsWith("-EXECABORT "));

@@ -45,7 +45,7 @@ TEST_F(HashExpiryTest, ARecordThatRemovesFieldsEndsAtItsLimit) {
   set_option("max-record-bytes", "1mb");
   for (char name = 'a'; name < 'f'; ++name) set_expiring(std::string(400'000, name), 1);
   advance_ms(100);
-  node->keys().expire_some();
+  node->keys().expiry().expire_some();
   EXPECT_EQ(node->keyspace().size(0), 2u);
 }
 
@@ -55,7 +55,7 @@ TEST_F(HashExpiryTest, ASliceRemovesFewerFieldsIfTheyAreLong) {
     run({"HSETEX", "h", "PX", "100", "FIELDS", "1", std::to_string(i), std::string(200'000, 'v')});
   }
   advance_ms(100);
-  EXPECT_TRUE(node->keys().expire_some());
+  EXPECT_TRUE(node->keys().expiry().expire_some());
   EXPECT_GT(stored_fields("h"), 10u);
 }
 

@@ -40,7 +40,7 @@ class NodeFixture : public testing::Test {
 
   Session& connect() {
     Session& session = node->connect();
-    session.address = "127.0.0.1:50000";
+    session.connection.address = "127.0.0.1:50000";
     return session;
   }
 

@@ -30,7 +30,7 @@ TEST_F(RedisClusterAlone, NamesTheAddressAtWhichItWasAskedAndKeepsItsName) {
   EXPECT_THAT(name, StartsWith("$40\r\n"));
   restart();
   Session& session = connect();
-  session.local_address = "[::1]:6379";
+  session.connection.local_address = "[::1]:6379";
   EXPECT_EQ(run(session, {"CLUSTER", "SLOTS"}),
             "*1\r\n*3\r\n:0\r\n:16383\r\n*4\r\n$3\r\n::1\r\n:6379\r\n" + name + "*0\r\n");
 }

@@ -1,6 +1,7 @@
 // Scripts and functions on one node. Their replies are compared with those of redis-server in
 // redis-tests/differential/scripts/scripting.txt.
 #include "server/commands/scripting/sha1.h"
+#include "server/engine/busy_dispatch.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -30,7 +31,7 @@ class Scripting : public NodeFixture {
                 StartsWith("$"));
   }
   std::string while_busy(Session& session, std::vector<std::string_view> words) {
-    const Execution execution = node->dispatch().execute_while_busy(session, words);
+    const Execution execution = execute_while_busy(*node, session, words);
     return execution == Execution::kDone ? take(session) : "waits";
   }
   void run_for_ms(int64_t ms, const std::string& ending) {

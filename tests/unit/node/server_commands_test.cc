@@ -96,7 +96,7 @@ TEST_F(ServerCommands, DebugLocalIsForLoopbackClients) {
   set_option("enable-debug-command", "local");
   Session& session = connect();
   EXPECT_THAT(run(session, {"DEBUG", "DIGEST"}), AllOf(StartsWith("+"), SizeIs(43)));
-  session.loopback = false;
+  session.connection.loopback = false;
   EXPECT_THAT(run(session, {"DEBUG", "DIGEST"}), StartsWith("-ERR DEBUG"));
 }
 

@@ -29,7 +29,7 @@ class ThreeNodes : public ClusterFixture {
   // Everything that the client is answered until its commands are done.
   std::string all_replies(TestClient& client) {
     EXPECT_TRUE(wait_for([&] {
-      return client.unexecuted() == 0 && client.session().forwarded == 0 &&
+      return client.unexecuted() == 0 && client.session().forwarding.commands == 0 &&
              !client.session().waits() && client.session().output.size() == 0;
     }));
     return client.take();
