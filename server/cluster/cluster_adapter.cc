@@ -195,10 +195,10 @@ void ClusterAdapter::report_used_keys() {
 
 bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::string_view message,
                              Position record, uint32_t number) {
-  const MessageId id = publisher.message_id;
-  ++publisher.message_id.index;
+  const MessageId id = publisher.publisher.message_id;
+  ++publisher.publisher.message_id.index;
   if (cluster_.started() && !cluster_.links().empty()) {
-    publisher.has_published = true;
+    publisher.publisher.has_published = true;
     const Position place = number != 0        ? record
                            : cluster_.leads() ? node_.log().last()
                                               : Position();

@@ -1,7 +1,6 @@
 #include "server/engine/dispatch.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/text.h"
 #include "server/engine/call_accounting.h"

@@ -56,9 +56,9 @@ constexpr HoldRule kHoldRules[] = {
        return stopping(a) && !a.leads() && a.cluster().voters > 1 && !a.is(kShutsDown);
      }},
     {Verdict::kHold, [](const Attempt& a) { return paused(a, ClientPause::Mode::kAll); }},
-    // It is only queued.
+    // Inside MULTI a command is only queued.
     {Verdict::kRun, [](const Attempt& a) { return a.session.multi.open && !a.is(kExec); }},
-    // It might never end.
+    // A script might never end.
     {Verdict::kHold, [](const Attempt& a) { return stopping(a) && a.does(kScript); }},
     {Verdict::kHold,
      [](const Attempt& a) {

@@ -67,8 +67,6 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       reclaimer_(host, keys_.changes(), statistics_),
       commands_(parts.find_command),
       dispatch_(*this),
-      cluster_interface_(parts.make_cluster(*this)),
-      scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       eviction_(std::make_unique<Eviction>(host, options.values(), clock_, log_, keys_,
                                            publications_, statistics_, cluster_handle_,
                                            [this] { return may_remove_keys(); })),
@@ -79,6 +77,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,
           [this](bool patient) { return cluster_interface_->may_stop(patient); })),
+      cluster_interface_(parts.make_cluster(*this)),
+      scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();

@@ -202,11 +202,11 @@ class Node {
   CommandLookup commands_;
   Dispatch dispatch_;
   ClusterHandle cluster_handle_;
-  std::unique_ptr<ClusterInterface> cluster_interface_;
-  std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<Eviction> eviction_;
   std::unique_ptr<Persistence> persistence_;
   std::unique_ptr<ShutDown> shut_down_;
+  std::unique_ptr<ClusterInterface> cluster_interface_;
+  std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
 
   Sessions sessions_;

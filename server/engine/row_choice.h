@@ -8,7 +8,7 @@
 
 namespace kvorum::server {
 
-// Other commands always run with the row of the table.
+// Other commands always run with their row of the command table.
 inline constexpr uint64_t kRowMayDiffer = command_flag::kScript | command_flag::kExec |
                                           command_flag::kGivesRequestId |
                                           command_flag::kSetsOptions;

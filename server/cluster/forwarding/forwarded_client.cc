@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/call_replay.h"
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
 #include "server/engine/persistence/shut_down.h"

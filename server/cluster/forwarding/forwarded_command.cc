@@ -37,7 +37,7 @@ Repeat repeat_of(const Session& session, const Command& command, uint32_t versio
   if (writes(session, command)) {
     return version >= storage::kRecordOutputVersion ? Repeat::kIfUnlogged : Repeat::kNever;
   }
-  // The leader treats a script beside a PUBLISH as a write (Dispatch::prepare_scripts).
+  // The leader treats a script beside a PUBLISH as a write (row_choice.h).
   if (has_flag(session, command, kScript)) return Repeat::kNever;
   return version >= storage::kMessageIdVersion ? Repeat::kByMessageId : Repeat::kNever;
 }

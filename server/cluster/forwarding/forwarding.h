@@ -32,10 +32,12 @@ class Forwarding final : public ClusterListener {
 
   // --- ClusterListener.
   void receive(Session& from, peer::Commands&& commands) override {
-    remote_sessions_.receive({from.peer, from.id, from.address, false}, std::move(commands));
+    remote_sessions_.receive({from.peer, from.id, from.connection.address, false},
+                             std::move(commands));
   }
   void receive(Session& from, const peer::Forward& forward) override {
-    remote_sessions_.receive({from.peer, from.id, from.address, true}, peer::commands_of(forward));
+    remote_sessions_.receive({from.peer, from.id, from.connection.address, true},
+                             peer::commands_of(forward));
   }
   void receive(Session& from, const peer::Replies& replies) override {
     forwarder_.receive(from.peer, replies);

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/call_replay.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {

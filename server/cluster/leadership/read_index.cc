@@ -141,7 +141,7 @@ void ReadIndex::tick() {
     const std::optional<ReadWait>& wait = session->reads.wait;
     return wait.has_value() && clock_.patience_us() - wait->since_us >= election_us;
   });
-  if (overdue != confirmed_.end()) fell_behind((*overdue)->read_wait->lsn);
+  if (overdue != confirmed_.end()) fell_behind((*overdue)->reads.wait->lsn);
   const int64_t longest_us = int64_t{1000} * options_.write_timeout_ms;
   for (const std::vector<Session*>* sessions : {&asking_, &confirmed_}) {
     for (Session* session : *sessions) {

@@ -63,9 +63,10 @@ class ReadIndex {
   bool behind() const;
   // It is behind until it has applied this record.
   void fell_behind(storage::Lsn lsn);
-  // The newest record that a reply reflects which this node has passed on from a leader.
+  // The newest position that any client here has seen in a leader's reply.
   storage::Position relayed() const { return relayed_; }
   void reply_relayed(storage::Position reflects) { relayed_ = std::max(relayed_, reflects); }
+  void forget_relayed() { relayed_ = {}; }
   // Requests sent since the start.
   uint64_t requests() const { return requests_; }
 

@@ -15,8 +15,8 @@ absl::Status PeerSessions::replace(Session& session, const peer::Hello& hello) {
     if (other.get() == &session || other->peer != hello.node) continue;
     if (other->peer_instance != hello.instance) {
       return absl::FailedPreconditionError(
-          base::concat("node ", hello.node.value(), " is connected already from ", other->address,
-                       " with another data directory"));
+          base::concat("node ", hello.node.value(), " is connected already from ",
+                       other->connection.address, " with another data directory"));
     }
     other->close_now();
   }

@@ -57,19 +57,18 @@ void VersionKeeper::write() {
   // On a full disk the start has not written its identity yet, and is going to.
   if (!log_.wal().begun()) return;
   writing_ = true;
-  events_.persistence().note_version(
-      wanted_, [this, version = wanted_](const absl::Status& status) {
-        writing_ = false;
-        if (!status.ok()) {
-          retry_us_ = clock_.monotonic_us() + kRetryIntervalUs;
-          host_.log(LogLevel::kWarning,
-                    base::concat("version ", version,
-                                 " cannot be noted in the data directory: ", status.message()));
-          return;
-        }
-        events_.noted(version);
-        for (const auto& [peer, link] : cluster_.links()) tell(peer);
-      });
+  persistence_.note_version(wanted_, [this, version = wanted_](const absl::Status& status) {
+    writing_ = false;
+    if (!status.ok()) {
+      retry_us_ = clock_.monotonic_us() + kRetryIntervalUs;
+      host_.log(LogLevel::kWarning,
+                base::concat("version ", version,
+                             " cannot be noted in the data directory: ", status.message()));
+      return;
+    }
+    on_noted_(version);
+    for (const auto& [peer, link] : cluster_.links()) tell(peer);
+  });
 }
 
 void VersionKeeper::tell(NodeId peer) const {

@@ -25,15 +25,17 @@ class Persistence;
 
 class VersionKeeper {
  public:
-  struct Events {
-    std::function<Persistence&()> persistence;  // writes the identity file
-    // The identity file has this version now: ClusterView::identity() has to show it.
-    std::function<void(uint32_t version)> noted;
-  };
+  // The identity file has this version now: ClusterView::identity() has to show it.
+  using Noted = std::function<void(uint32_t version)>;
 
   VersionKeeper(const ClusterView& cluster, Host& host, const TurnClock& clock,
-                const RecordLog& log, Events events)
-      : cluster_(cluster), host_(host), clock_(clock), log_(log), events_(std::move(events)) {}
+                const RecordLog& log, Persistence& persistence, Noted noted)
+      : cluster_(cluster),
+        host_(host),
+        clock_(clock),
+        log_(log),
+        persistence_(persistence),
+        on_noted_(std::move(noted)) {}
 
   // An operator wants the newest version of this build. REQUIRES: held_back_by() is empty.
   void raise();
@@ -69,7 +71,8 @@ class VersionKeeper {
   Host& host_;
   const TurnClock& clock_;
   const RecordLog& log_;
-  const Events events_;
+  Persistence& persistence_;
+  const Noted on_noted_;
   std::map<storage::NodeId, Peer> peers_;
   uint32_t shown_ = 0;   // the cluster's version that was logged last
   uint32_t wanted_ = 0;  // the newest version that was asked for, or that a peer has noted

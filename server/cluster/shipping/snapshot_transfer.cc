@@ -17,7 +17,8 @@ constexpr int64_t kAskIntervalUs = 1'000'000;
 
 SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links,
                                    Host& host, const Options& options, const TurnClock& clock,
-                                   const RecordLog& log, KeyAccess& keys, Events events)
+                                   const RecordLog& log, KeyAccess& keys, Persistence& persistence,
+                                   Events events)
     : cluster_(cluster),
       member_links_(member_links),
       host_(host),
@@ -25,6 +26,7 @@ SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks
       clock_(clock),
       log_(log),
       keys_(keys),
+      persistence_(persistence),
       events_(std::move(events)) {}
 
 SnapshotTransfer::~SnapshotTransfer() = default;
@@ -47,14 +49,14 @@ void SnapshotTransfer::serve() {
 void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   if (member_links_.member_link(follower) == nullptr || clock_.monotonic_us() < order.begin_us)
     return;
-  const PublishedSnapshot* snapshot = events_.persistence().newest_snapshot();
+  const PublishedSnapshot* snapshot = persistence_.newest_snapshot();
   const Lsn oldest = log_.wal().oldest_lsn();
   const bool useful =
       snapshot != nullptr && snapshot->lsn.next() >= oldest && snapshot->lsn >= order.at_least;
   if (!useful) {
-    if (!events_.persistence().snapshot_in_progress()) {
+    if (!persistence_.snapshot_in_progress()) {
       // It fails only while another one is in progress: the next tick looks again.
-      events_.persistence().start_snapshot().IgnoreError();
+      persistence_.start_snapshot().IgnoreError();
     }
     return;
   }
@@ -149,7 +151,7 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
                 base::concat("a snapshot could not be received: ", status.message()));
       over_ = true;
     };
-    events.take_spare = [this] { return events_.persistence().take_spare(); };
+    events.take_spare = [this] { return persistence_.take_spare(); };
     events.access_clock = [this] { return keys_.keyspace().access_clock(); };
     receiver_ = std::make_unique<SnapshotReceiver>(host_, cluster_.identity(), options_.data_dir,
                                                    std::move(events));
@@ -190,16 +192,16 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
     if (cut < log_.recent().base().lsn || cut > log_.commit().lsn || cut < wanted_) {
       host_.log(LogLevel::kWarning, base::concat("the snapshot at lsn ", cut.value(),
                                                  " has come too late, asking for another one"));
-      return events_.persistence().snapshot_refused(path);
+      return persistence_.snapshot_refused(path);
     }
     wanted_ = Lsn{0};
   } else if (cut <= std::min(log_.applied().lsn, log_.last().lsn) || cluster_.leads()) {
-    return events_.persistence().snapshot_refused(path);
+    return persistence_.snapshot_refused(path);
   }
   host_.log(LogLevel::kInfo, base::concat("installed the snapshot at lsn ", cut.value(), ": ",
                                           info.client_keys(), " keys"));
   events_.installed(std::move(keyspace), info, keyspace_only);
-  events_.persistence().snapshot_installed({path, cut, info.wall_ms, bytes});
+  persistence_.snapshot_installed({path, cut, info.wall_ms, bytes});
 }
 
 void SnapshotTransfer::want_keyspace(Lsn at_least) {

@@ -30,7 +30,6 @@ class Persistence;
 class SnapshotTransfer {
  public:
   struct Events {
-    std::function<Persistence&()> persistence;  // has the snapshots' files
     // The follower has installed a snapshot, and its log goes on after `cut`.
     std::function<void(storage::NodeId follower, storage::Position cut)> sent;
     // A received snapshot is durable: the node's keyspace and log go on from it.
@@ -41,7 +40,7 @@ class SnapshotTransfer {
 
   SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links, Host& host,
                    const Options& options, const TurnClock& clock, const RecordLog& log,
-                   KeyAccess& keys, Events events);
+                   KeyAccess& keys, Persistence& persistence, Events events);
   ~SnapshotTransfer();
 
   // Leading, every tick: begins and goes on with what followers need. A snapshot is taken if the
@@ -105,6 +104,7 @@ class SnapshotTransfer {
   const TurnClock& clock_;
   const RecordLog& log_;
   KeyAccess& keys_;
+  Persistence& persistence_;
   const Events events_;
   std::map<storage::NodeId, Order> orders_;
   std::unique_ptr<SnapshotReceiver> receiver_;

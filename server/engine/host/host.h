@@ -79,7 +79,7 @@ class Host : public SessionOwner {
   // Closes the connection (or stops opening one); the node is told nothing more about it.
   virtual void hang_up(storage::NodeId peer) = 0;
   // Called while the session `running` runs a long script. Passes the commands of other clients to
-  // Dispatch::execute_while_busy, and sends the replies. It may connect sessions, disconnect those
+  // execute_while_busy(), and sends the replies. It may connect sessions, disconnect those
   // that Node::execute has never seen, and show the messages of peers to
   // NodeRequests::look_while_busy. It must tell the node nothing else, as the script's record is
   // open.

@@ -40,10 +40,10 @@ bool RoomKeeper::tick() {
   return std::exchange(changed_, false);
 }
 
-uint64_t RoomKeeper::node_log_bytes() const { return log_.wal().appended_bytes(); }
+uint64_t RoomKeeper::log_bytes() const { return log_.wal().appended_bytes(); }
 
 uint64_t RoomKeeper::log_left() const {
-  return plan_.log_left - std::min(plan_.log_left, node_log_bytes() - appended_bytes_);
+  return plan_.log_left - std::min(plan_.log_left, log_bytes() - appended_bytes_);
 }
 
 uint64_t RoomKeeper::snapshot_bytes() const {

@@ -42,7 +42,7 @@ class RoomKeeper {
   // True if there is room for a record of `bytes` and for the next snapshot, with something left.
   // What was written since the plan was made counts as new data.
   bool has_room(uint64_t bytes) const {
-    return plan_has_room(bytes + node_log_bytes() - appended_bytes_);
+    return plan_has_room(bytes + log_bytes() - appended_bytes_);
   }
   // The same, but what was written since the plan was made does not count.
   bool plan_has_room(uint64_t bytes) const { return plan_.log_left >= plan_.low + 2 * bytes; }
@@ -59,7 +59,7 @@ class RoomKeeper {
     uint64_t bytes = 0;  // that the keyspace took in memory
   };
 
-  uint64_t node_log_bytes() const;
+  uint64_t log_bytes() const;
   uint64_t usable_bytes(const storage::WalStats& stats);
   void expect_snapshot(DiskUse& use) const;
   void looked(const absl::StatusOr<uint64_t>& free);

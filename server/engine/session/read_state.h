@@ -10,7 +10,7 @@
 
 namespace kvorum::server {
 
-// What a session's next command, a read, waits for before it is tried again (route.h).
+// What a session's next command, such as a read or INFO, waits for at a follower (route.h).
 struct ReadWait {
   enum class Index : uint8_t { kNotAsked, kAsked, kConfirmed };
 

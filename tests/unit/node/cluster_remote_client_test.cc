@@ -212,6 +212,27 @@ TEST_F(RemoteClientTest, ANewListenerIsNotToldOfAWriteThatAnotherClientWasAnswer
               testing::EndsWith("+OK\r\n"));
 }
 
+TEST_F(RemoteClientTest, AFollowerThatCannotApplyDelaysOneCommandForAnotherClientsWrite) {
+  start_three();
+  asked->disk_stuck = true;
+  EXPECT_EQ(say(*asked, {"SET", "k", "v"}), "+OK\r\n");
+  EXPECT_THAT(say(*asked, {"INFO", "server"}), HasSubstr("# Server"));
+  EXPECT_EQ(send(*asked, {{"INFO", "server"}, {"INFO", "server"}}).unexecuted(), 0u);
+}
+
+TEST_F(RemoteClientTest, InfoBehindABlockedCommandStillShowsWhatThatHasWritten) {
+  start_three();
+  asked->disk_stuck = true;
+  EXPECT_EQ(say(*asked, {"SET", "k", "v"}), "+OK\r\n");
+  TestClient& client =
+      send(*asked, {{"BLMOVE", "a", "b", "LEFT", "LEFT", "0"}, {"INFO", "keyspace"}});
+  run_ms(200);
+  say(*leads, {"RPUSH", "a", "x"});
+  run_ms(10);
+  asked->disk_stuck = false;
+  EXPECT_THAT(all_replies(client), HasSubstr("db0:keys=2,"));
+}
+
 TEST_F(RemoteClientTest, KillingAllClientsLeavesTheLinksBetweenNodes) {
   start_three();
   connect(*asked);
