@@ -1,0 +1,27 @@
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+set(programs $<TARGET_FILE:kvorum-server> $<TARGET_FILE:kvorum-wal>)
+
+foreach(list IN ITEMS commands info options programs scripts)
+  add_test(NAME promises.released_${list}
+           COMMAND ${Python3_EXECUTABLE} ${here}/released.py check ${programs} --only ${list})
+  list(APPEND tests promises.released_${list})
+endforeach()
+
+set(samples_test ${Python3_EXECUTABLE} ${here}/samples_test.py ${programs}
+                 $<TARGET_FILE:kvorum_shifted_clock>)
+add_test(NAME promises.every_version_has_samples COMMAND ${samples_test} newest)
+list(APPEND tests promises.every_version_has_samples)
+
+# A sanitizer's runtime has to be loaded first, and the clock of the nodes is preloaded.
+if(NOT KVORUM_SANITIZE)
+  file(GLOB archives CONFIGURE_DEPENDS ${here}/samples/version-*-standalone.tar.xz)
+  foreach(archive IN LISTS archives)
+    string(REGEX REPLACE ".*/version-([0-9]+)-.*" "\\1" version ${archive})
+    add_test(NAME promises.version_${version}_opens_whole COMMAND ${samples_test} ${version})
+    list(APPEND tests promises.version_${version}_opens_whole)
+  endforeach()
+endif()
+
+set_tests_properties(
+  ${tests} PROPERTIES LABELS promises TIMEOUT 300 ENVIRONMENT
+                      "PYTHONPATH=${CMAKE_SOURCE_DIR}/redis-tests;PYTHONDONTWRITEBYTECODE=1")

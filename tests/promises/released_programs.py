@@ -1,0 +1,119 @@
+"""Command lines of the two programs: `COMMAND LINE => EXIT-CODE MEMBER...`.
+
+With --json the members of the output follow the exit code; `start.node` is one inside `start`,
+and + stands for a blank. They run on the samples of version 1, which every release can read.
+"""
+
+import json
+import shutil
+import subprocess
+import tarfile
+from pathlib import Path
+from typing import Dict, Iterator, List, Set
+
+import samples
+from build import Build
+
+# One key `k` with the value `v`, without a checksum.
+RDB_FILE = b"REDIS0009\xfe\x00\x00\x01k\x01v\xff" + bytes(8)
+SEGMENT = "standalone/data/segment-0000000001.wal"
+# Add a line for each new subcommand or flag. Those that a release refuses are not recorded.
+WAL_ARGUMENTS = [
+    "dump node-1",
+    f"dump {SEGMENT}",
+    "verify node-1 node-2 backup",
+    f"verify {SEGMENT}",
+    "verify damaged",
+    "stats node-1",
+    "stats node-1 backup",
+    "diff standalone/data standalone/data",
+    "restore --from backup --to new",
+    "restore --to new --from node-1 --rejoin",
+    "restore --from=node-1 --to=new",
+    "restore --from node-1 --to new --until 50",
+    "restore --from node-1 --to new --until 2026-06-01T10:00:00Z",
+    "restore --from node-1 --to new --until 2026-06-01T10:00:00+02:00",
+    "restore --from node-1 --to new --until 1780000000000",
+    "restore --from node-1 --to new --snapshot backup --snapshot node-2",
+    "import dump.rdb new",
+    "import dump.rdb new --skip-unsupported --keep-expired",
+    "import --keep-expired dump.rdb new",
+    "import --dry-run dump.rdb",
+    "import dump.rdb --dry-run",
+]
+ACCEPTED = [
+    *(f"kvorum-server {flag}" for flag in ("--help", "-h", "--version", "-v")),
+    *(f"kvorum-wal {flag}" for flag in ("--help", "-h", "--version", "help", "dump --help")),
+    *(f"kvorum-wal {json}{words}" for words in WAL_ARGUMENTS for json in ("", "--json ")),
+    "kvorum-wal verify --json node-1",
+    "kvorum-wal verify node-1 --json",
+]
+# Mistakes, whose exit codes are promised too.
+REFUSED = [
+    "kvorum-server --no-such-flag 1",
+    "kvorum-server --port many",
+    "kvorum-server --config missing.toml",
+    "kvorum-wal",
+    "kvorum-wal no-such-command",
+    "kvorum-wal verify",
+    "kvorum-wal verify --no-such-flag node-1",
+    "kvorum-wal diff node-1",
+    "kvorum-wal restore --from node-1",
+    "kvorum-wal --json verify missing",
+    "kvorum-wal --json restore --from node-1 --to node-2",
+    "kvorum-wal --json restore --from node-1 --to new --until 4000",
+]
+WRONG_USAGE = {"kvorum-server": "1", "kvorum-wal": "2"}
+
+
+def prepare(work: Path) -> None:
+    with tarfile.open(samples.archive(1, "cluster")) as archive:
+        archive.extractall(work)
+    with tarfile.open(samples.archive(1, "standalone")) as archive:
+        archive.extractall(work / "standalone")
+    (work / "dump.rdb").write_bytes(RDB_FILE)
+    shutil.copytree(work / "backup", work / "damaged")
+    snapshot = next((work / "damaged").glob("snapshot-*"))
+    snapshot.write_bytes(snapshot.read_bytes().replace(b"hello", b"hallo"))
+
+
+def members(value: object, prefix: str = "") -> Iterator[str]:
+    if isinstance(value, list):
+        for item in value:
+            yield from members(item, prefix)
+    elif isinstance(value, dict):
+        for name, item in value.items():
+            yield prefix + name.replace(" ", "+")
+            yield from members(item, f"{prefix}{name}.")
+
+
+def outcome(build: Build, work: Path, command_line: str) -> List[str]:
+    program, *words = command_line.split()
+    shutil.rmtree(work / "new", ignore_errors=True)
+    programs: Dict[str, Path] = {"kvorum-server": build.server, "kvorum-wal": build.wal}
+    result = subprocess.run([str(programs[program]), *words], cwd=work, capture_output=True,
+                            timeout=60, check=False)
+    found: Set[str] = set()
+    if "--json" in words:
+        found.update(members([json.loads(line) for line in result.stdout.splitlines()]))
+    return [str(result.returncode), *sorted(found)]
+
+
+def record(build: Build, work: Path) -> Iterator[str]:
+    prepare(work)
+    for command_line in ACCEPTED + REFUSED:
+        result = outcome(build, work, command_line)
+        if command_line in REFUSED or result[0] != WRONG_USAGE[command_line.split()[0]]:
+            yield f"{command_line} => {' '.join(result)}"
+
+
+def check(build: Build, work: Path, lines: List[str]) -> Iterator[str]:
+    prepare(work)
+    for line in lines:
+        command_line, released = line.split(" => ")
+        code, *names = released.split()
+        code_today, *names_today = outcome(build, work, command_line)
+        if code_today != code:
+            yield f"{command_line}: exit code {code_today}, not {code}"
+        elif missing := set(names) - set(names_today):
+            yield f"{command_line}: the output lacks {', '.join(sorted(missing))}"

@@ -1,0 +1,148 @@
+"""What each format version stored opens whole in this build.
+
+    samples_test.py SERVER WAL CLOCK VERSION    the samples of that version
+    samples_test.py SERVER WAL CLOCK newest     every version up to the server's has samples
+"""
+
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+import contents
+import samples
+from nodes import Broken, Node, clock_at, running, settle
+
+# Each changes one value from the snapshot or the log. The first number is the version it needs.
+WRITES = [
+    (1, "APPEND snapshot:text !"),
+    (1, "SETRANGE log:long 5 x"),
+    (4, "HSET snapshot:large-hash today x"),
+    (4, "LPUSH log:large-list today"),
+    (4, "SADD snapshot:set today"),
+    (4, "ZADD log:zset 1 today"),
+    (5, "XACK snapshot:stream readers 3-1"),
+]
+
+
+def expect(nodes, lines, when):
+    settle(nodes)
+    for node in nodes:
+        differences = [f"expected {line}\n     got {answer}"
+                       for line, answer in zip(lines, contents.answers(node, lines))
+                       if line != answer]
+        if differences:
+            raise Broken("\n".join([f"{node.directory.name}, {when}:", *differences]))
+
+
+def expect_version(nodes, version):
+    for node in nodes:
+        if node.version() != version:
+            raise Broken(f"{node.directory.name} has version {node.version()}, not {version}")
+
+
+class Sample:
+    def __init__(self, programs, version, kind, work):
+        self.server, self.wal, clock = programs
+        self.version = version
+        self.kind = kind
+        self.work = work
+        self.clock = clock_at(samples.READ_AT, clock, work / "clock")
+        self.lines = samples.expected_contents(version, kind).read_text().splitlines()[1:]
+        self.directories = [work / name for name in samples.DIRECTORIES[kind]]
+        with tarfile.open(samples.archive(version, kind)) as archive:
+            archive.extractall(work)
+
+    def nodes(self, directories):
+        return samples.nodes_on(self.server, self.version, directories, self.clock)
+
+    def run_wal(self, *words):
+        result = subprocess.run([self.wal, *words], env=self.clock, capture_output=True, text=True)
+        if result.returncode != 0:
+            raise Broken(f"kvorum-wal {words[0]}: {result.stdout}{result.stderr}")
+
+    def verify(self):
+        self.run_wal("verify", *self.directories, self.work / "backup")
+
+    def write(self, leader):
+        """Returns the contents afterwards, in which the written keys and no others differ."""
+        writes = [line.split() for since, line in WRITES if since <= self.version]
+        leader.do("SELECT", 0)
+        for words in writes:
+            leader.do(*words)
+        lines = contents.answers(leader, self.lines)
+        keys = {f'"{words[1]}"' for words in writes}
+        changed = [new.split(contents.ARROW)[0].split()
+                   for old, new in zip(self.lines, lines) if old != new]
+        if not all(keys & set(words) for words in changed) or keys.difference(*changed):
+            raise Broken(f"writing {keys} changed {changed}")
+        return lines
+
+    def restore(self, source):
+        """The steps of docs/operations.md: in a cluster the other nodes start empty."""
+        directories = [self.work / f"{path.name}-from-{source.name}" for path in self.directories]
+        self.run_wal("restore", "--from", source, "--to", directories[0])
+        nodes = self.nodes(directories)
+        with running(nodes):
+            expect(nodes, self.lines, "restored")
+
+    def start_on_backup(self):
+        nodes = self.nodes([shutil.copytree(self.work / "backup", self.work / "copied-backup")])
+        with running(nodes):
+            expect(nodes, self.lines, "as it is")
+
+    def open_write_and_upgrade(self):
+        nodes = self.nodes(self.directories)
+        with running(nodes):
+            expect(nodes, self.lines, "opened")
+            lines = self.write(settle(nodes))
+            settle(nodes)
+            for node in nodes:
+                node.stop()
+        with running(nodes) as leader:
+            expect(nodes, lines, "after writes and a restart")
+            expect_version(nodes, self.version)
+            leader.do("MEMBER", "UPGRADE")
+            settle(nodes)
+            for node in nodes:
+                node.do("SAVE")
+        with running(nodes) as leader:
+            expect_version(nodes, int(leader.info()["newest_version"]))
+            expect(nodes, lines, "after MEMBER UPGRADE")
+
+    def check(self):
+        self.verify()
+        self.restore(self.work / "backup")
+        if self.kind == "standalone":
+            self.restore(self.directories[0])
+            self.start_on_backup()
+        self.open_write_and_upgrade()
+        self.verify()
+
+
+def check_every_version_has_samples(server):
+    with tempfile.TemporaryDirectory() as work, running([Node(server, Path(work) / "d")]) as node:
+        newest = int(node.info()["newest_version"])
+    for version in range(1, newest + 1):
+        for kind in samples.DIRECTORIES:
+            for path in samples.archive(version, kind), samples.expected_contents(version, kind):
+                if not path.exists():
+                    raise Broken(f"{path} is missing: see tests/promises/README.md")
+
+
+def main():
+    *programs, version = sys.argv[1:]
+    programs = [Path(program).resolve() for program in programs]
+    if version == "newest":
+        check_every_version_has_samples(programs[0])
+        return
+    for kind in samples.DIRECTORIES:
+        print(f"version {version}, {kind}", flush=True)
+        with tempfile.TemporaryDirectory() as work, samples.own_ports(int(version)):
+            Sample(programs, int(version), kind, Path(work)).check()
+
+
+if __name__ == "__main__":
+    main()
