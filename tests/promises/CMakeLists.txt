@@ -22,6 +22,4 @@ if(NOT KVORUM_SANITIZE)
   endforeach()
 endif()
 
-set_tests_properties(
-  ${tests} PROPERTIES LABELS promises TIMEOUT 300 ENVIRONMENT
-                      "PYTHONPATH=${CMAKE_SOURCE_DIR}/redis-tests;PYTHONDONTWRITEBYTECODE=1")
+set_tests_properties(${tests} PROPERTIES LABELS promises TIMEOUT 300)

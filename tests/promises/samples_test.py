@@ -11,9 +11,12 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-import contents
-import samples
-from nodes import Broken, Node, clock_at, running, settle
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2] / "redis-tests"))
+
+import contents  # noqa: E402
+import samples  # noqa: E402
+from nodes import Broken, Node, clock_at, running, settle  # noqa: E402
 
 # Each changes one value from the snapshot or the log. The first number is the version it needs.
 WRITES = [
@@ -69,6 +72,8 @@ class Sample:
     def write(self, leader):
         """Returns the contents afterwards, in which the written keys and no others differ."""
         writes = [line.split() for since, line in WRITES if since <= self.version]
+        # With the sample's write quorum of 1, an election could drop these writes.
+        leader.do("CLIENT", "QUORUM", "ALL")
         leader.do("SELECT", 0)
         for words in writes:
             leader.do(*words)
