@@ -39,7 +39,7 @@ def roles_by_field(build: Build, work: Path) -> Dict[str, Set[str]]:
     standalone = Node(build.server, work / "standalone")
     nodes = cluster(build.server, [work / f"node-{member}" for member in MEMBERS],
                     list(lasting_ports()))
-    roles = defaultdict(set)
+    roles: Dict[str, Set[str]] = defaultdict(set)
     with running([standalone]), running(nodes) as leader:
         for node in standalone, leader:
             node.do("SET", "key", "value", "EX", 100_000)
