@@ -33,7 +33,11 @@ absl::StatusOr<std::unique_ptr<LogCursor>> LogCursor::open(storage::FileSystem& 
   options.cut = from.behind;
   options.cut_hlc = from.hlc;
   if (from.oldest) {
-    const auto list = storage::list_segments(files, options);
+    // Older segments may have been retired. Asked for no record, the list still has all segments
+    // that lead up to the newest without a gap.
+    storage::RecoveryOptions wanted = options;
+    if (!from.damage_ends) wanted.cut.lsn = storage::Lsn{storage::Lsn::max().value() - 1};
+    const auto list = storage::list_segments(files, wanted);
     if (!list.ok()) return list.status();
     if (!list->begun.empty()) options.cut = list->begun.front().header.last;
   }

@@ -68,6 +68,7 @@ class Sample:
 
     def verify(self):
         self.run_wal("verify", *self.directories, self.work / "backup")
+        self.run_wal("diff", self.directories[0], self.directories[-1])
 
     def write(self, leader):
         """Returns the contents afterwards, in which the written keys and no others differ."""
@@ -86,7 +87,7 @@ class Sample:
         return lines
 
     def restore(self, source):
-        """The steps of docs/operations.md: in a cluster the other nodes start empty."""
+        """The steps of docs/backup.md: in a cluster the other nodes start empty."""
         directories = [self.work / f"{path.name}-from-{source.name}" for path in self.directories]
         self.run_wal("restore", "--from", source, "--to", directories[0])
         nodes = self.nodes(directories)

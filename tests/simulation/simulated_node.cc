@@ -358,7 +358,7 @@ void SimulatedNode::serve_ready() {
   serving_ = process_->host.take_ready();
   for (size_t i = 0; i < serving_.size(); ++i) {
     if (serving_[i] == nullptr) continue;
-    auto* connection = reinterpret_cast<SimulatedConnection*>(serving_[i]->host_tag);
+    auto* connection = reinterpret_cast<SimulatedConnection*>(serving_[i]->connection.host_tag);
     connection->handle_ready();
     drop_closed(connection->id());
   }

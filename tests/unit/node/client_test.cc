@@ -81,7 +81,7 @@ TEST_F(ClientCommands, ListShowsEveryoneOrThoseAskedFor) {
 
 TEST_F(ClientCommands, KillByAddressAnswersOk) {
   Session& victim = connect();
-  victim.address = "10.0.0.1:1";
+  victim.connection.address = "10.0.0.1:1";
   EXPECT_EQ(run({"CLIENT", "KILL", "10.0.0.1:1"}), "+OK\r\n");
   EXPECT_EQ(victim.state(), SessionState::kClosed);
   EXPECT_EQ(run({"CLIENT", "KILL", "10.0.0.1:1"}), "-ERR No such client\r\n");
@@ -89,7 +89,7 @@ TEST_F(ClientCommands, KillByAddressAnswersOk) {
 
 TEST_F(ClientCommands, KillNeedsEveryFilterToMatch) {
   Session& victim = connect();
-  victim.address = "10.0.0.1:1";
+  victim.connection.address = "10.0.0.1:1";
   const std::string id = std::to_string(victim.id);
   EXPECT_EQ(run({"CLIENT", "KILL", "ID", id, "ADDR", "10.0.0.1:2"}), ":0\r\n");
   EXPECT_EQ(run({"CLIENT", "KILL", "ID", id, "TYPE", "pubsub"}), ":0\r\n");

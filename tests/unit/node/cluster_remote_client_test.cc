@@ -85,7 +85,7 @@ TEST_F(RemoteClientTest, AGreedyClientDoesNotHoldUpAnotherOnItsLink) {
   for (int turns = 0; turns < 2000 && other.output().empty(); ++turns) pump();
   EXPECT_EQ(other.take(), ":1\r\n");
   EXPECT_LT(greedy.output.size() - before, size_t{4} << 20);
-  ASSERT_TRUE(wait_for([&] { return greedy.forwarded == 0; }));
+  ASSERT_TRUE(wait_for([&] { return greedy.forwarding.commands == 0; }));
   EXPECT_GT(greedy.output.size(), size_t{150} << 20);
 }
 

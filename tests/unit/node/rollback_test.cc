@@ -47,7 +47,7 @@ TEST_F(RollbackTest, AMonitorDoesNotWaitForTheRecordThatWasTakenBack) {
 
 TEST_F(RollbackTest, SubscriptionsAreRefused) {
   EXPECT_THAT(fail_after({{"SUBSCRIBE", "c"}}), HasSubstr("cannot be rolled back"));
-  EXPECT_FALSE(client->subscribed());
+  EXPECT_FALSE(client->subscriptions.any());
 }
 
 TEST_F(RollbackTest, ATransactionThatSucceedsStays) {
