@@ -52,9 +52,10 @@ void CachingClient::ask(std::initializer_list<std::string_view> words) {
 }
 
 void CachingClient::begin_round() {
-  key_ = base::concat(random_.one_in(2) ? "r" : "c",
-                      random_.below(static_cast<uint64_t>(world_.parameters.key_groups)),
-                      random_.one_in(2) ? "a" : "b");
+  // One draw to a statement: compilers evaluate the arguments of a call in different orders.
+  const char* const suffix = random_.one_in(2) ? "a" : "b";
+  const uint64_t group = random_.below(static_cast<uint64_t>(world_.parameters.key_groups));
+  key_ = base::concat(random_.one_in(2) ? "r" : "c", group, suffix);
   if (cache_.contains(key_)) {
     ask({"PING"});
   } else {
