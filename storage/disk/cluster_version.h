@@ -2,7 +2,7 @@
 // snapshots, backups, the membership, the identity file and the messages between nodes.
 //
 // The membership says which version is in force. A leader writes nothing that needs a later version
-// (server/cluster/core/cluster.h, version()), so that nodes can be upgraded one by one, and
+// (server/cluster/view/cluster_view.h, version()), so that nodes can be upgraded one by one, and
 // downgraded again. docs/replication.md, Versions. Pure, any thread.
 //
 // | version | brought in |
