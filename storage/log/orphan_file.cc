@@ -97,7 +97,7 @@ class OrphanEncoder {
   std::string frame_;
 };
 
-std::string digits(uint64_t number) {
+std::string padded(uint64_t number) {
   std::string text = std::to_string(number);
   if (text.size() < kMinDigits) text.insert(0, kMinDigits - text.size(), '0');
   return text;
@@ -105,7 +105,7 @@ std::string digits(uint64_t number) {
 
 // `copy` is 1, 2, 3 …
 std::string file_name(Position first, uint64_t copy) {
-  return base::concat(kPrefix, digits(first.term.value()), "-", digits(first.lsn.value()),
+  return base::concat(kPrefix, padded(first.term.value()), "-", padded(first.lsn.value()),
                       copy == 1 ? "" : base::concat("-", copy), kOrphanSuffix);
 }
 

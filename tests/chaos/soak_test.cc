@@ -24,8 +24,6 @@ using integration::eventually;
 constexpr int kVolumeMB = 64;
 constexpr int kKeys = 320;
 constexpr size_t kValueBytes = 50'000;
-constexpr int64_t kHourMs = 3'600'000;
-constexpr int64_t kYearMs = 365 * 24 * kHourMs;
 // Five errors and three leaders: every leader meets every error within fifteen rounds.
 constexpr std::array kClockErrorsMs = {2 * kHourMs, -kHourMs, 70 * kYearMs, -30 * kYearMs,
                                        24 * kHourMs};

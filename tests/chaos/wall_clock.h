@@ -9,6 +9,9 @@
 
 namespace kvorum::chaos {
 
+inline constexpr int64_t kHourMs = 3'600'000;
+inline constexpr int64_t kYearMs = 365 * 24 * kHourMs;
+
 // The machine's own wall clock, in Unix milliseconds.
 inline int64_t true_ms() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();

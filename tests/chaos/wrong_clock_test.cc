@@ -21,9 +21,7 @@ using integration::Client;
 using integration::ClusterProcess;
 using integration::eventually;
 
-constexpr int kKeys = 100;
-constexpr int64_t kHourMs = 3'600'000;
-constexpr int64_t kYearMs = 365 * 24 * kHourMs;
+constexpr int kExpiringKeys = 100;
 
 void sleep_ms(int64_t ms) { std::this_thread::sleep_for(std::chrono::milliseconds(ms)); }
 
@@ -46,7 +44,7 @@ class WrongClockTest : public testing::Test {
   void write_keys_for_an_hour() {
     const std::unique_ptr<Client> client = cluster_->connect(cluster_->leader());
     ASSERT_NE(client, nullptr);
-    for (int i = 0; i < kKeys; ++i) {
+    for (int i = 0; i < kExpiringKeys; ++i) {
       ASSERT_EQ(client->ask({"SET", base::concat("key", i), "v", "EX", "3600"}), "OK");
     }
   }
@@ -55,7 +53,7 @@ class WrongClockTest : public testing::Test {
       if (!cluster_->runs(node)) continue;
       const std::unique_ptr<Client> client = cluster_->connect(node);
       ASSERT_NE(client, nullptr);
-      for (int i = 0; i < kKeys; ++i) {
+      for (int i = 0; i < kExpiringKeys; ++i) {
         const std::string key = base::concat("key", i);
         ASSERT_EQ(client->ask({"GET", key}), "v") << key << " at node " << node;
         const int64_t left_s = number(client->ask({"TTL", key}));

@@ -27,12 +27,12 @@ bool equal(const Reply& left, const Reply& right) {
                     right.elements.end(), equal);
 }
 
-struct Outcome {
+struct Replies {
   std::vector<Reply> replies;
   std::string error;
 };
 
-bool equal(const Outcome& left, const Outcome& right) {
+bool equal(const Replies& left, const Replies& right) {
   return left.error == right.error &&
          std::equal(left.replies.begin(), left.replies.end(), right.replies.begin(),
                     right.replies.end(),
@@ -41,9 +41,9 @@ bool equal(const Outcome& left, const Outcome& right) {
 
 // Takes a piece of `sizes[i]` bytes at a time, the sizes over and over; all at once if there are
 // none.
-Outcome run(std::string_view bytes, const ReplyLimits& limits, std::string_view sizes) {
+Replies run(std::string_view bytes, const ReplyLimits& limits, std::string_view sizes) {
   ReplyReader reader(limits);
-  Outcome outcome;
+  Replies outcome;
   for (size_t i = 0; !bytes.empty() && outcome.error.empty(); ++i) {
     size_t piece = bytes.size();
     if (!sizes.empty()) piece = size_t{1} + static_cast<uint8_t>(sizes[i % sizes.size()]);
@@ -113,7 +113,7 @@ void normalise(Reply& reply) {
   for (Reply& element : reply.elements) normalise(element);
 }
 
-void check(uint8_t choice, std::string_view sizes, std::string_view bytes) {
+void check_replies(uint8_t choice, std::string_view sizes, std::string_view bytes) {
   ReplyLimits limits;
   if (choice % 2 == 0) {
     limits = {.max_depth = 3,
@@ -122,7 +122,7 @@ void check(uint8_t choice, std::string_view sizes, std::string_view bytes) {
               .max_line_bytes = 20,
               .max_reply_bytes = 100};
   }
-  Outcome whole = run(bytes, limits, {});
+  Replies whole = run(bytes, limits, {});
   CHECK(equal(run(bytes, limits, sizes), whole));
   CHECK(equal(run(bytes, limits, std::string_view("\0", 1)), whole));
 
@@ -130,7 +130,7 @@ void check(uint8_t choice, std::string_view sizes, std::string_view bytes) {
   std::string encoded;
   ReplyWriter writer(encoded, Protocol::kResp3);
   for (const Reply& reply : whole.replies) write(writer, reply);
-  Outcome again = run(encoded, {}, sizes);
+  Replies again = run(encoded, {}, sizes);
   CHECK(again.error.empty());
   CHECK(again.replies.size() == whole.replies.size());
   for (Reply& reply : whole.replies) normalise(reply);
@@ -145,6 +145,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::string_view input(reinterpret_cast<const char*>(data), size);
   if (input.size() < 2) return 0;
   const size_t sizes = std::min<size_t>(data[1], input.size() - 2);
-  kvorum::resp::check(data[0], input.substr(2, sizes), input.substr(2 + sizes));
+  kvorum::resp::check_replies(data[0], input.substr(2, sizes), input.substr(2 + sizes));
   return 0;
 }

@@ -26,7 +26,7 @@ namespace {
 
 using fuzz::Input;
 
-constexpr char kDirectory[] = "data";
+constexpr char kSnapshotDirectory[] = "data";
 constexpr uint64_t kNowMs = 1'700'000'000'000;
 
 // Returns the hlc of the last change.
@@ -58,7 +58,7 @@ std::string write(SimulatedDisk& disk, Keyspace& keyspace, Hlc hlc) {
   SnapshotWriter writer(keyspace, info);
   while (writer.step(100)) {
   }
-  const auto file = SnapshotFile::create(disk, kDirectory, info.position.lsn);
+  const auto file = SnapshotFile::create(disk, kSnapshotDirectory, info.position.lsn);
   CHECK(file.ok());
   CHECK((*file)->write(writer.take_blocks()).ok());
   CHECK((*file)->sync().ok());
@@ -81,9 +81,9 @@ absl::StatusOr<std::unique_ptr<Keyspace>> load(SimulatedDisk& disk, const std::s
   return keyspace;
 }
 
-void check(Input input) {
+void check_snapshot(Input input) {
   SimulatedDisk disk;
-  CHECK(disk.create_directory(kDirectory).ok());
+  CHECK(disk.create_directory(kSnapshotDirectory).ok());
   Keyspace original(/*hash_seed=*/1);
   const Hlc hlc = fill(input, original);
   const std::string path = write(disk, original, hlc);
@@ -109,6 +109,6 @@ void check(Input input) {
 }  // namespace kvorum::storage
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  kvorum::storage::check({data, size});
+  kvorum::storage::check_snapshot({data, size});
   return 0;
 }

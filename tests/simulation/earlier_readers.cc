@@ -26,7 +26,7 @@ constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 // is there since version 4, and so are types other than 0 and flags of theirs.
 constexpr std::array<std::string_view, 13> kEffectFields = {
     "", "tss", "svvs", "s8", "s", "ss", "ds", "dss", "d", "", "82", "8", "tss"};
-constexpr uint8_t kSet = 1, kSplice = 2, kDelete = 4, kChange = 12, kEvict = 13,
+constexpr uint8_t kSetEffect = 1, kSplice = 2, kDelete = 4, kChange = 12, kEvict = 13,
                   kSpliceWithEvent = 14;
 // What stands at the end of a record whose flags say so.
 constexpr uint8_t kHasTime = 1, kHasSource = 2, kHasReplies = 4, kHasMessages = 8;
@@ -88,7 +88,7 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
   if (database > kDatabases && !(kind == kFlush && database == kEveryDatabase)) return false;
   if (database == kDatabases) version = std::max(version, 6u);  // the system database
   // Earlier builds would keep the key, but not obey it. A set's key follows its type and flags.
-  if (database == kDatabases && kind == kSet && bytes.size() > 2 &&
+  if (database == kDatabases && kind == kSetEffect && bytes.size() > 2 &&
       bytes.substr(2).starts_with("\7options")) {
     version = std::max(version, 8u);
   }

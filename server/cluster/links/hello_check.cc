@@ -28,7 +28,7 @@ absl::Status check_version(const Hello& ours, const Hello& theirs) {
 // What both ends check.
 absl::Status check_cluster(const Hello& ours, const Hello& theirs) {
   if (theirs.cluster_id != ours.cluster_id) {
-    return mismatch("cluster id", quoted(ours.cluster_id), quoted(theirs.cluster_id));
+    return mismatch("cluster id", peer::quoted(ours.cluster_id), peer::quoted(theirs.cluster_id));
   }
   if (theirs.version < ours.cluster_version) {
     return absl::FailedPreconditionError(

@@ -12,7 +12,7 @@ namespace kvorum::server {
 namespace {
 
 // Twice what a sender may have under way: more is not taken.
-constexpr uint64_t kMaxQueuedBytes = 2 << 20;
+constexpr uint64_t kMaxUnwrittenBytes = 2 << 20;
 // How much one job loads: other jobs of the background thread wait no longer than for that.
 constexpr uint64_t kLoadedAtATime = 4 << 20;
 
@@ -129,7 +129,7 @@ void SnapshotReceiver::receive(peer::SnapshotChunk&& chunk) {
         absl::InvalidArgumentError(base::concat("a chunk of ", size, " bytes at offset ",
                                                 chunk.offset, " of a snapshot of ", total_bytes_)));
   }
-  if (received_ - written_ + size > kMaxQueuedBytes) return;
+  if (received_ - written_ + size > kMaxUnwrittenBytes) return;
   received_ += size;
   queue_.push_back(std::move(chunk.bytes));
   write_on();

@@ -43,7 +43,7 @@ std::string read_file(const std::string& path) {
   return text.str();
 }
 
-std::string text(Position position) {
+std::string position_text(Position position) {
   return std::to_string(position.term.value()) + "." + std::to_string(position.lsn.value());
 }
 
@@ -219,7 +219,7 @@ class Story {
   void show() {
     for (auto& [id, node] : group_->nodes()) {
       if (node.replica == nullptr) {
-        say(std::to_string(id) + " is down, its log ends at " + text(node.log.last()));
+        say(std::to_string(id) + " is down, its log ends at " + position_text(node.log.last()));
         continue;
       }
       show(id, *node.replica);
@@ -230,8 +230,8 @@ class Story {
     say(std::to_string(id) + " " + std::string(name_of(replica.role())) + " term " +
         std::to_string(replica.term().value()) + " voted " +
         (ours ? "itself" : std::to_string(replica.hard_state().voted_for.value())) + " last " +
-        text(replica.log().last()) + " durable " + text(replica.durable()) + " commit " +
-        text(replica.commit()) + (replica.doubtful() ? " doubtful" : "") +
+        position_text(replica.log().last()) + " durable " + position_text(replica.durable()) +
+        " commit " + position_text(replica.commit()) + (replica.doubtful() ? " doubtful" : "") +
         (replica.is_voter() ? "" : " learner"));
     static const std::map<Progress::State, std::string> kStates = {
         {Progress::State::kProbe, "probe"},
@@ -239,8 +239,8 @@ class Story {
         {Progress::State::kSnapshot, "snapshot"}};
     for (const auto& [follower, progress] : replica.progress()) {
       say("  " + std::to_string(follower.value()) + " " + kStates.at(progress.state) + " match " +
-          text(progress.match) + " next " + std::to_string(progress.next.value()) + " inflight " +
-          std::to_string(progress.inflight) + (progress.active ? "" : " silent"));
+          position_text(progress.match) + " next " + std::to_string(progress.next.value()) +
+          " inflight " + std::to_string(progress.inflight) + (progress.active ? "" : " silent"));
     }
   }
 

@@ -13,10 +13,10 @@
 namespace kvorum::storage {
 namespace {
 
-Effect set_of(std::string_view key, uint8_t database = 0) {
+Effect dropped_set(std::string_view key, uint8_t database = 0) {
   return {.kind = EffectKind::kSet, .database = database, .key = key, .value = "v"};
 }
-Effect delete_of(std::string_view key) { return {.kind = EffectKind::kDelete, .key = key}; }
+Effect dropped_delete(std::string_view key) { return {.kind = EffectKind::kDelete, .key = key}; }
 Effect expire_of(std::string_view key) {
   return {.kind = EffectKind::kSetExpiry, .key = key, .expiry_ms = 1};
 }
@@ -56,22 +56,22 @@ class OrphanRecordTest : public ::testing::Test {
 using Lsns = std::vector<uint64_t>;
 
 TEST_F(OrphanRecordTest, BlindWritesCanBeMerged) {
-  drop({set_of("a")});
-  drop({delete_of("b"), set_of("c")});
+  drop({dropped_set("a")});
+  drop({dropped_delete("b"), dropped_set("c")});
   EXPECT_EQ(mergeable(0), (Lsns{1, 2}));
 }
 
 TEST_F(OrphanRecordTest, ARecordBeforeAnUnmergeableOneOfItsKeyIsNotMerged) {
-  drop({set_of("a"), set_of("b")});
-  drop({set_of("c")});
+  drop({dropped_set("a"), dropped_set("b")});
+  drop({dropped_set("c")});
   drop({expire_of("a")});
-  drop({set_of("a")});
+  drop({dropped_set("a")});
   EXPECT_EQ(mergeable(2), (Lsns{2, 4}));
 }
 
 TEST_F(OrphanRecordTest, AnUnmergedRecordKeepsBackEarlierOnesOfAllItsKeys) {
-  drop({set_of("b")});
-  drop({set_of("a"), set_of("b")});
+  drop({dropped_set("b")});
+  drop({dropped_set("a"), dropped_set("b")});
   drop({expire_of("a")});
   EXPECT_EQ(mergeable(3), Lsns{});
 }
@@ -93,9 +93,9 @@ TEST_F(OrphanRecordTest, EachKindOfChangeNamesWhatItChanges) {
     SCOPED_TRACE(static_cast<int>(change.kind));
     dropped_.clear();
     lsn_ = 0;
-    drop({set_of("a")});
-    drop({set_of("a", 2)});
-    drop({set_of("b", 2)});
+    drop({dropped_set("a")});
+    drop({dropped_set("a", 2)});
+    drop({dropped_set("b", 2)});
     drop({change});
     const bool all = change.kind == EffectKind::kFlush && change.database == kAllDatabases;
     EXPECT_EQ(mergeable(all ? 4 : 2), all ? Lsns{} : (Lsns{2, 3}));
@@ -103,13 +103,13 @@ TEST_F(OrphanRecordTest, EachKindOfChangeNamesWhatItChanges) {
 }
 
 TEST_F(OrphanRecordTest, ACopyDoesNotKeepBackItsSource) {
-  drop({set_of("a")});
+  drop({dropped_set("a")});
   drop({{.kind = EffectKind::kCopy, .other_database = 0, .key = "a", .other_key = "x"}});
   EXPECT_EQ(mergeable(1), Lsns{1});
 }
 
 TEST_F(OrphanRecordTest, RecordsWithoutKeysAreNotCounted) {
-  drop({set_of("a")});
+  drop({dropped_set("a")});
   drop("digest", RecordKind::kDigest);
   drop({{.kind = EffectKind::kForgetTombstones, .stamp = {Hlc{7}, NodeId{0}}}});
   EXPECT_EQ(mergeable(0), Lsns{1});
@@ -117,18 +117,18 @@ TEST_F(OrphanRecordTest, RecordsWithoutKeysAreNotCounted) {
 
 TEST_F(OrphanRecordTest, ARecordThatWasMergedBeforeKeepsItsFirstStamp) {
   const Stamp first{Hlc{9}, NodeId{2}};
-  drop({{.kind = EffectKind::kMerge, .stamp = first}, set_of("a")});
+  drop({{.kind = EffectKind::kMerge, .stamp = first}, dropped_set("a")});
   EXPECT_EQ(mergeable(0), Lsns{1});
   std::string_view rest = dropped_;
   const OrphanRecord orphan = orphan_record(take_record(rest));
   EXPECT_EQ(orphan.stamp, first);
-  EXPECT_EQ(orphan.effects, effects_of({set_of("a")}));
+  EXPECT_EQ(orphan.effects, effects_of({dropped_set("a")}));
 }
 
 TEST_F(OrphanRecordTest, AnUnreadableRecordKeepsBackAllEarlierOnes) {
-  drop({set_of("a")});
+  drop({dropped_set("a")});
   drop("\xff");
-  drop({set_of("a")});
+  drop({dropped_set("a")});
   EXPECT_EQ(mergeable(2), Lsns{3});
 }
 

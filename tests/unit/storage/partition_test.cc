@@ -13,7 +13,7 @@
 namespace kvorum::storage {
 namespace {
 
-EntryPtr make_entry(std::string_view key, std::string_view value = "v") {
+EntryPtr entry_for(std::string_view key, std::string_view value = "v") {
   return EntryAccess::make({key, ValueType::kString, false, 0, Stamp{}}, value);
 }
 
@@ -21,7 +21,7 @@ EntryPtr make_entry(std::string_view key, std::string_view value = "v") {
 class PartitionTest : public ::testing::Test {
  protected:
   void put(uint32_t tag, const std::string& key, const std::string& value) {
-    const EntryPtr old(partition_.exchange(tag, make_entry(key, value).release()));
+    const EntryPtr old(partition_.exchange(tag, entry_for(key, value).release()));
     EXPECT_EQ(old != nullptr, model_.contains({tag, key}));
     model_[{tag, key}] = value;
   }

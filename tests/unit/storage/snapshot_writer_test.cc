@@ -11,7 +11,7 @@
 namespace kvorum::storage {
 namespace {
 
-Effect set_effect(std::string_view key, std::string_view value) {
+Effect effect_of_set(std::string_view key, std::string_view value) {
   Effect effect;
   effect.kind = EffectKind::kSet;
   effect.key = key;
@@ -23,7 +23,7 @@ class SnapshotWriterTest : public ::testing::Test {
  protected:
   void set(const std::string& key, std::string_view value) {
     Inverse inverse;
-    keyspace_.apply(set_effect(key, value), stamp_at(++hlc_), inverse);
+    keyspace_.apply(effect_of_set(key, value), stamp_at(++hlc_), inverse);
   }
   void expect_loads_as(const std::vector<UnwrittenBlock>& blocks, const ModelContents& expected) {
     const auto loaded = load_snapshot(disk_, write_snapshot(disk_, blocks));
@@ -98,7 +98,7 @@ TEST_F(SnapshotWriterTest, OnlyTheSystemDatabaseNeedsTheNewFormat) {
 TEST_F(SnapshotWriterTest, UndoAbandons) {
   set("k", "v");
   Inverse inverse;
-  keyspace_.apply(set_effect("k", "w"), stamp_at(++hlc_), inverse);
+  keyspace_.apply(effect_of_set("k", "w"), stamp_at(++hlc_), inverse);
   SnapshotWriter writer(keyspace_, test_info(hlc_));
   writer.step(1);
   EXPECT_FALSE(writer.abandoned());
@@ -112,7 +112,7 @@ TEST_F(SnapshotWriterTest, UndoAbandons) {
 
 TEST_F(SnapshotWriterTest, UndoAfterTheLastStepStillAbandons) {
   Inverse inverse;
-  keyspace_.apply(set_effect("k", "w"), stamp_at(++hlc_), inverse);
+  keyspace_.apply(effect_of_set("k", "w"), stamp_at(++hlc_), inverse);
   SnapshotWriter writer(keyspace_, test_info(hlc_));
   all_blocks(writer);
   EXPECT_TRUE(writer.complete());
@@ -139,7 +139,7 @@ TEST_F(SnapshotWriterTest, LongValueIsReferencedAndNotSeenToChange) {
   const std::vector<UnwrittenBlock> blocks = all_blocks(writer);
   ASSERT_EQ(blocks.size(), 3u);
   EXPECT_LT(blocks[1].bytes.size(), 100u);
-  Effect splice = set_effect("k", "changed");
+  Effect splice = effect_of_set("k", "changed");
   splice.kind = EffectKind::kSplice;
   splice.offset = 100;
   splice.length = value.size();

@@ -19,7 +19,7 @@ namespace {
 
 using simulation::Random;
 
-constexpr uint64_t kSeed = 7;
+constexpr uint64_t kTreeSeed = 7;
 
 std::string row(RowTail tail, const Row& row) {
   std::string bytes;
@@ -50,7 +50,7 @@ TEST_P(TreeTest, ByHashHoldsWhatAMapHolds) {
   Random random(GetParam());
   const size_t names = size_t{1} << (4 + random.below(8));
   const size_t largest = random.below(2) == 0 ? 100 : 5000;
-  Tree tree(Elements::Order::kHash, RowTail::kValue, kSeed);
+  Tree tree(Elements::Order::kHash, RowTail::kValue, kTreeSeed);
   Fields model;
   std::vector<std::pair<Tree, Fields>> held;
   for (int i = 0; i < 6000; ++i) {
@@ -88,7 +88,7 @@ TEST_P(TreeTest, ByHashHoldsWhatAMapHolds) {
 TEST_P(TreeTest, ByScoreIsSortedAndKnowsRanks) {
   Random random(GetParam());
   const size_t scores = size_t{1} << random.below(12);
-  Tree tree(Elements::Order::kScore, RowTail::kScore, kSeed);
+  Tree tree(Elements::Order::kScore, RowTail::kScore, kTreeSeed);
   std::set<std::pair<double, std::string>> model;
   for (int i = 0; i < 5000; ++i) {
     const double score = static_cast<double>(random.below(scores)) - 3;
@@ -138,7 +138,7 @@ TEST_P(TreeTest, ByScoreIsSortedAndKnowsRanks) {
 
 TEST_P(TreeTest, ByPlaceIsASequence) {
   Random random(GetParam());
-  Tree tree(Elements::Order::kPlace, RowTail::kNothing, kSeed);
+  Tree tree(Elements::Order::kPlace, RowTail::kNothing, kTreeSeed);
   std::vector<std::string> model;
   const size_t end = random.below(3);  // where it mostly grows
   for (int i = 0; i < 5000; ++i) {
@@ -166,7 +166,7 @@ TEST_P(TreeTest, ByPlaceIsASequence) {
 // What stays throughout is seen exactly once, whatever else comes and goes.
 TEST_P(TreeTest, AScanSeesWhatStaysOnce) {
   Random random(GetParam());
-  Tree tree(Elements::Order::kHash, RowTail::kNothing, kSeed);
+  Tree tree(Elements::Order::kHash, RowTail::kNothing, kTreeSeed);
   const auto stays = [](int i) { return "stays" + std::to_string(i); };
   const auto comes = [](uint64_t i) { return "comes" + std::to_string(i); };
   for (int i = 0; i < 500; ++i) tree.insert(row(RowTail::kNothing, {.name = stays(i)}));
@@ -221,12 +221,12 @@ TEST(TreeMemoryTest, AChangeOfASharedTreeClonesOnePath) {
   };
   using enum Elements::Order;
   for (const Elements::Order order : {kHash, kScore, kName, kPlace}) {
-    Random random(kSeed);
+    Random random(kTreeSeed);
     const auto add = [&](Tree& to, uint64_t i) {
       if (order != kPlace) return to.insert(member(i));
       to.insert(to.at_rank(random.below(to.size() + 1)), member(i));
     };
-    Tree tree(order, RowTail::kScore, kSeed);
+    Tree tree(order, RowTail::kScore, kTreeSeed);
     for (uint64_t i = 0; i < kRows; ++i) add(tree, i);
     for (uint64_t i = 0; i < 1000; ++i) {
       InspectedTree shorter(tree);
@@ -242,7 +242,7 @@ TEST(TreeMemoryTest, AChangeOfASharedTreeClonesOnePath) {
 }
 
 TEST(TreeMemoryTest, AShortMemberTakesLessThanTwentyBytes) {
-  Tree tree(Elements::Order::kHash, RowTail::kNothing, kSeed);
+  Tree tree(Elements::Order::kHash, RowTail::kNothing, kTreeSeed);
   for (int i = 0; i < 100'000; ++i) {
     tree.insert(row(RowTail::kNothing, {.name = "member" + std::to_string(i)}));
   }
@@ -252,14 +252,14 @@ TEST(TreeMemoryTest, AShortMemberTakesLessThanTwentyBytes) {
 TEST(TreeMemoryTest, AListThatGrowsAtAnEndWastesLittle) {
   const std::string element = row(RowTail::kNothing, {.name = "fourteen bytes"});
   for (const bool at_front : {false, true}) {
-    Tree tree(Elements::Order::kPlace, RowTail::kNothing, kSeed);
+    Tree tree(Elements::Order::kPlace, RowTail::kNothing, kTreeSeed);
     while (tree.size() < 50'000) tree.insert(tree.at_rank(at_front ? 0 : tree.size()), element);
     EXPECT_LT(tree.memory_bytes(), tree.size() * element.size() * 11 / 10);
   }
 }
 
 TEST(TreeMemoryTest, ALargeTreeIsReleasedInSlices) {
-  Tree tree(Elements::Order::kPlace, RowTail::kNothing, kSeed);
+  Tree tree(Elements::Order::kPlace, RowTail::kNothing, kTreeSeed);
   for (int i = 0; i < 50'000; ++i) {
     tree.insert(tree.at_rank(tree.size()), row(RowTail::kNothing, {.name = "element"}));
   }
@@ -272,7 +272,7 @@ TEST(TreeMemoryTest, ALargeTreeIsReleasedInSlices) {
   dropped.add(copy);  // held still: a single reference goes
   EXPECT_FALSE(dropped.free(1));
   Tree last(copy);
-  copy = Tree(Elements::Order::kPlace, RowTail::kNothing, kSeed);
+  copy = Tree(Elements::Order::kPlace, RowTail::kNothing, kTreeSeed);
   dropped.add(std::move(last));
   EXPECT_EQ(dropped.memory_bytes(), bytes);
   int slices = 0;
