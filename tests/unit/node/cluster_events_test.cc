@@ -218,10 +218,8 @@ TEST_F(EventsTest, BelowVersion8RecordsSayNoEventsOfStrings) {
 }
 
 golden::Section section_of(std::string name, const std::vector<std::string>& lines) {
-  golden::Section section{"more", std::move(name), {}};
-  for (const std::string& line : lines) {
-    section.exchanges.push_back({0, "", golden::split_arguments(line), ""});
-  }
+  golden::Section section{"more", std::move(name), 0, {}};
+  for (const std::string& line : lines) section.text += "> " + line + "\n\n";
   return section;
 }
 
@@ -261,7 +259,7 @@ TEST_P(SameEventsTest, FollowerAnnouncesWhatTheLeaderDoes) {
   TestClient& at_leader = listen(*leader());
   TestClient& at_follower = listen(follower());
   TestClient& writer = connect(*leader());
-  for (const golden::Exchange& exchange : GetParam().exchanges) {
+  for (const golden::Exchange& exchange : GetParam().exchanges()) {
     ask(writer, exchange.arguments);
     ASSERT_TRUE(
         wait_for([&] { return follower().node->log().applied() == leader()->node->log().last(); }));

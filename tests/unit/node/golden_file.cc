@@ -4,7 +4,10 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <utility>
+
+#include "base/check.h"
 
 namespace kvorum::server::golden {
 
@@ -30,7 +33,7 @@ char unescape(std::string_view line, size_t& at) {
   }
 }
 
-}  // namespace
+bool is_comment(std::string_view line) { return line.empty() || line.starts_with("# "); }
 
 std::vector<std::string> split_arguments(std::string_view line) {
   std::vector<std::string> arguments;
@@ -51,6 +54,23 @@ std::vector<std::string> split_arguments(std::string_view line) {
   return arguments;
 }
 
+}  // namespace
+
+std::vector<Exchange> Section::exchanges() const {
+  std::vector<Exchange> all;
+  std::istringstream stream(text);
+  std::string line;
+  for (int number = first_line; std::getline(stream, line); ++number) {
+    if (is_comment(line)) continue;
+    const size_t mark = line.find("> ");
+    Exchange exchange{number, line.substr(0, mark), split_arguments(line.substr(mark + 2)), {}};
+    std::getline(stream, exchange.reply);
+    ++number;
+    all.push_back(std::move(exchange));
+  }
+  return all;
+}
+
 std::vector<Section> read_sections() {
   std::vector<std::filesystem::path> paths;
   for (const auto& file :
@@ -62,17 +82,16 @@ std::vector<Section> read_sections() {
   for (const auto& path : paths) {
     std::ifstream stream(path);
     std::string line;
+    bool in_section = false, is_reply = false;
     for (int number = 1; std::getline(stream, line); ++number) {
-      if (line.empty() || line.starts_with("# ")) continue;
-      if (line[0] == '[') {
-        sections.push_back({path.stem().string(), line.substr(1, line.size() - 2), {}});
+      if (!is_reply && line.starts_with('[')) {
+        sections.push_back({path.stem().string(), line.substr(1, line.size() - 2), number + 1, {}});
+        in_section = true;
         continue;
       }
-      const size_t mark = line.find("> ");
-      Exchange exchange{number, line.substr(0, mark), split_arguments(line.substr(mark + 2)), {}};
-      std::getline(stream, exchange.reply);
-      ++number;
-      sections.back().exchanges.push_back(std::move(exchange));
+      is_reply = !is_reply && !is_comment(line);
+      CHECK(in_section || !is_reply);
+      if (in_section) sections.back().text.append(line).push_back('\n');
     }
   }
   return sections;

@@ -15,15 +15,17 @@ struct Exchange {
   std::string reply;  // as the file writes it
 };
 
+// Every test process reads all sections, so only the one that runs is parsed.
 struct Section {
   std::string file, name;
-  std::vector<Exchange> exchanges;
+  int first_line = 0;
+  std::string text;
+
+  std::vector<Exchange> exchanges() const;
 };
 
 inline void PrintTo(const Section& section, std::ostream* out) { *out << section.name; }
 
-// The words of a command as these files write it.
-std::vector<std::string> split_arguments(std::string_view line);
 // Of all files.
 std::vector<Section> read_sections();
 

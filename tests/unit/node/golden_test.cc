@@ -93,7 +93,7 @@ TEST_P(Golden, RepliesAreThoseOfRedis) {
     set_option("notify-keyspace-events", "EAnm");
     run(listener, {"PSUBSCRIBE", "__keyevent@*"});
   }
-  for (const Exchange& exchange : GetParam().exchanges) {
+  for (const Exchange& exchange : GetParam().exchanges()) {
     SCOPED_TRACE(GetParam().file + ".txt:" + std::to_string(exchange.line));
     if (exchange.prefix == "E") {
       run(observed, exchange.arguments);
