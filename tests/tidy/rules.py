@@ -6,6 +6,7 @@ import subprocess
 import sys
 from collections import namedtuple
 
+import planted_bug
 import source
 
 Violation = namedtuple("Violation", "path line text")
@@ -348,35 +349,35 @@ def log_lines(files):
                     yield Violation(file.path, line, text)
 
 
-def hunks(patch):
-    """(line, path, text): what each hunk of the patch expects to find in which file."""
-    found, path = [], None
-    for number, line in enumerate(patch.lines, 1):
-        if line.startswith("+++ b/"):
-            path = line.split()[1][len("b/") :]
-        elif line.startswith("@@"):
-            found.append([number, path, "\n"])
-        elif found and line[:1] in ("", " ", "-") and not line.startswith("--- a/"):
-            found[-1][2] += line[1:] + "\n"
-    return found
-
-
 def planted_bugs(files):
-    """The patches of scripts/mutants still apply, with all of their context, and the scenarios that
-    they name exist."""
-    texts = {file.path: "\n" + file.text for file in files}
+    """The bugs of scripts/mutants are described and can be planted, and the scenarios that they
+    name exist."""
+    product = planted_bug.Product({file.path: file.text for file in files})
     tests = "".join(file.text for file in cpp(files) if file.path.startswith("tests/simulation/"))
-    scenarios = set(re.findall(r"\bTEST(?:_F)?\((\w+),\s+(\w+)\)", tests))
+    scenarios = {".".join(name) for name in re.findall(r"\bTEST(?:_F)?\((\w+),\s+(\w+)\)", tests)}
     for file in files:
-        if not file.path.startswith("tests/simulation/mutants/"):
+        if not file.path.startswith(planted_bug.FOLDER):
             continue
-        for number, path, expected in hunks(file):
-            if expected not in texts.get(path, ""):
-                yield Violation(file.path, number, f"does not apply to {path} any more")
-        for number, line in enumerate(file.lines, 1):
-            named = re.match(r"Caught by: scenario (\w+)\.(\w+)", line)
-            if named and named.groups() not in scenarios:
-                yield Violation(file.path, number, "there is no such scenario")
+        bug = planted_bug.PlantedBug(file.path, file.text)
+        try:
+            bug.plant(product)
+        except planted_bug.Misfit as misfit:
+            yield Violation(file.path, misfit.line, str(misfit))
+        for name in ("Bug", "Rule", "Caught by"):
+            if name not in bug.fields:
+                yield Violation(file.path, 1, f"has no line '{name}: …'")
+        if bug.scenario and bug.scenario not in scenarios:
+            yield Violation(file.path, 1, f"there is no scenario {bug.scenario}")
+
+
+def lint_exemptions(files):
+    """A file that is moved or removed takes its exemption from the linters along."""
+    paths = {file.path for file in files}
+    for file in files:
+        if file.path == source.LINT_EXEMPT:
+            for number, path in source.entries(file):
+                if path not in paths:
+                    yield Violation(file.path, number, f"{path} does not exist")
 
 
 def shell_syntax(files):
@@ -419,6 +420,7 @@ RULES = {
         links,
         log_lines,
         planted_bugs,
+        lint_exemptions,
         shell_syntax,
         formatting,
     )

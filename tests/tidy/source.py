@@ -6,6 +6,7 @@ import re
 
 SKIPPED = {".git", ".cache", "__pycache__", "build", "data", "node_modules"}
 CPP = (".cc", ".h")
+LINT_EXEMPT = "tests/tidy/lint_exempt.txt"
 
 
 class File:
@@ -54,6 +55,11 @@ def read_tree(root):
             except UnicodeDecodeError:
                 continue
     return sorted(files, key=lambda file: file.path)
+
+
+def entries(file):
+    """(line, text) of each line of a list that is neither empty nor a comment."""
+    return [(number, line) for number, line in enumerate(file.lines, 1) if line[:1] not in "#"]
 
 
 TOKEN = re.compile(

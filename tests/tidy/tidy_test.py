@@ -8,6 +8,7 @@ import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
+import planted_bug
 import rules
 import source
 
@@ -243,21 +244,56 @@ class Tidy(unittest.TestCase):
     def test_planted_bugs_apply_and_name_a_scenario(self):
         path, test = "tests/simulation/mutants/a.patch", "tests/simulation/a_test.cc"
         tree = {
-            path: "Caught by: scenario A.B\n\n--- a/base/a.cc\n+++ b/base/a.cc\n"
+            path: "Bug: b\nRule: r\nCaught by: scenario A.B\n\n--- a/base/a.cc\n+++ b/base/a.cc\n"
             "@@ -1,2 +1,2 @@\n int a;\n-int b;\n+int c;\n",
             "base/a.cc": "int moved;\nint a;\nint b;\n",
             test: "TEST(A, B) {}\n",
         }
         self.assertEqual(self.run_tidy(tree), [])
-        self.expect_found({**tree, "base/a.cc": "int a;\nint d;\n"}, path, 5, "planted_bugs")
-        self.expect_found({**tree, "base/a.cc": "uint a;\nint b;\n"}, path, 5, "planted_bugs")
+        self.expect_found({**tree, "base/a.cc": "int a;\nint d;\n"}, path, 7, "planted_bugs")
+        self.expect_found({**tree, "base/a.cc": "uint a;\nint b;\n"}, path, 7, "planted_bugs")
         self.expect_found({**tree, test: "TEST(A, C) {}\n"}, path, 1, "planted_bugs")
+        self.expect_found({**tree, path: tree[path].replace("Rule", "")}, path, 1, "planted_bugs")
+
+    def test_an_exemption_from_the_linters_names_a_file(self):
+        path = source.LINT_EXEMPT
+        self.expect_clean({path: "# why\n\nbase/check.h\n"})
+        self.expect_found({path: "base/check.h\nbase/moved.h\n"}, path, 2, "lint_exemptions")
 
     def test_shell_scripts_parse(self):
         self.expect_found({"scripts/a": "#!/bin/sh\nif true\n"}, "scripts/a", 1, "shell_syntax")
 
     def test_formatting(self):
         self.expect_found({"base/a.cc": "int a;\nint  b;\n"}, "base/a.cc", 2, "formatting")
+
+
+class Planting(unittest.TestCase):
+    def plant(self, hunks, texts):
+        return planted_bug.PlantedBug("a.patch", hunks).plant(planted_bug.Product(texts))
+
+    def test_a_bug_follows_its_code_to_another_file_and_indentation(self):
+        hunk = "--- a/base/a.cc\n+++ b/base/a.cc\n@@ -1,2 +1,2 @@\n f();\n-g();\n+h();\n"
+        texts = {"base/a.cc": "f();\n", "server/b.cc": "{\n  f();\n  g();\n}\n"}
+        self.assertEqual(self.plant(hunk, texts), {"server/b.cc": "{\nf();\nh();\n}\n"})
+
+    def test_several_hunks_change_one_file(self):
+        hunks = "@@\n-a\n@@\n c\n+d\n"
+        self.assertEqual(self.plant(hunks, {"base/a.cc": "a\nb\nc\n"}), {"base/a.cc": "b\nc\nd\n"})
+
+    def test_a_name_chooses_among_files_and_tests_do_not_count(self):
+        texts = {"base/a.cc": "x\n", "base/b.cc": "x\n", "tests/b.cc": "x\n"}
+        self.assertEqual(self.plant("@@ b.cc\n-x\n+y\n", texts), {"base/b.cc": "y\n"})
+
+    def test_a_bug_without_one_clear_place_is_refused(self):
+        for hunks, texts in [
+            ("@@\n-x\n", {"base/a.cc": "x\n", "base/b.cc": "x\n"}),
+            ("@@ a.cc\n-x\n", {"base/a.cc": "x\nx\n"}),
+            ("@@\n-x\n y\n@@\n-y\n", {"base/a.cc": "x\ny\n"}),
+            ("@@\n x\n", {"base/a.cc": "x\n"}),
+            ("no hunk\n", {"base/a.cc": "x\n"}),
+        ]:
+            with self.subTest(hunks=hunks), self.assertRaises(planted_bug.Misfit):
+                self.plant(hunks, texts)
 
 
 class Functions(unittest.TestCase):
