@@ -1,5 +1,6 @@
 #include "server/cluster/forwarding/forwarding_links.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/cluster/core/cluster.h"
@@ -16,7 +17,9 @@ bool ForwardingLinks::up(NodeId node) const {
 }
 
 uint32_t ForwardingLinks::version(NodeId node) const {
-  return is_self(node) ? storage::newest_version() : node_.cluster().ready_link(node)->version();
+  // The upgrade tests' stand-in claims an old version, but takes only today's messages from itself.
+  if (is_self(node)) return std::max(storage::newest_version(), peer::Commands::kSince);
+  return node_.cluster().ready_link(node)->version();
 }
 
 bool ForwardingLinks::takes_commands(NodeId leader) const {
