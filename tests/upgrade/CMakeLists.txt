@@ -1,26 +1,6 @@
-# A rolling upgrade from the build before to this one. The server of the build before is built from
-# the repository's history when its tests run. Where that is missing, the server of today takes its
-# place, as one that knows only its version (storage/disk/cluster_version.h).
+# Rolling upgrades from earlier builds to this one: the same tests once for each earlier server,
+# which KVORUM_EARLIER_SERVER names.
 add_compile_options(-O0)
-
-# The last commit whose server holds only strings: it knows version 3.
-set(earlier_commit 823f0a1)
-set(earlier_directory ${CMAKE_BINARY_DIR}/earlier-server)
-
-if(TARGET kvorum-server)
-  add_executable(kvorum_server_before ${CMAKE_SOURCE_DIR}/server/shell/main.cc
-                                         ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-  target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-5)
-  target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
-endif()
-add_test(NAME upgrade_test.build_earlier_server
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_earlier_server ${earlier_commit}
-                 ${CMAKE_SOURCE_DIR} ${earlier_directory} $<TARGET_FILE:kvorum_server_before>)
-# It has the label of the chaos tests, which leave processor time to others. The tests below run it
-# if it has not run before.
-set_tests_properties(
-  upgrade_test.build_earlier_server PROPERTIES LABELS chaos FIXTURES_SETUP earlier_server TIMEOUT
-                                               900)
 
 file(GLOB upgrade_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc)
 # A sanitizer's runtime has to be loaded first, and the clock of the nodes is preloaded.
@@ -28,15 +8,39 @@ if(KVORUM_SANITIZE)
   list(FILTER upgrade_tests EXCLUDE REGEX "/clock_upgrade_test\\.cc$")
 endif()
 add_executable(upgrade_test ${upgrade_tests} ${CMAKE_SOURCE_DIR}/tests/chaos/wall_clock.cc)
+kvorum_build_together(upgrade_test ${upgrade_tests})
 target_compile_definitions(upgrade_test
-                           PRIVATE KVORUM_EARLIER_SERVER="${earlier_directory}/kvorum-server"
-                                   KVORUM_SHIFTED_CLOCK="$<TARGET_FILE:kvorum_shifted_clock>")
-add_dependencies(upgrade_test kvorum_shifted_clock)
+                           PRIVATE KVORUM_SHIFTED_CLOCK="$<TARGET_FILE:kvorum_shifted_clock>")
+add_dependencies(upgrade_test kvorum_shifted_clock kvorum_server_before)
 target_link_libraries(upgrade_test PRIVATE kvorum_integration GTest::gmock GTest::gtest_main)
-kvorum_precompile(upgrade_test <gmock/gmock.h> <gtest/gtest.h>)
-gtest_discover_tests(
-  upgrade_test
-  TEST_PREFIX "upgrade_test."
-  DISCOVERY_MODE PRE_TEST
-  DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS integration FIXTURES_REQUIRED earlier_server TIMEOUT 3600)
+
+# upgrade_from(<name> <server> [<property of the tests> <value>]...)
+function(upgrade_from name server)
+  gtest_discover_tests(
+    upgrade_test
+    TEST_PREFIX "upgrade_test.${name}."
+    DISCOVERY_MODE PRE_TEST
+    DISCOVERY_TIMEOUT 60
+    PROPERTIES LABELS upgrade TIMEOUT 3600 ENVIRONMENT KVORUM_EARLIER_SERVER=${server} ${ARGN})
+endfunction()
+
+# Today's server as one that knows only version 3 (storage/disk/cluster_version.h). It needs no
+# history, and cannot show that a format has changed without a new version.
+add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
+                                    ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
+target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-5)
+target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
+upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
+
+# Built from the repository's history when their tests run, once for all build directories: the
+# releases a4ece05 (version 1) and 451f3b7 (7), and 823f0a1 (3), the last that holds only strings.
+foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7)
+  set(directory ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit})
+  add_test(NAME upgrade_test.from_${commit}.build
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_earlier_server ${commit} ${CMAKE_SOURCE_DIR}
+                   ${directory})
+  set_tests_properties(
+    upgrade_test.from_${commit}.build PROPERTIES LABELS upgrade FIXTURES_SETUP ${commit} RUN_SERIAL
+                                                 ON TIMEOUT 3600)
+  upgrade_from(from_${commit} ${directory}/kvorum-server FIXTURES_REQUIRED ${commit})
+endforeach()

@@ -60,14 +60,15 @@ const std::vector<Arguments>& every_change() {
   return commands;
 }
 
-// One for each type that the build before does not have. Its key is the name of the type.
-const std::vector<Arguments>& new_types() {
-  static const std::vector<Arguments> commands = {
-      {"HSET", "hash", "field", "value"},
-      {"RPUSH", "list", "element"},
-      {"SADD", "set", "member"},
-      {"ZADD", "zset", "1", "member"},
-      {"XADD", "stream", "*", "field", "value"},
+// One for each type that version 3 does not have, and the version that brings it. Its key is the
+// name of the type.
+const std::map<Arguments, long long>& new_types() {
+  static const std::map<Arguments, long long> commands = {
+      {{"HSET", "hash", "field", "value"}, 4},
+      {{"RPUSH", "list", "element"}, 4},
+      {{"SADD", "set", "member"}, 4},
+      {{"ZADD", "zset", "1", "member"}, 4},
+      {{"XADD", "stream", "*", "field", "value"}, 5},
   };
   return commands;
 }
@@ -103,20 +104,27 @@ class RollingUpgradeTest : public UpgradeFixture {
     }
   }
 
+  // Those that the earlier build has, too, are taken.
   void expect_new_types_refused(int node, const std::string& advice) {
-    for (const Arguments& command : new_types()) {
+    for (const auto& [command, version] : new_types()) {
+      if (version <= earlier_version_) {
+        EXPECT_THAT(cluster_->ask(node, command), Not(StartsWith("-")));
+        continue;
+      }
       EXPECT_THAT(cluster_->ask(node, command),
                   testing::AllOf(HasSubstr("' needs version "), testing::EndsWith(advice)));
     }
   }
   void write_new_types(int node) {
-    for (const Arguments& command : new_types()) {
-      EXPECT_EQ(cluster_->ask(node, {"EXISTS", command[1]}), "0") << command[1];
+    for (const auto& [command, version] : new_types()) {
+      EXPECT_EQ(cluster_->ask(node, {"EXISTS", command[1]}),
+                version <= earlier_version_ ? "1" : "0")
+          << command[1];
       EXPECT_THAT(cluster_->ask(node, command), Not(StartsWith("-")));
     }
   }
   void expect_new_types(int node) {
-    for (const Arguments& command : new_types()) {
+    for (const auto& [command, version] : new_types()) {
       EXPECT_EQ(cluster_->ask(node, {"TYPE", command[1]}), command[1]) << "at node " << node;
     }
   }
@@ -154,10 +162,15 @@ class RollingUpgradeTest : public UpgradeFixture {
       EXPECT_THAT(cluster_->node(node).log(), Not(HasSubstr("ALARM"))) << "node " << node;
     }
   }
+
+  long long earlier_version_ = 0;
 };
 
 TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   ASSERT_NO_FATAL_FAILURE(start_earlier());
+  // Builds of version 1 do not say their version.
+  earlier_version_ =
+      base::parse_integer<long long>(cluster_->info(3, "quorum", "newest_version")).value_or(1);
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(mixed_seconds());
   // One node is replaced, then a second one, then both go back: the builds are mixed all the time.
   do {
@@ -170,9 +183,10 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
     ASSERT_NO_FATAL_FAILURE(make_leader(1));
     EXPECT_THAT(cluster_->ask(1, {"MEMBER", "UPGRADE"}),
                 HasSubstr("is held back by node 3 (its build knows version "));
-    expect_new_types_refused(2, "held back by node 3 (its build knows version 3)");
-    ASSERT_NO_FATAL_FAILURE(replace(1, KVORUM_EARLIER_SERVER));
-    ASSERT_NO_FATAL_FAILURE(replace(2, KVORUM_EARLIER_SERVER));
+    expect_new_types_refused(
+        2, base::concat("held back by node 3 (its build knows version ", earlier_version_, ")"));
+    ASSERT_NO_FATAL_FAILURE(replace(1, earlier_server()));
+    ASSERT_NO_FATAL_FAILURE(replace(2, earlier_server()));
   } while (std::chrono::steady_clock::now() < end);
   for (int node = 1; node <= 3; ++node) {
     ASSERT_NO_FATAL_FAILURE(replace(node, KVORUM_SERVER));
@@ -180,6 +194,7 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   const std::string newest = cluster_->info(1, "quorum", "newest_version");
   const std::string before = cluster_->info(1, "quorum", "cluster_version");
   EXPECT_NE(before, newest);
+  EXPECT_EQ(before, std::to_string(earlier_version_));
   EXPECT_TRUE(all_have(before)) << cluster_->logs();
   expect_new_types_refused(2, "say MEMBER UPGRADE");
   EXPECT_EQ(cluster_->ask(2, {"MEMBER", "UPGRADE"}), "OK") << cluster_->logs();
@@ -203,7 +218,7 @@ TEST_F(RollingUpgradeTest, TheEarlierBuildIsRefusedByWhatIsNewer) {
   ServerProcess& node = cluster_->node(cluster_->a_follower());
   EXPECT_EQ(node.stop(SIGTERM), (Exit{0, 0}));
   const auto before = contents(node.data_directory());
-  node.replace_program(KVORUM_EARLIER_SERVER);
+  node.replace_program(earlier_server());
   node.launch();
   EXPECT_EQ(node.exit(), (Exit{1, 0}));
   EXPECT_THAT(node.log() + node.error(), HasSubstr("written by a newer version (format "));
@@ -229,7 +244,7 @@ TEST(LoneUpgradeTest, ANodeAloneCanReturnToTheEarlierBuildUntilTheVersionIsRaise
   ServerProcess server;
   long long count = 0;
   for (const char* const program :
-       {KVORUM_EARLIER_SERVER, KVORUM_SERVER, KVORUM_EARLIER_SERVER, KVORUM_SERVER}) {
+       {earlier_server(), KVORUM_SERVER, earlier_server(), KVORUM_SERVER}) {
     server.replace_program(program);
     ASSERT_TRUE(server.start()) << server.log() << server.error();
     const std::unique_ptr<Client> client = server.connect();
@@ -245,7 +260,7 @@ TEST(LoneUpgradeTest, ANodeAloneCanReturnToTheEarlierBuildUntilTheVersionIsRaise
   EXPECT_EQ(server.ask({"MEMBER", "UPGRADE"}), "OK");
   EXPECT_EQ(server.stop(SIGKILL).signal, SIGKILL);
   const auto before = contents(server.data_directory());
-  server.replace_program(KVORUM_EARLIER_SERVER);
+  server.replace_program(earlier_server());
   EXPECT_FALSE(server.start());
   EXPECT_THAT(server.log() + server.error(), HasSubstr("written by a newer version (format "));
   EXPECT_TRUE(contents(server.data_directory()) == before);

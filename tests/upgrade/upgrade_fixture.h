@@ -3,14 +3,23 @@
 
 #include <signal.h>
 
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "tests/integration/cluster_load_fixture.h"
 
 namespace kvorum::integration {
+
+// The program of the build before; CMakeLists.txt runs the tests with several.
+inline const char* earlier_server() {
+  const char* const path = std::getenv("KVORUM_EARLIER_SERVER");
+  CHECK(path != nullptr);
+  return path;
+}
 
 class UpgradeFixture : public ClusterLoadFixture {
  protected:
@@ -23,7 +32,7 @@ class UpgradeFixture : public ClusterLoadFixture {
     cluster_ =
         std::make_unique<ClusterProcess>(surroundings, kFlags, ClusterProcess::Links::kDirect);
     for (int node = 1; node <= 3; ++node) {
-      cluster_->node(node).replace_program(KVORUM_EARLIER_SERVER);
+      cluster_->node(node).replace_program(earlier_server());
     }
     ASSERT_TRUE(cluster_->start()) << cluster_->logs();
     ASSERT_NO_FATAL_FAILURE(start_load(kWriters));
