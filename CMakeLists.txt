@@ -21,9 +21,17 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O3 -g1 -DNDEBUG")
 
 set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ${KVORUM_LTO})
 
+# Larger batches make a first build cheaper, smaller ones the build after a change.
+set(KVORUM_BATCH_FILES 40)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  set(KVORUM_BATCH_FILES 10)
+endif()
+set(KVORUM_BUILD_ALONE "" CACHE STRING "Sources that are in no batch (scripts/mutants sets it)")
+
 find_program(KVORUM_CCACHE ccache)
 if(KVORUM_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${KVORUM_CCACHE})
+  # With a base directory ccache makes paths relative, so checkouts share its entries.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${KVORUM_CCACHE})
 endif()
 
 include(cmake/KvorumTargets.cmake)

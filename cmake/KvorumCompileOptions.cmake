@@ -8,8 +8,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION
   add_compile_options(-fsized-deallocation)  # part of C++14; clang has it on since 19
 endif()
 
-# __FILE__ (CHECK messages) is relative to the repository, wherever that lies.
-add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# __FILE__ (CHECK messages) and debug information are relative to the repository, wherever that
+# lies. The second form is how the compiler sees the repository through ccache.
+file(RELATIVE_PATH source_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
+add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+if(source_from_build MATCHES "^[./]+$")
+  add_compile_options(-ffile-prefix-map=${source_from_build}=)
+endif()
 
 if(KVORUM_SANITIZE)
   add_compile_options(

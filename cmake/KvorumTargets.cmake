@@ -1,13 +1,36 @@
+# kvorum_describe_sources(<target> <source>...)
+#
+# Puts each source into compile_commands.json, for editors and clang-tidy, in place of the batches
+# that <target> is compiled from. `<target>_sources` compiles them one by one, if it is asked for.
+function(kvorum_describe_sources target)
+  set_target_properties(${target} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+  add_library(${target}_sources OBJECT EXCLUDE_FROM_ALL ${ARGN})
+  foreach(property IN ITEMS INCLUDE_DIRECTORIES COMPILE_DEFINITIONS COMPILE_OPTIONS)
+    set_property(TARGET ${target}_sources PROPERTY ${property}
+                                                   "$<TARGET_PROPERTY:${target},${property}>")
+  endforeach()
+endfunction()
+
 # kvorum_build_together(<target> <source>...)
 #
-# Compiles ten files as one, which takes a third of the time: most of it goes into headers. So a name
-# in an anonymous namespace has to be unique in the target. Alone stay the tables of commands, which
-# all define the same names, and what the tests replace when they link.
+# Compiles up to KVORUM_BATCH_FILES files as one, as a file's headers take several times as long as
+# the file itself. So a name in an anonymous namespace has to be unique in the target. Alone stay the
+# tables of commands, which all define the same names, and what the tests replace when they link.
 function(kvorum_build_together target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 10)
   set(alone ${ARGN})
   list(FILTER alone INCLUDE REGEX "/commands/.*/table\\.cc$|/cluster_version\\.cc$")
-  set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  set_source_files_properties(${alone} ${KVORUM_BUILD_ALONE} PROPERTIES SKIP_UNITY_BUILD_INCLUSION
+                                                                        ON)
+  set(together ${ARGN})
+  list(REMOVE_ITEM together "" ${alone} ${KVORUM_BUILD_ALONE})
+  list(LENGTH together files)
+  if(files GREATER 1)
+    # Of equal size, so that no core is left with one long batch at the end.
+    math(EXPR batches "(${files} + ${KVORUM_BATCH_FILES} - 1) / ${KVORUM_BATCH_FILES}")
+    math(EXPR size "(${files} + ${batches} - 1) / ${batches}")
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${size})
+  endif()
+  kvorum_describe_sources(${target} ${ARGN})
 endfunction()
 
 # kvorum_library(<target> [<library to link>...])
@@ -57,7 +80,7 @@ endfunction()
 # kvorum_precompile(<target> <header>...)
 #
 # Parses these headers once for the whole target: half of the time of a first build goes into them.
-# With ccache every file is its own entry, and a precompiled header would only get in its way.
+# Not with ccache: a precompiled header holds the paths of its checkout, so no other one would hit.
 function(kvorum_precompile target)
   if(NOT KVORUM_CCACHE)
     target_precompile_headers(${target} PRIVATE ${ARGN})

@@ -1,5 +1,15 @@
 include(GoogleTest)
 
+# The test programs are many and large, and mold links them several times as fast.
+find_program(KVORUM_MOLD mold)
+include(CheckLinkerFlag)
+if(KVORUM_MOLD AND NOT KVORUM_FUZZ AND NOT KVORUM_LTO)
+  check_linker_flag(CXX -fuse-ld=mold KVORUM_LINKS_WITH_MOLD)
+  if(KVORUM_LINKS_WITH_MOLD)
+    add_link_options(-fuse-ld=mold)
+  endif()
+endif()
+
 add_subdirectory(support)
 add_subdirectory(fuzz)
 add_subdirectory(simulation)

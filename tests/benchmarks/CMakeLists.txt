@@ -1,9 +1,9 @@
 # The load generator of scripts/bench. It shares no code with the server: it must not see it as it
 # sees itself.
-add_library(
-  kvorum_load_parts STATIC
-  connection.cc latency_histogram.cc options.cc reply_scanner.cc request_writer.cc result_json.cc
-  target_load.cc)
+set(load_parts connection.cc latency_histogram.cc options.cc reply_scanner.cc request_writer.cc
+               result_json.cc target_load.cc)
+add_library(kvorum_load_parts STATIC ${load_parts})
+kvorum_build_together(kvorum_load_parts ${load_parts})
 target_include_directories(kvorum_load_parts PUBLIC ${CMAKE_SOURCE_DIR})
 
 add_executable(kvorum_load main.cc)
@@ -18,7 +18,8 @@ add_test(NAME failover_truth_test
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/failover_truth_test.py)
 set_tests_properties(load_truth_test failover_truth_test PROPERTIES LABELS integration TIMEOUT 120)
 
-add_executable(keyspace_benchmark keyspace_benchmark.cc)
+# No test runs it; `scripts/test --long` builds it.
+add_executable(keyspace_benchmark EXCLUDE_FROM_ALL keyspace_benchmark.cc)
 # Sanitizers bring an allocator of their own.
 set(keyspace_benchmark_allocator PkgConfig::jemalloc)
 if(KVORUM_SANITIZE)
@@ -30,7 +31,7 @@ target_link_libraries(keyspace_benchmark PRIVATE kvorum_storage benchmark::bench
 # Only for comparing with etcd: scripts/bench installs what it needs.
 pkg_check_modules(gRPC IMPORTED_TARGET grpc++)
 if(gRPC_FOUND)
-  add_executable(kvorum_etcd_load etcd_load.cc)
+  add_executable(kvorum_etcd_load EXCLUDE_FROM_ALL etcd_load.cc)
   target_link_libraries(kvorum_etcd_load PRIVATE kvorum_load_parts PkgConfig::gRPC)
   set_target_properties(kvorum_etcd_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()

@@ -29,6 +29,7 @@ endif()
 
 add_executable(chaos_test ${chaos_tests})
 target_compile_options(chaos_test PRIVATE -O0)
+kvorum_build_together(chaos_test ${chaos_tests})
 target_link_libraries(chaos_test PRIVATE kvorum_chaos_run GTest::gmock GTest::gtest_main)
 gtest_discover_tests(
   chaos_test

@@ -1,5 +1,5 @@
 # Each <name>_fuzz.cc is one target with the corpus corpus/<name>/. With the preset `fuzz` it is a
-# libFuzzer program; elsewhere corpus_main.cc feeds it the corpus once, as a test.
+# libFuzzer program; elsewhere all are in one program, which feeds each its corpus once, as a test.
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 set(targets ${sources})
 list(FILTER targets INCLUDE REGEX "_fuzz\\.cc$")
@@ -7,6 +7,31 @@ list(FILTER sources EXCLUDE REGEX "_fuzz\\.cc$|_main\\.cc$")
 
 if(NOT KVORUM_FUZZ)
   add_compile_options(-O0) # a corpus is replayed faster than this code is optimised
+
+  # The targets are compiled as one file, in which each entry point has its own name.
+  set(includes "#include \"tests/fuzz/corpus_targets.h\"\n")
+  set(lookups "")
+  foreach(source IN LISTS targets)
+    cmake_path(GET source STEM target)
+    string(REGEX REPLACE "_fuzz$" "" name ${target})
+    string(APPEND includes "#define LLVMFuzzerTestOneInput ${target}\n"
+           "#include \"tests/fuzz/${target}.cc\"\n#undef LLVMFuzzerTestOneInput\n")
+    string(APPEND lookups "  if (name == \"${name}\") return ${target};\n")
+    add_test(NAME fuzz.${name} COMMAND fuzz_corpus ${name}
+                                       ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT 300)
+  endforeach()
+  file(CONFIGURE OUTPUT corpus_targets.cc CONTENT [[
+${includes}
+kvorum::fuzz::Target kvorum::fuzz::find_target(std::string_view name) {
+${lookups}  return nullptr;
+}
+]])
+  add_executable(fuzz_corpus corpus_main.cc ${CMAKE_CURRENT_BINARY_DIR}/corpus_targets.cc ${sources})
+  set_target_properties(fuzz_corpus PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  kvorum_describe_sources(fuzz_corpus corpus_main.cc ${targets} ${sources})
+  target_link_libraries(fuzz_corpus PRIVATE kvorum_simulation kvorum_shell)
+  return()
 endif()
 
 add_library(kvorum_fuzz_support STATIC ${sources})
@@ -23,14 +48,8 @@ foreach(source IN LISTS targets)
   else()
     target_link_libraries(${target} PRIVATE kvorum_fuzz_support)
   endif()
-  if(KVORUM_FUZZ)
-    target_link_options(${target} PRIVATE -fsanitize=fuzzer)
-    set(run_once -runs=0)
-  else()
-    target_sources(${target} PRIVATE corpus_main.cc)
-    set(run_once)
-  endif()
-  add_test(NAME fuzz.${name} COMMAND ${target} ${run_once} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  target_link_options(${target} PRIVATE -fsanitize=fuzzer)
+  add_test(NAME fuzz.${name} COMMAND ${target} -runs=0 ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT 300)
 endforeach()
 

@@ -41,7 +41,7 @@ bool equal(const Replies& left, const Replies& right) {
 
 // Takes a piece of `sizes[i]` bytes at a time, the sizes over and over; all at once if there are
 // none.
-Replies run(std::string_view bytes, const ReplyLimits& limits, std::string_view sizes) {
+Replies read_replies(std::string_view bytes, const ReplyLimits& limits, std::string_view sizes) {
   ReplyReader reader(limits);
   Replies outcome;
   for (size_t i = 0; !bytes.empty() && outcome.error.empty(); ++i) {
@@ -122,15 +122,15 @@ void check_replies(uint8_t choice, std::string_view sizes, std::string_view byte
               .max_line_bytes = 20,
               .max_reply_bytes = 100};
   }
-  Replies whole = run(bytes, limits, {});
-  CHECK(equal(run(bytes, limits, sizes), whole));
-  CHECK(equal(run(bytes, limits, std::string_view("\0", 1)), whole));
+  Replies whole = read_replies(bytes, limits, {});
+  CHECK(equal(read_replies(bytes, limits, sizes), whole));
+  CHECK(equal(read_replies(bytes, limits, std::string_view("\0", 1)), whole));
 
   if (!std::all_of(whole.replies.begin(), whole.replies.end(), writable)) return;
   std::string encoded;
   ReplyWriter writer(encoded, Protocol::kResp3);
   for (const Reply& reply : whole.replies) write(writer, reply);
-  Replies again = run(encoded, {}, sizes);
+  Replies again = read_replies(encoded, {}, sizes);
   CHECK(again.error.empty());
   CHECK(again.replies.size() == whole.replies.size());
   for (Reply& reply : whole.replies) normalise(reply);

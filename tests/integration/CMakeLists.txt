@@ -5,7 +5,7 @@ add_compile_options(-O1)
 #
 # The server once more, as a later build of it: one that knows a newer version, too.
 if(TARGET kvorum-server)
-  add_executable(kvorum_server_later ${CMAKE_SOURCE_DIR}/server/shell/main.cc
+  add_executable(kvorum_server_later $<TARGET_OBJECTS:kvorum-server>
                                      ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
   target_compile_definitions(kvorum_server_later PRIVATE KVORUM_LATER_VERSIONS=1)
   target_link_libraries(kvorum_server_later PRIVATE kvorum_shell)
