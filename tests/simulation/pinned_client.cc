@@ -13,7 +13,7 @@ void PinnedClient::connect() {
   if (deliveries_.calm && deliveries_.removed == node_) return reconnect();
   ConnectionEnd end;
   end.connected = [this] { flush(); };
-  end.received = [this](std::string bytes) { received(bytes); };
+  end.received = [this](const std::string& bytes) { received(bytes); };
   end.closed = [this](std::string_view) {
     if (set_up()) closed_by_node();
     reconnect();

@@ -19,3 +19,14 @@ foreach(script IN ITEMS bench redis-suite)
   list(APPEND tests tidy.${script}_starts)
 endforeach()
 set_tests_properties(${tests} PROPERTIES LABELS tidy TIMEOUT 300)
+
+foreach(linter IN ITEMS clang-tidy shellcheck flake8 mypy)
+  add_test(NAME lint.${linter} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py
+                                       --build ${CMAKE_BINARY_DIR} ${linter})
+  list(APPEND linters lint.${linter})
+endforeach()
+add_test(NAME lint.planted_findings_are_found COMMAND ${Python3_EXECUTABLE}
+                                                      ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+set_tests_properties(${linters} lint.planted_findings_are_found PROPERTIES LABELS lint TIMEOUT 1800)
+# With an empty cache it is the longest test of all, so it starts first.
+set_tests_properties(lint.clang-tidy PROPERTIES COST 1000)
