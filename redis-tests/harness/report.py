@@ -2,6 +2,7 @@
 
 import multiprocessing
 import os
+import re
 import sys
 import time
 from typing import Callable, Dict, Iterable, List, Optional, Tuple
@@ -20,12 +21,15 @@ def problem_and_seconds(test: Test) -> Tuple[Optional[str], float]:
 
 
 class Report:
-    def __init__(self, only: Optional[str] = None) -> None:
+    def __init__(self, only: Optional[str] = None, left_out: Optional[str] = None) -> None:
         self._only = only
+        self._left_out = left_out
         self.passed = 0
         self.failed: List[str] = []
 
     def wants(self, name: str) -> bool:
+        if self._left_out and re.search(self._left_out, name):
+            return False
         return self._only is None or self._only in name
 
     def wants_any(self, names: Iterable[str]) -> bool:

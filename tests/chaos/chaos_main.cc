@@ -22,7 +22,7 @@ using kvorum::chaos::RunOptions;
 constexpr const char* kUsage =
     "usage: kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--keep]\n"
     "  --seconds N  how long; without it KVORUM_CHAOS_SECONDS, or 60\n"
-    "  --seed S     draws faults and operations; without it by chance\n"
+    "  --seed S     draws faults and operations; without it KVORUM_TEST_SEED, or by chance\n"
     "  --plain      a proxy between the nodes and no small disk, though namespaces and mounts are\n"
     "               allowed\n"
     "  --keep       keep logs and data of a run that passed, too\n";
@@ -42,6 +42,10 @@ Arguments parse(int count, char** values) {
   Arguments arguments;
   std::random_device chance;
   arguments.run.seed = chance() % 1'000'000 + 1;
+  const char* const seed = ::getenv("KVORUM_TEST_SEED");
+  if (seed != nullptr && positive(seed) > 0) {
+    arguments.run.seed = static_cast<uint64_t>(positive(seed));
+  }
   const char* const wanted = ::getenv("KVORUM_CHAOS_SECONDS");
   if (wanted != nullptr && positive(wanted) > 0) arguments.run.seconds = positive(wanted);
   for (int i = 1; i < count; ++i) {

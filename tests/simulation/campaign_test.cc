@@ -1,4 +1,4 @@
-// The campaign of CI: 1,000 seeds in four parts, so that they can run side by side.
+// 1,000 seeds in four parts, so that they can run side by side. The quick run has the first.
 //
 //   scripts/simulate --first 1 --seeds 100000     more of them
 //   kvorum_simulator --first 17 --seeds 1 --trace one of them, told
