@@ -147,7 +147,7 @@ TEST_F(TrackingAlone, ClientsThatHaveLeftDoNotPileUp) {
   EXPECT_EQ(node->tracking().table().items(), 2u);
   node->disconnect(stays);
   EXPECT_EQ(node->tracking().table().keys(), 0u);
-  EXPECT_FALSE(node->monitors().commands_observed());
+  EXPECT_FALSE(node->tracking().anyone());
 }
 
 TEST_F(TrackingAlone, InfoAndClientListShowIt) {
