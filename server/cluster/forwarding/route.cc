@@ -225,14 +225,20 @@ bool waits_for_answered_writes(Node& node, Session& session, const Command& comm
   if (!shows && !changes_subscriptions(command) && command.name != "client|tracking") return false;
   Cluster& cluster = cluster_of(node);
   const storage::Position applied = node.log().applied();
-  const storage::Position answered = std::max(session.reads.seen, cluster.read_index().relayed());
-  if (answered <= applied || cluster.read_index().behind()) return false;
+  ReadIndex& index = cluster.read_index();
+  // The wait begins when the client's own forwarded commands are answered.
+  if (session.forwarding.commands != 0 || index.behind()) return false;
+  const storage::Position answered = std::max(session.reads.seen, index.relayed());
+  if (answered <= applied) return false;
   // Writes that are answered during the wait do not prolong it.
   if (!session.reads.wait.has_value()) {
     session.reads.wait = ReadWait{.since_us = node.clock().patience_us(), .lsn = answered.lsn};
   }
-  return (session.reads.seen > applied || session.reads.wait->lsn > applied.lsn) &&
-         read_waited_us(node, session) < int64_t{2000} * cluster.membership().heartbeat_ms;
+  if (session.reads.seen <= applied && session.reads.wait->lsn <= applied.lsn) return false;
+  if (read_waited_us(node, session) < int64_t{2000} * cluster.membership().heartbeat_ms)
+    return true;
+  index.forget_relayed();  // or each later command would wait as long
+  return false;
 }
 
 // The leader's build is older than this one: it would answer that there is no newer version.
