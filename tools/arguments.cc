@@ -43,6 +43,13 @@ void add_options(CLI::App& app, Arguments& arguments) {
 
 absl::Status parse_options(CLI::App& app, const std::vector<std::string>& words,
                            Arguments& arguments) {
+  // CLI11 would take the next word as the value of `--to=`, even if that is an option.
+  for (const std::string& word : words) {
+    if (word.starts_with("--") && word.ends_with('=') &&
+        app.get_option_no_throw(word.substr(0, word.size() - 1)) != nullptr) {
+      return wrong(base::concat(word, " needs a value"));
+    }
+  }
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // it takes the last first
   } catch (const CLI::CallForHelp&) {

@@ -33,11 +33,13 @@ absl::StatusOr<std::unique_ptr<LogCursor>> LogCursor::open(storage::FileSystem& 
   options.cut = from.behind;
   options.cut_hlc = from.hlc;
   if (from.oldest) {
-    // Older segments may have been retired. Asked for no record, the list still has all segments
-    // that lead up to the newest without a gap.
+    // The first segments may have been retired. With a cut beyond every record, list_segments()
+    // returns the newest run of segments without a gap.
     storage::RecoveryOptions wanted = options;
     if (!from.damage_ends) wanted.cut.lsn = storage::Lsn{storage::Lsn::max().value() - 1};
-    const auto list = storage::list_segments(files, wanted);
+    auto list = storage::list_segments(files, wanted);
+    // Segments before a gap must not be left out silently: this names what is missing.
+    if (list.ok() && !list->older.empty()) list = storage::list_segments(files, options);
     if (!list.ok()) return list.status();
     if (!list->begun.empty()) options.cut = list->begun.front().header.last;
   }

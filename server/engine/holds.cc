@@ -20,7 +20,8 @@ bool paused(const Attempt& a, ClientPause::Mode mode) {
 
 // A slow link holds publishers up. A script or ONCE counts as one if its client has published
 // before. And a subscription is not confirmed while messages would pass this node by.
-bool waits_for_messages(Node& node, const Session& session, const Command& command) {
+[[gnu::noinline]] bool waits_for_messages(Node& node, const Session& session,
+                                          const Command& command) {
   const ClusterInterface& cluster = node.cluster_interface();
   if (changes_subscriptions(command)) return !cluster.receives_messages();
   const bool may_publish =
@@ -92,8 +93,8 @@ constexpr HoldRule kHoldRules[] = {
 
 }  // namespace
 
-bool is_held(Node& node, const Session& session, const Command& command,
-             resp::Arguments arguments) {
+[[gnu::flatten]] bool is_held(Node& node, const Session& session, const Command& command,
+                              resp::Arguments arguments) {
   const HoldRule* rule = first_rule<kHoldRules>({node, session, command, arguments});
   return rule != nullptr && rule->verdict == Verdict::kHold;
 }

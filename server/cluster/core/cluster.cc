@@ -26,8 +26,6 @@ constexpr size_t kAppliedPerTurn = 2000;
 
 }  // namespace
 
-// The node makes persistence, eviction and the shut-down after its cluster: parts reach them
-// through functions.
 Cluster::Cluster(Node& node)
     : ClusterView(
           node.host(), node.clock(), node.log(),

@@ -1,6 +1,6 @@
 // The node as a member of its cluster: owns the parts, and calls them in the right order when time
-// passes, a link comes or goes, a message arrives or the replica's role changes. A lone node is a
-// cluster of one. Belongs to the loop.
+// passes, a link comes or goes, a message arrives or the replica's role changes. A standalone node
+// is a cluster of one. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -81,7 +81,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void receive(Session& session, resp::Arguments arguments);
   void session_closed(Session& session);
 
-  // --- Asked of a part, which says what it does.
+  // --- Passed on to a part; see its header.
   void keep_alive() { driver_.keep_alive(); }
   void step_down() { driver_.step_down(); }
   bool transfer(storage::NodeId to) { return succession_.transfer(to); }
@@ -162,7 +162,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
 
   Node& node_;
   ClusterListener* listener_ = nullptr;
-  std::unique_ptr<Birth> birth_;  // null: a node alone, or one that is loading
+  std::unique_ptr<Birth> birth_;  // null: a standalone node, or one that is loading
   // Each part may use those before it.
   PeerSessions sessions_;
   VersionKeeper versions_;

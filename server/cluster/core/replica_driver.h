@@ -39,7 +39,7 @@ struct ClusterStart {
   bool cut_by_damage = false;
   storage::Lsn known_membership{0};
   uint64_t log_time_ms = 0;          // time of day in the newest record
-  std::optional<peer::Birth> birth;  // offered to nodes that come later; a node alone has none
+  std::optional<peer::Birth> birth;  // for nodes that come later; none if standalone
 };
 
 class ReplicaDriver {

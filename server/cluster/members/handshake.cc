@@ -43,8 +43,8 @@ bool Handshake::may_decode(Session& session, resp::Arguments arguments, bool fou
     session.writer().error("NOAUTH messages between nodes begin with REPLCONF HELLO");
     return false;
   }
-  // Until the secret is right, nothing else is decoded. A node alone has no secret to ask for, and
-  // one that is still loading does not know which cluster it belongs to.
+  // Until the secret is right, nothing else is decoded. A standalone node has no secret to ask for,
+  // and one that is still loading does not know which cluster it belongs to.
   absl::Status status;
   if (!founded && links_.all().empty()) {
     status = absl::UnavailableError("this node belongs to no cluster, or is still loading");

@@ -71,9 +71,10 @@ class ClusterView {
   const replication::Replica& replica() const { return *replica_; }
   storage::Term term() const { return replica_->term(); }
   const replication::Membership& membership() const { return replica_->membership(); }
-  // The cluster's version; a node alone has one too. The log, snapshots and backups contain nothing
-  // that a later version introduced (storage/disk/cluster_version.h). It never falls, but a node
-  // that has just started or become leader may not know the newest one before replica().settled().
+  // The cluster's version; a standalone node has one too. The log, snapshots and backups contain
+  // nothing that a later version introduced (storage/disk/cluster_version.h). It never falls, but a
+  // node that has just started or become leader may not know the newest one before
+  // replica().settled().
   uint32_t version() const { return replica_->version(); }
   // The time of day to write into records and snapshots. While it is not known, this is the newest
   // time in the log: a wrong clock's time would be believed after the next start.

@@ -72,7 +72,7 @@ class SocketTransport final : public Transport {
   }
 
  private:
-  // What only a connection needs that this side has opened.
+  // Only for connections opened by connect().
   struct Dialled {
     uv_connect_t request;
     // Reports when the socket has room. libuv allows one handle for a descriptor, so this one has a

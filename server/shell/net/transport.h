@@ -99,7 +99,8 @@ class Transport {
   virtual Transfer write_now(std::string_view bytes) = 0;
   virtual Transfer write_now(std::span<const std::string_view> pieces) = 0;
   // Copies the bytes and writes them in turns of the loop; write_now() takes nothing meanwhile.
-  // Unless this returns false, write_finished() follows. REQUIRES: no other is under way.
+  // Unless this returns false, write_finished() follows. REQUIRES: no other write_later() is under
+  // way.
   virtual bool write_later(std::string_view bytes) = 0;
   // has_room() follows once. The caller keeps its bytes and may go on with write_now() at any time,
   // without a turn of the loop. REQUIRES: opened by connect().
@@ -110,7 +111,7 @@ class Transport {
   // --- The socket below.
 
   virtual SocketAddresses addresses() const = 0;
-  // For CLIENT LIST and poll(). Nobody else reads or writes it.
+  // For CLIENT LIST and poll(). Only the transport reads or writes it.
   virtual int descriptor() const = 0;
   // See dead_peer.h.
   virtual void probe_when_idle(int seconds) = 0;

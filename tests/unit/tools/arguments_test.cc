@@ -36,6 +36,8 @@ TEST(ArgumentsTest, TheErrorNamesTheWrongArgument) {
   EXPECT_THAT(error({"frobnicate", "x"}), HasSubstr("unknown command 'frobnicate'"));
   EXPECT_THAT(error({"dump", "--frob", "x"}), HasSubstr("unknown option '--frob'"));
   EXPECT_THAT(error({"dump"}), HasSubstr("dump needs a directory or a file"));
+  EXPECT_THAT(error({"restore", "--from", "a", "--to=", "--rejoin"}),
+              HasSubstr("--to= needs a value"));
   EXPECT_THAT(error({"diff", "a"}), HasSubstr("diff needs two directories"));
   EXPECT_THAT(error({"restore", "--from", "a"}), HasSubstr("restore needs --from and --to"));
   EXPECT_THAT(error({"restore", "--from", "a", "--to", "b", "c"}), HasSubstr("takes no 'c'"));
