@@ -30,27 +30,26 @@ class Kind(NamedTuple):
     make_steps: Callable[[random.Random, int], List[Step]]
     length: int
     rounds: int
-    quick_rounds: int
     is_pipeline: bool = False
 
 
 KINDS = {
-    "single-commands": Kind(random_sessions.single_commands, 1000, 30, 3),
-    "hashes": Kind(partial(one_type, HashMaker), 1000, 6, 2),
-    "lists": Kind(partial(one_type, ListMaker), 1000, 10, 2),
-    "sets": Kind(partial(one_type, SetMaker), 1000, 10, 2),
-    "sorted-sets": Kind(partial(one_type, SortedSetMaker), 1000, 10, 2),
-    "streams": Kind(partial(one_type, StreamMaker), 1000, 10, 2),
-    "bitmaps": Kind(partial(one_type, BitmapMaker), 1000, 5, 2),
-    "hyperloglogs": Kind(partial(one_type, HyperLogLogMaker), 300, 4, 2),
-    "sort": Kind(partial(one_type, SortMaker), 400, 5, 2),
-    "geo": Kind(random_geo.geo, 500, 5, 1),
-    "all-types": Kind(all_types, 1000, 10, 2),
-    "borders": Kind(borders, 0, 3, 1),
-    "transactions": Kind(random_sessions.transactions, 1000, 30, 3),
-    "pipeline": Kind(random_sessions.single_commands, 1000, 30, 3, is_pipeline=True),
-    "keyspace-events": Kind(random_sessions.keyspace_events, 400, 15, 2),
-    "publish-and-subscribe": Kind(random_sessions.publish_and_subscribe, 300, 15, 2),
+    "single-commands": Kind(random_sessions.single_commands, 1000, 30),
+    "hashes": Kind(partial(one_type, HashMaker), 1000, 6),
+    "lists": Kind(partial(one_type, ListMaker), 1000, 10),
+    "sets": Kind(partial(one_type, SetMaker), 1000, 10),
+    "sorted-sets": Kind(partial(one_type, SortedSetMaker), 1000, 10),
+    "streams": Kind(partial(one_type, StreamMaker), 1000, 10),
+    "bitmaps": Kind(partial(one_type, BitmapMaker), 1000, 5),
+    "hyperloglogs": Kind(partial(one_type, HyperLogLogMaker), 300, 4),
+    "sort": Kind(partial(one_type, SortMaker), 400, 5),
+    "geo": Kind(random_geo.geo, 500, 5),
+    "all-types": Kind(all_types, 1000, 10),
+    "borders": Kind(borders, 0, 3),
+    "transactions": Kind(random_sessions.transactions, 1000, 30),
+    "pipeline": Kind(random_sessions.single_commands, 1000, 30, is_pipeline=True),
+    "keyspace-events": Kind(random_sessions.keyspace_events, 400, 15),
+    "publish-and-subscribe": Kind(random_sessions.publish_and_subscribe, 300, 15),
 }
 
 
@@ -98,7 +97,7 @@ def play(servers: Servers, name: str, kind: Kind, protocol: int, seeds: range) -
 def tests(servers: Servers, first_seed: int, quick: bool) -> Dict[str, Test]:
     by_name = {}
     for kind_name, kind in KINDS.items():
-        seeds = range(first_seed, first_seed + (kind.quick_rounds if quick else kind.rounds))
+        seeds = range(first_seed, first_seed + (1 if quick else kind.rounds))
         for protocol in (2, 3):
             name = f"differential/random/{kind_name}/resp{protocol}"
             by_name[name] = partial(play, servers, name, kind, protocol, seeds)

@@ -37,6 +37,19 @@ TEST_P(CampaignTest, NoSeedBreaksAPromiseAndEveryFaultStrikes) {
 
 INSTANTIATE_TEST_SUITE_P(Parts, CampaignTest, testing::Range<uint64_t>(0, 4));
 
+// For the quick run: too few seeds for every fault to strike.
+TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
+  announce_seed_on_abort();
+  CampaignOptions options;
+  options.first = 1;
+  options.seeds = 40;
+  const CampaignResult result = run_campaign(options, [](const CampaignResult&) {});
+  for (const auto& [seed, what] : result.failures) {
+    ADD_FAILURE() << "seed " << seed << ": " << what << "\nreplay: " << replay_command(seed);
+  }
+  EXPECT_GT(result.operations, 1'000u);
+}
+
 // Four of these seeds also have a scenario or a checker's test: 600629, 601441, 601735 and 602588.
 // Seed 621012 has none yet: a leader restarts, and a node that follows it does not know it as a
 // member. In seed 615 an empty node fills its small disk while it catches up.
