@@ -23,7 +23,7 @@ set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ${KVORUM_LTO})
 
 # Larger batches make a first build cheaper, smaller ones the build after a change.
 set(KVORUM_BATCH_FILES 40)
-if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT KVORUM_SANITIZE)
   set(KVORUM_BATCH_FILES 10)
 endif()
 set(KVORUM_BUILD_ALONE "" CACHE STRING "Sources that are in no batch (scripts/mutants sets it)")

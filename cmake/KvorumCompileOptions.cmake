@@ -17,8 +17,9 @@ if(source_from_build MATCHES "^[./]+$")
 endif()
 
 if(KVORUM_SANITIZE)
+  # A sanitizer's report needs line numbers only.
   add_compile_options(
-    -fsanitize=${KVORUM_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
+    -fsanitize=${KVORUM_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -g1)
   add_link_options(-fsanitize=${KVORUM_SANITIZE})
 endif()
 if(KVORUM_FUZZ)
