@@ -322,6 +322,20 @@ def links(files):
                     yield Violation(file.path, number, f"{wanted} does not exist")
 
 
+def anchors(files):
+    """Headings that the documents link to exist."""
+    pages = {file.path: file for file in files if file.path.endswith(".md")}
+    for page in pages.values():
+        for number, line in enumerate(page.lines, 1):
+            for target, anchor in re.findall(r"\]\(([^)#:\s]*)#([^)]+)\)", line):
+                path = os.path.normpath(os.path.join(os.path.dirname(page.path), target))
+                linked = pages.get(path) if target else page
+                headings = re.findall(r"^#+ (.*)$", linked.text, re.MULTILINE) if linked else []
+                known = {re.sub(r"[^\w -]", "", h).lower().replace(" ", "-") for h in headings}
+                if linked and anchor not in known:
+                    yield Violation(page.path, number, f"{linked.path} has no heading #{anchor}")
+
+
 LOG_TABLE = "docs/log-messages.md"
 LOG_TABLE_HEAD = "| line | level |"
 # (level, folder, beginning of a call that logs at this level or makes a line for it)
@@ -425,6 +439,7 @@ RULES = {
         names,
         whitespace,
         links,
+        anchors,
         log_lines,
         planted_bugs,
         lint_exemptions,

@@ -21,7 +21,7 @@ CLEAN = {
     "replication/replica.cc": '#include <map>\n\n#include "storage/disk/types.h"\n',
     "server/engine/node.h": "#pragma once\n",
     "server/shell/main.cc": '#include <uv.h>\n\n#include "server/engine/node.h"\n',
-    "README.md": "[Log](docs/wal.md#frames), [a site](https://example.org) and `docs/wal.md`.\n",
+    "README.md": "[Log](docs/wal.md), [a site](https://example.org) and `docs/wal.md`.\n",
     "docs/wal.md": "Back to [the start](../README.md).\n",
     ".clang-format": "BasedOnStyle: Google\nColumnLimit: 100\n",
 }
@@ -219,6 +219,11 @@ class Tidy(unittest.TestCase):
         self.expect_found({"README.md": "\n[x](docs/no.md)\n"}, "README.md", 2, "links")
         self.expect_found({"docs/wal.md": "[x](no.md)\n"}, "docs/wal.md", 1, "links")
         self.expect_found({"docs/wal.md": "Run `scripts/no`.\n"}, "docs/wal.md", 1, "links")
+
+    def test_documents_link_to_headings_that_exist(self):
+        self.expect_clean({"README.md": "[x](docs/a.md#a-log)\n", "docs/a.md": "## A `Log`\n"})
+        self.expect_found({"README.md": "[x](docs/wal.md#no)\n"}, "README.md", 1, "anchors")
+        self.expect_found({"README.md": "# A\n[x](#b)\n"}, "README.md", 2, "anchors")
 
     def test_warnings_and_errors_of_the_log_are_in_the_table(self):
         code = """void f() {
