@@ -27,7 +27,8 @@ class ReplyWriter {
 
   Protocol protocol() const { return protocol_; }
 
-  void ok() { out_.append("+OK\r\n", 5); }
+  // The most common reply. In a large batch of files GCC would not inline the append by itself.
+  [[gnu::flatten]] void ok() { out_.append("+OK\r\n", 5); }
   // REQUIRES: no CR or LF in `text`; it is ours, not a client's.
   void simple_string(std::string_view text);
   // `text` begins with its code: "ERR no such key". It may hold a client's bytes: CR and LF are cut
