@@ -235,6 +235,10 @@ void Simulation::demand_progress() {
       [&] {
         for (size_t i = 0; i < probes_.size(); ++i) {
           if (probes_[i]->take_acknowledged() > 0) acknowledged[i] = true;
+          // A MEMBER REMOVE that the operator has given up may still wait at a paused node.
+          const bool removed =
+              world_.members.committed && !world_.members.all.contains(probes_[i]->node());
+          if (removed) acknowledged[i] = true;
           if (acknowledged[i]) probes_[i]->stop();
         }
         return std::find(acknowledged.begin(), acknowledged.end(), false) == acknowledged.end();
