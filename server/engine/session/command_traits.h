@@ -10,6 +10,7 @@
 #include "server/engine/session/command.h"
 #include "server/engine/session/numbers.h"
 #include "server/engine/session/session.h"
+#include "storage/keyspace/effect.h"
 
 namespace kvorum::server {
 
