@@ -13,11 +13,6 @@ namespace {
 // Limits what a clock or a message can claim: a stamp has 48 bits for milliseconds.
 constexpr int64_t kLatestUs = (int64_t{1} << 47) * 1000;
 
-// A heartbeat that tells a time up to this much earlier may just have been delayed. The time goes
-// back only when all heartbeats have said so for kStepBackAfterUs.
-constexpr int64_t kMaxDelayUs = 250'000;
-constexpr int64_t kStepBackAfterUs = 1'000'000;
-
 int64_t possible(int64_t unix_us) { return std::clamp<int64_t>(unix_us, 0, kLatestUs); }
 
 }  // namespace
@@ -37,15 +32,7 @@ int64_t ClusterTime::wall_ahead_us(NodeId voter) const {
 }
 
 void ClusterTime::follow(int64_t time_us) {
-  int64_t offset_us = possible(time_us) - monotonic_us_;
-  if (known_ && offset_us < offset_us_ && offset_us_ - offset_us <= kMaxDelayUs) {
-    if (!step_back_.has_value()) step_back_ = StepBack{monotonic_us_, offset_us};
-    step_back_->offset_us = std::max(step_back_->offset_us, offset_us);
-    if (monotonic_us_ - step_back_->since_us < kStepBackAfterUs) return;
-    offset_us = step_back_->offset_us;
-  }
-  step_back_.reset();
-  offset_us_ = offset_us;
+  offset_us_ = possible(time_us) - monotonic_us_;
   known_ = true;
 }
 

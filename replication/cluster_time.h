@@ -9,7 +9,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 
 #include "replication/membership.h"
 #include "storage/disk/types.h"
@@ -40,7 +39,7 @@ class ClusterTime {
   // it.
   int64_t wall_ahead_us(storage::NodeId voter) const;
 
-  // --- Follower: the leader says what time it is. Of recent heartbeats the promptest counts.
+  // --- Follower: the leader says what time it is.
   void follow(int64_t time_us);
 
   // --- Candidate or leader.
@@ -51,10 +50,7 @@ class ClusterTime {
   void remember(int64_t time_us);
   // This node has become leader. If it does not know the time, and the clocks that it has heard
   // disagree, it waits for the other voters' clocks, but not beyond `deadline_us` (monotonic).
-  void lead(int64_t deadline_us) {
-    deadline_us_ = deadline_us;
-    step_back_.reset();
-  }
+  void lead(int64_t deadline_us) { deadline_us_ = deadline_us; }
   // Leader: corrects the time by the voters' clocks. `self`: 0 if this node is no voter. Readings
   // that are older than `fresh_us` do not count.
   void correct(const Membership& membership, storage::NodeId self, int64_t fresh_us);
@@ -66,18 +62,12 @@ class ClusterTime {
     int64_t earliest_us = 0, latest_us = 0;
     int64_t heard_us = 0;
   };
-  // All heartbeats since `since_us` (monotonic) have told an earlier time than this node has.
-  struct StepBack {
-    int64_t since_us = 0;
-    int64_t offset_us = 0;  // the latest that they have told
-  };
 
   int64_t log_us_;
   int64_t monotonic_us_ = 0;
   int64_t wall_offset_us_ = 0;  // this node's wall clock minus the monotonic clock
   int64_t offset_us_ = 0;       // the cluster's time minus the monotonic clock
   bool known_ = false;
-  std::optional<StepBack> step_back_;
   int64_t deadline_us_ = 0;
   std::map<storage::NodeId, Reading> readings_;
 };

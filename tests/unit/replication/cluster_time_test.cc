@@ -224,29 +224,6 @@ TEST_F(ClusterTimeTest, TellsWhoseClockIsWrong) {
   EXPECT_EQ(time_.wall_ahead_us(NodeId{4}), 0) << "nobody has heard of it";
 }
 
-// Otherwise PTTL at a follower would answer more than the PEXPIRE before it has given.
-TEST_F(ClusterTimeTest, ADelayedHeartbeatDoesNotSetAFollowersTimeBack) {
-  pass(kSecond);
-  time_.follow(kNoon + now_us_);
-  for (int beat = 1; beat <= 100; ++beat) {
-    pass(kSecond / 20);
-    time_.follow(kNoon + now_us_ - (beat % 10 == 0 ? 0 : 30'000));
-    EXPECT_EQ(wrong_ms(), 0);
-  }
-}
-
-TEST_F(ClusterTimeTest, AFollowerFollowsALargeStepBackAtOnceAndASmallOneAfterASecond) {
-  pass(kSecond);
-  time_.follow(kNoon + now_us_);
-  for (int beat = 0; beat <= 20; ++beat) {
-    pass(kSecond / 20);
-    time_.follow(kNoon + now_us_ - (beat == 7 ? 30'000 : 40'000));
-  }
-  EXPECT_EQ(wrong_ms(), -30) << "the promptest heartbeat counts";
-  time_.follow(kNoon + now_us_ - kSecond);
-  EXPECT_EQ(wrong_ms(), -1000);
-}
-
 TEST_F(ClusterTimeTest, InvalidTimesAreIgnoredOrBounded) {
   pass(kSecond);
   time_.hear(NodeId{2}, now_us_ + 1, kNoon);
