@@ -150,7 +150,7 @@ def alteration_is_found(
 
 
 def random_failure_is_shortened(reference: Endpoint, server: Endpoint) -> Optional[str]:
-    kind = Kind(random_sessions.single_commands, 200, 1, 1)
+    kind = Kind(random_sessions.single_commands, 200, 1)
     with AlteringProxy(server, lambda data: data.replace(b"string\r\n", b"strinG\r\n")) as proxy:
         player = Player(reference, proxy.endpoint)
         sequence = RandomSequence(player, kind, 2)
