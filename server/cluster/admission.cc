@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "server/cluster/members/birth.h"
 #include "server/cluster/members/birth_file.h"
-#include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
@@ -28,29 +27,28 @@ replication::Membership lone_membership(const Options& options, const storage::I
 }  // namespace
 
 absl::Status Admission::admit(storage::DataDirectory& directory, std::function<void()> load) {
-  const Options& options = node_.options().values();
   directory_ = &directory;
   load_ = std::move(load);
   if (storage::is_member(directory_->identity)) {
-    absl::StatusOr<peer::Birth> birth = load_birth(node_.host().file_system(), directory_->path);
+    absl::StatusOr<peer::Birth> birth = load_birth(host_.file_system(), directory_->path);
     if (!birth.ok() && !absl::IsNotFound(birth.status())) return birth.status();
     if (birth.ok()) birth_ = *std::move(birth);
     const bool founds =
-        directory_->identity.restored && !birth_.has_value() && names_peers(options);
+        directory_->identity.restored && !birth_.has_value() && names_peers(options_);
     if (!founds) {
       load_();
       return absl::OkStatus();
     }
-    node_.host().log(LogLevel::kInfo,
-                     "a restored data directory: its cluster is founded anew when all other nodes "
-                     "are up with empty ones");
+    host_.log(LogLevel::kInfo,
+              "a restored data directory: its cluster is founded anew when all other nodes "
+              "are up with empty ones");
   } else {
-    node_.host().log(LogLevel::kInfo, "not a member of a cluster yet: waiting for its other nodes");
+    host_.log(LogLevel::kInfo, "not a member of a cluster yet: waiting for its other nodes");
   }
-  replication::Membership seed = configured_membership(options);
+  replication::Membership seed = configured_membership(options_);
   // Restored data keeps its version, so the same old builds can read it as before.
   seed.version =
-      directory_->identity.restored ? directory_->identity.version : node_.host().newest_version();
+      directory_->identity.restored ? directory_->identity.version : host_.newest_version();
   cluster_.form(directory_->identity, std::move(seed),
                 [this](const peer::Birth& birth, bool learner) { born(birth, learner); });
   return absl::OkStatus();
@@ -58,7 +56,7 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
 
 // The order of these steps is that of birth.h: after a crash at any point the next start can go on.
 void Admission::born(const peer::Birth& birth, bool learner) {
-  storage::FileSystem& files = node_.host().file_system();
+  storage::FileSystem& files = host_.file_system();
   const auto founding = founding_membership(birth);
   CHECK(founding.ok());
   absl::Status status = save_birth(files, directory_->path, birth);
@@ -67,29 +65,27 @@ void Admission::born(const peer::Birth& birth, bool learner) {
                                    founding->version);
   }
   if (!status.ok()) {
-    node_.host().log(LogLevel::kError,
-                     base::concat("cannot become a member of the cluster: ", status.message()));
-    node_.host().stopped(1);
+    host_.log(LogLevel::kError,
+              base::concat("cannot become a member of the cluster: ", status.message()));
+    host_.stopped(1);
     return;
   }
-  node_.host().log(LogLevel::kInfo, learner ? "joining an existing cluster: this node is a learner "
-                                              "until it has caught up"
-                                            : "the cluster is born");
+  host_.log(LogLevel::kInfo, learner ? "joining an existing cluster: this node is a learner "
+                                       "until it has caught up"
+                                     : "the cluster is born");
   birth_ = birth;
   cluster_.birth_durable();
   load_();
 }
 
-bool Admission::has_peers() const {
-  return birth_.has_value() || names_peers(node_.options().values());
-}
+bool Admission::has_peers() const { return birth_.has_value() || names_peers(options_); }
 
 void Admission::start(Loader::Result result, bool newborn) {
   ClusterStart start;
   start.identity = directory_->identity;
   start.hard_state = result.log.hard_state;
   start.log = std::move(result.terms);
-  start.commit = node_.log().commit();
+  start.commit = log_.commit();
   start.newborn = newborn;
   start.claim = result.log.claim;
   start.claim_unknown = result.log.claim_unknown;
@@ -108,7 +104,7 @@ void Admission::start(Loader::Result result, bool newborn) {
   } else if (birth_.has_value()) {
     begin_with_founding_record(start);
   } else {
-    start.membership = lone_membership(node_.options().values(), directory_->identity);
+    start.membership = lone_membership(options_, directory_->identity);
   }
   warn_of_difference(start.membership);
   cluster_.start(std::move(start));
@@ -116,8 +112,8 @@ void Admission::start(Loader::Result result, bool newborn) {
 
 // The log's membership is in force; the options only seed the first start.
 void Admission::warn_of_difference(const replication::Membership& membership) const {
-  if (!names_peers(node_.options().values())) return;
-  replication::Membership configured = configured_membership(node_.options().values());
+  if (!names_peers(options_)) return;
+  replication::Membership configured = configured_membership(options_);
   configured.version = membership.version;
   for (replication::Member& member : configured.members) {
     const replication::Member* known = membership.find(member.id);
@@ -126,10 +122,10 @@ void Admission::warn_of_difference(const replication::Membership& membership) co
     if (known != nullptr) member.stays_learner = known->stays_learner;
   }
   if (configured == membership) return;
-  node_.host().log(LogLevel::kWarning,
-                   "the options of [cluster] differ from the membership in the log, which is in "
-                   "force: peers, write-quorum, divergence and the times only count at the first "
-                   "start");
+  host_.log(LogLevel::kWarning,
+            "the options of [cluster] differ from the membership in the log, which is in "
+            "force: peers, write-quorum, divergence and the times only count at the first "
+            "start");
 }
 
 // The founding record is the first in every log of the cluster, and is committed from the
@@ -143,20 +139,20 @@ void Admission::begin_with_founding_record(ClusterStart& start) {
   const bool founder = self != nullptr && self->instance == directory_->identity.instance;
   const storage::Position position{record.header.term, record.header.lsn};
   if (!founder) return;
-  if (node_.log().last().lsn >= position.lsn) {
+  if (log_.last().lsn >= position.lsn) {
     // In a restored directory the log begins after the snapshot, without this record. The others
     // have to catch up with the snapshot first.
     start.membership_lsn = start.commit.lsn;
     return;
   }
-  node_.log().accept(std::span(&record, 1));
-  node_.log().commit_to(position);
+  log_.accept(std::span(&record, 1));
+  log_.commit_to(position);
   start.log.append(position);
   start.commit = position;
   start.membership_lsn = position.lsn;
   // A node that has a record has entered the record's term.
   start.hard_state.term = std::max(start.hard_state.term, position.term);
-  node_.log().save_hard_state(start.hard_state);
+  log_.save_hard_state(start.hard_state);
 }
 
 std::optional<SnapshotLabel> Admission::snapshot_label(bool another_node) const {

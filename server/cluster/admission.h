@@ -9,13 +9,17 @@
 
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 #include "server/engine/persistence/cluster_storage.h"
 
 namespace kvorum::server {
 
 class Admission final : public ClusterStorage {
  public:
-  Admission(Node& node, Cluster& cluster) : node_(node), cluster_(cluster) {}
+  Admission(Host& host, const Options& options, RecordLog& log, Cluster& cluster)
+      : host_(host), options_(options), log_(log), cluster_(cluster) {}
 
   absl::Status admit(storage::DataDirectory& directory, std::function<void()> load) override;
   bool has_peers() const override;
@@ -33,7 +37,9 @@ class Admission final : public ClusterStorage {
   void begin_with_founding_record(ClusterStart& start);
   void warn_of_difference(const replication::Membership& membership) const;
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  RecordLog& log_;
   Cluster& cluster_;
   storage::DataDirectory* directory_ = nullptr;
   std::function<void()> load_;

@@ -42,7 +42,7 @@ class ClusterAdapter final : public ClusterOwner {
       : ClusterOwner(node),
         node_(node),
         forwarding_(node, cluster_, cluster_.read_index()),
-        admission_(node, cluster_),
+        admission_(node.host(), node.options().values(), node.log(), cluster_),
         clean_stop_(cluster_, forwarding_, node.options().values(), node.clock(), node.log(),
                     node.gates()) {
     cluster_.report_to(forwarding_);
@@ -255,7 +255,7 @@ std::string ClusterAdapter::redirection(const Session& session, const Command& c
     return base::concat("REDIRECT ", cluster_.leader_address());
   }
   const HostAndPort leader = address_of(cluster_.leader_address());  // IPv6 without brackets
-  const Invocation inner = without_request_id(node_, session, {command, arguments});
+  const Invocation inner = without_request_id(node_.commands(), session, {command, arguments});
   return base::concat("MOVED ", hash_slot(inner.command, inner.arguments), " ", leader.host, ":",
                       leader.port);
 }
@@ -295,7 +295,7 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
             base::concat("ERR '", obstacle->name,
                          "' is not allowed in a transaction that goes to the leader")};
   }
-  const Invocation inner = without_request_id(node_, session, {command, arguments});
+  const Invocation inner = without_request_id(node_.commands(), session, {command, arguments});
   if (has_flag(session, inner.command, command_flag::kFlushesScripts)) {
     note_script_flushes(session, inner);
   }

@@ -35,7 +35,8 @@ Execution execute_while_busy(Node& node, Session& session, resp::Arguments argum
   using namespace command_flag;
   if (session.forwarding.commands != 0) return Execution::kComeAgain;  // replies keep their order
   std::vector<std::string_view> copy;
-  std::string error = use_table_names(node, session, arguments, copy);
+  std::string error =
+      use_table_names(node.commands(), node.options().values(), session, arguments, copy);
   const Command* command =
       error.empty() ? node.commands().resolve(session, arguments, error) : nullptr;
   if (error.empty()) find_refusal(node, session, *command, arguments, error);

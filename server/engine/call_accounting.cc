@@ -83,22 +83,24 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
     log_command(context, Measure::kReplyBytes, reply.size());
   if (auto& hot_keys = node.statistics().hot_keys)
     hot_keys->add(context, static_cast<uint64_t>(duration_us), reply.size());
-  if (duration_us >= 1000) sample_latency(node, context.command, duration_us);
+  if (duration_us >= 1000)
+    sample_latency(node.latency(), node.clock(), context.command, duration_us);
 }
 
-void account_for_refusal(Node& node, const Session& session, const Command* command,
+void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,
                          std::string_view reply) {
   if (CallReport* report = session.proxy.call_report) {
     if (command != nullptr) report->add_rejected(*command);
     return report->add_error(reply);
   }
-  if (command != nullptr) ++node.statistics().commands[command].rejected_calls;
-  node.statistics().count_error(reply);
+  if (command != nullptr) ++statistics.commands[command].rejected_calls;
+  statistics.count_error(reply);
 }
 
-void sample_latency(Node& node, const Command& command, int64_t duration_us) {
-  node.latency().sample(command.flags & command_flag::kFast ? "fast-command" : "command",
-                        duration_us / 1000, node.clock().now_us() / 1'000'000);
+void sample_latency(LatencyMonitor& latency, const TurnClock& clock, const Command& command,
+                    int64_t duration_us) {
+  latency.sample(command.flags & command_flag::kFast ? "fast-command" : "command",
+                 duration_us / 1000, clock.now_us() / 1'000'000);
 }
 
 }  // namespace kvorum::server

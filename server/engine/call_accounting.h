@@ -5,16 +5,20 @@
 #include <cstdint>
 #include <string_view>
 
+#include "server/engine/host/turn_clock.h"
 #include "server/engine/session/command.h"
+#include "server/engine/stats/latency.h"
+#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
 
 // A handler has run, also inside a transaction or a script, and has written `reply`.
 void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply);
 // `reply` is the error. `command` is null if there is no such command.
-void account_for_refusal(Node& node, const Session& session, const Command* command,
+void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,
                          std::string_view reply);
 // For LATENCY, if the command was slow enough.
-void sample_latency(Node& node, const Command& command, int64_t duration_us);
+void sample_latency(LatencyMonitor& latency, const TurnClock& clock, const Command& command,
+                    int64_t duration_us);
 
 }  // namespace kvorum::server

@@ -63,7 +63,7 @@ void replay_measured(Node& node, const Session& session, Measure measure, std::s
                         node.clock().now_us() / 1'000'000);
   }
   if (measure == Measure::kMicroseconds)
-    sample_latency(node, *command, static_cast<int64_t>(value));
+    sample_latency(node.latency(), node.clock(), *command, static_cast<int64_t>(value));
 }
 
 void replay_keys(std::string_view entry, ScriptsHaveRead have_read) {

@@ -3,37 +3,11 @@
 #include <algorithm>
 #include <vector>
 
-#include "server/engine/node.h"
-
 namespace kvorum::server {
 namespace {
 
 size_t bytes_without_input(const Session& session) {
   return session.multi.bytes + session.forwarding.bytes + session.unsent_output_bytes();
-}
-
-// Returns what the remaining clients take.
-uint64_t evict_down_to(Node& node, uint64_t limit, size_t (*bytes_of)(const Session&)) {
-  uint64_t total = 0;
-  std::vector<Session*> candidates;
-  const auto add = [&](Session& session) {
-    if (session.peer != storage::NodeId{0} || session.state() == SessionState::kClosed) return;
-    const size_t bytes = bytes_of(session);
-    total += bytes;
-    if (!session.settings.no_evict && bytes > 0) candidates.push_back(&session);
-  };
-  for (const auto& [id, session] : node.sessions()) add(*session);
-  node.cluster_interface().for_each_remote_session(add);
-  if (total <= limit) return total;
-  std::sort(candidates.begin(), candidates.end(),
-            [&](const Session* a, const Session* b) { return bytes_of(*a) > bytes_of(*b); });
-  for (Session* session : candidates) {
-    total -= bytes_of(*session);
-    session->close_now();
-    ++node.statistics().evicted_clients;
-    if (total <= limit) break;
-  }
-  return total;
 }
 
 }  // namespace
@@ -52,18 +26,42 @@ size_t buffer_bytes_of(const Session& session) {
          bytes_without_input(session);
 }
 
-void evict_clients(Node& node) {
-  const uint64_t limit = limit_of_client_buffers(node.options().values());
-  if (limit != 0) evict_down_to(node, limit, buffer_bytes_of);
+void ClientEviction::evict() {
+  const uint64_t limit = limit_of_client_buffers(options_);
+  if (limit != 0) evict_down_to(limit, buffer_bytes_of);
 }
 
-uint64_t evict_clients_for_output(Node& node) {
+uint64_t ClientEviction::evict_for_output() {
   // Each call looks at all clients, so they must not come after every reply.
   constexpr uint64_t kLeastStepBytes = 64 << 10;
-  const uint64_t limit = limit_of_client_buffers(node.options().values());
+  const uint64_t limit = limit_of_client_buffers(options_);
   if (limit == 0) return UINT64_MAX;
-  const uint64_t total = evict_down_to(node, limit, bytes_without_input);
+  const uint64_t total = evict_down_to(limit, bytes_without_input);
   return std::max(limit - std::min(limit, total), kLeastStepBytes);
+}
+
+// Returns what the remaining clients take.
+uint64_t ClientEviction::evict_down_to(uint64_t limit, size_t (*bytes_of)(const Session&)) {
+  uint64_t total = 0;
+  std::vector<Session*> candidates;
+  const auto add = [&](Session& session) {
+    if (session.peer != storage::NodeId{0} || session.state() == SessionState::kClosed) return;
+    const size_t bytes = bytes_of(session);
+    total += bytes;
+    if (!session.settings.no_evict && bytes > 0) candidates.push_back(&session);
+  };
+  for (const auto& [id, session] : sessions_) add(*session);
+  cluster_->for_each_remote_session(add);
+  if (total <= limit) return total;
+  std::sort(candidates.begin(), candidates.end(),
+            [&](const Session* a, const Session* b) { return bytes_of(*a) > bytes_of(*b); });
+  for (Session* session : candidates) {
+    total -= bytes_of(*session);
+    session->close_now();
+    ++statistics_.evicted_clients;
+    if (total <= limit) break;
+  }
+  return total;
 }
 
 }  // namespace kvorum::server

@@ -4,11 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace kvorum::server {
+#include "server/engine/options/options.h"
+#include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/session.h"
+#include "server/engine/stats/statistics.h"
 
-class Node;
-class Session;
-struct Options;
+namespace kvorum::server {
 
 // maxmemory-clients in bytes; 0: no limit.
 uint64_t limit_of_client_buffers(const Options& options);
@@ -18,11 +19,26 @@ size_t buffer_bytes_of(const Session& session);
 
 // Closes clients, those with the largest buffers first, until the rest is within the limit. Clients
 // of other nodes count with what they hold here. Those that have said CLIENT NO-EVICT count, but
-// are never closed; other nodes do not count. REQUIRES: the host has just updated the input
-// figures.
-void evict_clients(Node& node);
-// The same between two commands, without the input buffers. Returns by how many bytes the buffers
-// may grow until the next call.
-uint64_t evict_clients_for_output(Node& node);
+// are never closed; other nodes do not count.
+class ClientEviction {
+ public:
+  ClientEviction(const Options& options, const Sessions& sessions, const ClusterHandle& cluster,
+                 Statistics& statistics)
+      : options_(options), sessions_(sessions), cluster_(cluster), statistics_(statistics) {}
+
+  // Counts all buffers. REQUIRES: the host has just updated the input figures.
+  void evict();
+  // For use between two commands: leaves out the input buffers. Returns by how many bytes the
+  // buffers may grow until the next call.
+  uint64_t evict_for_output();
+
+ private:
+  uint64_t evict_down_to(uint64_t limit, size_t (*bytes_of)(const Session&));
+
+  const Options& options_;
+  const Sessions& sessions_;
+  const ClusterHandle& cluster_;
+  Statistics& statistics_;
+};
 
 }  // namespace kvorum::server

@@ -41,7 +41,8 @@ bool may_write_at_timeout(Node& node, const Blocked& wait) {
 }
 
 bool runs_scripts(Node& node, const Session& session, const Invocation& call) {
-  return has_flag(session, without_request_id(node, session, call).command, command_flag::kScript);
+  return has_flag(session, without_request_id(node.commands(), session, call).command,
+                  command_flag::kScript);
 }
 
 // False: the command writes, and has to wait until more has been evicted.
@@ -53,7 +54,7 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 }
 
 bool meets_pile(Node& node, const Session& session, const Invocation& invocation) {
-  const Invocation inner = without_request_id(node, session, invocation);
+  const Invocation inner = without_request_id(node.commands(), session, invocation);
   return node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
@@ -96,7 +97,8 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
 
 [[gnu::noinline]] Execution Dispatch::execute_renamed(Session& session, resp::Arguments arguments) {
   std::vector<std::string_view> copy;
-  const std::string error = use_table_names(node_, session, arguments, copy);
+  const std::string error =
+      use_table_names(node_.commands(), node_.options().values(), session, arguments, copy);
   if (error.empty()) return execute_now(session, arguments);
   if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
   session.activity.last_interaction_us = node_.clock().monotonic_us();
@@ -324,7 +326,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
     session.writer().error(error);
   }
   node_.tracking().command_refused(session);
-  account_for_refusal(node_, session, command, session.output.unsealed());
+  account_for_refusal(node_.statistics(), session, command, session.output.unsealed());
   session.apply_reply_mode();
   seal(session, std::nullopt, OutputKind::kRead);
 }

@@ -7,13 +7,13 @@ namespace kvorum::server {
 using storage::Lsn;
 using storage::Position;
 
-replication::WriteQuorum write_quorum_of(const Node& node, const Session& session) {
-  return session.settings.write_quorum.value_or(node.cluster_status().write_quorum);
+replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Session& session) {
+  return session.settings.write_quorum.value_or(cluster.write_quorum);
 }
 
 // The members may change before the gate opens. So "majority" and "all" are counted when it opens.
 void wait_for_voters(Node& node, const Session& session, Gate& gate) {
-  const uint16_t setting = write_quorum_of(node, session).setting();
+  const uint16_t setting = write_quorum_of(node.cluster_status(), session).setting();
   gate.all = setting == replication::WriteQuorum::kAll;
   if (gate.all || setting == replication::WriteQuorum::kMajority) return;
   gate.voters = setting;
@@ -24,7 +24,7 @@ void wait_for_voters(Node& node, const Session& session, Gate& gate) {
 std::optional<Gate> retry_gate(Node& node, const Session& session, Position record) {
   Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node.gates().deadline_us()};
   const size_t voters = node.cluster_status().voters;
-  if (write_quorum_of(node, session).needed(voters) > voters / 2)
+  if (write_quorum_of(node.cluster_status(), session).needed(voters) > voters / 2)
     wait_for_voters(node, session, gate);
   if (node.cluster_interface().gate_view().opens(gate)) return std::nullopt;
   return gate;

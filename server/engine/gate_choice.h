@@ -13,9 +13,10 @@ namespace kvorum::server {
 
 class Node;
 class Session;
+struct ClusterStatus;
 
 // The session's own, or the cluster's.
-replication::WriteQuorum write_quorum_of(const Node& node, const Session& session);
+replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Session& session);
 
 // Makes the gate of a write wait for the session's write quorum, not only for the commit.
 void wait_for_voters(Node& node, const Session& session, Gate& gate);

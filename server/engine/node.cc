@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/client_memory.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/options/client_ids.h"
@@ -42,7 +41,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       host_(host),
       log_(host, log_events()),
       gates_(host, options.values(), clock_, log_, statistics_,
-             [this] { return evict_clients_for_output(*this); }),
+             [this] { return client_eviction_.evict_for_output(); }),
       pubsub_(gates_,
               [this](Session& publisher, std::string_view channel, std::string_view message,
                      Position record, uint32_t number) {
@@ -67,6 +66,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       reclaimer_(host, keys_.changes(), statistics_),
       commands_(parts.find_command),
       dispatch_(*this),
+      client_eviction_(options.values(), sessions_, cluster_handle_, statistics_),
       eviction_(std::make_unique<Eviction>(host, options.values(), clock_, log_, keys_,
                                            publications_, statistics_, cluster_handle_,
                                            [this] { return may_remove_keys(); })),

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "resp/parser.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/dispatch.h"
 #include "server/engine/host/host.h"
 #include "server/engine/host/spare_time.h"
@@ -144,6 +145,7 @@ class Node {
   ScriptInterface& scripts() { return *scripts_; }
   ExpiryPiles& expiry_piles() { return expiry_piles_; }
   Eviction& eviction() { return *eviction_; }
+  ClientEviction& client_eviction() { return client_eviction_; }
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
 
@@ -202,6 +204,7 @@ class Node {
   CommandLookup commands_;
   Dispatch dispatch_;
   ClusterHandle cluster_handle_;
+  ClientEviction client_eviction_;
   std::unique_ptr<Eviction> eviction_;
   std::unique_ptr<Persistence> persistence_;
   std::unique_ptr<ShutDown> shut_down_;

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/arguments.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -183,15 +182,14 @@ std::string config_set_failure(std::string_view name, std::string_view reason) {
                       reason);
 }
 
-void set_options(Node& node, const OptionValues& values) {
+void set_options(OptionTable& options, const OptionValues& values) {
   for (const auto& [name, value] : values) {
     const Option& option = *OptionTable::find(name);
     // Do not write unchanged options: background threads may be reading them.
-    if (value == node.options().get(option)) continue;
-    const absl::Status status = node.options().set(option, value);
+    if (value == options.get(option)) continue;
+    const absl::Status status = options.set(option, value);
     CHECK(status.ok()) << name;
   }
-  node.options_changed();
 }
 
 }  // namespace kvorum::server

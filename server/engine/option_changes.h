@@ -14,8 +14,6 @@
 
 namespace kvorum::server {
 
-class Node;
-
 using OptionValues = std::map<std::string, std::string, std::less<>>;  // as text, by name
 
 // Redis has it for its own tests, and no pattern matches it.
@@ -51,7 +49,8 @@ struct OptionChanges {
                                                 resp::Arguments arguments, OptionScope scope);
 [[nodiscard]] std::string config_set_failure(std::string_view name, std::string_view reason);
 
-// Puts the values in force on this node. REQUIRES: names and values are valid.
-void set_options(Node& node, const OptionValues& values);
+// Changes only the table: call Node::options_changed() afterwards, so that the parts follow.
+// REQUIRES: names and values are valid.
+void set_options(OptionTable& options, const OptionValues& values);
 
 }  // namespace kvorum::server

@@ -24,15 +24,16 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
 
 bool lacks_voters(Node& node, const Session& session) {
   const size_t needed =
-      std::max(write_quorum_of(node, session).needed(node.cluster_status().voters),
+      std::max(write_quorum_of(node.cluster_status(), session).needed(node.cluster_status().voters),
                static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
   return needed > 1 && needed > node.cluster_interface().reachable_voters();
 }
 
 // Request ids have a limit of their own, so ONCE id DEL key can make room.
 bool needs_memory(Node& node, const Session& session, const Invocation& invocation) {
-  const Command& command = without_request_id(node, session, invocation).command;
-  return has_flag(session, command, command_flag::kDenyOom) && !is_retry(node, session, invocation);
+  const Command& command = without_request_id(node.commands(), session, invocation).command;
+  return has_flag(session, command, command_flag::kDenyOom) &&
+         !is_retry(node.keyspace(), session, invocation);
 }
 
 // The leader sees a transaction only at EXEC. So a follower itself refuses to queue with -OOM, if
@@ -67,7 +68,7 @@ constexpr Refusal kRefusals[] = {
     // A script may turn out to only read: it asks write_refusal() itself.
     {[](const Attempt& a) {
        return a.node.log().disk_full() && a.leads() && a.does(kWrite) && !a.is(kScript) &&
-              !is_retry(a.node, a.session, {a.command, a.arguments});
+              !is_retry(a.node.keyspace(), a.session, {a.command, a.arguments});
      },
      kDiskFull},
 
@@ -119,7 +120,8 @@ constexpr Refusal kRefusals[] = {
               a.cluster().version < storage::kCommandNamesVersion && !a.leads() &&
               !a.cluster().only_voter &&
               has_flag(a.session,
-                       without_request_id(a.node, a.session, {a.command, a.arguments}).command,
+                       without_request_id(a.node.commands(), a.session, {a.command, a.arguments})
+                           .command,
                        kScript);
      },
      {},

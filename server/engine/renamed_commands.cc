@@ -1,16 +1,17 @@
 #include "server/engine/renamed_commands.h"
 
 #include "server/engine/arguments.h"
-#include "server/engine/node.h"
+#include "server/engine/options/options.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_lookup.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
-const CommandNames& command_names_of(Node& node, const Session& session) {
+const CommandNames& command_names_of(const Options& options, const Session& session) {
   const CommandNames* at_follower = session.proxy.command_names;
-  return at_follower != nullptr ? *at_follower : node.options().values().command_names;
+  return at_follower != nullptr ? *at_follower : options.command_names;
 }
 
 std::string use_table_names(const CommandNames& names, resp::Arguments& arguments,
@@ -29,12 +30,13 @@ std::string use_table_names(const CommandNames& names, resp::Arguments& argument
   return {};
 }
 
-std::string use_table_names(Node& node, const Session& session, resp::Arguments& arguments,
+std::string use_table_names(const CommandLookup& commands, const Options& options,
+                            const Session& session, resp::Arguments& arguments,
                             std::vector<std::string_view>& copy) {
   if (session.proxy.client != nullptr || session.peer != storage::NodeId{0}) return {};
-  const Command* command = node.commands().find(arguments[0]);
+  const Command* command = commands.find(arguments[0]);
   if (command != nullptr && is_peer_hello(*command, arguments)) return {};
-  return use_table_names(node.options().values().command_names, arguments, copy);
+  return use_table_names(options.command_names, arguments, copy);
 }
 
 }  // namespace kvorum::server

@@ -12,19 +12,20 @@
 
 namespace kvorum::server {
 
-class Node;
+class CommandLookup;
 class Session;
+struct Options;
 
 // The names by which the session's client knows the commands.
-[[nodiscard]] const CommandNames& command_names_of(Node& node, const Session& session);
+[[nodiscard]] const CommandNames& command_names_of(const Options& options, const Session& session);
 
 // Gives the command, and one behind ONCE, their names in the table. `arguments` may then point into
 // `copy`. Returns the error if a name has been taken away, else nothing.
 [[nodiscard]] std::string use_table_names(const CommandNames& names, resp::Arguments& arguments,
                                           std::vector<std::string_view>& copy);
 // The same for what arrives on a connection: what other nodes send has these names already.
-[[nodiscard]] std::string use_table_names(Node& node, const Session& session,
-                                          resp::Arguments& arguments,
+[[nodiscard]] std::string use_table_names(const CommandLookup& commands, const Options& options,
+                                          const Session& session, resp::Arguments& arguments,
                                           std::vector<std::string_view>& copy);
 
 }  // namespace kvorum::server

@@ -48,7 +48,7 @@ storage::Position position_with(Node& node, const storage::Entry& entry) {
 
 }  // namespace
 
-std::optional<Invocation> wrapped_command(Node& node, const Session& session,
+std::optional<Invocation> wrapped_command(const CommandLookup& commands, const Session& session,
                                           resp::Arguments arguments, std::string& error) {
   using namespace command_flag;
   arguments = arguments.subspan(kOnceWords);
@@ -56,7 +56,7 @@ std::optional<Invocation> wrapped_command(Node& node, const Session& session,
     error = "ERR ONCE needs a command, unless it comes right after MULTI";
     return std::nullopt;
   }
-  const Command* command = node.commands().resolve(session, arguments, error);
+  const Command* command = commands.resolve(session, arguments, error);
   if (!error.empty()) return std::nullopt;
   if (!(command->flags & (kWrite | kMayReplicate)) ||
       (command->flags & (kAdmin | kOfMembers | kGivesRequestId))) {
@@ -66,10 +66,11 @@ std::optional<Invocation> wrapped_command(Node& node, const Session& session,
   return Invocation{*command, arguments};
 }
 
-Invocation without_request_id(Node& node, const Session& session, const Invocation& invocation) {
+Invocation without_request_id(const CommandLookup& commands, const Session& session,
+                              const Invocation& invocation) {
   if (!(invocation.command.flags & command_flag::kGivesRequestId)) return invocation;
   std::string error;
-  return wrapped_command(node, session, invocation.arguments, error).value_or(invocation);
+  return wrapped_command(commands, session, invocation.arguments, error).value_or(invocation);
 }
 
 std::optional<std::string_view> request_id_of(std::span<const QueuedCommand> transaction) {
@@ -80,12 +81,13 @@ std::optional<std::string_view> request_id_of(std::span<const QueuedCommand> tra
   return transaction[0].arguments[1];
 }
 
-bool is_retry(Node& node, const Session& session, const Invocation& invocation) {
+bool is_retry(const storage::Keyspace& keyspace, const Session& session,
+              const Invocation& invocation) {
   const std::optional<std::string_view> id =
       invocation.command.flags & command_flag::kGivesRequestId
           ? invocation.arguments[1]
           : request_id_of(session.multi.queued);
-  return id.has_value() && node.keyspace().find(kSystemDatabase, key_of_request(*id)) != nullptr;
+  return id.has_value() && keyspace.find(kSystemDatabase, key_of_request(*id)) != nullptr;
 }
 
 IdentifiedRequest::IdentifiedRequest(CommandContext& context, std::string_view id)

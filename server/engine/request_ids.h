@@ -12,7 +12,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/command_lookup.h"
 #include "server/engine/session/session.h"
+#include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
 
@@ -24,16 +26,18 @@ struct Invocation {
   resp::Arguments arguments;
 };
 // The command in ONCE id command [argument ...]; nullopt and `error` if that is not valid.
-std::optional<Invocation> wrapped_command(Node& node, const Session& session,
+std::optional<Invocation> wrapped_command(const CommandLookup& commands, const Session& session,
                                           resp::Arguments arguments, std::string& error);
 // The same for a valid ONCE; any other command is returned as it is.
-Invocation without_request_id(Node& node, const Session& session, const Invocation& invocation);
+Invocation without_request_id(const CommandLookup& commands, const Session& session,
+                              const Invocation& invocation);
 // The id of a transaction whose first command is ONCE id.
 std::optional<std::string_view> request_id_of(std::span<const QueuedCommand> transaction);
 
 // True if the command, or its transaction, has a request id that is already stored. Such a retry
 // changes nothing, and needs neither memory nor disk.
-bool is_retry(Node& node, const Session& session, const Invocation& invocation);
+bool is_retry(const storage::Keyspace& keyspace, const Session& session,
+              const Invocation& invocation);
 
 // One attempt at a request, at the leader.
 class IdentifiedRequest {

@@ -30,7 +30,7 @@ const Command& choose_row(Node& node, Session& session, const Command& command,
   if (command.flags & kSetsOptions) return node.shared_options().row_for(session, arguments);
   if (command.flags & kScript) return row_of_script(node, command, arguments[1]);
   if (command.flags & kGivesRequestId) {  // a write in any case
-    const Invocation inner = without_request_id(node, session, {command, arguments});
+    const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
     if (inner.command.flags & kScript) node.scripts().prepare(inner.command, inner.arguments[1]);
     return command;
   }

@@ -110,7 +110,8 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     const std::vector<std::string_view> words(command.begin(), command.end());
     const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth);
     if (!is_logged(changes.shared) || !refusal_of(words).empty()) continue;
-    set_options(node_, changes.own);
+    set_options(node_.options(), changes.own);
+    node_.options_changed();
     awaited_ = std::max(awaited_, record.lsn);
     awaited_until_us_ =
         node_.clock().monotonic_us() + 1000 * node_.options().values().write_timeout_ms;
@@ -137,7 +138,8 @@ void SharedOptions::refresh() {
     overridden_[name] = own == before.end() ? node_.options().get(*option) : own->second;
     wanted[name] = value;
   }
-  set_options(node_, wanted);
+  set_options(node_.options(), wanted);
+  node_.options_changed();
 }
 
 void SharedOptions::log_override(const Option& option, std::string_view value) const {

@@ -17,7 +17,6 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
-#include "server/engine/client_memory.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/shell/logging.h"
@@ -313,7 +312,7 @@ void Server::limit_client_memory() {
     connection->release_memory();  // so that no client is closed for an empty buffer
     connection->update_figures();
   }
-  evict_clients(*node_);
+  node_->client_eviction().evict();
 }
 
 void Server::look_at_idle_clients(int64_t now_us) {

@@ -91,7 +91,7 @@ ForwardedCommand forwarded_command(Node& node, Session& session, const Command& 
     if (tracked != nullptr) forwarded.more().tracked = std::move(tracked);
   }
   if (session.multi.open && may_split(session)) forwarded.more().kept = split_transaction(session);
-  const Invocation inner = without_request_id(node, session, {command, arguments});
+  const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
   forwarded.repeat = repeat_of(session, command, node.cluster_status().version);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
@@ -123,7 +123,8 @@ ForwardedCommand forwarded_wait(Node& node, Session& session, Blocked wait, bool
   if (const Command* command = wait.command) {
     if (command->flags & kWrite) forwarded.repeat = Repeat::kIfUnlogged;
     forwarded.runs_scripts = (command->flags & kScript) != 0;
-    find_timeout(without_request_id(node, session, {*command, arguments}), arguments, forwarded);
+    find_timeout(without_request_id(node.commands(), session, {*command, arguments}), arguments,
+                 forwarded);
     extras.tracked =
         node.tracking().command_forwarded(session, *command, arguments, /*again=*/true);
   } else {  // WAIT

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/stored_scripts.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -23,8 +22,8 @@ size_t bytes_outside_lua(const RegisteredFunctions& functions) {
   return bytes;
 }
 
-const storage::Entry* stored_libraries(const Node& node) {
-  return node.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey);
+const storage::Entry* stored_libraries(const storage::Keyspace& keyspace) {
+  return keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey);
 }
 
 }  // namespace
@@ -51,16 +50,16 @@ void Libraries::follow_log() {
     libraries_.clear();
     stamp_.reset();
   }
-  const storage::Entry* entry = stored_libraries(node_);
+  const storage::Entry* entry = stored_libraries(keys_.keyspace());
   const storage::Stamp stamp = entry == nullptr ? storage::Stamp() : entry->stamp();
-  const uint64_t memory_limit = node_.options().values().script_memory_limit;
+  const uint64_t memory_limit = options_.script_memory_limit;
   if (stamp_ == stamp && memory_limit_ == memory_limit) return;
   stamp_ = stamp;
   memory_limit_ = memory_limit;
 
   std::map<std::string_view, std::string_view> stored;
   if (entry != nullptr && entry->type() == storage::ValueType::kHash) {
-    for (auto place = entry->elements(node_.keyspace().hash_seed()).begin(); !place.at_end();
+    for (auto place = entry->elements(keys_.keyspace().hash_seed()).begin(); !place.at_end();
          place.next()) {
       stored.emplace(place.row().name, place.row().value);
     }
@@ -98,9 +97,9 @@ void Libraries::forget(std::string_view name) {
 // Spares follow_log() the comparison of all libraries after each change that this node makes. If
 // the change is undone, the key gets another stamp.
 void Libraries::note_own_change() {
-  const storage::Entry* entry = stored_libraries(node_);
+  const storage::Entry* entry = stored_libraries(keys_.keyspace());
   stamp_.reset();
-  if (entry != nullptr && !irregular_ && !node_.keys().refused()) stamp_ = entry->stamp();
+  if (entry != nullptr && !irregular_ && !keys_.refused()) stamp_ = entry->stamp();
 }
 
 // It can fail: this node may have a lower memory limit, and an import does not run the code.
@@ -111,8 +110,8 @@ void Libraries::load_stored(std::string_view name, std::string_view code) {
   if (functions.ok()) {
     library.functions = *std::move(functions);
   } else {
-    node_.host().log(LogLevel::kError, base::concat("cannot load the library ", name, ": ",
-                                                    functions.status().message()));
+    host_.log(LogLevel::kError,
+              base::concat("cannot load the library ", name, ": ", functions.status().message()));
   }
 }
 
@@ -120,7 +119,7 @@ absl::StatusOr<RegisteredFunctions> Libraries::load(std::string_view code,
                                                     ScriptMachine::Origin origin) {
   base::keep_alive();
   if (machine_ == nullptr)
-    machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kFunctions);
+    machine_ = std::make_unique<ScriptMachine>(host_, options_, ScriptMachine::Kind::kFunctions);
   return machine_->load_library(code, origin);
 }
 
@@ -145,7 +144,7 @@ absl::Status Libraries::check_names(const ByName& added, Policy policy) const {
 absl::Status Libraries::add(CommandContext& context, std::span<const std::string> codes,
                             Policy policy) {
   follow_log();
-  const ScriptMachine::Origin origin{.begin_us = node_.host().stopwatch_us()};
+  const ScriptMachine::Origin origin{.begin_us = host_.stopwatch_us()};
   size_t bytes = 0;
   ByName added;
   for (const std::string& code : codes) {
@@ -184,14 +183,14 @@ absl::Status Libraries::add(CommandContext& context, std::span<const std::string
 
 void Libraries::remove(std::string_view name) {
   follow_log();
-  take_system_field(node_.keys(), storage::kFunctionsKey, name);
+  take_system_field(keys_, storage::kFunctionsKey, name);
   forget(name);
   note_own_change();
 }
 
 void Libraries::flush() {
   stamp_.reset();
-  delete_system_key(node_.keys(), storage::kFunctionsKey);
+  delete_system_key(keys_, storage::kFunctionsKey);
 }
 
 }  // namespace kvorum::server

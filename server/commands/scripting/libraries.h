@@ -16,6 +16,9 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "server/commands/scripting/script_machine.h"
+#include "server/engine/host/host.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/options/options.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -30,7 +33,8 @@ class Libraries {
   using ByName = std::map<std::string, Library, std::less<>>;
   enum class Policy : uint8_t { kAppend, kReplace, kFlush };
 
-  explicit Libraries(Node& node) : node_(node) {}
+  Libraries(Host& host, const Options& options, KeyAccess& keys)
+      : host_(host), options_(options), keys_(keys) {}
 
   // --- Valid until the running command changes libraries, has run a function, or ends.
   const ByName& all();
@@ -60,7 +64,9 @@ class Libraries {
   absl::StatusOr<RegisteredFunctions> load(std::string_view code, ScriptMachine::Origin origin);
   absl::Status check_names(const ByName& added, Policy policy) const;
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  KeyAccess& keys_;
   std::unique_ptr<ScriptMachine> machine_;
   ByName libraries_;
   absl::flat_hash_map<std::string, Indexed> functions_;  // by name in lower case

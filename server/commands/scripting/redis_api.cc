@@ -171,14 +171,14 @@ int redis_log(lua_State* state) {
     if (lua_isstring(state, i))
       line += base::concat(" ", text_at(state, i).substr(0, kMaxLineBytes));
   }
-  machine_of(state).node().host().log(kLevels[static_cast<int>(level)], line);
+  machine_of(state).host().log(kLevels[static_cast<int>(level)], line);
   lua::Interpreter::count_work(state, 1000);
   return 0;
 }
 
 // The stopwatch and not processor time, so that the simulator can replay a script.
 int os_clock(lua_State* state) {
-  lua_pushnumber(state, static_cast<double>(machine_of(state).node().host().stopwatch_us()) / 1e6);
+  lua_pushnumber(state, static_cast<double>(machine_of(state).host().stopwatch_us()) / 1e6);
   return 1;
 }
 
@@ -207,7 +207,7 @@ void add_api_numbers(lua_State* state, std::initializer_list<std::pair<const cha
 }  // namespace
 
 void push_basic_redis_table(lua_State* state, ScriptMachine& machine) {
-  const std::string& announced = machine.node().options().values().redis_version;
+  const std::string& announced = machine.options().redis_version;
   lua_pushliteral(state, "kvorum");
   wrap_in_table(state, "SERVER_NAME");
   for (const char* name : {"REDIS_VERSION", "VALKEY_VERSION"}) {

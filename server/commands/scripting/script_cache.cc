@@ -6,7 +6,6 @@
 #include "base/long_work.h"
 #include "server/commands/scripting/sha1.h"
 #include "server/commands/scripting/stored_scripts.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -35,15 +34,14 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
   if (!function.ok()) return function.status();
 
   // Compiled scripts must leave most of the interpreter's memory to the running one.
-  const Options& options = node_.options().values();
-  const uint64_t limit = std::min(options.script_cache_size, options.script_memory_limit / 8);
+  const uint64_t limit = std::min(options_.script_cache_size, options_.script_memory_limit / 8);
   for (bytes_ += body.size() + kBytesPerScript; bytes_ > limit && !scripts_.empty();) {
     const CachedScript& oldest = scripts_.back();
     bytes_ -= oldest.body.size() + kBytesPerScript;
     by_sha_.erase(oldest.sha);
     by_body_.erase(oldest.body);
     scripts_.pop_back();
-    ++node_.statistics().evicted_scripts;
+    ++statistics_.evicted_scripts;
   }
   scripts_.push_front(
       {std::move(sha), base::copy_of_long(body), ++newest_serial_, *flags, *std::move(function)});
@@ -55,16 +53,16 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
 // would do nothing else. So a failure is remembered for ten times as long as it took.
 absl::StatusOr<LuaReference> ScriptCache::compile(const std::string& sha, std::string_view body) {
   const bool stored = find_logged(sha).has_value();
-  const int64_t begin_us = node_.host().stopwatch_us();
+  const int64_t begin_us = host_.stopwatch_us();
   const auto failure = failures_.find(sha);
   if (!stored && failure != failures_.end() && begin_us < failure->second.until_us) {
     return failure->second.status;
   }
   if (machine_ == nullptr)
-    machine_ = std::make_unique<ScriptMachine>(node_, ScriptMachine::Kind::kScripts);
+    machine_ = std::make_unique<ScriptMachine>(host_, options_, ScriptMachine::Kind::kScripts);
   absl::StatusOr<LuaReference> function =
       machine_->compile(body, {.stored = stored, .begin_us = begin_us - compiled_us_});
-  const int64_t end_us = node_.host().stopwatch_us();
+  const int64_t end_us = host_.stopwatch_us();
   compiled_us_ += end_us - begin_us;
   if (!function.ok()) failures_[sha] = {function.status(), end_us + 10 * (end_us - begin_us)};
   return function;
@@ -73,7 +71,7 @@ absl::StatusOr<LuaReference> ScriptCache::compile(const std::string& sha, std::s
 void ScriptCache::tick() {
   compiled_us_ = 0;
   if (failures_.empty()) return;
-  const int64_t now_us = node_.host().stopwatch_us();
+  const int64_t now_us = host_.stopwatch_us();
   std::erase_if(failures_, [now_us](const auto& row) { return row.second.until_us <= now_us; });
 }
 
@@ -86,12 +84,12 @@ const CachedScript* ScriptCache::find(std::string_view sha) {
 
 std::optional<std::string_view> ScriptCache::find_logged(std::string_view sha) const {
   if (sha.size() != kSha1Digits) return std::nullopt;
-  return stored_script(node_.keyspace(), base::lower(sha));
+  return stored_script(keys_.keyspace(), base::lower(sha));
 }
 
 uint64_t ScriptCache::logged_flushes() const {
   const storage::Entry* entry =
-      node_.keyspace().find(storage::kSystemDatabase, storage::kScriptFlushesKey);
+      keys_.keyspace().find(storage::kSystemDatabase, storage::kScriptFlushesKey);
   if (entry == nullptr || entry->type() != storage::ValueType::kString) return 0;
   return base::parse_integer<uint64_t>(entry->string()).value_or(0);
 }
@@ -99,8 +97,8 @@ uint64_t ScriptCache::logged_flushes() const {
 void ScriptCache::flush() {
   clear();
   flushes_ = logged_flushes() + 1;
-  delete_system_key(node_.keys(), storage::kScriptsKey);
-  set_system_key(node_.keys(), storage::kScriptFlushesKey, std::to_string(flushes_));
+  delete_system_key(keys_, storage::kScriptsKey);
+  set_system_key(keys_, storage::kScriptFlushesKey, std::to_string(flushes_));
 }
 
 // Assumes that the next flush in the log is the one being forwarded. If that is wrong, a script is
@@ -109,13 +107,13 @@ void ScriptCache::flush_ahead() {
   follow_log();
   clear();
   ++flushes_;
-  ahead_until_us_ = node_.clock().patience_us() + 1000 * node_.options().values().write_timeout_ms;
+  ahead_until_us_ = clock_.patience_us() + 1000 * options_.write_timeout_ms;
 }
 
 void ScriptCache::follow_log() {
   const uint64_t logged = logged_flushes();
   if (logged > flushes_) clear();
-  if (logged > flushes_ || node_.clock().patience_us() >= ahead_until_us_) flushes_ = logged;
+  if (logged > flushes_ || clock_.patience_us() >= ahead_until_us_) flushes_ = logged;
 }
 
 void ScriptCache::clear() {

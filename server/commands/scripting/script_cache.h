@@ -17,6 +17,11 @@
 #include "absl/status/statusor.h"
 #include "base/text.h"
 #include "server/commands/scripting/script_machine.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/options/options.h"
+#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
 
@@ -30,7 +35,9 @@ struct CachedScript {
 // Pointers to scripts are valid until the next call that is not const.
 class ScriptCache {
  public:
-  explicit ScriptCache(Node& node) : node_(node) {}
+  ScriptCache(Host& host, const Options& options, const TurnClock& clock, KeyAccess& keys,
+              Statistics& statistics)
+      : host_(host), options_(options), clock_(clock), keys_(keys), statistics_(statistics) {}
 
   // Compiles the script unless it is there.
   absl::StatusOr<const CachedScript*> add(std::string_view body);
@@ -69,7 +76,11 @@ class ScriptCache {
   uint64_t logged_flushes() const;
   void clear();
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
+  const TurnClock& clock_;
+  KeyAccess& keys_;
+  Statistics& statistics_;
   std::unique_ptr<ScriptMachine> machine_;
   Order scripts_;
   Index by_sha_, by_body_;

@@ -7,7 +7,8 @@
 #include "server/commands/scripting/redis_api.h"
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/script_result.h"
-#include "server/engine/node.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
@@ -26,10 +27,11 @@ constexpr uint64_t kMaxStoredLoadInstructions = 10 * kMaxLoadInstructions;
 
 }  // namespace
 
-ScriptMachine::ScriptMachine(Node& node, Kind kind)
-    : node_(node),
+ScriptMachine::ScriptMachine(Host& host, const Options& options, Kind kind)
+    : host_(host),
+      options_(options),
       kind_(kind),
-      lua_(node.options().values().script_memory_limit, [this] { return may_continue(); }),
+      lua_(options.script_memory_limit, [this] { return may_continue(); }),
       state_(lua_.state()) {
   push_redis_table(state_, *this, kind == Kind::kScripts);
   lua_.make_read_only();
@@ -45,7 +47,7 @@ ScriptMachine::ScriptMachine(Node& node, Kind kind)
 
 bool ScriptMachine::may_continue() {
   if (running_ != nullptr) return running_->may_continue();
-  if (!origin_.stored && node_.host().stopwatch_us() - origin_.begin_us > kMaxLoadUs) return false;
+  if (!origin_.stored && host_.stopwatch_us() - origin_.begin_us > kMaxLoadUs) return false;
   const uint64_t limit = origin_.stored ? kMaxStoredLoadInstructions : kMaxLoadInstructions;
   return loading_ == nullptr || lua_.instructions_run() <= limit;
 }
@@ -53,7 +55,7 @@ bool ScriptMachine::may_continue() {
 absl::StatusOr<LuaReference> ScriptMachine::compile(std::string_view code, Origin origin,
                                                     size_t extra_bytes) {
   origin_ = origin;
-  lua_.set_memory_limit(node_.options().values().script_memory_limit + extra_bytes);
+  lua_.set_memory_limit(options_.script_memory_limit + extra_bytes);
   const lua::Outcome outcome = lua_.compile(without_shebang(code), chunk_name());
   if (outcome == lua::Outcome::kOk) return LuaReference(state_);
   const std::string message(text_at(state_, -1));
@@ -109,7 +111,7 @@ void ScriptMachine::push_strings(resp::Arguments strings) {
 
 void ScriptMachine::run(const LuaReference& function, ScriptRun& run, size_t keys) {
   const resp::Arguments arguments = run.context().arguments.subspan(3);
-  lua_.set_memory_limit(node_.options().values().script_memory_limit);
+  lua_.set_memory_limit(options_.script_memory_limit);
   function.push();
   push_strings(arguments.first(keys));
   push_strings(arguments.subspan(keys));

@@ -13,6 +13,8 @@
 #include "server/commands/scripting/lua_values.h"
 #include "server/commands/scripting/register_function.h"
 #include "server/commands/scripting/script_run.h"
+#include "server/engine/host/host.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 
@@ -24,9 +26,10 @@ class ScriptMachine {
     int64_t begin_us = 0;  // otherwise: from when its time counts, by the stopwatch
   };
 
-  ScriptMachine(Node& node, Kind kind);
+  ScriptMachine(Host& host, const Options& options, Kind kind);
 
-  Node& node() const { return node_; }
+  Host& host() const { return host_; }
+  const Options& options() const { return options_; }
   ScriptRun* running() const { return running_; }
   size_t memory_used() const { return lua_.memory_used(); }
   // True once any run has ended at the memory limit.
@@ -52,7 +55,8 @@ class ScriptMachine {
     return kind_ == Kind::kScripts ? "@user_script" : "@user_function";
   }
 
-  Node& node_;
+  Host& host_;
+  const Options& options_;
   const Kind kind_;
   lua::Interpreter lua_;
   lua_State* const state_;

@@ -60,7 +60,7 @@ void ScriptRun::end() {
 }
 
 const Command* ScriptRun::find(resp::Arguments arguments) const {
-  const CommandNames& names = command_names_of(context_.node, context_.session);
+  const CommandNames& names = command_names_of(context_.node.options().values(), context_.session);
   const Command* command = context_.node.commands().find(table_name(names, arguments[0]));
   if (command == nullptr || command->subcommands.empty() || arguments.size() < 2) return command;
   return find_subcommand(*command, arguments[1]);
@@ -91,12 +91,13 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   const Command* command = find(arguments);
   if (const std::string_view error = refusal_of(command, arguments); !error.empty()) {
     session.writer().error(error);
-    account_for_refusal(node, session, command, reply());
+    account_for_refusal(node.statistics(), session, command, reply());
     return reply();
   }
   // Handlers and MONITOR see the name in the table. find() has failed if there is none.
   std::vector<std::string_view> copy;
-  std::ignore = use_table_names(command_names_of(node, session), arguments, copy);
+  std::ignore =
+      use_table_names(command_names_of(node.options().values(), session), arguments, copy);
   if (!node.log().leading() && !session.inside.transaction) {
     needs_leader_ = node.cluster_interface().needs_leader(session.database, *command, arguments);
     if (needs_leader_) return {};

@@ -11,6 +11,11 @@ std::unique_ptr<ScriptInterface> make_scripts(Node& node) {
   return std::make_unique<Scripts>(node);
 }
 
+Scripts::Scripts(Node& node)
+    : node_(node),
+      cache_(node.host(), node.options().values(), node.clock(), node.keys(), node.statistics()),
+      libraries_(node.host(), node.options().values(), node.keys()) {}
+
 Scripts& Scripts::of(Node& node) { return static_cast<Scripts&>(node.scripts()); }
 
 ScriptRun* Scripts::running() const {

@@ -14,7 +14,7 @@ namespace kvorum::server {
 
 class Scripts final : public ScriptInterface {
  public:
-  explicit Scripts(Node& node) : node_(node), cache_(node), libraries_(node) {}
+  explicit Scripts(Node& node);
   static Scripts& of(Node& node);
 
   ScriptCache& cache() { return cache_; }

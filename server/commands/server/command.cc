@@ -6,6 +6,7 @@
 #include "server/commands/command_docs.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
+#include "server/engine/node.h"
 #include "server/engine/options/glob.h"
 #include "server/engine/renamed_commands.h"
 
@@ -14,7 +15,7 @@ namespace {
 
 // As in Redis, a renamed command is listed under its old name: the new one may be a secret.
 std::vector<const Command*> listed_commands(CommandContext& context) {
-  const CommandNames& names = command_names_of(context.node, context.session);
+  const CommandNames& names = command_names_of(context.node.options().values(), context.session);
   std::vector<const Command*> commands;
   for (const Command* command : all_commands()) {
     if (has_a_name(names, command->name)) commands.push_back(command);
@@ -25,7 +26,7 @@ std::vector<const Command*> listed_commands(CommandContext& context) {
 // "get" or "config|get", by the client's name for the command.
 const Command* command_asked_for(CommandContext& context, std::string_view name) {
   const size_t bar = std::min(name.find('|'), name.size());
-  const CommandNames& names = command_names_of(context.node, context.session);
+  const CommandNames& names = command_names_of(context.node.options().values(), context.session);
   return find_full_command(base::concat(table_name(names, name.substr(0, bar)), name.substr(bar)));
 }
 

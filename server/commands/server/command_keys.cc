@@ -6,6 +6,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/commands/string/condition.h"
 #include "server/engine/arguments.h"
+#include "server/engine/node.h"
 #include "server/engine/renamed_commands.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
@@ -81,7 +82,7 @@ size_t find_optional_key(const KeySpec& spec, resp::Arguments arguments) {
 
 // The keys of a whole command. False if it has replied with an error.
 bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<FoundKey>& keys) {
-  const CommandNames& names = command_names_of(context.node, context.session);
+  const CommandNames& names = command_names_of(context.node.options().values(), context.session);
   const Command* command = find_command(table_name(names, arguments[0]));
   if (command != nullptr && (command->flags & command_flag::kGivesRequestId) &&
       arguments.size() > kOnceWords) {

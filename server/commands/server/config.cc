@@ -95,7 +95,8 @@ void config_set_command(CommandContext& context) {
     return context.reply.error(config_set_failure(
         "port", base::concat("Unable to listen on this port: ", status.message())));
   }
-  set_options(node, changes.own);
+  set_options(node.options(), changes.own);
+  node.options_changed();
   if (logged) node.shared_options().change(changes.shared);
   context.reply.ok();
 }

@@ -6,6 +6,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/keys/key_access.h"
+#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -27,7 +28,7 @@ void once_command(CommandContext& context) {
   Session& session = context.session;
   if (session.inside.any()) return context.reply.ok();  // EXEC has taken the id
   std::string error;
-  const auto wrapped = wrapped_command(context.node, session, context.arguments, error);
+  const auto wrapped = wrapped_command(context.node.commands(), session, context.arguments, error);
   if (!wrapped.has_value()) return context.reply.error(error);
 
   IdentifiedRequest request(context, context.arguments[1]);

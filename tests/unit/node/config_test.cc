@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "server/engine/client_memory.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -174,10 +173,10 @@ TEST_F(ConfigCommands, TheLargestClientsAreEvictedUnlessTheyAreSpared) {
   run(spared, {"CLIENT", "NO-EVICT", "ON"});
   execute(small, {"ECHO", std::string(300'000, 'x')});
   execute(large, {"ECHO", std::string(400'000, 'x')});
-  evict_clients(*node);
+  node->client_eviction().evict();
   EXPECT_TRUE(large.open());
   execute(spared, {"ECHO", std::string(500'000, 'x')});
-  evict_clients(*node);
+  node->client_eviction().evict();
   EXPECT_TRUE(small.open() && spared.open());
   EXPECT_TRUE(large.closing());
   EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("evicted_clients:1\r\n"));
