@@ -6,12 +6,13 @@
 
 namespace kvorum::base {
 
-CheckFailure::CheckFailure(const char* file, int line, const std::string& what) {
-  message_ << file << ':' << line << ": CHECK failed: " << what << ' ';
+CheckFailure::CheckFailure(const char* file, int line, const char* what) noexcept
+    : message_(new std::ostringstream) {
+  *message_ << file << ':' << line << ": CHECK failed: " << what << ' ';
 }
 
 CheckFailure::~CheckFailure() {
-  write_standard_error(message_.str() + '\n');
+  write_standard_error(message_->str() + '\n');
   std::abort();
 }
 

@@ -21,19 +21,20 @@
 
 namespace kvorum::base {
 
-// Collects the message of a failed check and ends the process when destroyed.
+// Collects the message of a failed check and ends the process when destroyed. It is only a pointer:
+// a stream on the stack would keep each small function with a check from being inlined.
 class CheckFailure {
  public:
   // `what` is the failed expression, with the values where there are any.
-  CheckFailure(const char* file, int line, const std::string& what);
+  [[gnu::cold]] CheckFailure(const char* file, int line, const char* what) noexcept;
   CheckFailure(const CheckFailure&) = delete;
   CheckFailure& operator=(const CheckFailure&) = delete;
   [[noreturn]] ~CheckFailure();
 
-  std::ostream& stream() { return message_; }
+  std::ostream& stream() { return *message_; }
 
  private:
-  std::ostringstream message_;
+  std::ostringstream* message_;  // not freed, as the process ends
 };
 
 namespace internal {
@@ -117,7 +118,7 @@ KVORUM_INTERNAL_DEFINE_COMPARISON(greater_equal, >=)
 #define KVORUM_INTERNAL_CHECK_COMPARISON(name, op, left, right)                             \
   while (std::string* kvorum_check_message =                                                \
              ::kvorum::base::internal::check_##name(#left " " #op " " #right, left, right)) \
-  ::kvorum::base::CheckFailure(__FILE__, __LINE__, *kvorum_check_message).stream()
+  ::kvorum::base::CheckFailure(__FILE__, __LINE__, kvorum_check_message->c_str()).stream()
 
 #define CHECK_EQ(left, right) KVORUM_INTERNAL_CHECK_COMPARISON(equal, ==, left, right)
 #define CHECK_NE(left, right) KVORUM_INTERNAL_CHECK_COMPARISON(not_equal, !=, left, right)
