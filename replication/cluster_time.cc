@@ -70,7 +70,6 @@ void ClusterTime::hear(NodeId voter, int64_t sent_us, int64_t wall_us) {
 // most voters' clocks are, even while some voters are away, and it does not jitter with the delay
 // of messages.
 void ClusterTime::correct(const Membership& membership, NodeId self, int64_t fresh_us) {
-  unconfirmed_.reset();  // of an earlier leader: it must not confirm a later one's heartbeat
   absl::InlinedVector<int64_t, 8> earliest, latest;  // on the stack: at every turn of the loop
   size_t voters = 0;
   for (const Member& member : membership.members) {

@@ -52,7 +52,10 @@ class ClusterTime {
   void remember(int64_t time_us);
   // This node has become leader. If it does not know the time, and the clocks that it has heard
   // disagree, it waits for the other voters' clocks, but not beyond `deadline_us` (monotonic).
-  void lead(int64_t deadline_us) { deadline_us_ = deadline_us; }
+  void lead(int64_t deadline_us) {
+    deadline_us_ = deadline_us;
+    unconfirmed_.reset();  // of an earlier leader: it must not confirm a later one's heartbeat
+  }
   // Leader: corrects the time by the voters' clocks. `self`: 0 if this node is no voter. Readings
   // that are older than `fresh_us` do not count.
   void correct(const Membership& membership, storage::NodeId self, int64_t fresh_us);

@@ -330,12 +330,14 @@ bool Node::use_spare_time() {
 
 void Node::sample_rates() {
   const int64_t now_us = last_sample_us_ = clock_.monotonic_us();
-  const ProcessFigures figures = host_.process_figures();
+  const NetworkBytes network = host_.network_bytes();
   statistics_.commands_rate.sample(now_us, statistics_.commands_processed);
   statistics_.turns_rate.sample(now_us, statistics_.loop_turns);
-  statistics_.input_rate.sample(now_us, figures.network_input_bytes);
-  statistics_.output_rate.sample(now_us, figures.network_output_bytes);
-  if (statistics_.hot_keys.has_value()) {
+  statistics_.loop_us_rate.sample(now_us, statistics_.loop_us);
+  statistics_.input_rate.sample(now_us, network.input);
+  statistics_.output_rate.sample(now_us, network.output);
+  if (statistics_.hot_keys.has_value() && statistics_.hot_keys->active) {
+    const ProcessFigures figures = host_.process_figures();
     statistics_.hot_keys->look_at({now_us, figures.cpu_user_seconds, figures.cpu_system_seconds});
   }
 }

@@ -8,10 +8,14 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/arguments.h"
+#include "server/engine/options/byte_amount.h"
+#include "server/engine/options/without_meaning.h"
 
 namespace kvorum::server {
 
 namespace {
+
+constexpr std::string_view kOutputLimits = "client-output-buffer-limit";
 
 // Besides the section [encoding]. Never a secret: their values go into the log.
 constexpr std::string_view kSharedOptions[] = {
@@ -47,7 +51,7 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
 void add_derived(const Options& options, OptionValues& values) {
   values["auto-aof-rewrite-min-size"] = std::to_string(options.snapshot_wal_size);
   values["auto-aof-rewrite-percentage"] = options.snapshot_wal_size == 0 ? "0" : "100";
-  values["client-output-buffer-limit"] =
+  values[std::string(kOutputLimits)] =
       base::concat("normal ", options.max_output_bytes, " 0 0 slave 0 0 0 pubsub ",
                    options.max_pubsub_output_bytes, " 0 0");
   std::string& save = values["save"];
@@ -71,19 +75,40 @@ bool has_value(const OptionTable& table, const Option& option, std::string_view 
   return scratch.set(option, text).ok() && scratch.get(option) == table.get(option);
 }
 
+// For a name of Redis that stands for several options, the first of them.
+const Option* option_named(std::string_view name) {
+  if (name == "appendonly") return nullptr;
+  return OptionTable::find(name == "save"          ? "snapshot-interval"
+                           : name == kOutputLimits ? "max-output-bytes"
+                                                   : name);
+}
+
+// The name from the list of those without meaning; empty if it is not there, or if OK would assure
+// the client of a protection: that this node is never promoted, or what a command may not do.
+std::string_view harmless_directive(std::string_view name) {
+  const auto names = directives_without_meaning();
+  const auto found = std::ranges::find(names, name);
+  const bool protects = name.ends_with("-priority") || name.starts_with("enable-") ||
+                        name.starts_with("acl-") || name == "hide-user-data-from-log";
+  return found == names.end() || protects ? std::string_view() : *found;
+}
+
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be
 // changed, and that the client sets to the value that they have.
 std::string find_options(const OptionTable& table, resp::Arguments arguments, OptionScope scope,
-                         std::vector<NamedOption>& found) {
+                         std::vector<NamedOption>& found, std::vector<std::string_view>& ignored) {
   const OptionValues fixed = fixed_values(table.values());
   std::vector<std::string> seen;
   for (size_t i = 2; i < arguments.size(); i += 2) {
     std::string name = base::lower(arguments[i]);
-    const Option* option = OptionTable::find(name == "save" ? "snapshot-interval" : name);
-    if (name == "appendonly") option = nullptr;
+    const Option* option = option_named(name);
     if (scope == OptionScope::kOnlyShared && (option == nullptr || !is_shared(*option))) continue;
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
+      if (const std::string_view other = harmless_directive(name); !other.empty()) {
+        ignored.push_back(other);
+        continue;
+      }
       return base::concat("ERR Unknown option or number of arguments for CONFIG SET - '",
                           arguments[i], "'");
     }
@@ -91,7 +116,8 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
                           : !base::equal_ignoring_case(fixed_value->second, arguments[i + 1])) {
       return config_set_failure(name, "can't set immutable config");
     }
-    std::string canonical = option != nullptr ? std::string(option->name) : name;
+    std::string canonical =
+        option != nullptr && name != kOutputLimits ? std::string(option->name) : name;
     if (std::find(seen.begin(), seen.end(), canonical) != seen.end()) {
       return config_set_failure(name, "duplicate parameter");
     }
@@ -113,6 +139,9 @@ absl::Status add_value(const Option& option, std::string_view text, OptionValues
 absl::Status add_change(const NamedOption& named, OptionScope scope, OptionChanges& changes) {
   const Option& option = *named.option;
   if (named.name == "save") return add_save_rules(named.value, changes.own);
+  if (named.name == kOutputLimits) {
+    return add_output_limits(base::split(named.value, " "), changes.own, changes.without_meaning);
+  }
   if (scope == OptionScope::kNode || !is_shared(option)) {
     return add_value(option, named.value, changes.own);
   }
@@ -152,6 +181,35 @@ absl::Status add_save_rules(std::string_view rules, OptionValues& values) {
   return absl::OkStatus();
 }
 
+absl::Status add_output_limits(std::span<const std::string_view> words, OptionValues& values,
+                               std::vector<std::string_view>& ignored) {
+  if (words.empty() || words.size() % 4 != 0) {
+    return absl::InvalidArgumentError("Wrong number of arguments in buffer limit configuration.");
+  }
+  for (; !words.empty(); words = words.subspan(4)) {
+    const std::string kind = base::lower(words[0]);
+    const bool of_replicas = kind == "replica" || kind == "slave";
+    if (!of_replicas && kind != "normal" && kind != "pubsub") {
+      return absl::InvalidArgumentError(
+          "Invalid client class specified in buffer limit configuration.");
+    }
+    const std::optional<int64_t> soft = parse_bytes(words[2]);
+    if (!parse_bytes(words[1]) || !soft || !base::parse_integer<uint64_t>(words[3])) {
+      return absl::InvalidArgumentError(
+          "Error in hard, soft or soft_seconds setting in buffer limit configuration.");
+    }
+    if (of_replicas) {
+      ignored.emplace_back("client-output-buffer-limit (of replicas)");
+      continue;
+    }
+    if (*soft != 0) ignored.emplace_back("client-output-buffer-limit (soft limits)");
+    const Option& option =
+        *OptionTable::find(kind == "normal" ? "max-output-bytes" : "max-pubsub-output-bytes");
+    if (absl::Status status = add_value(option, words[1], values); !status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 bool is_shared(const Option& option) {
   return option.section == "encoding" ||
          std::find(std::begin(kSharedOptions), std::end(kSharedOptions), option.name) !=
@@ -162,9 +220,9 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
                                   OptionScope scope) {
   if (arguments.size() % 2 != 0) return {.error = std::string(kSyntaxError)};
   std::vector<NamedOption> found;
-  std::string error = find_options(options, arguments, scope, found);
-  if (!error.empty()) return {.error = std::move(error)};
   OptionChanges changes;
+  std::string error = find_options(options, arguments, scope, found, changes.without_meaning);
+  if (!error.empty()) return {.error = std::move(error)};
   for (const NamedOption& named : found) {
     const absl::Status status = add_change(named, scope, changes);
     if (!status.ok())

@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "resp/parser.h"
@@ -27,6 +29,12 @@ inline constexpr std::string_view kOwnValue = "own";
 // Redis's `save`, "900 1 300 10", as values of the options of [snapshot].
 [[nodiscard]] absl::Status add_save_rules(std::string_view rules, OptionValues& values);
 
+// The same for `client-output-buffer-limit`: class, hard limit, soft limit and seconds, for one
+// class or more. Adds to `ignored` what of it has no meaning here.
+[[nodiscard]] absl::Status add_output_limits(std::span<const std::string_view> words,
+                                             OptionValues& values,
+                                             std::vector<std::string_view>& ignored);
+
 // True if CONFIG SET changes it for the whole cluster: it decides what a write or a script does at
 // the leader.
 [[nodiscard]] bool is_shared(const Option& option);
@@ -40,8 +48,9 @@ enum class OptionScope : uint8_t {
 // Names are those of the option table, values as OptionTable::get() has them.
 struct OptionChanges {
   OptionValues own = {};
-  OptionValues shared = {};  // a value may be kOwnValue
-  std::string error = {};    // the reply; then there are no changes
+  OptionValues shared = {};                            // a value may be kOwnValue
+  std::vector<std::string_view> without_meaning = {};  // they are taken, as in a redis.conf
+  std::string error = {};                              // the reply; then there are no changes
 };
 
 // `arguments`: the whole command. Changes nothing.

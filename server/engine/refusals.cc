@@ -109,9 +109,8 @@ constexpr Refusal kRefusals[] = {
      },
      {},
      [](const Attempt& a) {
-       return base::concat("ERR '", a.command.name, "' needs version ",
-                           needed_version(a.session, a.command), " of the cluster, which has ",
-                           a.cluster().version, ": ", a.node.cluster_interface().how_to_upgrade());
+       return needs_version(a.node, base::concat("ERR '", a.command.name, "'"),
+                            needed_version(a.session, a.command));
      }},
 
     // The leader would let the script call commands by names that this node has taken away.
@@ -126,9 +125,8 @@ constexpr Refusal kRefusals[] = {
      },
      {},
      [](const Attempt& a) {
-       return base::concat("ERR scripts at a follower with rename-command need version ",
-                           storage::kCommandNamesVersion, " of the cluster, which has ",
-                           a.cluster().version, ": ", a.node.cluster_interface().how_to_upgrade());
+       return needs_version(a.node, "ERR a script at a follower with rename-command",
+                            storage::kCommandNamesVersion);
      }},
 
     {[](const Attempt& a) {
@@ -149,6 +147,12 @@ void find_refusal(Node& node, const Session& session, const Command& command,
                   resp::Arguments arguments, std::string& error) {
   const Attempt attempt{node, session, command, arguments};
   if (const Refusal* refusal = first_rule<kRefusals>(attempt)) set_error(*refusal, attempt, error);
+}
+
+std::string needs_version(Node& node, std::string_view what, uint32_t version) {
+  return base::concat(what, " needs version ", version, " of the cluster, which has ",
+                      node.cluster_status().version, ": ",
+                      node.cluster_interface().how_to_upgrade());
 }
 
 std::string_view write_refusal(Node& node, const Session& session) {

@@ -6,16 +6,19 @@
 #include "base/text.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
 namespace {
 
-// Those that need storage::kNewerOptionsVersion.
-constexpr std::string_view kNewerSharedOptions[] = {"set-max-listpack-entries",
-                                                    "set-max-listpack-value",
-                                                    "stream-idmp-duration", "stream-idmp-maxsize"};
+// True if the option, or this value of it, needs storage::kNewerOptionsVersion. In lower case.
+bool is_newer_option(std::string_view name, std::string_view value) {
+  return name == "set-max-listpack-entries" || name == "set-max-listpack-value" ||
+         name == "stream-idmp-duration" || name == "stream-idmp-maxsize" ||
+         (name == "maxmemory-policy" && value.ends_with("-lrm"));
+}
 
 OptionValues decode_options(std::string_view text) {
   OptionValues values;
@@ -61,14 +64,10 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   const bool goes_to_leader =
       cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1;
   if (!goes_to_leader || cluster.version >= storage::kNewerOptionsVersion) return {};
-  for (size_t i = 2; i < arguments.size(); i += 2) {
-    for (const std::string_view name : kNewerSharedOptions) {
-      if (!base::equal_ignoring_case(arguments[i], name)) continue;
-      return config_set_failure(
-          name,
-          base::concat("it needs version ", storage::kNewerOptionsVersion,
-                       " of the cluster, which has ", cluster.version, ": see MEMBER UPGRADE"));
-    }
+  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
+    const std::string name = base::lower(arguments[i]);
+    if (!is_newer_option(name, base::lower(arguments[i + 1]))) continue;
+    return config_set_failure(name, needs_version(node_, "it", storage::kNewerOptionsVersion));
   }
   return {};
 }

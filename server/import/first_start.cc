@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "server/import/directory_claim.h"
 #include "server/import/import.h"
 #include "server/import/import_source.h"
 #include "storage/log/directory_files.h"
@@ -28,6 +29,7 @@ class FirstStart {
  private:
   absl::Status look(bool data_dir_exists);
   absl::Status look_in(const std::string& directory);
+  absl::Status look_for_own_data();
   [[nodiscard]] bool found_any() const {
     return !found_.dump.empty() || !found_.append_only.empty();
   }
@@ -64,7 +66,11 @@ absl::Status FirstStart::run(base::Progress& progress) {
     }
     return absl::OkStatus();
   }
+  if (looked.ok()) looked = look_for_own_data();
   if (!looked.ok()) return looked;
+  // The data that it spoke of has been discarded.
+  if (options_.data_dir_is_shared)
+    files_.remove(storage::join_path(data_dir_, kClaimName)).IgnoreError();
   if (!found_any()) {
     // A Redis that is still running may not have saved yet.
     if (options_.data_dir_is_shared || !options_.import_dir.empty() || guessed_) {
@@ -87,7 +93,9 @@ absl::Status FirstStart::run(base::Progress& progress) {
   if (path.empty()) return refuse(other, why);
   if (absl::Status status = may_begin_(); !status.ok()) return status;
   warn_unread(other, why);
-  return import(path, progress);
+  const absl::Status status = import(path, progress);
+  // At once: the import has given up the directory's lock.
+  return status.ok() ? claim_directory(files_, options_) : status;
 }
 
 absl::Status FirstStart::look(bool data_dir_exists) {
@@ -102,6 +110,26 @@ absl::Status FirstStart::look(bool data_dir_exists) {
   guessed_ = status.ok() && !found_any() && table_.is_default(data_dir) &&
              !table_.has_origin(data_dir) && files_.list(".").ok();
   return guessed_ ? look_in(".") : status;
+}
+
+// Adding or dropping `dir ./` changes nothing for Redis, but moves the data directory between
+// ./data and the working directory. Starting anew would serve Redis's old files again, or nothing.
+absl::Status FirstStart::look_for_own_data() {
+  if (!options_.data_dir_is_shared && !guessed_) return absl::OkStatus();
+  const std::string other = guessed_ ? "." : storage::join_path(data_dir_, "data");
+  if (!files_.open(storage::join_path(other, storage::kIdentityName), storage::OpenMode::kRead)
+           .ok()) {
+    return absl::OkStatus();
+  }
+  // Without options and without Redis's files, the releases start as well.
+  if (guessed_ && !found_any()) {
+    host_.log(LogLevel::kWarning,
+              "kvorum's data in the working directory is not read: give --dir .");
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      base::concat("not starting anew in ", data_dir_, ": kvorum's data is in ", other,
+                   "; go on with --data-dir ", other, ", or move that data away"));
 }
 
 absl::Status FirstStart::look_in(const std::string& directory) {

@@ -125,7 +125,7 @@ ReplayNode::ReplayNode(const ImportOptions& import)
   NodeParts parts = whole_node();
   parts.find_command = find_data_command;
   node_ = std::make_unique<Node>(options_, *host_, parts);
-  node_->clock().suspend_expiry();
+  node_->clock().begin_replay();
   node_->keys().changes().reset(import.hash_seed);
   node_->log().lead_unlogged(node_->keyspace(), kImportingNode,
                              storage::Hlc{import.now_ms << storage::kHlcLogicBits});

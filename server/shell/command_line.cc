@@ -1,5 +1,7 @@
 #include "server/shell/command_line.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <optional>
 #include <vector>
@@ -66,13 +68,16 @@ absl::Status read_piped_config(const ConfigFiles& files, DirectiveReader& reader
 }
 
 // Redis listens on all addresses by default, and a container's command line counts on that. A
-// command line that was written for kvorum must not begin to.
+// command line that was written for kvorum must not begin to. One that fits both, such as
+// `--requirepass x`, counts as Redis's in a container, unless that would open the data to anybody.
 bool written_for_redis(const SplitArguments& split, const CommandLine& chosen,
-                       const DirectiveReader& reader) {
+                       const DirectiveReader& reader, const Options& options, Machine machine) {
   if (!chosen.config_file.empty()) return chosen.syntax == ConfigSyntax::kRedis;
+  if (split.standard_input) return true;
   const auto is_ours = [](const Directive& flag) { return flag.name == "data-dir"; };
-  return split.standard_input ||
-         (reader.saw_name_of_redis() && std::ranges::none_of(split.flags, is_ours));
+  if (std::ranges::any_of(split.flags, is_ours)) return false;
+  const bool guarded = options.protected_mode || !options.requirepass.empty();
+  return reader.saw_name_of_redis() || (machine == Machine::kContainer && guarded);
 }
 
 // Checks that involve more than one option.
@@ -86,8 +91,15 @@ absl::Status check_together(const OptionTable& options) {
 
 }  // namespace
 
+Machine this_machine() {
+  const bool contained = ::getpid() == 1 || ::access("/.dockerenv", F_OK) == 0 ||
+                         ::access("/run/.containerenv", F_OK) == 0;
+  return contained ? Machine::kContainer : Machine::kHost;
+}
+
 absl::StatusOr<CommandLine> read_command_line(std::span<const std::string_view> arguments,
-                                              OptionTable& options, const ConfigFiles& files) {
+                                              OptionTable& options, const ConfigFiles& files,
+                                              Machine machine) {
   const absl::StatusOr<SplitArguments> split = split_arguments(arguments);
   if (!split.ok()) return split.status();
   CommandLine result;
@@ -104,10 +116,17 @@ absl::StatusOr<CommandLine> read_command_line(std::span<const std::string_view> 
   for (const Directive& flag : split->flags) {
     if (status.ok() && flag.name != "config") status = reader.apply(flag);
   }
-  if (status.ok()) status = reader.finish(written_for_redis(*split, result, reader));
+  if (status.ok())
+    status = reader.finish(written_for_redis(*split, result, reader, options.values(), machine));
   if (status.ok()) status = check_together(options);
   if (!status.ok()) return status;
   result.notes = reader.notes();
+  const Option& bind = *OptionTable::find("bind");
+  if (machine == Machine::kContainer && !options.values().protected_mode &&
+      options.is_default(bind) && !options.has_origin(bind)) {
+    result.notes.warnings.emplace_back(
+        "protected-mode no: only the loopback addresses are served; for others give bind");
+  }
   return result;
 }
 

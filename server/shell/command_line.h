@@ -24,12 +24,18 @@ struct CommandLine {
   ConfigNotes notes;
 };
 
+enum class Machine : uint8_t { kHost, kContainer };
+
+// By the marks of Docker and Podman, or because this is the first process, as under Kubernetes.
+[[nodiscard]] Machine this_machine();
+
 // Reads the file, which is the first argument or what --config names, then standard input if `-`
 // asks for it, then applies the flags (config/flags.h), which override both. Then checks the
 // options against each other. An error names the flag, or the file and line; for an unknown option
 // also a valid name that is near.
 [[nodiscard]] absl::StatusOr<CommandLine> read_command_line(
-    std::span<const std::string_view> arguments, OptionTable& options, const ConfigFiles& files);
+    std::span<const std::string_view> arguments, OptionTable& options, const ConfigFiles& files,
+    Machine machine = Machine::kHost);
 
 std::string help_text();
 std::string version_text();

@@ -40,6 +40,7 @@ absl::Status LogFile::open() {
 }
 
 ssize_t LogFile::write(std::string_view bytes) {
+  if (moved_away()) open().IgnoreError();
   if (settings_.rotate_bytes > 0 && size_ >= settings_.rotate_bytes) rotate();
   ssize_t written = -1;
   while ((written = ::write(descriptor_, bytes.data(), bytes.size())) < 0 && errno == EAGAIN) {
@@ -48,6 +49,16 @@ ssize_t LogFile::write(std::string_view bytes) {
   }
   if (written > 0) size_ += static_cast<uint64_t>(written);
   return written;
+}
+
+// Redis opens its log for each line, so its logrotate files send no signal.
+bool LogFile::moved_away() const {
+  if (settings_.path.empty()) return false;
+  struct stat named {};
+  if (::stat(settings_.path.c_str(), &named) != 0) return errno == ENOENT;
+  struct stat opened {};
+  return ::fstat(descriptor_, &opened) == 0 && S_ISREG(named.st_mode) &&
+         (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino);
 }
 
 // node.log → node.1.log → node.2.log …

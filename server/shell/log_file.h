@@ -30,10 +30,11 @@ class LogFile {
   // stays open.
   absl::Status open();
   // Writes as many of the first bytes as the system takes; returns how many, or -1 with errno. May
-  // block while nobody reads.
+  // block while nobody reads. Opens the file again first if it was moved away.
   ssize_t write(std::string_view bytes);
 
  private:
+  [[nodiscard]] bool moved_away() const;
   std::string rotated_name(int64_t number) const;
   void rotate();
 

@@ -88,8 +88,8 @@ int main(int count, char** values) {
   OptionTable options;
   const kvorum::server::SystemConfigFiles config_files;
   const std::vector<std::string_view> arguments(values + 1, values + count);
-  const absl::StatusOr<CommandLine> command_line =
-      kvorum::server::read_command_line(arguments, options, config_files);
+  const absl::StatusOr<CommandLine> command_line = kvorum::server::read_command_line(
+      arguments, options, config_files, kvorum::server::this_machine());
   if (!command_line.ok()) return fail(view(command_line.status().message()));
   if (command_line->action == CommandLine::Action::kHelp) {
     std::cout << kvorum::server::help_text();

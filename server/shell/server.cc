@@ -19,6 +19,7 @@
 #include "server/commands/whole_node.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/import/directory_claim.h"
 #include "server/shell/logging.h"
 #include "server/shell/open_files.h"
 #include "server/shell/start_import.h"
@@ -140,6 +141,7 @@ absl::Status Server::open() {
   }
   // The data directory first: its lock shows whether another server is using it.
   if (absl::Status status = node_->start(); !status.ok()) return status;
+  if (absl::Status status = claim_directory(files_, options()); !status.ok()) return status;
   if (absl::Status status = listeners_.open(options()); !status.ok()) return status;
   listeners_.log_addresses();
   settings_.service->begin(ServicePhase::kListening);
@@ -204,6 +206,9 @@ void Server::end_turn() {
   } while (!ready_.empty());
   peers_.end_turn();
   ++node_->statistics().loop_turns;
+  if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
+    node_->statistics().loop_us += static_cast<uint64_t>(monotonic_us() - begin_us);
+  }
   if (!node_->tick_wanted()) {
     uv_timer_stop(&soon_);
   } else if (!uv_is_active(as_handle(&soon_))) {
@@ -556,10 +561,12 @@ void Server::peer_closed(storage::NodeId peer, std::string_view reason) {
   node_->peer_closed(peer, reason);
 }
 
+NetworkBytes Server::network_bytes() const {
+  return {input_bytes_ + peers_.received_bytes(), output_bytes_ + peers_.sent_bytes()};
+}
+
 ProcessFigures Server::process_figures() {
   ProcessFigures figures = read_process_figures();
-  figures.network_input_bytes = input_bytes_ + peers_.received_bytes();
-  figures.network_output_bytes = output_bytes_ + peers_.sent_bytes();
   figures.log_lines_dropped = dropped_log_lines();
   figures.executable = settings_.executable;
   figures.config_file = settings_.config_file;

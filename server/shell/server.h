@@ -96,6 +96,7 @@ class Server : public Host, private PeerEvents {
   void hang_up(storage::NodeId peer) override;
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
+  NetworkBytes network_bytes() const override;
   void release_free_memory() override { purge_allocator(); }
   std::string allocator_report() override { return read_allocator_report(); }
   void options_changed() override;

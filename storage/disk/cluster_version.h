@@ -15,7 +15,8 @@
 // | 6 | the system database; evictions that differ from deletes, and reports of used keys |
 // | 7 | replies and published messages in records; reports of subscribers |
 // | 8 | forwarded commands name their client; confirmed messages; options; events of strings |
-// | 9 | streams: active times, released entries, idempotent producers; the score -0; renames |
+// | 9 | streams: active times, released entries, idempotent producers; the score -0; renames; |
+// |   | fuller call reports; options for sets and idempotent producers |
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,7 @@ namespace kvorum::storage {
 
 namespace {
 
-// Builds of version 8 could store a member twice. The digest covers both rows, but loading keeps
+// Release 451f3b7 could store a member twice. The digest covers both rows, but loading keeps
 // only one, and then refuses the snapshot. Loading cannot repair it: the rows do not tell which
 // score is the newer one, and a node that replays the log instead gets exactly that.
 absl::Status check_members_differ(const std::string& path, int database,

@@ -13,18 +13,15 @@ namespace {
 
 XXH128_hash_t hash_stream_field(std::string_view field, std::string_view value,
                                 base::LongLoop& loop) {
-  constexpr size_t kPieceBytes = size_t{1} << 20;
   char length[sizeof(uint64_t)];
   store_little_endian(length, uint64_t{field.size()});
   XXH3_state_t state;
   XXH3_128bits_reset(&state);
-  for (std::string_view rest : {field, std::string_view(length, sizeof(length)), value}) {
-    while (!rest.empty()) {
-      const std::string_view piece = rest.substr(0, kPieceBytes);
+  for (const std::string_view part : {field, std::string_view(length, sizeof(length)), value}) {
+    base::in_stretches(part, [&state](std::string_view piece) {
       XXH3_128bits_update(&state, piece.data(), piece.size());
-      rest.remove_prefix(piece.size());
-      loop.step_over(piece.size());
-    }
+    });
+    loop.step_over(part.size());
   }
   return XXH3_128bits_digest(&state);
 }

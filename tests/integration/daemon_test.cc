@@ -94,6 +94,18 @@ TEST_F(DaemonTest, ANewLogFileIsBegunWhenTheOldOneWasMovedAway) {
   EXPECT_THAT(read_file(file), HasSubstr("stopping"));
 }
 
+TEST_F(DaemonTest, TheLoopsTimeIncludesThatOfCommands) {
+  ASSERT_NO_FATAL_FAILURE(launch());
+  EXPECT_EQ(server_.ask({"EVAL", "for i = 1, 1e7 do end return 'done'", "0"}), "done");
+  const auto figure = [&](const std::string& name) {
+    const std::string info = server_.ask({"INFO", "stats"});
+    return std::stoll(info.substr(info.find(name + ":") + name.size() + 1));
+  };
+  const int64_t commands_us = figure("eventloop_duration_cmd_sum");
+  EXPECT_THAT(commands_us, Gt(0));
+  EXPECT_TRUE(eventually([&] { return figure("eventloop_duration_sum") >= commands_us; }));
+}
+
 TEST_F(DaemonTest, OnlyTerminationSignalsStopTheServer) {
   ASSERT_NO_FATAL_FAILURE(launch());
   const std::unique_ptr<Client> client = server_.connect();

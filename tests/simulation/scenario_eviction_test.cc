@@ -207,7 +207,7 @@ void use_cache_under_faults(std::string_view policy, uint64_t seed) {
 
 TEST(ScenarioEvictionTest, UnderFaultsAnEvictedKeyNeverComesBack) {
   uint64_t seed = 12;
-  for (const auto* policy : {"allkeys-lru", "allkeys-lfu", "allkeys-random"}) {
+  for (const auto* policy : {"allkeys-lru", "allkeys-lfu", "allkeys-random", "allkeys-lrm"}) {
     use_cache_under_faults(policy, ++seed);
   }
 }

@@ -65,6 +65,7 @@ class TestHost : public Host {
   void hang_up(storage::NodeId peer) override { connections.erase(peer); }
   void serve_while_busy(const Session&) override { while_busy(); }
   ProcessFigures process_figures() override { return figures; }
+  NetworkBytes network_bytes() const override { return network; }
   void options_changed() override { ++option_changes; }
   absl::Status rewrite_configuration() override { return rewrite_result; }
   void stopped(int code) override { exit_code = code; }
@@ -101,6 +102,7 @@ class TestHost : public Host {
   int dials = 0;
   int writes = 0;
   ProcessFigures figures;
+  NetworkBytes network;
   int option_changes = 0;
   absl::Status rewrite_result;
   int exit_code = -1;

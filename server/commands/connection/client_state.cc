@@ -74,6 +74,12 @@ void client_getname_command(CommandContext& context) {
   }
 }
 
+// CLIENT IMPORT-SOURCE ON|OFF, as Valkey answers with `import-mode no`.
+void client_import_source_command(CommandContext& context) {
+  if (is_word(context.arguments[2], "off")) return context.reply.ok();
+  context.reply.error("ERR Server is not in import mode");
+}
+
 // CLIENT NO-EVICT ON|OFF
 void client_no_evict_command(CommandContext& context) {
   const auto on = read_switch(context, context.arguments[2]);

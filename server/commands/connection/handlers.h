@@ -25,6 +25,7 @@ void client_kill_command(CommandContext& context);
 void client_capa_command(CommandContext& context);
 void client_consistency_command(CommandContext& context);
 void client_getname_command(CommandContext& context);
+void client_import_source_command(CommandContext& context);
 void client_no_evict_command(CommandContext& context);
 void client_no_touch_command(CommandContext& context);
 void client_pause_command(CommandContext& context);

@@ -8,7 +8,6 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
-#include "server/commands/replay.h"
 #include "server/commands/scripting/scripts.h"
 #include "server/engine/call_accounting.h"
 #include "server/engine/keys/eviction.h"
@@ -107,7 +106,7 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   CommandContext inner{node, context_.keys, session, *command, arguments, {output, protocol_}};
   node.dispatch().call(inner);
   // In a replay commands take no time, so may_continue() would measure far too late.
-  if (is_replay(node.clock()) && !stopped() && exceeds_memory_limit()) {
+  if (node.clock().replays() && !stopped() && exceeds_memory_limit()) {
     context_.keys.refuse(kScriptMemoryError);
   }
   return reply();

@@ -33,13 +33,25 @@ std::vector<CommandFigures> sorted_commands(Node& node) {
 
 double kilobytes(const RateMeter& meter) { return meter.per_second() / 1024; }
 
+void write_loop_statistics(const Statistics& statistics, InfoLines& lines) {
+  uint64_t commands_us = 0;
+  for (const auto& [command, figures] : statistics.commands) commands_us += figures.microseconds;
+  const double turns = statistics.turns_rate.per_second();
+  lines.add("eventloop_cycles", statistics.loop_turns);
+  lines.add("eventloop_duration_sum", statistics.loop_us);
+  lines.add("eventloop_duration_cmd_sum", commands_us);
+  lines.add("instantaneous_eventloop_cycles_per_sec", static_cast<int64_t>(turns));
+  lines.add("instantaneous_eventloop_duration_usec",
+            turns == 0 ? 0 : static_cast<int64_t>(statistics.loop_us_rate.per_second() / turns));
+}
+
 // Redis has none of these.
-void write_own_statistics(Node& node, const ProcessFigures& process, InfoLines& lines) {
+void write_own_statistics(Node& node, InfoLines& lines) {
   const Statistics& statistics = node.statistics();
   lines.add("protocol_errors", statistics.protocol_errors);
   lines.add("denied_authentications", statistics.denied_authentication);
   lines.add("client_output_limit_disconnections", statistics.output_limit_disconnections);
-  lines.add("log_lines_dropped", process.log_lines_dropped);
+  lines.add("log_lines_dropped", node.host().process_figures().log_lines_dropped);
   lines.add("commands_forwarded", statistics.commands_forwarded);
   lines.add("replies_from_log", statistics.replies_from_log);
   lines.add("commands_for_other_nodes", statistics.commands_for_other_nodes);
@@ -56,13 +68,12 @@ void write_own_statistics(Node& node, const ProcessFigures& process, InfoLines& 
 
 void write_stats_section(Node& node, InfoLines& lines) {
   const Statistics& statistics = node.statistics();
-  const ProcessFigures process = node.host().process_figures();
   lines.add("total_connections_received", statistics.connections_received);
   lines.add("total_commands_processed", statistics.commands_processed);
   lines.add("instantaneous_ops_per_sec",
             static_cast<int64_t>(statistics.commands_rate.per_second()));
-  lines.add("total_net_input_bytes", process.network_input_bytes);
-  lines.add("total_net_output_bytes", process.network_output_bytes);
+  lines.add("total_net_input_bytes", node.host().network_bytes().input);
+  lines.add("total_net_output_bytes", node.host().network_bytes().output);
   lines.add("total_net_repl_input_bytes", 0);
   lines.add("total_net_repl_output_bytes", 0);
   lines.add_real("instantaneous_input_kbps", kilobytes(statistics.input_rate), 2);
@@ -105,15 +116,13 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("io_threaded_writes_processed", 0);
   lines.add("client_query_buffer_limit_disconnections", statistics.query_limit_disconnections);
   lines.add("client_output_buffer_limit_disconnections", statistics.output_limit_disconnections);
-  lines.add("eventloop_cycles", statistics.loop_turns);
-  lines.add("instantaneous_eventloop_cycles_per_sec",
-            static_cast<int64_t>(statistics.turns_rate.per_second()));
+  write_loop_statistics(statistics, lines);
   lines.add("acl_access_denied_auth", statistics.denied_authentication);
   // The one user may do everything.
   lines.add("acl_access_denied_cmd", 0);
   lines.add("acl_access_denied_key", 0);
   lines.add("acl_access_denied_channel", 0);
-  write_own_statistics(node, process, lines);
+  write_own_statistics(node, lines);
 }
 
 void write_commandstats_section(Node& node, InfoLines& lines) {

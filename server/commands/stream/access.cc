@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "server/commands/collections.h"
 #include "server/engine/node.h"
+#include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -36,11 +37,8 @@ bool has_stream_extras(const CommandContext& context) {
 
 bool check_stream_extras(CommandContext& context, std::string_view what) {
   return has_stream_extras(context) ||
-         fail_with(
-             context,
-             base::concat("ERR ", what, " needs version ", storage::kStreamExtrasVersion,
-                          " of the cluster, which has ", context.node.cluster_status().version,
-                          ": ", context.node.cluster_interface().how_to_upgrade()));
+         fail_with(context, needs_version(context.node, base::concat("ERR ", what),
+                                          storage::kStreamExtrasVersion));
 }
 
 void StreamEdit::limit_name(std::string_view name) {

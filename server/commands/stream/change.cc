@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/commands/replay.h"
 #include "server/commands/stream/access.h"
 #include "server/commands/stream/handlers.h"
 #include "server/commands/stream/idempotence.h"
@@ -38,7 +37,7 @@ bool read_xadd_id(CommandContext& context, std::string_view text, XaddOptions& o
   if (open) text.remove_suffix(2);
   options.given = open ? XaddOptions::Given::kMilliseconds : XaddOptions::Given::kWholeId;
   return read_stream_id(context, text, options.id) &&
-         (options.producer.empty() || is_replay(context.node.clock()) ||
+         (options.producer.empty() || context.node.clock().replays() ||
           fail_with(context,
                     "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"));
 }
@@ -199,7 +198,7 @@ void xsetid_command(CommandContext& context) {
   if (!find_stream(context, context.arguments[1], Lookup::kWrite, stream)) return;
   if (stream == nullptr) return context.reply.error(kNoSuchKey);
   // Redis 7.0 allowed it.
-  if (options.last_id < stream->head().max_deleted_id && !is_replay(context.node.clock())) {
+  if (options.last_id < stream->head().max_deleted_id && !context.node.clock().replays()) {
     return context.reply.error(
         "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   }

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "server/commands/replay.h"
 #include "server/commands/stream/handlers.h"
 #include "server/engine/node.h"
 
@@ -247,7 +246,7 @@ bool read_trim_options(CommandContext& context, size_t& at, StreamTrim& trim) {
 
 bool check_trim_options(CommandContext& context, const StreamTrim& trim) {
   // In its files Redis replaces `~` by `=`, and leaves the LIMIT.
-  if (trim.limit < 0 || trim.whole_nodes || is_replay(context.node.clock())) return true;
+  if (trim.limit < 0 || trim.whole_nodes || context.node.clock().replays()) return true;
   context.reply.error(
       trim.limit > 0 && trim.by == StreamTrim::By::kNothing
           ? "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy"

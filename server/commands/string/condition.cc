@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "absl/strings/str_cat.h"
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
 #include "storage/values/digest.h"
@@ -60,11 +61,7 @@ bool refuse_bad_digest(CommandContext& context, const ValueCondition& condition)
 }
 
 std::string string_digest(std::string_view value) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text(kStringDigestDigits, '0');
-  uint64_t hash = hash_whole_string(value);
-  for (size_t i = text.size(); i > 0; --i, hash >>= 4) text[i - 1] = kDigits[hash & 15];
-  return text;
+  return absl::StrCat(absl::Hex(hash_whole_string(value), absl::kZeroPad16));
 }
 
 }  // namespace kvorum::server

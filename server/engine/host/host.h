@@ -25,6 +25,11 @@ enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 // The two background threads. Each runs its jobs one at a time, in order.
 enum class Lane : uint8_t { kWal, kBackground };
 
+// Since the start, of clients and peers.
+struct NetworkBytes {
+  uint64_t input = 0, output = 0;
+};
+
 // Figures about the whole process, for INFO.
 struct ProcessFigures {
   uint64_t resident_bytes = 0;
@@ -38,7 +43,6 @@ struct ProcessFigures {
   double cpu_user_loop_seconds = 0, cpu_system_loop_seconds = 0;
   double cpu_user_children_seconds = 0, cpu_system_children_seconds = 0;
   int64_t process_id = 0;
-  uint64_t network_input_bytes = 0, network_output_bytes = 0;
   uint64_t client_room = UINT64_MAX;  // clients that the limit of open files leaves room for
   uint64_t log_lines_dropped = 0;     // of the process' log
   std::string executable, config_file, operating_system, multiplexing_api, allocator, compiler;
@@ -87,7 +91,9 @@ class Host : public SessionOwner {
   // NodeRequests::look_while_busy. It must tell the node nothing else, as the script's record is
   // open.
   virtual void serve_while_busy(const Session& /*running*/) {}
+  // Slow: the allocator has to add up its figures.
   virtual ProcessFigures process_figures() = 0;
+  [[nodiscard]] virtual NetworkBytes network_bytes() const { return {}; }
   // Gives the allocator's free pages back to the system now.
   virtual void release_free_memory() {}
   // The allocator's statistics, in its own words.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "server/engine/host/patience.h"
 
@@ -14,8 +15,8 @@ class TurnClock {
   // of Unix time means this one. It may go back.
   int64_t now_ms() const { return command_time_us_ / 1000; }
   int64_t now_us() const { return command_time_us_; }
-  // A key or field has expired if its time is this one or before: now, unless expiry is suspended.
-  int64_t due_ms() const { return expiry_suspended_ ? 0 : now_ms(); }
+  // A key or field has expired if its time is this one or before: now, except in a replay.
+  int64_t due_ms() const { return replays_ ? 0 : now_ms(); }
   int64_t monotonic_us() const { return monotonic_us_; }
   // The clock for deadlines that depend on other nodes (patience.h).
   int64_t patience_us() const { return patience_.us(); }
@@ -23,21 +24,28 @@ class TurnClock {
 
   void read(int64_t monotonic_us, int64_t time_of_day_us) {
     monotonic_us_ = monotonic_us;
+    if (turn_begin_us_ == 0) turn_begin_us_ = monotonic_us;
     patience_.look(monotonic_us);
     command_time_us_ = time_of_day_us;
     offset_us_ = time_of_day_us - monotonic_us;
   }
   void command_begins() { command_time_us_ = monotonic_us_ + offset_us_; }
   void command_ended(int64_t monotonic_us) { monotonic_us_ = monotonic_us; }
-  // For replaying old commands: they have to find the keys that were there when they first ran.
-  void suspend_expiry() { expiry_suspended_ = true; }
+  // Returns when the clocks were first read in this turn of the loop; 0: they were not.
+  int64_t end_turn() { return std::exchange(turn_begin_us_, 0); }
+
+  // An import replays old commands from an append-only file (server/import/replay_node.h). Nothing
+  // expires then: they have to find the keys that were there when they first ran.
+  void begin_replay() { replays_ = true; }
+  bool replays() const { return replays_; }
 
  private:
   Patience patience_;
   int64_t monotonic_us_ = 0;
   int64_t offset_us_ = 0;  // time of day - monotonic, at the last read()
   int64_t command_time_us_ = 0;
-  bool expiry_suspended_ = false;
+  int64_t turn_begin_us_ = 0;
+  bool replays_ = false;
 };
 
 }  // namespace kvorum::server

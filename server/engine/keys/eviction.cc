@@ -59,6 +59,7 @@ void Eviction::options_changed() {
   const std::string_view policy = options_.maxmemory_policy;
   only_expiring_ = policy.starts_with("volatile-");
   order_ = policy.ends_with("-lru")      ? Order::kLeastRecent
+           : policy.ends_with("-lrm")    ? Order::kOldestWrite
            : policy.ends_with("-lfu")    ? Order::kLeastFrequent
            : policy.ends_with("-random") ? Order::kRandom
            : policy.ends_with("-ttl")    ? Order::kSoonestExpiry
@@ -182,6 +183,7 @@ std::vector<SampledKey> Eviction::choose_victims() {
 // the last write decides.
 uint64_t Eviction::score(const Entry& entry) {
   if (order_ == Order::kRandom) return random_.below(UINT64_MAX);
+  if (order_ == Order::kOldestWrite) return UINT64_MAX - entry.stamp().hlc.value();
   using storage::HybridLogicalClock;
   const storage::AccessClock& clock = keys_.keyspace().access_clock();
   const uint64_t written_ms = HybridLogicalClock::wall_ms(entry.stamp().hlc);

@@ -44,7 +44,14 @@ class Eviction {
   bool tick_wanted() const { return unfinished_; }
 
  private:
-  enum class Order : uint8_t { kNone, kLeastRecent, kLeastFrequent, kRandom, kSoonestExpiry };
+  enum class Order : uint8_t {
+    kNone,
+    kLeastRecent,
+    kOldestWrite,
+    kLeastFrequent,
+    kRandom,
+    kSoonestExpiry
+  };
 
   bool has_candidates() const;
   // Returns used_bytes(), and updates `ceiling_bytes_` and `fitted_at_`.

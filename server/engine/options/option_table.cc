@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "replication/membership.h"
+#include "server/engine/options/byte_amount.h"
 #include "server/engine/options/edit_distance.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/options/option_row.h"
@@ -21,25 +22,6 @@ const OptionRow& row_of(const Option& option) {
   }
   CHECK(false) << "no such option: " << option.name;
   return option_rows().front();
-}
-
-// "64mb" → 67108864: Redis' units, k and kb differ by 1000 and 1024.
-bool parse_bytes(std::string_view text, int64_t& bytes) {
-  using namespace option_limits;
-  const std::string lower = base::lower(text);
-  const size_t digits = std::min(lower.find_first_not_of("0123456789"), lower.size());
-  const std::string_view unit = std::string_view(lower).substr(digits);
-  static constexpr std::pair<std::string_view, int64_t> kUnits[] = {
-      {"", 1},        {"b", 1},     {"k", 1000},       {"kb", kKiB},
-      {"m", 1000000}, {"mb", kMiB}, {"g", 1000000000}, {"gb", kGiB}};
-  const auto found = std::find_if(std::begin(kUnits), std::end(kUnits),
-                                  [&](const auto& each) { return each.first == unit; });
-  const auto number = base::parse_integer<int64_t>(std::string_view(lower).substr(0, digits));
-  if (found == std::end(kUnits) || !number || *number > kNoLimit / found->second) {
-    return false;
-  }
-  bytes = *number * found->second;
-  return true;
 }
 
 bool parse_octal(std::string_view text, int64_t& value) {
@@ -67,7 +49,9 @@ absl::Status parse_number(const Option& option, std::string_view text, int64_t& 
     return absl::InvalidArgumentError("percentage argument must be less or equal to 100");
   }
   const bool bytes = takes_percent || option.type == OptionType::kBytes;
-  const bool parsed = bytes                               ? parse_bytes(text, value)
+  const std::optional<int64_t> amount = bytes ? parse_bytes(text) : std::nullopt;
+  if (amount) value = *amount;
+  const bool parsed = bytes                               ? amount.has_value()
                       : option.type == OptionType::kOctal ? parse_octal(text, value)
                                                           : parse_decimal(text, value);
   if (!parsed) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/engine/options/option_row.h"
+#include "storage/values/stream_rows.h"
 
 namespace kvorum::server {
 
@@ -54,8 +55,8 @@ std::vector<Row> node_rows() {
         "Memory for data beyond which keys are evicted, or writes refused with -OOM; 0: no limit."},
        &Options::maxmemory},
       {{"node", "maxmemory-policy", "", kChoice, true, false, 0, 0,
-        "volatile-lru|volatile-lfu|volatile-random|volatile-ttl|allkeys-lru|allkeys-lfu|"
-        "allkeys-random|noeviction",
+        "volatile-lru|volatile-lfu|volatile-random|volatile-ttl|volatile-lrm|allkeys-lru|"
+        "allkeys-lfu|allkeys-random|allkeys-lrm|noeviction",
         "Which keys the leader evicts at maxmemory."},
        &Options::maxmemory_policy},
       {{"node", "maxmemory-samples", "", kInteger, true, false, 1, 64, "",
@@ -346,11 +347,12 @@ std::vector<Row> encoding_rows() {
       {{"encoding", "stream-node-max-bytes", "", kBytes, true, false, 0, kNoLimit, "",
         "Bytes, as Redis counts them, of such a run of entries; 0: no limit."},
        &Options::stream_node_max_bytes},
-      {{"encoding", "stream-idmp-duration", "", kInteger, true, false, 1, 86'400, "",
+      {{"encoding", "stream-idmp-duration", "", kInteger, true, false, 1,
+        storage::kMaxIdempotenceSeconds, "",
         "Seconds for which a stream recognises a repeated XADD IDMP."},
        &Options::stream_idmp_duration_s},
-      {{"encoding", "stream-idmp-maxsize", "", kInteger, true, false, 1, 10'000, "",
-        "Idempotent IDs that a stream keeps of each producer."},
+      {{"encoding", "stream-idmp-maxsize", "", kInteger, true, false, 1,
+        storage::kMaxIdempotenceTokens, "", "Idempotent IDs that a stream keeps of each producer."},
        &Options::stream_idmp_maxsize},
       {{"encoding", "hll-sparse-max-bytes", "", kBytes, true, false, 0, kNoLimit, "",
         "Bytes up to which a HyperLogLog is kept in its short form, which is slower to change."},

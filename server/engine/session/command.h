@@ -50,7 +50,7 @@ inline constexpr uint64_t kAllowBusy = 1ul << 16;
 inline constexpr uint64_t kNoAsyncLoading = 1ul << 17;
 inline constexpr uint64_t kNoMandatoryKeys = 1ul << 18;
 
-// kvorum's own flags. Code that treats a kind of command specially asks for a flag, not for names.
+// kvorum's own flags. To treat a kind of command specially, prefer a flag to comparing names.
 inline constexpr uint64_t kCollections = 1ul << 19;        // needs version 4 of the cluster
 inline constexpr uint64_t kKeyspaceWide = 1ul << 20;       // about all keys; waits for last record
 inline constexpr uint64_t kRunsInMulti = 1ul << 21;        // MULTI does not queue it

@@ -87,7 +87,8 @@ struct Statistics {
   int64_t denial_logged_us = 0;  // monotonic; a denied AUTH is logged once a second at most
   uint64_t output_limit_disconnections = 0, query_limit_disconnections = 0;
   uint64_t loop_turns = 0;
-  RateMeter commands_rate, turns_rate, input_rate, output_rate;
+  uint64_t loop_us = 0;  // of these turns, without the wait for events
+  RateMeter commands_rate, turns_rate, loop_us_rate, input_rate, output_rate;
   std::optional<HotKeys> hot_keys;  // from HOTKEYS START to HOTKEYS RESET
   // Rows stay where they are.
   absl::node_hash_map<const Command*, CommandStatistics, SameCommand, SameCommand> commands;

@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include "base/text.h"
+#include "storage/disk/posix_file_system.h"
 
 namespace kvorum::server {
 
@@ -66,17 +67,6 @@ bool write_whole(int descriptor, std::string_view text) {
     text.remove_prefix(static_cast<size_t>(std::max<ssize_t>(written, 0)));
   }
   return true;
-}
-
-absl::Status sync_directory_of(const std::string& path) {
-  const std::string directory = (std::filesystem::path(path).parent_path() / ".").string();
-  const int descriptor = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  // EINVAL: this file system cannot sync directories.
-  const bool synced = descriptor >= 0 && (::fsync(descriptor) == 0 || errno == EINVAL);
-  const std::string reason = errno_text();
-  if (descriptor >= 0) ::close(descriptor);
-  if (synced) return absl::OkStatus();
-  return absl::UnavailableError(base::concat("cannot sync the directory of ", path, ": ", reason));
 }
 
 }  // namespace
@@ -145,7 +135,10 @@ absl::Status replace_config_file(const std::string& path, std::string_view text)
                         std::rename(temporary.c_str(), path.c_str()) == 0;
   const std::string reason = errno_text();
   ::close(descriptor);
-  if (replaced) return sync_directory_of(path);
+  if (replaced) {
+    const std::filesystem::path directory = std::filesystem::path(path).parent_path() / ".";
+    return storage::make_posix_file_system()->sync_directory(directory.string());
+  }
   ::unlink(temporary.c_str());
   return absl::UnavailableError(base::concat("cannot replace ", path, ": ", reason));
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <set>
 
+#include "absl/strings/escaping.h"
 #include "base/text.h"
 
 namespace kvorum::server {
@@ -19,13 +20,8 @@ std::string hashed_password_rule(std::string_view password) {
   sha256_update(&context, password.size(), reinterpret_cast<const uint8_t*>(password.data()));
   std::array<uint8_t, SHA256_DIGEST_SIZE> digest{};
   sha256_digest(&context, digest.size(), digest.data());
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string rule = "#";
-  for (const uint8_t byte : digest) {
-    rule += kDigits[byte >> 4U];
-    rule += kDigits[byte & 15U];
-  }
-  return rule;
+  return "#" +
+         absl::BytesToHexString({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 }  // namespace

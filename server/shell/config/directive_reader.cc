@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/option_changes.h"
+#include "server/engine/options/byte_amount.h"
 #include "server/engine/options/edit_distance.h"
+#include "server/engine/options/without_meaning.h"
 #include "server/shell/config/command_renames.h"
 #include "server/shell/config/default_user.h"
 #include "server/shell/config/redis_directives.h"
@@ -100,17 +101,10 @@ std::vector<std::string_view> words_of_values(const Directive& directive,
   return words;
 }
 
-// A number that may have a unit: "64mb".
-std::optional<int64_t> read_amount(std::string_view text) {
-  OptionTable scratch;
-  if (!scratch.set(*OptionTable::find("maxmemory"), text).ok()) return std::nullopt;
-  return static_cast<int64_t>(scratch.values().maxmemory);
-}
-
 std::optional<std::string> clamped_value(const Option& option, std::string_view text) {
   if (std::ranges::count(kClampedOptions, option.name) == 0) return std::nullopt;
   const std::optional<int64_t> amount =
-      option.type == OptionType::kBytes ? read_amount(text) : base::parse_integer<int64_t>(text);
+      option.type == OptionType::kBytes ? parse_bytes(text) : base::parse_integer<int64_t>(text);
   if (!amount || *amount <= 0) return std::nullopt;
   if (*amount >= option.minimum && *amount <= option.maximum) return std::nullopt;
   return std::to_string(std::clamp(*amount, option.minimum, option.maximum));
@@ -294,6 +288,13 @@ absl::Status DirectiveReader::set(const Directive& directive, std::string_view o
   return absl::OkStatus();
 }
 
+absl::Status DirectiveReader::set_all(const Directive& directive, const OptionValues& values) {
+  for (const auto& [name, value] : values) {
+    if (absl::Status status = set(directive, name, value); !status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 void DirectiveReader::note_without_meaning(std::string_view what) {
   std::vector<std::string>& all = notes_.without_meaning;
   if (all.size() < kMaxListElements && std::ranges::count(all, what) == 0) all.emplace_back(what);
@@ -374,40 +375,25 @@ absl::Status DirectiveReader::save(const Directive& directive) {
   }
   OptionValues values;
   if (!add_save_rules(save_rules_, values).ok()) return directive.error(kForm);
-  for (const auto& [name, value] : values) {
-    if (absl::Status status = set(directive, name, value); !status.ok()) return status;
-  }
-  return absl::OkStatus();
+  return set_all(directive, values);
 }
 
 // client-output-buffer-limit class hard soft seconds [class ...]
 absl::Status DirectiveReader::output_limit(const Directive& directive) {
-  constexpr std::string_view kForm =
-      "it takes normal, replica or pubsub, then a hard limit, a soft limit and seconds";
-  const std::vector<std::string_view> words = words_of_values(directive);
-  if (words.empty() || words.size() % 4 != 0) return directive.error(kForm);
-  for (size_t i = 0; i < words.size(); i += 4) {
-    const std::string kind = base::lower(words[i]);
-    const std::optional<int64_t> soft = read_amount(words[i + 2]);
-    if (!read_amount(words[i + 1]) || !soft || !base::parse_integer<uint64_t>(words[i + 3])) {
-      return directive.error(kForm);
-    }
-    if (kind == "replica" || kind == "slave") {
-      note_without_meaning("client-output-buffer-limit (of replicas)");
-      continue;
-    }
-    if (kind != "normal" && kind != "pubsub") return directive.error(kForm);
-    if (*soft != 0) note_without_meaning("client-output-buffer-limit (soft limits)");
-    const char* option = kind == "normal" ? "max-output-bytes" : "max-pubsub-output-bytes";
-    if (absl::Status status = set(directive, option, words[i + 1]); !status.ok()) return status;
+  OptionValues values;
+  std::vector<std::string_view> ignored;
+  if (!add_output_limits(words_of_values(directive), values, ignored).ok()) {
+    return directive.error(
+        "it takes normal, replica or pubsub, then a hard limit, a soft limit and seconds");
   }
-  return absl::OkStatus();
+  for (const std::string_view what : ignored) note_without_meaning(what);
+  return set_all(directive, values);
 }
 
 // A snapshot is to the log what a rewrite is to Redis's append-only file.
 absl::Status DirectiveReader::rewrite_size(const Directive& directive) {
   if (absl::Status status = check_value_count(directive, 1); !status.ok()) return status;
-  const std::optional<int64_t> bytes = read_amount(directive.values[0]);
+  const std::optional<int64_t> bytes = parse_bytes(directive.values[0]);
   if (!bytes) return directive.error("argument must be a memory value");
   if (rewrites_off_) return absl::OkStatus();
   return set(directive, "snapshot-wal-size", std::to_string(std::max<int64_t>(*bytes, 1)));

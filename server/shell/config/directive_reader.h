@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/engine/option_changes.h"
 #include "server/engine/options/options.h"
 #include "server/shell/config/config_files.h"
 #include "server/shell/config/directive.h"
@@ -64,6 +65,7 @@ class DirectiveReader {
   absl::Status apply_option(const Directive& directive, const Option& option);
   absl::Status apply_list(const Directive& directive, const Option& option);
   absl::Status set(const Directive& directive, std::string_view option, std::string_view text);
+  absl::Status set_all(const Directive& directive, const OptionValues& values);
   void note_without_meaning(std::string_view what);
 
   absl::Status include(const Directive& directive);

@@ -1,18 +1,13 @@
-// The directives of Redis and Valkey that no option stands for: those that have no meaning here,
-// and those that stop the start. Pure functions, any thread.
+// The directives of Redis and Valkey that stop the start. Pure functions, any thread.
 #pragma once
 
-#include <span>
 #include <string_view>
 
 #include "server/shell/config/directive.h"
 
 namespace kvorum::server {
 
-// They tune what kvorum does not have, or choose where kvorum has one way, and that a safe one.
-[[nodiscard]] std::span<const std::string_view> directives_without_meaning();
-
-// Of those, and of the unsupported ones.
+// Of these, and of those without meaning (options/without_meaning.h).
 [[nodiscard]] bool takes_several_values(std::string_view name);
 
 struct Unsupported {

@@ -52,6 +52,15 @@ TEST_F(ClientCommands, InfoTellsTheLevelAndQuorumThatTheClientAskedFor) {
   EXPECT_THAT(run(session, {"CLIENT", "INFO"}), HasSubstr(" tot-cmds=5\n"));
 }
 
+TEST_F(ClientCommands, ACommandThatWaitsCountsWhenItHasEnded) {
+  Session& session = connect();
+  const std::string id = std::to_string(session.id);
+  run(session, {"BLPOP", "jobs", "0"});
+  EXPECT_THAT(run({"CLIENT", "LIST", "ID", id}), HasSubstr(" tot-cmds=0\n"));
+  run({"LPUSH", "jobs", "a"});
+  EXPECT_THAT(run({"CLIENT", "LIST", "ID", id}), HasSubstr(" tot-cmds=1\n"));
+}
+
 TEST_F(ClientCommands, FlagsShowSubscriptionTransactionAndMonitor) {
   Session& session = connect();
   run(session, {"HELLO", "3"});

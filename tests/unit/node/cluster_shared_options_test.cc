@@ -270,9 +270,22 @@ TEST_F(SharedOptionsTest, AnOptionThatAnOlderLeaderWouldSkipIsRefused) {
     }
     EXPECT_THAT(values(name), Each(Not("5")));
   }
+  EXPECT_THAT(say(follower(), {"CONFIG", "SET", "maxmemory-policy", "allkeys-LRM"}),
+              HasSubstr("needs version 9 of the cluster, which has 8"));
+  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"}), kOk);
   EXPECT_THAT(values("maxmemory"), Each("0"));
   EXPECT_EQ(say(follower(), {"CONFIG", "SET", "maxmemory", "7000000"}), kOk);
   EXPECT_THAT(values("maxmemory"), Each("7000000"));
+}
+
+TEST_F(SharedOptionsTest, AFollowerWithRenamedCommandsSendsNoScriptToALeaderThatIgnoresThem) {
+  builds = {{1, storage::kCommandNamesVersion - 1}};
+  begin();
+  follower().options.set_command_names({{"flushall", ""}});
+  EXPECT_EQ(say(follower(), {"SET", "k", "v"}), kOk);
+  EXPECT_THAT(say(follower(), {"EVAL", "return redis.call('flushall')", "0"}),
+              HasSubstr("with rename-command needs version 9 of the cluster, which has 8"));
+  EXPECT_EQ(say(follower(), {"GET", "k"}), bulk_of("v"));
 }
 
 TEST(SharedOptionList, HasNoSecretAndNothingThatNeedsARestart) {

@@ -63,6 +63,25 @@ TEST_F(ConfigCommands, AFixedParameterMayBeSetToItsOwnValue) {
   EXPECT_EQ(run({"CONFIG", "SET", "id", "1"}), kOk);
 }
 
+TEST_F(ConfigCommands, WhatHasNoMeaningHereIsTakenAsInAFileAndLogged) {
+  EXPECT_EQ(run({"CONFIG", "SET", "masterauth", "secret", "timeout", "10"}), kOk);
+  EXPECT_EQ(options.values().timeout_s, 10);
+  EXPECT_THAT(host.log_lines.back(), testing::EndsWith("CONFIG SET: no meaning here: masterauth"));
+  for (const char* name : {"masterauht", "replica-priority"}) {
+    EXPECT_THAT(run({"CONFIG", "SET", name, "0"}), StartsWith("-ERR Unknown option"));
+  }
+}
+
+TEST_F(ConfigCommands, OutputLimitsAreSetByRedissName) {
+  const std::string name = "client-output-buffer-limit";
+  EXPECT_EQ(run({"CONFIG", "SET", name, "pubsub 2mb 1mb 60 replica 1 1 1 NORMAL 1mb 0 0"}), kOk);
+  for (const char* wrong : {"", "pubsub 1 1", "normal 5mb 0 0 master 0 0 0", "normal 1x 0 0"}) {
+    EXPECT_THAT(run({"CONFIG", "SET", name, wrong}), HasSubstr("in buffer limit configuration"));
+  }
+  EXPECT_THAT(run({"CONFIG", "GET", name}),
+              HasSubstr("normal 1048576 0 0 slave 0 0 0 pubsub 2097152 0 0"));
+}
+
 TEST_F(ConfigCommands, AnErrorStaysOneLine) {
   const std::string reply = run({"CONFIG", "SET", "a\r\n+OK\r\nb", "1"});
   EXPECT_THAT(reply, StartsWith("-ERR Unknown option"));

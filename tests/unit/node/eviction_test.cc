@@ -89,7 +89,7 @@ TEST_F(EvictionTest, RequestIdsCostNoKeys) {
 TEST_F(EvictionTest, EveryPolicyKeepsTheLimitAndVolatileOnesSpareKeysWithoutExpiry) {
   for (const std::string_view policy :
        {"allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu",
-        "volatile-random", "volatile-ttl"}) {
+        "volatile-random", "volatile-ttl", "allkeys-lrm", "volatile-lrm"}) {
     SCOPED_TRACE(policy);
     const bool spares = policy.starts_with("volatile");
     begin_with(policy);
@@ -122,6 +122,23 @@ TEST_F(EvictionTest, KeysThatAreReadStay) {
     EXPECT_EQ(present("hot", 100), 100) << policy;
     EXPECT_EQ(present("new", 150), 150) << policy;
     EXPECT_LT(present("cold", 300), 160) << policy;
+  }
+}
+
+TEST_F(EvictionTest, ByModificationKeysThatAreWrittenStayAndReadsDoNotCount) {
+  for (const auto* policy : {"allkeys-lrm", "volatile-lrm"}) {
+    begin_with(policy);
+    fill("written", 100, 1000);
+    fill("read", 300, 1000);
+    advance_ms(2000);
+    fill("written", 100, 1000);
+    advance_ms(2000);
+    for (int i = 0; i < 300; ++i) run({"GET", base::concat("read", i)});
+    limit_to_used();
+    fill("new", 150, 1000);
+    EXPECT_EQ(present("written", 100), 100) << policy;
+    EXPECT_EQ(present("new", 150), 150) << policy;
+    EXPECT_LT(present("read", 300), 160) << policy;
   }
 }
 

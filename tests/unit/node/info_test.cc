@@ -88,7 +88,7 @@ TEST_F(Info, FiguresOfTheProcessComeFromTheHost) {
   host.figures.allocated_bytes = 3 << 20;
   host.figures.resident_bytes = 6 << 20;
   host.figures.cpu_user_seconds = 1.5;
-  host.figures.network_input_bytes = 12345;
+  host.network.input = 12345;
   EXPECT_THAT(run({"INFO", "server"}), HasSubstr("\r\nprocess_id:77\r\n"));
   EXPECT_THAT(run({"INFO", "memory"}),
               AllOf(HasSubstr("used_memory:3145728\r\nused_memory_human:3.00M\r\n"),

@@ -191,6 +191,8 @@ TEST(Redaction, HidesWhateverIsSecret) {
               ElementsAre("HELLO", "3", "auth", "(redacted)", "(redacted)", "SETNAME", "x"));
   EXPECT_THAT(redact(Words{"CONFIG", "SET", "timeout", "1", "REQUIREPASS", "pw"}),
               ElementsAre("CONFIG", "SET", "timeout", "1", "REQUIREPASS", "(redacted)"));
+  EXPECT_THAT(redact(Words{"CONFIG", "SET", "MasterAuth", "pw", "save", "1 1"}),
+              ElementsAre("CONFIG", "SET", "MasterAuth", "(redacted)", "save", "1 1"));
   EXPECT_THAT(redact(Words{"SET", "auth", "pw"}), ElementsAre("SET", "auth", "pw"));
 }
 

@@ -219,6 +219,7 @@ TEST_F(ClusterTimeTest, ALateHeartbeatIsForgottenWhenThisNodeLeads) {
     pass(kHour);
     time_.follow(kNoon + now_us_ - 5 * kSecond);
     EXPECT_EQ(wrong_ms(), 0);
+    time_.lead(now_us_ + kSecond);
     hear({{2, 0}, {3, 0}});
     correct(3);
   }

@@ -158,6 +158,22 @@ TEST(CommandLineTest, OnlyACommandLineWrittenForRedisListensOnAllAddresses) {
   EXPECT_EQ(bind_of({"--cluster-id", "c", "--peers", "1=a:1", "--save", ""}), "-127.0.0.1 -::1");
 }
 
+TEST(CommandLineTest, InAContainerACommandLineThatFitsBothIsTakenForRedis) {
+  const auto bind_of = [](std::vector<std::string_view> arguments) {
+    OptionTable options;
+    EXPECT_TRUE(
+        read_command_line(arguments, options, SystemConfigFiles(), Machine::kContainer).ok());
+    return options.get(*OptionTable::find("bind"));
+  };
+  EXPECT_EQ(bind_of({}), "* -::*");
+  EXPECT_EQ(bind_of({"--protected-mode", "no"}), "-127.0.0.1 -::1");
+  EXPECT_EQ(bind_of({"--protected-mode", "no", "--requirepass", "secret"}), "* -::*");
+  EXPECT_EQ(bind_of({"--port", "7000", "--requirepass", "secret"}), "* -::*");
+  EXPECT_EQ(bind_of({"--bind", "127.0.0.1"}), "127.0.0.1");
+  EXPECT_EQ(bind_of({"--data-dir", "d"}), "-127.0.0.1 -::1");
+  EXPECT_EQ(bind_of({"--cluster-id", "c", "--peers", "1=a:1"}), "-127.0.0.1 -::1");
+}
+
 TEST(CommandLineTest, AnUnknownFlagThatIsNearToNoneOffersNone) {
   EXPECT_EQ(error_of({"--colour", "red"}), "unknown option --colour; --help lists them");
 }

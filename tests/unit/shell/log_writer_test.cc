@@ -178,13 +178,20 @@ TEST_F(LogWriterTest, AFileThatWasMovedAwayIsBegunAnew) {
   writer.write(LogLevel::kInfo, "old");
   EXPECT_TRUE(writer.drain(kPatienceMs));
   std::filesystem::rename(file("log"), file("log.1"));
-  writer.write(LogLevel::kInfo, "still old");
+  writer.write(LogLevel::kInfo, "not told");
   EXPECT_TRUE(writer.drain(kPatienceMs));
+  std::filesystem::rename(file("log"), file("log.2"));
+  std::ofstream(file("log")).close();  // as logrotate's `create` does
+  writer.write(LogLevel::kInfo, "replaced");
+  EXPECT_TRUE(writer.drain(kPatienceMs));
+  std::filesystem::rename(file("log"), file("log.3"));
   writer.reopen();
   writer.write(LogLevel::kInfo, "new");
   while (text_of(file("log")).find("new\n") == std::string::npos) {
   }
-  EXPECT_EQ(messages_of(file("log.1")), "info old\ninfo still old\n");
+  EXPECT_EQ(messages_of(file("log.1")), "info old\n");
+  EXPECT_EQ(messages_of(file("log.2")), "info not told\n");
+  EXPECT_EQ(messages_of(file("log.3")), "info replaced\n");
   EXPECT_THAT(messages_of(file("log")), HasSubstr("the log file was reopened\ninfo new\n"));
 }
 

@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "server/engine/option_changes.h"
-#include "server/shell/config/redis_directives.h"
+#include "server/engine/options/without_meaning.h"
 #include "server/shell/start_report.h"
 #include "tests/unit/shell/config_directory.h"
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/import/directory_claim.h"
 #include "storage/log/identity.h"
 #include "storage/log/import_directory.h"
 #include "tests/support/test_host.h"
@@ -105,6 +106,42 @@ TEST_F(FirstStartTest, WithoutADirectoryInTheOptionsTheWorkingDirectoryCounts) {
   EXPECT_FALSE(disk().exists("d/identity"));
   options_ = {};
   EXPECT_EQ(imported("./data"), "rdb");
+}
+
+TEST_F(FirstStartTest, AddingOrDroppingDirDoesNotBringBackRedissOldData) {
+  write_dump("./dump.rdb");
+  options_ = {};
+  ASSERT_EQ(imported("./data"), "rdb");
+  set("data-dir", ".");
+  options_.set_data_dir_shared(true);
+  EXPECT_THAT(imported("."), HasSubstr("not starting anew in .: kvorum's data is in ./data;"));
+  ASSERT_TRUE(disk().remove("./data/identity").ok());
+  ASSERT_EQ(imported("."), "rdb");
+  options_ = {};
+  EXPECT_THAT(imported("./data"), HasSubstr("anew in ./data: kvorum's data is in .;"));
+}
+
+TEST_F(FirstStartTest, AServerWithAnotherDbfilenameDoesNotTakeOverTheDirectory) {
+  const auto claim = [&] { return server::claim_directory(disk(), options_.values()).ToString(); };
+  write_dump();
+  write_dump("d/b.rdb");
+  options_.set_data_dir_shared(true);
+  ASSERT_EQ(imported(), "rdb");
+  set("dbfilename", "b.rdb");
+  EXPECT_THAT(claim(), HasSubstr("d has the data of the server whose dbfilename is dump.rdb"));
+  disk().set_contents("d/kvorum-dbfilename", "dump.r");  // cut short
+  EXPECT_EQ(claim(), "OK");
+  set("dbfilename", "dump.rdb");
+  EXPECT_THAT(claim(), HasSubstr("whose dbfilename is b.rdb"));
+
+  const auto names = disk().list("d");
+  for (const std::string& name : *names) {
+    if (name == "identity" || name.starts_with("snapshot-")) {
+      ASSERT_TRUE(disk().remove("d/" + name).ok());
+    }
+  }
+  EXPECT_EQ(imported(), "rdb");
+  EXPECT_EQ(claim(), "OK");
 }
 
 TEST_F(FirstStartTest, ItDoesNotStartEmptyBesideFilesThatDoNotCount) {
