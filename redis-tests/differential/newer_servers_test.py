@@ -21,8 +21,10 @@ from harness.servers import Endpoint, StartedServer
 PREFIX = "newer-servers/"
 GOLDEN = Path(__file__).resolve().parents[2] / "tests/unit/node/golden"
 VERSIONS = {"redis": "8.8", "valkey": "9.1"}
-# In the other kinds the two servers differ, or kvorum keeps a reply of 7.0 (docs/commands.md).
-RANDOM_KINDS = ("hashes", "lists", "sets", "sorted-sets", "hyperloglogs", "borders")
+# In the other kinds kvorum keeps a reply of 7.0, or follows the other server (docs/commands.md).
+# Valkey, unlike Redis, finds members of a large sorted set at a negative offset of LIMIT.
+COMMON_KINDS = ("hashes", "lists", "sets", "hyperloglogs", "borders")
+RANDOM_KINDS = {"redis": (*COMMON_KINDS, "sorted-sets"), "valkey": COMMON_KINDS}
 MOST_SHOWN_LINES = 40
 
 
@@ -76,7 +78,7 @@ def run(report: Report, server_command: str, seed: int, quick: bool) -> None:
         files = {prefix + path.stem: path for path in golden_files(family)}
         names = {
             f"{prefix}random/{kind}/resp{protocol}": f"differential/random/{kind}/resp{protocol}"
-            for kind in RANDOM_KINDS
+            for kind in RANDOM_KINDS[family]
             for protocol in (2, 3)
         }
         if not report.wants_any([*files, *names]):
