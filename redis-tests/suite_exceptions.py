@@ -80,6 +80,9 @@ OF_LATER_SUITES: Reasons = {
     },
     "unit/scripting": {
         "EVAL - Scripts do not block on waitaof": "sets appendonly no; the log stays on",
+        "Verify Lua performs GC correctly after script loading": (
+            "expects the heap of Redis's interpreter; LuaJIT's collector keeps another pace"
+        ),
     },
     "unit/type/list": {
         "List listpack -> quicklist encoding conversion": (
