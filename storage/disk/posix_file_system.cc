@@ -66,6 +66,7 @@ class Descriptor {
     if (number_ >= 0) ::close(number_);
   }
   int get() const { return number_; }
+  void release() { number_ = -1; }  // somebody else closes it
 
  private:
   int number_;
@@ -244,8 +245,13 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::StatusOr<std::vector<std::string>> list(const std::string& directory) override {
-    DIR* stream = ::opendir(directory.c_str());
+    // Not opendir(): ThreadSanitizer does not see that it makes a new descriptor, and reports a
+    // race with the socket that last had the number.
+    auto descriptor = open_descriptor(directory, O_RDONLY | O_DIRECTORY, "list");
+    if (!descriptor.ok()) return descriptor.status();
+    DIR* stream = ::fdopendir(descriptor->get());
     if (stream == nullptr) return error_status(errno, "list", directory);
+    descriptor->release();
     std::vector<std::string> names;
     errno = 0;
     while (const dirent* entry = ::readdir(stream)) {
