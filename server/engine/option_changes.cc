@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/arguments.h"
+#include "server/engine/host/host.h"
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/without_meaning.h"
 
@@ -83,14 +84,12 @@ const Option* option_named(std::string_view name) {
                                                    : name);
 }
 
-// The name from the list of those without meaning; empty if it is not there, or if OK would assure
-// the client of a protection: that this node is never promoted, or what a command may not do.
-std::string_view harmless_directive(std::string_view name) {
-  const auto names = directives_without_meaning();
-  const auto found = std::ranges::find(names, name);
-  const bool protects = name.ends_with("-priority") || name.starts_with("enable-") ||
-                        name.starts_with("acl-") || name == "hide-user-data-from-log";
-  return found == names.end() || protects ? std::string_view() : *found;
+// Of the directives without meaning: OK would assure the client that this node is never promoted,
+// that it refuses something, or that it hides something.
+bool would_protect(std::string_view name) {
+  return name.ends_with("-priority") || name.ends_with("-no-failover") ||
+         name.ends_with("-serve-stale-data") || name.ends_with("-max-lag") ||
+         name.starts_with("enable-") || name.starts_with("acl-") || name.starts_with("hide-");
 }
 
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be
@@ -105,8 +104,10 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
     if (scope == OptionScope::kOnlyShared && (option == nullptr || !is_shared(*option))) continue;
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
-      if (const std::string_view other = harmless_directive(name); !other.empty()) {
-        ignored.push_back(other);
+      const auto others = directives_without_meaning();
+      if (const auto other = std::ranges::find(others, name); other != others.end()) {
+        if (would_protect(name)) return config_set_failure(name, "kvorum has no such setting");
+        ignored.push_back(*other);
         continue;
       }
       return base::concat("ERR Unknown option or number of arguments for CONFIG SET - '",
@@ -238,6 +239,12 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
 std::string config_set_failure(std::string_view name, std::string_view reason) {
   return base::concat("ERR CONFIG SET failed (possibly related to argument '", name, "') - ",
                       reason);
+}
+
+void warn_without_meaning(Host& host, const OptionChanges& changes) {
+  for (const std::string_view name : changes.without_meaning) {
+    host.log(LogLevel::kWarning, base::concat("CONFIG SET: no meaning here: ", name));
+  }
 }
 
 void set_options(OptionTable& options, const OptionValues& values) {

@@ -16,6 +16,8 @@
 
 namespace kvorum::server {
 
+class Host;
+
 using OptionValues = std::map<std::string, std::string, std::less<>>;  // as text, by name
 
 // Redis has it for its own tests, and no pattern matches it.
@@ -57,6 +59,7 @@ struct OptionChanges {
 [[nodiscard]] OptionChanges read_option_changes(const OptionTable& options,
                                                 resp::Arguments arguments, OptionScope scope);
 [[nodiscard]] std::string config_set_failure(std::string_view name, std::string_view reason);
+void warn_without_meaning(Host& host, const OptionChanges& changes);
 
 // Changes only the table: call Node::options_changed() afterwards, so that the parts follow.
 // REQUIRES: names and values are valid.

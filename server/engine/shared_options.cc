@@ -111,6 +111,7 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     if (!is_logged(changes.shared) || !refusal_of(words).empty()) continue;
     set_options(node_.options(), changes.own);
     node_.options_changed();
+    warn_without_meaning(node_.host(), changes);
     awaited_ = std::max(awaited_, record.lsn);
     awaited_until_us_ =
         node_.clock().monotonic_us() + 1000 * node_.options().values().write_timeout_ms;

@@ -1,7 +1,7 @@
 #include "server/import/directory_claim.h"
 
 #include <array>
-#include <string>
+#include <string_view>
 
 #include "base/text.h"
 #include "storage/log/segment.h"
@@ -9,10 +9,18 @@
 namespace kvorum::server {
 namespace {
 
+std::string claim_path(const std::string& directory) {
+  return storage::join_path(directory, "kvorum-claim");
+}
+
+std::string claim_of(const Options& options) {
+  return base::concat(options.dbfilename, " ", options.appenddirname, "/", options.appendfilename);
+}
+
 // Empty if there is none, or a crash has cut it short.
-absl::StatusOr<std::string> read_claim(storage::FileSystem& files, const std::string& path) {
+absl::StatusOr<std::string> read_claim(storage::FileSystem& files, const std::string& directory) {
   constexpr size_t kMaxBytes = 4096;
-  const auto file = files.open(path, storage::OpenMode::kRead);
+  const auto file = files.open(claim_path(directory), storage::OpenMode::kRead);
   if (absl::IsNotFound(file.status())) return std::string();
   if (!file.ok()) return file.status();
   std::string text(kMaxBytes, '\0');
@@ -22,31 +30,31 @@ absl::StatusOr<std::string> read_claim(storage::FileSystem& files, const std::st
   return text.ends_with('\n') ? text.substr(0, text.size() - 1) : std::string();
 }
 
-absl::Status write_claim(storage::FileSystem& files, const std::string& path,
-                         std::string_view name) {
-  const auto file = storage::create_anew(files, path);
-  if (!file.ok()) return file.status();
-  const absl::Status status = (*file)->write_at(0, std::array<std::string_view, 2>{name, "\n"});
-  return status.ok() ? (*file)->sync() : status;
+}  // namespace
+
+bool has_claimed(storage::FileSystem& files, const Options& options, const std::string& directory) {
+  return read_claim(files, directory).value_or("") == claim_of(options);
 }
 
-}  // namespace
+absl::Status write_claim(storage::FileSystem& files, const Options& options) {
+  if (!options.data_dir_is_shared) return absl::OkStatus();
+  const auto file = storage::create_anew(files, claim_path(options.data_dir));
+  if (!file.ok()) return file.status();
+  const std::string line = claim_of(options) + "\n";
+  absl::Status status = (*file)->write_at(0, std::array<std::string_view, 1>{line});
+  if (status.ok()) status = (*file)->sync();
+  return status.ok() ? files.sync_directory(options.data_dir) : status;
+}
 
 absl::Status claim_directory(storage::FileSystem& files, const Options& options) {
   if (!options.data_dir_is_shared) return absl::OkStatus();
-  const std::string path = storage::join_path(options.data_dir, kClaimName);
-  const absl::StatusOr<std::string> owner = read_claim(files, path);
-  if (!owner.ok() || *owner == options.dbfilename) return owner.status();
-  if (!owner->empty()) {
-    return absl::FailedPreconditionError(
-        base::concat(options.data_dir, " has the data of the server whose dbfilename is ", *owner,
-                     "; give this one a data-dir of its own and import-dir ", options.data_dir,
-                     ", or remove ", path, " if it is the same server"));
-  }
-  absl::Status status = write_claim(files, path, options.dbfilename);
-  if (status.ok()) status = files.sync_directory(options.data_dir);
-  // A node on a full disk has to start: it answers reads, and can make room.
-  return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;
+  const absl::StatusOr<std::string> claim = read_claim(files, options.data_dir);
+  if (!claim.ok() || *claim == claim_of(options)) return claim.status();
+  if (claim->empty()) return write_claim(files, options);
+  return absl::FailedPreconditionError(base::concat(
+      options.data_dir, " has the data of another server, whose file names are ", *claim,
+      "; give this one a data-dir of its own and import-dir ", options.data_dir, ", or remove ",
+      claim_path(options.data_dir), " if it is the same server"));
 }
 
 }  // namespace kvorum::server

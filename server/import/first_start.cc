@@ -29,7 +29,7 @@ class FirstStart {
  private:
   absl::Status look(bool data_dir_exists);
   absl::Status look_in(const std::string& directory);
-  absl::Status look_for_own_data();
+  std::string other_data_directory();
   [[nodiscard]] bool found_any() const {
     return !found_.dump.empty() || !found_.append_only.empty();
   }
@@ -59,6 +59,10 @@ absl::Status FirstStart::run(base::Progress& progress) {
   absl::Status listed = files_.list(data_dir_).status();
   if (!listed.ok() && !absl::IsNotFound(listed)) return listed;
   absl::Status looked = look(/*data_dir_exists=*/listed.ok());
+  const std::string other_data = other_data_directory();
+  if (!other_data.empty()) {
+    host_.log(LogLevel::kWarning, base::concat("kvorum's data is not read: ", other_data));
+  }
   if (identity.ok()) {
     for (const std::string& path : {found_.dump, found_.append_only}) {
       warn_unread(path, base::concat("only a first start imports, and ", data_dir_,
@@ -66,11 +70,13 @@ absl::Status FirstStart::run(base::Progress& progress) {
     }
     return absl::OkStatus();
   }
-  if (looked.ok()) looked = look_for_own_data();
   if (!looked.ok()) return looked;
-  // The data that it spoke of has been discarded.
-  if (options_.data_dir_is_shared)
-    files_.remove(storage::join_path(data_dir_, kClaimName)).IgnoreError();
+  // With no `dir` and no files of Redis, the command line may be one for a release, which starts.
+  if (!other_data.empty() && (!guessed_ || found_any())) {
+    return absl::FailedPreconditionError(
+        base::concat("not starting anew in ", data_dir_, ": kvorum's data is in ", other_data,
+                     "; go on with --data-dir ", other_data, ", or move that data away"));
+  }
   if (!found_any()) {
     // A Redis that is still running may not have saved yet.
     if (options_.data_dir_is_shared || !options_.import_dir.empty() || guessed_) {
@@ -93,9 +99,7 @@ absl::Status FirstStart::run(base::Progress& progress) {
   if (path.empty()) return refuse(other, why);
   if (absl::Status status = may_begin_(); !status.ok()) return status;
   warn_unread(other, why);
-  const absl::Status status = import(path, progress);
-  // At once: the import has given up the directory's lock.
-  return status.ok() ? claim_directory(files_, options_) : status;
+  return import(path, progress);
 }
 
 absl::Status FirstStart::look(bool data_dir_exists) {
@@ -112,24 +116,22 @@ absl::Status FirstStart::look(bool data_dir_exists) {
   return guessed_ ? look_in(".") : status;
 }
 
-// Adding or dropping `dir ./` changes nothing for Redis, but moves the data directory between
-// ./data and the working directory. Starting anew would serve Redis's old files again, or nothing.
-absl::Status FirstStart::look_for_own_data() {
-  if (!options_.data_dir_is_shared && !guessed_) return absl::OkStatus();
-  const std::string other = guessed_ ? "." : storage::join_path(data_dir_, "data");
-  if (!files_.open(storage::join_path(other, storage::kIdentityName), storage::OpenMode::kRead)
-           .ok()) {
-    return absl::OkStatus();
+// Where this server has data from a start with other options; empty: nowhere. Starting anew would
+// serve Redis's old files again, or nothing. `dir ./` changes nothing for Redis, but moves the data
+// directory from ./data to the working directory. And `import-dir` may have been the server's
+// `dir`.
+std::string FirstStart::other_data_directory() {
+  std::string other;
+  if (!options_.import_dir.empty() && has_claimed(files_, options_, options_.import_dir)) {
+    other = storage::without_slashes(options_.import_dir);
+  } else if (options_.data_dir_is_shared) {
+    other = storage::join_path(data_dir_, "data");
+  } else if (guessed_) {
+    other = ".";
   }
-  // Without options and without Redis's files, the releases start as well.
-  if (guessed_ && !found_any()) {
-    host_.log(LogLevel::kWarning,
-              "kvorum's data in the working directory is not read: give --dir .");
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(
-      base::concat("not starting anew in ", data_dir_, ": kvorum's data is in ", other,
-                   "; go on with --data-dir ", other, ", or move that data away"));
+  if (other.empty() || other == data_dir_) return {};
+  const std::string identity = storage::join_path(other, storage::kIdentityName);
+  return files_.open(identity, storage::OpenMode::kRead).ok() ? other : std::string();
 }
 
 absl::Status FirstStart::look_in(const std::string& directory) {
@@ -213,11 +215,11 @@ void FirstStart::warn_of_other_names() {
     const bool of_redis = name.ends_with(".rdb") || name.ends_with(".aof") ||
                           name == options_.appenddirname || name == RedisFileNames().aof_directory;
     if (!of_redis) continue;
-    warn_unread(path,
-                base::concat("dbfilename, appenddirname and appendfilename name other files; "
-                             "to import it after this start, correct them, and discard kvorum's "
-                             "data: remove identity, birth, snapshot-* and *.wal from ",
-                             data_dir_));
+    warn_unread(
+        path, base::concat("dbfilename, appenddirname and appendfilename name other files; "
+                           "to import it after this start, correct them, and discard kvorum's "
+                           "data: remove identity, birth, kvorum-claim, snapshot-* and *.wal from ",
+                           data_dir_));
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/import/directory_claim.h"
 #include "server/import/replay_node.h"
 #include "server/import/source_reader.h"
 #include "storage/disk/cluster_version.h"
@@ -57,6 +58,7 @@ absl::Status import_source(storage::FileSystem& files, const ImportSource& sourc
   absl::Status status = directory.begin(options.to_is_shared || lies_in(files, source, options.to));
   if (status.ok()) status = reader.read(files);
   if (status.ok()) status = write_imported_snapshot(files, options, node, progress, report);
+  if (status.ok()) status = write_claim(files, options.settings.values());
   if (status.ok()) status = directory.finish(imported_identity(options));
   if (status.ok()) return status;
   report.snapshot_bytes = 0;

@@ -97,9 +97,7 @@ void config_set_command(CommandContext& context) {
   }
   set_options(node.options(), changes.own);
   node.options_changed();
-  for (const std::string_view name : changes.without_meaning) {
-    node.host().log(LogLevel::kWarning, base::concat("CONFIG SET: no meaning here: ", name));
-  }
+  warn_without_meaning(node.host(), changes);
   if (logged) node.shared_options().change(changes.shared);
   context.reply.ok();
 }

@@ -288,6 +288,12 @@ TEST_F(SharedOptionsTest, AFollowerWithRenamedCommandsSendsNoScriptToALeaderThat
   EXPECT_EQ(say(follower(), {"GET", "k"}), bulk_of("v"));
 }
 
+TEST_F(SharedOptionsTest, TheAskedNodeWarnsOfWhatHasNoMeaning) {
+  begin();
+  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "masteruser", "x", "maxmemory", "7000000"}), kOk);
+  EXPECT_THAT(follower().host.log_lines, Contains(EndsWith("no meaning here: masteruser")));
+}
+
 TEST(SharedOptionList, HasNoSecretAndNothingThatNeedsARestart) {
   for (const Option& option : OptionTable::options()) {
     EXPECT_TRUE(!is_shared(option) || (option.changeable && !option.secret)) << option.name;

@@ -67,9 +67,8 @@ TEST_F(ConfigCommands, WhatHasNoMeaningHereIsTakenAsInAFileAndLogged) {
   EXPECT_EQ(run({"CONFIG", "SET", "masterauth", "secret", "timeout", "10"}), kOk);
   EXPECT_EQ(options.values().timeout_s, 10);
   EXPECT_THAT(host.log_lines.back(), testing::EndsWith("CONFIG SET: no meaning here: masterauth"));
-  for (const char* name : {"masterauht", "replica-priority"}) {
-    EXPECT_THAT(run({"CONFIG", "SET", name, "0"}), StartsWith("-ERR Unknown option"));
-  }
+  EXPECT_THAT(run({"CONFIG", "SET", "masterauht", "x"}), StartsWith("-ERR Unknown option"));
+  EXPECT_THAT(run({"CONFIG", "SET", "replica-priority", "0"}), HasSubstr("has no such setting"));
 }
 
 TEST_F(ConfigCommands, OutputLimitsAreSetByRedissName) {

@@ -128,11 +128,15 @@ TEST_F(FirstStartTest, AServerWithAnotherDbfilenameDoesNotTakeOverTheDirectory) 
   options_.set_data_dir_shared(true);
   ASSERT_EQ(imported(), "rdb");
   set("dbfilename", "b.rdb");
-  EXPECT_THAT(claim(), HasSubstr("d has the data of the server whose dbfilename is dump.rdb"));
-  disk().set_contents("d/kvorum-dbfilename", "dump.r");  // cut short
+  EXPECT_THAT(claim(), HasSubstr("d has the data of another server, whose file names are dump."));
+  set("dbfilename", "dump.rdb");
+  set("appendfilename", "b.aof");
+  EXPECT_THAT(claim(), HasSubstr("are dump.rdb appendonlydir/appendonly.aof;"));
+  set("dbfilename", "b.rdb");
+  disk().set_contents("d/kvorum-claim", "dump.r");  // cut short
   EXPECT_EQ(claim(), "OK");
   set("dbfilename", "dump.rdb");
-  EXPECT_THAT(claim(), HasSubstr("whose dbfilename is b.rdb"));
+  EXPECT_THAT(claim(), HasSubstr("whose file names are b.rdb"));
 
   const auto names = disk().list("d");
   for (const std::string& name : *names) {
@@ -142,6 +146,19 @@ TEST_F(FirstStartTest, AServerWithAnotherDbfilenameDoesNotTakeOverTheDirectory) 
   }
   EXPECT_EQ(imported(), "rdb");
   EXPECT_EQ(claim(), "OK");
+}
+
+TEST_F(FirstStartTest, OnlyAServerThatHasNotRunInASharedDirectoryImportsFromIt) {
+  write_dump();
+  write_dump("d/b.rdb");
+  options_.set_data_dir_shared(true);
+  ASSERT_EQ(imported(), "rdb");
+  options_.set_data_dir_shared(false);
+  set("import-dir", "d");
+  set("data-dir", "own");
+  EXPECT_THAT(imported("own"), HasSubstr("not starting anew in own: kvorum's data is in d;"));
+  set("dbfilename", "b.rdb");
+  EXPECT_EQ(imported("own"), "rdb");
 }
 
 TEST_F(FirstStartTest, ItDoesNotStartEmptyBesideFilesThatDoNotCount) {
