@@ -2,8 +2,8 @@
 
 scripts/redis-suite runs those of AT_ANY_NODE all the same, and fails if one passes. It leaves out
 those of THROUGH_A_FOLLOWER: some pass now and then, and others would make the next ones fail.
-It leaves out those of OF_REDIS_7_0, OF_LATER_SUITES and OF_VALKEY in those suites alone: the others
-have different tests of the same names.
+It leaves out those of OF_REDIS_7_0, OF_LATER_SUITES and OF_VALKEY in those suites alone: another
+suite may have a test of the same name that kvorum passes.
 """
 
 from typing import Dict
