@@ -13,5 +13,6 @@ kvorum_library(
   absl::span
   absl::status
   absl::statusor
-  absl::strings)
+  absl::strings
+  PkgConfig::nettle)
 kvorum_precompile(kvorum_engine ${CMAKE_SOURCE_DIR}/server/engine/node.h)

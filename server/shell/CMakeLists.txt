@@ -2,6 +2,8 @@ kvorum_library(
   kvorum_shell
   kvorum_commands
   kvorum_import
+  OpenSSL::SSL
+  PkgConfig::libmicrohttpd
   PkgConfig::libuv
   spdlog::spdlog
   tomlplusplus::tomlplusplus

@@ -117,6 +117,7 @@ int Server::run(absl::Status& status) {
   wal_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-wal");
   background_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-snapshot");
   node_ = std::make_unique<Node>(options_, *this, whole_node());
+  metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_);
   const base::KeepAlive keep_alive([this] { cluster_of(*node_).keep_alive(); });
   start_loop_handles();
   if (status.ok()) status = open();
@@ -144,6 +145,7 @@ absl::Status Server::open() {
   if (absl::Status status = claim_directory(files_, options()); !status.ok()) return status;
   if (absl::Status status = listeners_.open(options()); !status.ok()) return status;
   listeners_.log_addresses();
+  if (absl::Status status = metrics_port_->open(); !status.ok()) return status;
   settings_.service->begin(ServicePhase::kListening);
   return absl::OkStatus();
 }
@@ -290,6 +292,7 @@ void Server::serve_while_busy(const Session& running) {
 
 void Server::tick() {
   listeners_.tick();
+  metrics_port_->tick();
   // A member does not wait: the other nodes may be started only when this one is ready.
   if (node_->loaded() || options().peers.size() > 1) settings_.service->begin(ServicePhase::kReady);
   if (node_->shut_down().in_progress()) settings_.service->begin(ServicePhase::kStopping);
@@ -383,6 +386,7 @@ void Server::close_everything() {
     peers_.flush_now();
   }
   peers_.close();
+  metrics_port_->close();
   wal_lane_->close();
   background_lane_->close();
   for (uv_handle_t* handle : own_handles()) uv_close(handle, nullptr);

@@ -21,6 +21,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/options.h"
 #include "server/shell/connection.h"
+#include "server/shell/http/metrics_port.h"
 #include "server/shell/lane.h"
 #include "server/shell/loading_report.h"
 #include "server/shell/net/listener.h"
@@ -141,6 +142,7 @@ class Server : public Host, private PeerEvents {
   uv_signal_t terminate_, interrupt_, hang_up_, user_signal_;
   std::unique_ptr<LaneThread> wal_lane_, background_lane_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<MetricsPort> metrics_port_;
   Listeners listeners_;
   PeerConnections peers_;
   std::vector<Session*> ready_;

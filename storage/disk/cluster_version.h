@@ -17,6 +17,7 @@
 // | 8 | forwarded commands name their client; confirmed messages; options; events of strings |
 // | 9 | streams: active times, released entries, idempotent producers; the score -0; renames; |
 // |   | fuller call reports; options for sets and idempotent producers |
+// | 10 | users; forwarded commands name their user; the secret is proven by challenge |
 #pragma once
 
 #include <cstdint>
@@ -56,6 +57,10 @@ inline constexpr uint32_t kCommandNamesVersion = 9;
 inline constexpr uint32_t kFullCallReportVersion = 9;
 // Since when every leader knows the options set-max-listpack-* and stream-idmp-*.
 inline constexpr uint32_t kNewerOptionsVersion = 9;
+// Since when the log holds users, and the leader is told whose commands are forwarded.
+inline constexpr uint32_t kUsersVersion = 10;
+// Since when nodes prove the cluster's secret by challenge, and do not send it.
+inline constexpr uint32_t kChallengeVersion = 10;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -25,7 +25,8 @@ struct OptionRow {
       field;
 };
 
-// In the order of the manual.
+std::vector<OptionRow> tls_rows();
+// All of them, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 
 }  // namespace kvorum::server

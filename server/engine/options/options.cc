@@ -98,6 +98,38 @@ std::vector<Row> process_rows() {
   };
 }
 
+std::vector<Row> users_rows() {
+  using enum OptionType;
+  return {
+      {{"users", "aclfile", "", kString, false, false, 0, 0, "",
+        "File of users: it gives a first start its users, and is what ACL LOAD reads and ACL SAVE "
+        "writes."},
+       &Options::aclfile},
+      {{"users", "acl-pubsub-default", "", kChoice, true, false, 0, 0, "allchannels|resetchannels",
+        "Whether a new user may use all channels, or none."},
+       &Options::acl_pubsub_default},
+      {{"users", "acllog-max-len", "", kInteger, true, false, 0, kNoLimit, "",
+        "Entries of ACL LOG."},
+       &Options::acllog_max_len},
+      {{"users", "rescue-access", "", kBoolean, false, false, 0, 1, "",
+        "For an operator who is locked out: clients of the Unix socket have every right, without a "
+        "password."},
+       &Options::rescue_access},
+  };
+}
+
+std::vector<Row> metrics_rows() {
+  using enum OptionType;
+  return {
+      {{"metrics", "metrics-port", "", kInteger, false, false, 0, 65535, "",
+        "HTTP port of the metrics, the health checks and the status page; 0: none.", "port"},
+       &Options::metrics_port},
+      {{"metrics", "metrics-bind", "", kStringList, false, false, 0, 0, "",
+        "Addresses on which that port listens, written as for bind.", "bind"},
+       &Options::metrics_bind},
+  };
+}
+
 std::vector<Row> import_rows() {
   using enum OptionType;
   return {
@@ -187,6 +219,9 @@ std::vector<Row> cluster_rows() {
         "As a follower, say master in INFO replication, ROLE and HELLO, for clients that write "
         "only to a master."},
        &Options::appear_as_master},
+      {{"cluster", "sentinel-name", "", kString, true, false, 0, 0, "",
+        "Name under which SENTINEL knows the leader; empty: the cluster's id."},
+       &Options::sentinel_name},
   };
 }
 
@@ -399,9 +434,10 @@ std::vector<Row> observe_rows() {
 const std::vector<OptionRow>& option_rows() {
   static const auto* const kRows = [] {
     auto* all = new std::vector<Row>();
-    std::array sections = {node_rows(), process_rows(),  import_rows(), cluster_rows(),
-                           wal_rows(),  snapshot_rows(), limits_rows(), script_rows(),
-                           log_rows(),  encoding_rows(), observe_rows()};
+    std::array sections = {node_rows(),     process_rows(), users_rows(),   tls_rows(),
+                           metrics_rows(),  import_rows(),  cluster_rows(), wal_rows(),
+                           snapshot_rows(), limits_rows(),  script_rows(),  log_rows(),
+                           encoding_rows(), observe_rows()};
     for (std::vector<Row>& section : sections) {
       for (Row& row : section) all->push_back(std::move(row));
     }

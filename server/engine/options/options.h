@@ -20,6 +20,12 @@
 
 namespace kvorum::server {
 
+// A user as a configuration file gives it.
+struct UserLine {
+  std::vector<std::string> words;  // the name, then rules
+  std::string origin;              // "redis.conf:12"
+};
+
 // The values in force, by the names of the options: `write-timeout-ms` → write_timeout_ms.
 struct Options {
   // [node]
@@ -47,6 +53,26 @@ struct Options {
   bool daemonize = false;
   std::string pidfile;
   std::string supervised = "no";  // no, systemd, upstart, auto
+  // [users]
+  std::string aclfile;
+  std::string acl_pubsub_default = "resetchannels";  // or allchannels
+  int64_t acllog_max_len = 128;
+  bool rescue_access = false;
+  // [tls]
+  int64_t tls_port = 0;  // 0: none
+  std::string tls_cert_file, tls_key_file, tls_key_file_pass;
+  std::string tls_client_cert_file, tls_client_key_file, tls_client_key_file_pass;
+  std::string tls_ca_cert_file, tls_ca_cert_dir, tls_dh_params_file;
+  std::string tls_auth_clients = "yes";  // yes, no, optional
+  bool tls_replication = false;
+  std::string tls_protocols, tls_ciphers, tls_ciphersuites;  // empty: the defaults
+  bool tls_prefer_server_ciphers = false;
+  bool tls_session_caching = true;
+  int64_t tls_session_cache_size = 20480;
+  int64_t tls_session_cache_timeout_s = 300;
+  // [metrics]
+  int64_t metrics_port = 0;                                        // 0: no HTTP
+  std::vector<std::string> metrics_bind = {"-127.0.0.1", "-::1"};  // as `bind`
   // [import]: Redis's files, for a first start
   std::string import_dir;  // where they are; empty: in data_dir
   std::string dbfilename = "dump.rdb";
@@ -71,6 +97,7 @@ struct Options {
   uint64_t backlog_size = 16 << 20;
   bool emulate_redis_cluster = false;
   bool appear_as_master = false;
+  std::string sentinel_name;  // empty: cluster_id
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;
@@ -129,8 +156,9 @@ struct Options {
   int64_t latency_monitor_threshold_ms = 0;
   std::string enable_debug_command = "no";  // no, yes, local
   // Without a row in the table.
-  CommandNames command_names;       // not shown by CONFIG GET: a new name may be a secret
-  bool data_dir_is_shared = false;  // given as Redis's `dir`, which may hold anybody's files
+  std::vector<UserLine> user_lines;  // `user` directives
+  CommandNames command_names;        // not shown by CONFIG GET: a new name may be a secret
+  bool data_dir_is_shared = false;   // given as Redis's `dir`, which may hold anybody's files
 };
 
 enum class OptionType : uint8_t {
@@ -179,6 +207,7 @@ class OptionTable {
   [[nodiscard]] absl::Status set(const Option& option, std::string_view text);
 
   void set_command_names(CommandNames names) { values_.command_names = std::move(names); }
+  void add_user_line(UserLine line) { values_.user_lines.push_back(std::move(line)); }
   void set_data_dir_shared(bool shared) { values_.data_dir_is_shared = shared; }
 
   bool is_default(const Option& option) const;

@@ -10,7 +10,7 @@ namespace {
 
 // Each by its whole name, so that a misspelt `cluster-secret` is not taken for one of them.
 constexpr std::string_view kNamesWithoutMeaning =
-    "acl-pubsub-default acllog-max-len active-defrag-cycle-max active-defrag-cycle-min "
+    "active-defrag-cycle-max active-defrag-cycle-min "
     "active-defrag-cycle-us active-defrag-ignore-bytes active-defrag-max-scan-fields "
     "active-defrag-threshold-lower active-defrag-threshold-upper active-expire-effort "
     "activedefrag activerehashing always-show-logo aof-disable-auto-gc "

@@ -151,6 +151,7 @@ std::span<const Command> connection_commands();
 std::span<const Command> pubsub_commands();
 std::span<const Command> scripting_commands();
 std::span<const Command> server_commands();
+std::span<const Command> sentinel_commands();
 
 // Case-insensitive; null if unknown.
 const Command* find_command(std::string_view name);

@@ -14,6 +14,7 @@ struct ConnectionFacts {
   int file_descriptor = -1;
   bool unix_socket = false;
   bool loopback = true;
+  bool tls = false;
   uintptr_t host_tag = 0;  // the host's own
 
   // How often bytes of the client have arrived. 0: the host does not count; then every linearizable
