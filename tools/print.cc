@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "storage/disk/hlc.h"
+#include "storage/keyspace/users_key.h"
 #include "storage/log/identity.h"
 #include "storage/log/record_output.h"
 #include "tools/json.h"
@@ -31,6 +32,13 @@ std::string expiry(const Effect& effect) {
 // Database and key.
 std::string place(int database, std::string_view key) {
   return base::concat("db ", database, " ", quoted(key));
+}
+
+// A weak password can be found from its hash, and dumps are passed around.
+std::string_view shown_change(const Effect& effect) {
+  const bool of_users =
+      effect.database == storage::kSystemDatabase && effect.key == storage::kUsersKey;
+  return of_users ? "(redacted)" : effect.value;
 }
 
 void print_line(std::string_view line) {
@@ -178,7 +186,7 @@ std::string describe(const Effect& effect) {
                           describe_string_event(effect));
     case EffectKind::kChange:
       return base::concat("change ", from, " by ", event_name(effect.event), " ",
-                          quoted(effect.value));
+                          quoted(shown_change(effect)));
     case EffectKind::kSetExpiry:
       return base::concat("set-expiry ", from, " expiry ", expiry(effect));
     case EffectKind::kDelete:
@@ -335,7 +343,7 @@ void JsonPrinter::effect(const Effect& effect) {
   const bool whole = kind == EffectKind::kFlush || kind == EffectKind::kSwapDatabases;
   if (!whole) object.text("key", effect.key);
   const bool change = kind == EffectKind::kChange;
-  if (change) object.text("event", event_name(effect.event)).text("change", effect.value);
+  if (change) object.text("event", event_name(effect.event)).text("change", shown_change(effect));
   if (!string_event(effect).empty()) object.text("event", string_event(effect));
   if (kind == EffectKind::kSet || kind == EffectKind::kSplice) object.text("value", effect.value);
   if (kind == EffectKind::kSplice) {

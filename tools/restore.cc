@@ -9,8 +9,10 @@
 #include "base/text.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/users_key.h"
 #include "storage/log/identity.h"
 #include "storage/log/segment.h"
+#include "storage/log/users_mark.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "storage/snapshot/snapshot_loader.h"
 #include "storage/snapshot/snapshot_output.h"
@@ -129,6 +131,10 @@ absl::Status Restore::build() {
         base::concat(options_.from, ": nothing happened until ", options_.until.text()));
   }
   if (absl::Status status = write_snapshot(); !status.ok()) return status;
+  if (storage::find_users(*keyspace_) != nullptr) {
+    if (absl::Status status = storage::put_users_mark(files_, options_.to); !status.ok())
+      return status;
+  }
   if (options_.rejoin) {
     if (absl::Status status = copy_birth(); !status.ok()) return status;
   } else {

@@ -18,6 +18,7 @@
 #include "server/cluster/forwarding/forwarded_command.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/cluster/forwarding/route.h"
+#include "server/engine/access/access.h"
 #include "server/engine/flush_mode.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
@@ -84,6 +85,9 @@ class ClusterAdapter final : public ClusterOwner {
     forwarding_.remote_sessions().for_each(visit);
   }
 
+  int64_t users_sure_until_us() override;
+  Placement catch_up(Session& session) override;
+
   bool fan_out(Session& publisher, std::string_view channel, std::string_view message,
                Position record, uint32_t number) override;
   bool messages_backed_up() const override { return cluster_.message_sender().backed_up(); }
@@ -131,6 +135,7 @@ class ClusterAdapter final : public ClusterOwner {
     return cluster_.read_clocks(monotonic_us, wall_us);
   }
   void tick() override {
+    cluster_.read_index().keep_current(node_.access().needs_to_be_sure());
     cluster_.tick();
     forwarding_.tick();
     if (node_.tracking().anyone()) tick_tracking();
@@ -178,6 +183,35 @@ void ClusterAdapter::tick_tracking() {
   const int64_t timeout_ms = cluster_.started() ? cluster_.membership().election_timeout_ms
                                                 : node_.options().values().election_timeout_ms;
   node_.tracking().tick(cluster_.read_index().current_us(), 1000 * timeout_ms);
+}
+
+int64_t ClusterAdapter::users_sure_until_us() {
+  if (!cluster_.started() || cluster_.keyspace_check().reads_refused()) return INT64_MIN;
+  cluster_.read_index().update_current();
+  const int64_t current_us =
+      cluster_.only_voter() ? node_.clock().monotonic_us() : cluster_.read_index().current_us();
+  if (current_us == 0 && !cluster_.only_voter()) return INT64_MIN;
+  return current_us + int64_t{2000} * cluster_.membership().heartbeat_ms;
+}
+
+Placement ClusterAdapter::catch_up(Session& session) {
+  using Kind = Placement::Kind;
+  switch (route_to_catch_up(node_, session)) {
+    case Route::kHere:
+      return {Kind::kHere};
+    case Route::kLater:
+      return {Kind::kRetryLater};
+    case Route::kIndexed:
+      return {Kind::kRetryWhenWoken};
+    case Route::kBehind:
+      return {Kind::kRefused,
+              "TRYAGAIN This node is behind, and cannot tell whether the user's rights still hold. "
+              "Ask again."};
+    default:
+      return {Kind::kRefused,
+              "CLUSTERDOWN Without a leader this node cannot tell whether the user's rights still "
+              "hold"};
+  }
 }
 
 // To every node, as each may be the next leader. A report that finds no room is dropped.

@@ -33,6 +33,8 @@
 #include "absl/status/statusor.h"
 #include "resp/reply_writer.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/command_categories.h"
+#include "server/engine/session/key_specs.h"
 
 namespace kvorum::server {
 
@@ -51,25 +53,6 @@ absl::StatusOr<std::vector<ArgumentDocumentation>> parse_argument_documentation(
 
 // The arguments as a reader types them: "(YES|NO) [PREFIX prefix [PREFIX prefix ...]]".
 std::string argument_syntax(const std::vector<ArgumentDocumentation>& arguments);
-
-// One place where keys stand, in COMMAND INFO's terms: from argument `first` to the one `last`
-// places after it (negative: counted from the end). If they are `counted`, the argument `first`
-// says how many come behind it. `first` 0: options say where they are.
-struct KeySpec {
-  std::vector<std::string_view> flags;
-  int first = 0, last = 0, step = 0;
-  bool counted = false;
-  std::string_view keyword = {};  // the key follows this word, which is at `first` or later
-  int limit = 0;                  // 2: only the first half of the range are keys
-};
-std::vector<KeySpec> key_specs(const KeyRange& keys);
-
-// Every ACL category, in Redis' order.
-std::span<const std::string_view> all_categories();
-// Those of a command: what its flags say, and its group's or its own.
-std::vector<std::string_view> categories(const Command& command);
-// Any case; false for a category that does not exist.
-bool has_category(const Command& command, std::string_view category);
 
 // A command, or a subcommand as "config|get"; any case, null if unknown.
 const Command* find_full_command(std::string_view name);

@@ -1,4 +1,4 @@
-// COMMAND INFO's form of a row, and the ACL categories.
+// COMMAND INFO's form of a row.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -30,34 +30,6 @@ constexpr std::pair<uint64_t, std::string_view> kFlagNames[] = {
     {command_flag::kMovableKeys, "movablekeys"},
     {command_flag::kAllowBusy, "allow_busy"},
 };
-
-// In Redis' order.
-constexpr std::string_view kCategories[] = {
-    "keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
-    "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
-    "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"};
-
-constexpr std::pair<uint64_t, std::string_view> kFlagCategories[] = {
-    {command_flag::kWrite, "write"},      {command_flag::kReadOnly, "read"},
-    {command_flag::kAdmin, "admin"},      {command_flag::kAdmin, "dangerous"},
-    {command_flag::kPubSub, "pubsub"},    {command_flag::kFast, "fast"},
-    {command_flag::kBlocking, "blocking"}};
-
-// The ACL category of a group's commands; empty: none. For pubsub it follows from a flag.
-std::string_view category_of_group(std::string_view group) {
-  if (group == "generic") return "keyspace";
-  if (group == "transactions") return "transaction";
-  if (group == "sorted-set") return "sortedset";
-  return group == "pubsub" ? "" : group;
-}
-
-// EVAL, SCRIPT and their like have kWrite or kReadOnly for routing. Hide the flags that Redis does
-// not show for them.
-uint64_t shown_flags(const Command& command) {
-  using namespace command_flag;
-  if (command.flags & kOfScripts) return command.flags & ~(kWrite | kReadOnly);
-  return command.flags & kScript ? command.flags & ~kWrite : command.flags;
-}
 
 void write_flags(resp::ReplyWriter& reply, uint64_t flags) {
   reply.set(static_cast<size_t>(
@@ -122,64 +94,6 @@ void write_key_spec(resp::ReplyWriter& reply, const KeySpec& spec) {
 }
 
 }  // namespace
-
-std::span<const std::string_view> all_categories() { return kCategories; }
-
-bool has_category(const Command& command, std::string_view category) {
-  const std::string wanted = base::lower(category);
-  if (std::find(std::begin(kCategories), std::end(kCategories), wanted) == std::end(kCategories)) {
-    return false;
-  }
-  if (wanted == "slow") return (command.flags & command_flag::kFast) == 0;
-  if (command.flags & command_flag::kScript) return wanted == "scripting";
-  for (const auto& [flag, name] : kFlagCategories) {
-    if ((shown_flags(command) & flag) != 0 && name == wanted) return true;
-  }
-  const auto own = base::split(command.own_categories, " ");
-  if (!own.empty()) return std::find(own.begin(), own.end(), wanted) != own.end();
-  return command.handler != nullptr && category_of_group(command.group) == wanted;
-}
-
-std::vector<std::string_view> categories(const Command& command) {
-  std::vector<std::string_view> found;
-  for (const std::string_view category : kCategories) {
-    if (has_category(command, category)) found.push_back(category);
-  }
-  return found;
-}
-
-std::vector<KeySpec> key_specs(const KeyRange& keys) {
-  if (keys.streams_from != 0) {
-    return {{base::split(keys.access, " "), keys.streams_from, -1, 1, false, "STREAMS", 2}};
-  }
-  std::vector<KeySpec> specs;
-  const auto accesses = base::split(keys.access, ";");
-  int first = keys.first;
-  for (size_t i = 0; i < accesses.size(); ++i) {
-    if (accesses[i].starts_with('?')) {
-      specs.push_back({base::split(accesses[i].substr(1), " ")});
-      continue;
-    }
-    if (const size_t at = accesses[i].find('@'); at != std::string_view::npos) {
-      const auto words = base::split(accesses[i].substr(at + 1), " ");
-      specs.push_back({.flags = {words.begin() + 1, words.end()},
-                       .first = base::parse_integer<int>(words.front()).value(),
-                       .step = 1,
-                       .keyword = accesses[i].substr(0, at)});
-      continue;
-    }
-    const bool rest = i + 1 == accesses.size();
-    if (rest && keys.counted_by != 0) {
-      specs.push_back({base::split(accesses[i], " "), keys.counted_by, 0, keys.counted_step, true});
-      break;
-    }
-    int last = 0;  // this key alone
-    if (rest) last = keys.last < 0 ? keys.last : keys.last - first;
-    specs.push_back({base::split(accesses[i], " "), first, last, keys.step});
-    first += keys.step;
-  }
-  return specs;
-}
 
 void write_command_info(resp::ReplyWriter& reply, const Command& command) {
   reply.array(10);

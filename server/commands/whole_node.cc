@@ -1,12 +1,16 @@
 #include "server/commands/whole_node.h"
 
 #include "server/cluster/cluster_adapter.h"
+#include "server/commands/connection/client_line.h"
 #include "server/commands/scripting/scripts.h"
 
 namespace kvorum::server {
 
 NodeParts whole_node() {
-  return {.make_cluster = make_cluster, .find_command = find_command, .make_scripts = make_scripts};
+  return {.make_cluster = make_cluster,
+          .find_command = find_command,
+          .make_scripts = make_scripts,
+          .describe_client = client_line};
 }
 
 }  // namespace kvorum::server

@@ -9,6 +9,7 @@
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
+#include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
 
@@ -39,6 +40,7 @@ Execution execute_while_busy(Node& node, Session& session, resp::Arguments argum
       use_table_names(node.commands(), node.options().values(), session, arguments, copy);
   const Command* command =
       error.empty() ? node.commands().resolve(session, arguments, error) : nullptr;
+  if (error.empty()) error = check_rights(node, session, *command, arguments);
   if (error.empty()) find_refusal(node, session, *command, arguments, error);
   if (error.empty()) {
     if (command->flags & (kFromPeers | kWatches)) return Execution::kComeAgain;

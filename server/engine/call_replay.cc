@@ -6,6 +6,7 @@
 
 #include "server/engine/call_accounting.h"
 #include "server/engine/node.h"
+#include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 #include "storage/disk/sized_bytes.h"
 
@@ -66,6 +67,11 @@ void replay_measured(Node& node, const Session& session, Measure measure, std::s
     sample_latency(node.latency(), node.clock(), *command, static_cast<int64_t>(value));
 }
 
+void replay_denied(Node& node, const Session& session, std::string_view entry) {
+  if (auto attempt = unpack_denied_attempt(entry))
+    note_denied_attempt(node, session, *std::move(attempt));
+}
+
 void replay_keys(std::string_view entry, ScriptsHaveRead have_read) {
   uint64_t sequence = 0;
   if (!take_varint(entry, sequence)) return;
@@ -108,6 +114,7 @@ size_t replay_call_report(Node& node, Session& session, std::string_view bytes,
     if (entry[0] == CallReport::kErrorEntry) replay_error(node, fields);
     if (const size_t measure = CallReport::kMeasureEntries.find(entry[0]); measure < kMeasures)
       replay_measured(node, session, static_cast<Measure>(measure), fields);
+    if (entry[0] == CallReport::kDeniedEntry) replay_denied(node, session, fields);
     if (entry[0] == CallReport::kKeysEntry) replay_keys(fields, have_read);
     if (entry[0] == CallReport::kMonitorEntry) replay_monitored(node, session, fields, before_line);
   }

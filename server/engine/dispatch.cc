@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
 #include "server/engine/call_accounting.h"
 #include "server/engine/command_record.h"
 #include "server/engine/gate_choice.h"
@@ -14,10 +16,12 @@
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
+#include "server/engine/rights.h"
 #include "server/engine/row_choice.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -56,6 +60,20 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 bool meets_pile(Node& node, const Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
   return node.expiry_piles().delay(session, inner.command, inner.arguments);
+}
+
+// At a follower: the command shows users, or is a login that the users here would refuse. Or it
+// changes users, and the change might end its own session if that login is not settled.
+bool needs_newest_users(Node& node, const Session& session, const Command& command,
+                        resp::Arguments arguments) {
+  using namespace command_flag;
+  if (!(command.flags & (kShowsUsers | kSetsUsers | kNoAuth))) return false;
+  Logins& logins = node.access().logins();
+  if (command.flags & kSetsUsers) return !logins.is_settled(session.login);
+  if (command.flags & kShowsUsers) return true;
+  const std::optional<GivenPassword> given = password_in(command, arguments);
+  return given.has_value() &&
+         !logins.accepts(given->user, {Proof::kPassword, hash_password(given->password)});
 }
 
 void reply_discarded(Session& session, std::string_view error) {
@@ -112,6 +130,9 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   std::string error;
   const Command* command = node_.commands().resolve(session, arguments, error);
   if (error.empty()) {
+    if (!plainly_allowed(session, *command, arguments)) {
+      if (const auto denied = deny_without_right(session, *command, arguments)) return *denied;
+    }
     if (command->flags & kRowMayDiffer) {
       if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().delays_scripts())
         return come_again(session);
@@ -138,12 +159,16 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   }
   if (session.multi.open && !runs_inside_multi(*command)) {
     queue_in_transaction(session, *command, arguments);
-  } else if ((command->flags & ExpiryPiles::kMayMeetPile) &&
-             meets_pile(node_, session, {*command, arguments})) {
-    return come_again(session);
-  } else {
-    run(session, *command, arguments);
+    return Execution::kDone;
   }
+  if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
+    if (const auto waits = wait_until_users_are_trusted(session, *command)) return *waits;
+  }
+  if ((command->flags & ExpiryPiles::kMayMeetPile) &&
+      meets_pile(node_, session, {*command, arguments})) {
+    return come_again(session);
+  }
+  run(session, *command, arguments);
   return Execution::kDone;
 }
 
@@ -182,8 +207,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (recorded) basis.dependency = record.lsn;
 
   // The reply is sealed with a gate, and leaves when that opens: a write's when its record is on
-  // the disks of the write quorum (for MEMBER and CONFIG SET: of a majority), a read's when what
-  // it shows is certain.
+  // the disks of the write quorum (for MEMBER, CONFIG SET and ACL: of a majority), a read's when
+  // what it shows is certain.
   std::optional<Gate> gate;
   const Position written = recorded && writing ? record : basis.made_record;
   if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
@@ -194,7 +219,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
     session.last_write = written;
     session.reads.see(written);
     gate = Gate{.lsn = written.lsn, .term = written.term, .deadline_us = gates.deadline_us()};
-    if (recorded && !(command.flags & command_flag::kSetsOptions))
+    if (recorded && !(command.flags & (command_flag::kSetsOptions | command_flag::kSetsUsers)))
       wait_for_voters(node_, session, *gate);
   } else {
     if (log.leading()) gate = read_gate(node_, session, begin_us);
@@ -249,7 +274,12 @@ KeyWaiters::Again Dispatch::run_again(Session& session) {
   const Command& command = *wait.command;
   const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
   if (is_held(node_, session, command, arguments)) return Again::kNobody;
-  std::string error;
+  std::string error = check_rights(node_, session, command, arguments);
+  if (!error.empty()) {
+    node_.waits().try_again(session, [&] { refuse(session, &command, error); });
+    take_back_call(session, command);  // it counts as rejected
+    return Again::kDone;
+  }
   find_refusal(node_, session, command, arguments, error);
   if (!error.empty() && serving_) return Again::kRefused;
   // Its time is over. Nil would say that there is nothing to take; if that is so, it only reads.
@@ -260,14 +290,19 @@ KeyWaiters::Again Dispatch::run_again(Session& session) {
   node_.clock().command_begins();
   node_.waits().try_again(session, [&] { run(session, command, arguments); });
   // Its first run has counted as the call; this one only adds its time, and its error.
-  --session.activity.commands_processed;
-  if (session.proxy.call_report != nullptr) {
-    --node_.statistics().commands_for_other_nodes;
-  } else {
-    --node_.statistics().commands[&command].calls;
-    --node_.statistics().commands_processed;
-  }
+  take_back_call(session, command);
   return Again::kDone;
+}
+
+void Dispatch::take_back_call(Session& session, const Command& command) {
+  const auto decrease = [](uint64_t& count) { count -= count > 0 ? 1 : 0; };  // CONFIG RESETSTAT
+  decrease(session.activity.commands_processed);
+  if (session.proxy.call_report != nullptr) {
+    decrease(node_.statistics().commands_for_other_nodes);
+  } else {
+    decrease(node_.statistics().commands[&command].calls);
+    decrease(node_.statistics().commands_processed);
+  }
 }
 
 void Dispatch::call(CommandContext& context) {
@@ -287,6 +322,14 @@ void Dispatch::call(CommandContext& context) {
                    std::string_view(session.output.buffer()).substr(reply_begin));
 }
 
+void Dispatch::call_if_allowed(CommandContext& context) {
+  Session& session = context.session;
+  const std::string error = check_rights(node_, session, context.command, context.arguments);
+  if (error.empty()) return call(context);
+  context.reply.error(error);
+  account_for_refusal(node_.statistics(), session, &context.command, base::concat("-", error));
+}
+
 // --- What must not run here and now.
 
 Execution Dispatch::come_again(Session& session) {
@@ -297,7 +340,14 @@ Execution Dispatch::come_again(Session& session) {
 std::optional<Execution> Dispatch::send_elsewhere(Session& session, const Command& command,
                                                   resp::Arguments arguments) {
   if (!node_.cluster_status().started) return std::nullopt;
-  const Placement placement = node_.cluster_interface().place(session, command, arguments);
+  if (needs_newest_users(node_, session, command, arguments)) {
+    if (const auto waits = wait_for_newest_users(session)) return waits;
+  }
+  return follow(node_.cluster_interface().place(session, command, arguments), session, command);
+}
+
+std::optional<Execution> Dispatch::follow(const Placement& placement, Session& session,
+                                          const Command& command) {
   switch (placement.kind) {
     case Placement::Kind::kHere:
       return std::nullopt;
@@ -313,6 +363,51 @@ std::optional<Execution> Dispatch::send_elsewhere(Session& session, const Comman
       break;
   }
   return Execution::kDone;
+}
+
+// A right that was granted through another node holds here at once: before a follower says no, it
+// catches up.
+[[gnu::noinline]] std::optional<Execution> Dispatch::deny_without_right(Session& session,
+                                                                        const Command& command,
+                                                                        resp::Arguments arguments) {
+  const Denial denial = find_denial(node_, session, command, arguments);
+  if (!denial) return std::nullopt;
+  // The forwarded commands before it may grant the right.
+  if (session.forwarding.commands != 0) return come_again(session);
+  if (denial.reason != Denial::Reason::kNoLogin) {
+    if (const auto waits = wait_for_newest_users(session)) return waits;
+  }
+  refuse(session, &command, deny(node_, session, command, denial));
+  return Execution::kDone;
+}
+
+// If this node cannot catch up, the command goes on with the users that it has.
+[[gnu::noinline]] std::optional<Execution> Dispatch::wait_for_newest_users(Session& session) {
+  if (node_.log().leading() || node_.cluster_status().version < storage::kUsersVersion) {
+    return std::nullopt;
+  }
+  if (session.forwarding.commands != 0) return come_again(session);
+  switch (node_.cluster_interface().catch_up(session).kind) {
+    case Placement::Kind::kRetryLater:
+      return come_again(session);
+    case Placement::Kind::kRetryWhenWoken:
+      session.postpone();
+      return Execution::kComeAgain;
+    case Placement::Kind::kHere:
+      Logins::settle(session);
+      return std::nullopt;
+    default:
+      return std::nullopt;
+  }
+}
+
+[[gnu::noinline]] std::optional<Execution> Dispatch::wait_until_users_are_trusted(
+    Session& session, const Command& command) {
+  if (runs_with_stale_users(session, command)) return std::nullopt;
+  node_.access().update_trust();
+  if (node_.access().trusts_users_at(node_.clock().monotonic_us())) return std::nullopt;
+  if (session.forwarding.commands != 0) return come_again(session);
+  return follow(node_.cluster_interface().catch_up(session), session, command);
 }
 
 void Dispatch::refuse(Session& session, const Command* command, std::string_view error) {

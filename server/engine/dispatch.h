@@ -14,6 +14,8 @@
 
 namespace kvorum::server {
 
+struct Placement;
+
 // While more replies than this wait for a forwarded command, no further command runs ahead of it.
 inline constexpr size_t kMaxHeldOutputBytes = size_t{1} << 20;
 
@@ -33,6 +35,8 @@ class Dispatch {
   Execution protocol_error(Session& session, std::string_view message);
   // Runs one command of a transaction, or one that stands alone: the handler, figures, slow log.
   void call(CommandContext& context);
+  // The same for a command that was queued: its user may have lost a right since.
+  void call_if_allowed(CommandContext& context);
   // Runs the commands again that wait for keys which have been filled, in their order.
   void serve_key_waiters();
   // The same for those whose time is over: they answer that, or what there is at the last moment.
@@ -52,8 +56,16 @@ class Dispatch {
   // forwards, postpones or refuses the command. nullopt: it runs here.
   std::optional<Execution> send_elsewhere(Session& session, const Command& command,
                                           resp::Arguments arguments);
+  // nullopt: it may go on.
+  std::optional<Execution> follow(const Placement& placement, Session& session,
+                                  const Command& command);
+  std::optional<Execution> deny_without_right(Session& session, const Command& command,
+                                              resp::Arguments arguments);
+  std::optional<Execution> wait_for_newest_users(Session& session);
+  std::optional<Execution> wait_until_users_are_trusted(Session& session, const Command& command);
   void run(Session& session, const Command& command, resp::Arguments arguments);
   KeyWaiters::Again run_again(Session& session);
+  void take_back_call(Session& session, const Command& command);
   void seal(Session& session, const std::optional<Gate>& gate, OutputKind kind);
   void answer_unlogged(Session& session) const;
 

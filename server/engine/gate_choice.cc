@@ -1,5 +1,6 @@
 #include "server/engine/gate_choice.h"
 
+#include "server/engine/access/access.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -17,7 +18,9 @@ void wait_for_voters(Node& node, const Session& session, Gate& gate) {
   gate.all = setting == replication::WriteQuorum::kAll;
   if (gate.all || setting == replication::WriteQuorum::kMajority) return;
   gate.voters = setting;
-  gate.committed = setting >= node.cluster_status().voters / 2 + 1;
+  // A right that is withdrawn in a transaction must not come back with the next leader.
+  gate.committed =
+      setting >= node.cluster_status().voters / 2 + 1 || gate.lsn == node.access().changed_at();
   if (gate.may_open_before_commit()) node.gates().early_write(gate.lsn);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/access/access.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/options/client_ids.h"
@@ -67,6 +68,9 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       commands_(parts.find_command),
       dispatch_(*this),
       client_eviction_(options.values(), sessions_, cluster_handle_, statistics_),
+      access_(std::make_unique<Access>(Access::Parts{host, options.values(), clock_, log_, keys_,
+                                                     sessions_, pubsub_, monitors_, cluster_handle_,
+                                                     parts.find_command})),
       eviction_(std::make_unique<Eviction>(host, options.values(), clock_, log_, keys_,
                                            publications_, statistics_, cluster_handle_,
                                            [this] { return may_remove_keys(); })),
@@ -80,6 +84,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),
+      describe_client_(parts.describe_client),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
   next_session_id_ = first_client_id(options.values(), run_id_);
@@ -109,10 +114,16 @@ RecordLog::Events Node::log_events() {
       [this](const storage::RecordView& record) { cluster_interface_->command_applied(record); },
       [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
       [this](const absl::Status& reason) { on_fatal(reason); },
-      [this] { shared_options_->refresh(); }};
+      [this] {
+        shared_options_->refresh();
+        access_->refresh();
+      }};
 }
 
-absl::Status Node::start() { return persistence_->open(); }
+absl::Status Node::start() {
+  const absl::Status status = access_->users().open();
+  return status.ok() ? persistence_->open() : status;
+}
 
 // --- Sessions.
 
@@ -120,11 +131,13 @@ Session& Node::connect() {
   const uint64_t id = next_session_id_;
   next_session_id_ = next_client_id(options_.values(), id);
   Session& session = *(sessions_[id] = std::make_unique<Session>(id, host_));
-  session.authenticated = options_.values().requirepass.empty();
+  access_->logins().begin(session);
   session.activity.created_us = session.activity.last_interaction_us = clock_.monotonic_us();
   ++statistics_.connections_received;
   return session;
 }
+
+void Node::connection_known(Session& session) { access_->logins().begin(session); }
 
 void Node::disconnect(Session& session) {
   session.detach_owner();  // what is ended below may still write replies
@@ -260,6 +273,7 @@ void Node::refresh_clock() {
 
 void Node::end_turn() {
   cluster_interface_->end_turn();
+  access_->logins().end_turn();
   log_.turn_ended();
   tracking_.broadcast();
 }
@@ -273,6 +287,7 @@ bool Node::tick() {
   const int64_t now_us = clock_.monotonic_us();
   if (now_us - last_sample_us_ >= kSampleIntervalUs) sample_rates();
   cluster_interface_->tick();
+  access_->tick(may_remove_keys());
   bool more = use_spare_time();
   keys_.expiry().tick();
   expiry_piles_.tick();

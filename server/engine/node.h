@@ -41,6 +41,7 @@
 
 namespace kvorum::server {
 
+class Access;
 class Eviction;
 class Persistence;
 class ScriptInterface;
@@ -52,6 +53,7 @@ struct NodeParts {
   std::unique_ptr<ClusterInterface> (*make_cluster)(Node& node);
   CommandLookup::Find find_command;
   std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
+  std::string (*describe_client)(const Node& node, const Session& session) = nullptr;
 };
 
 class Node {
@@ -66,8 +68,9 @@ class Node {
 
   // --- Sessions.
   // `session.connection.loopback` and the addresses are for the host to set before the first
-  // execute().
+  // execute(). If it sets `unix_socket` or `certificate_user`, it calls connection_known() then.
   Session& connect();
+  void connection_known(Session& session);
   void disconnect(Session& session);
   // See Dispatch.
   Execution execute(Session& session, resp::Arguments arguments) {
@@ -142,6 +145,7 @@ class Node {
   ClientPause& client_pause() { return client_pause_; }
   const CommandLookup& commands() const { return commands_; }
   Dispatch& dispatch() { return dispatch_; }
+  Access& access() { return *access_; }
   ScriptInterface& scripts() { return *scripts_; }
   ExpiryPiles& expiry_piles() { return expiry_piles_; }
   Eviction& eviction() { return *eviction_; }
@@ -164,6 +168,10 @@ class Node {
   bool follows() const { return loaded() ? !log_.leading() : options_.values().peers.size() > 1; }
   // What INFO replication, ROLE and HELLO tell clients.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
+  // Its line of CLIENT LIST.
+  std::string describe_client(const Session& session) const {
+    return describe_client_ == nullptr ? std::string() : describe_client_(*this, session);
+  }
   // What counts for `maxmemory`.
   size_t used_bytes() const;
   const std::string& run_id() const { return run_id_; }  // 40 hex, new at each boot
@@ -205,12 +213,15 @@ class Node {
   Dispatch dispatch_;
   ClusterHandle cluster_handle_;
   ClientEviction client_eviction_;
+  std::unique_ptr<Access> access_;
   std::unique_ptr<Eviction> eviction_;
   std::unique_ptr<Persistence> persistence_;
   std::unique_ptr<ShutDown> shut_down_;
   std::unique_ptr<ClusterInterface> cluster_interface_;
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
+
+  decltype(NodeParts::describe_client) describe_client_;
 
   Sessions sessions_;
   uint64_t next_session_id_ = 1;

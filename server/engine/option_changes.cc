@@ -20,10 +20,11 @@ constexpr std::string_view kOutputLimits = "client-output-buffer-limit";
 
 // Besides the section [encoding]. Never a secret: their values go into the log.
 constexpr std::string_view kSharedOptions[] = {
-    "maxmemory",       "maxmemory-policy",      "maxmemory-samples",    "lfu-log-factor",
-    "lfu-decay-time",  "min-replicas-to-write", "write-timeout-ms",     "max-uncommitted-bytes",
-    "max-bulk-bytes",  "request-id-ttl",        "request-id-memory",    "max-record-bytes",
-    "max-reply-bytes", "busy-reply-threshold",  "script-time-limit-ms", "script-memory-limit",
+    "acl-pubsub-default",    "maxmemory",       "maxmemory-policy",      "maxmemory-samples",
+    "lfu-log-factor",        "lfu-decay-time",  "min-replicas-to-write", "write-timeout-ms",
+    "max-uncommitted-bytes", "max-bulk-bytes",  "request-id-ttl",        "request-id-memory",
+    "max-record-bytes",      "max-reply-bytes", "busy-reply-threshold",  "script-time-limit-ms",
+    "script-memory-limit",
 };
 
 // Redis' options that clients ask for and that have a fixed value here. `appendonly` hides the
@@ -89,7 +90,7 @@ const Option* option_named(std::string_view name) {
 bool would_protect(std::string_view name) {
   return name.ends_with("-priority") || name.ends_with("-no-failover") ||
          name.ends_with("-serve-stale-data") || name.ends_with("-max-lag") ||
-         name.starts_with("enable-") || name.starts_with("acl-") || name.starts_with("hide-");
+         name.starts_with("enable-") || name.starts_with("hide-");
 }
 
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/access/access.h"
 #include "server/engine/gate_choice.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/request_ids.h"
-#include "server/engine/rights.h"
 #include "server/engine/rule_table.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/cluster_version.h"
@@ -44,6 +44,12 @@ bool follower_checks_maxmemory(Node& node, const Session& session, const Command
          node.shared_options().has_clusters_value("maxmemory");
 }
 
+bool runs_script(const Attempt& a) {
+  const Invocation inner =
+      without_request_id(a.node.commands(), a.session, {a.command, a.arguments});
+  return has_flag(a.session, inner.command, kScript);
+}
+
 struct Refusal {
   bool (*applies)(const Attempt&);
   std::string_view error;
@@ -51,12 +57,6 @@ struct Refusal {
 };
 
 constexpr Refusal kRefusals[] = {
-    {[](const Attempt& a) { return !missing_right(a.session, a.command, a.arguments).empty(); },
-     {},
-     [](const Attempt& a) {
-       return std::string(missing_right(a.session, a.command, a.arguments));
-     }},
-
     {[](const Attempt& a) {
        return a.options().maxmemory != 0 &&
               (a.leads() || follower_checks_maxmemory(a.node, a.session, a.command)) &&
@@ -91,8 +91,8 @@ constexpr Refusal kRefusals[] = {
      }},
 
     {[](const Attempt& a) {
-       return !a.cluster().started &&
-              (!a.is(kLoading) || (a.is(kWatches) && a.options().peers.size() > 1));
+       return !a.cluster().started && (!a.is(kLoading) || a.is(kSetsUsers) ||
+                                       (a.is(kWatches) && a.options().peers.size() > 1));
      },
      {},
      [](const Attempt& a) { return a.node.cluster_interface().why_not_started(); }},
@@ -117,17 +117,21 @@ constexpr Refusal kRefusals[] = {
     {[](const Attempt& a) {
        return !a.options().command_names.empty() &&
               a.cluster().version < storage::kCommandNamesVersion && !a.leads() &&
-              !a.cluster().only_voter &&
-              has_flag(a.session,
-                       without_request_id(a.node.commands(), a.session, {a.command, a.arguments})
-                           .command,
-                       kScript);
+              !a.cluster().only_voter && runs_script(a);
      },
      {},
      [](const Attempt& a) {
        return needs_version(a.node, "ERR a script at a follower with rename-command",
                             storage::kCommandNamesVersion);
      }},
+
+    // The leader does not know this node's users, and would let the script do anything.
+    {[](const Attempt& a) {
+       return a.session.login.restricted && !a.leads() && !a.cluster().only_voter &&
+              !a.node.access().users().in_log() && runs_script(a);
+     },
+     "TRYAGAIN The users of this node are not in the log yet, so only the leader can run scripts "
+     "for them"},
 
     {[](const Attempt& a) {
        return a.does(kWrite) && a.leads() && !changes_membership(a.command) &&

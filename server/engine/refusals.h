@@ -15,7 +15,8 @@ inline constexpr std::string_view kOutOfMemory =
 inline constexpr std::string_view kNoMember =
     "CLUSTERDOWN This node is no member of the cluster any more: ask another one";
 
-// Sets `error` if the command must not run, and leaves it alone otherwise.
+// Sets `error` if the command must not run, and leaves it alone otherwise. Rights are checked
+// before (rights.h).
 void find_refusal(Node& node, const Session& session, const Command& command,
                   resp::Arguments arguments, std::string& error);
 

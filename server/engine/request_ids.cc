@@ -4,6 +4,7 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/engine/access/logins.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "server/engine/node.h"
 #include "server/engine/session/command_traits.h"
@@ -24,10 +25,12 @@ constexpr size_t kStoredProtocolAt = sizeof(uint64_t);
 constexpr size_t kStoredReplyAt = kStoredProtocolAt + 1;
 constexpr uint64_t kMaxStoredRequestBytes = 512 << 20;  // as any string
 
-// Empty if the id is not valid.
-std::string key_of_request(std::string_view id) {
+// Empty if the id is not valid. Each user has ids of its own: nobody gets another one's reply.
+std::string key_of_request(const Session& session, std::string_view id) {
   if (id.empty() || id.size() > kMaxRequestIdBytes) return {};
-  return base::concat(kRequestKeyPrefix, id);
+  const std::string_view user = user_name_of(session);
+  return user == kDefaultUser ? base::concat(kRequestKeyPrefix, id)
+                              : base::concat("request ", user, " ", id);
 }
 
 // Clients remove the cause of these errors, and then send the same request again.
@@ -87,12 +90,12 @@ bool is_retry(const storage::Keyspace& keyspace, const Session& session,
       invocation.command.flags & command_flag::kGivesRequestId
           ? invocation.arguments[1]
           : request_id_of(session.multi.queued);
-  return id.has_value() && keyspace.find(kSystemDatabase, key_of_request(*id)) != nullptr;
+  return id.has_value() && keyspace.find(kSystemDatabase, key_of_request(session, *id)) != nullptr;
 }
 
 IdentifiedRequest::IdentifiedRequest(CommandContext& context, std::string_view id)
     : context_(context),
-      key_(key_of_request(id)),
+      key_(key_of_request(context.session, id)),
       fingerprint_(static_cast<uint64_t>(context.session.database)) {}
 
 void IdentifiedRequest::hash(std::string_view bytes) {

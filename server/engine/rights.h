@@ -1,29 +1,66 @@
-// The one place that decides whether a client may run a command.
+// The one place that decides whether a client may run a command. It is asked before a command is
+// queued, forwarded or run, again at the leader, before a waiting one runs again, and for each
+// command of a transaction or script. Belongs to the loop.
 #pragma once
 
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/text.h"
 #include "resp/parser.h"
+#include "server/engine/access/account.h"
+#include "server/engine/access/denial_log.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
-// Another node authenticates with the cluster's secret, not with the password.
+// Another node authenticates with the cluster's secret, not with a password.
 inline bool is_peer_hello(const Command& command, resp::Arguments arguments) {
   return (command.flags & command_flag::kFromPeers) && arguments.size() >= 2 &&
          base::equal_ignoring_case(arguments[1], "hello");
 }
 
-// The error if the session may not run the command; empty if it may. Asked before a command is
-// queued, forwarded or run, before a waiting one runs again, and for each command of a script.
-inline std::string_view missing_right(const Session& session, const Command& command,
-                                      resp::Arguments arguments) {
-  if (session.authenticated || (command.flags & command_flag::kNoAuth) ||
-      is_peer_hello(command, arguments))
-    return {};
-  return "NOAUTH Authentication required.";
+// True for most commands that are allowed; for the others find_denial() has to be asked.
+[[gnu::always_inline]] inline bool plainly_allowed(const Session& session, const Command& command,
+                                                   resp::Arguments arguments) {
+  return session.authenticated &&
+         (!session.login.restricted || session.login.account->plainly_allows(command, arguments));
 }
+
+// Changes nothing. REQUIRES: the arguments fit the command's arity.
+[[nodiscard]] Denial find_denial(Node& node, const Session& session, const Command& command,
+                                 resp::Arguments arguments);
+// The same for any user: ACL DRYRUN.
+[[nodiscard]] Denial find_denial(Node& node, Account& account, const Session& session,
+                                 const Command& command, resp::Arguments arguments);
+// Counts it, adds it to ACL LOG, and returns the error.
+[[nodiscard]] std::string deny(Node& node, Session& session, const Command& command,
+                               const Denial& denial);
+// Both. Empty: it may run.
+[[nodiscard]] inline std::string check_rights(Node& node, Session& session, const Command& command,
+                                              resp::Arguments arguments) {
+  if (plainly_allowed(session, command, arguments)) return {};
+  const Denial denial = find_denial(node, session, command, arguments);
+  return denial ? deny(node, session, command, denial) : std::string();
+}
+
+// For the statistics and ACL LOG of this node, or of the client's own.
+void note_denied_attempt(Node& node, const Session& session, DeniedAttempt attempt);
+// "User bob has no permissions to run the 'get' command". `names_object`: the key or channel too.
+[[nodiscard]] std::string denial_text(std::string_view user, const Denial& denial,
+                                      bool names_object);
+
+// The user and password in AUTH or HELLO; nullopt if there are none.
+struct GivenPassword {
+  std::string_view user, password;
+};
+[[nodiscard]] std::optional<GivenPassword> password_in(const Command& command,
+                                                       resp::Arguments arguments);
+
+// True if a node may run the command though its users may be out of date: it is about the
+// connection, or tells how the node is.
+[[nodiscard]] bool runs_with_stale_users(const Session& session, const Command& command);
 
 }  // namespace kvorum::server

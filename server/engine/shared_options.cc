@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/access/access.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
@@ -52,7 +53,7 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
       session.proxy.client != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
   // After a mistake there are no changes, so the client's own node answers with the error.
   if (!refusal_of(arguments).empty()) return row;
-  if (!is_logged(read_option_changes(node_.options(), arguments, scope).shared)) return row;
+  if (!is_logged(read_option_changes(node_.options(), arguments, scope), arguments)) return row;
   writing_row_ = row;
   // Without kAdmin, as its record tells whether it was executed: it may be sent to the next leader.
   writing_row_.flags = kWrite | kSetsOptions | kNoScript | kSkipMonitor;
@@ -72,7 +73,19 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   return {};
 }
 
-bool SharedOptions::is_logged(const OptionValues& shared) const {
+std::optional<std::string_view> SharedOptions::logged_password(resp::Arguments arguments) const {
+  Users& users = node_.access().users();
+  const std::shared_ptr<Account> account = users.in_log() ? users.find(kDefaultUser) : nullptr;
+  if (account == nullptr || account->user().follows_requirepass()) return std::nullopt;
+  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
+    if (is_word(arguments[i], "requirepass")) return arguments[i + 1];
+  }
+  return std::nullopt;
+}
+
+bool SharedOptions::is_logged(const OptionChanges& changes, resp::Arguments arguments) const {
+  if (changes.error.empty() && logged_password(arguments).has_value()) return true;
+  const OptionValues& shared = changes.shared;
   const ClusterStatus& cluster = node_.cluster_status();
   if (cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1) {
     return !shared.empty();
@@ -108,7 +121,7 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
       continue;
     const std::vector<std::string_view> words(command.begin(), command.end());
     const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth);
-    if (!is_logged(changes.shared) || !refusal_of(words).empty()) continue;
+    if (!is_logged(changes, words) || !refusal_of(words).empty()) continue;
     set_options(node_.options(), changes.own);
     node_.options_changed();
     warn_without_meaning(node_.host(), changes);

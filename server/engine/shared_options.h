@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,6 +31,9 @@ class SharedOptions {
   // The error if this CONFIG SET names an option that the leader's build may not know, or empty.
   // Such a leader would skip the name, and answer OK.
   [[nodiscard]] std::string refusal_of(resp::Arguments arguments) const;
+  // The new requirepass of this CONFIG SET, if the default user has passwords of its own in the
+  // log: as in Redis, it replaces them.
+  [[nodiscard]] std::optional<std::string_view> logged_password(resp::Arguments arguments) const;
   // For the handler. REQUIRES: it runs with the row that writes.
   void change(const OptionValues& changes);
   // The leader has executed these commands for a client of this node, at `record` or before. Sets
@@ -46,7 +50,7 @@ class SharedOptions {
   [[nodiscard]] std::string names() const;
 
  private:
-  bool is_logged(const OptionValues& shared) const;
+  bool is_logged(const OptionChanges& changes, resp::Arguments arguments) const;
   void log_override(const Option& option, std::string_view value) const;
 
   Node& node_;

@@ -129,8 +129,24 @@ std::vector<std::string> origin_of(const std::string& file, const toml::node& va
   return origin;
 }
 
+// `user` in [users]: a list with what would follow the word in each of Redis's `user` lines.
+absl::Status add_user_lines(const std::string& file, const toml::node& value,
+                            OptionTable& options) {
+  constexpr std::string_view kForm =
+      "'user' must be a list of strings, each with a name and rules: [\"bob on >password ~* "
+      "+@all\"]";
+  if (!value.is_array()) return at(file, value.source(), kForm);
+  for (const toml::node& element : *value.as_array()) {
+    const auto words = base::split(element.value_or(std::string_view()), " \t\r\n");
+    if (words.empty()) return at(file, element.source(), kForm);
+    options.add_user_line({{words.begin(), words.end()}, origin_of(file, element).front()});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status apply_key(const std::string& file, std::string_view section, const toml::key& key,
                        const toml::node& value, OptionTable& options) {
+  if (section == "users" && key.str() == "user") return add_user_lines(file, value, options);
   const Option* option = OptionTable::find_key(section, key.str());
   if (option == nullptr) return at(file, key.source(), misplaced(section, key.str()));
   const std::optional<std::string> text = value_text(*option, value);

@@ -72,6 +72,7 @@ bool Connection::open_session(SocketKind kind) {
   session_->connection.unix_socket = kind == SocketKind::kUnix;
   session_->connection.host_tag = reinterpret_cast<uintptr_t>(this);
   session_->connection.file_descriptor = transport_.descriptor();
+  server_.node().connection_known(*session_);
   set_standing(refusal_.empty() ? Standing::kClient : Standing::kUnproven);
   update_limits();
   return true;

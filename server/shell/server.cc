@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
+#include "server/engine/access/access.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/import/directory_claim.h"
@@ -437,7 +438,7 @@ std::string_view Server::refusal(bool loopback) const {
   if (clients_ >= std::min(static_cast<size_t>(options().maxclients), client_room_)) {
     return kTooManyClients;
   }
-  if (options().protected_mode && options().requirepass.empty() && !loopback) {
+  if (options().protected_mode && !loopback && node_->access().logins().default_is_open()) {
     return kProtectedModeError;
   }
   return {};

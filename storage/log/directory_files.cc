@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "storage/log/segment.h"
+#include "storage/log/users_mark.h"
 
 namespace kvorum::storage {
 namespace {
@@ -26,7 +27,7 @@ bool is_data_file(std::string_view name) {
   constexpr std::array<std::string_view, 6> kPrefixes = {"segment-", "spare-",    "torn-",
                                                          "damaged-", "orphaned-", "offered-"};
   const auto begins = [name](std::string_view prefix) { return name.starts_with(prefix); };
-  return name == "birth" || is_snapshot_file(name) ||
+  return name == "birth" || name == kUsersMarkName || is_snapshot_file(name) ||
          (name.ends_with(".wal") && std::ranges::any_of(kPrefixes, begins));
 }
 

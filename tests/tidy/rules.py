@@ -21,7 +21,7 @@ BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 NODE = ENGINE + ["lua/", "server/cluster/", "server/commands/"]
 # Each room may use those before it. The files of the folder itself may use all.
-ENGINE_ROOMS = "options host session log stats replies keys persistence"
+ENGINE_ROOMS = "options host session log stats replies keys access persistence"
 CLUSTER_ROOMS = (
     "wire links view members leadership shipping merge pubsub requests core forwarding commands"
 )

@@ -63,7 +63,7 @@ Cluster::Cluster(Node& node)
       message_sender_(*this, subscriber_reports_, node.host(), node.options().values(), clock_,
                       log_, node.waits(), node.statistics(), [&node] { node.open_gates(); }),
       message_receiver_(*this, read_index_, clock_, log_, node.pubsub(), node.publications(),
-                        node.tracking()),
+                        node.tracking(), node.access()),
       busy_nodes_(*this, node.host(), read_index_),
       requests_(node, *this, busy_nodes_, handshake_.start_number()),
       pause_(*this, requests_, node.options().values(), clock_, node.client_pause(), node.waits()),

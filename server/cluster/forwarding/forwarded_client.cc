@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/access/access.h"
 #include "server/engine/call_replay.h"
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
@@ -50,8 +51,9 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
       node_(node),
       cluster_(shared.cluster),
       shared_(shared),
-      writer_(node.cluster_status(), node.options().values(), node.monitors(), shared.links,
-              SentScripts(node.commands(), node.scripts()), of, ++shared.newest_id) {}
+      writer_(node.cluster_status(), node.options().values(), node.monitors(),
+              node.access().logins(), shared.links, SentScripts(node.commands(), node.scripts()),
+              of, ++shared.newest_id) {}
 
 // --- The client.
 
@@ -372,15 +374,17 @@ void ForwardedClient::note_watch(const ForwardedCommand& oldest) {
 }
 
 // As in Redis, invalidations and keyspace events are on their way when the write that has caused
-// them is answered. This node makes them, and takes new options, when it applies the record.
+// them is answered. This node makes them, and takes new options and users, when it applies the
+// record.
 bool ForwardedClient::waits_for_apply(const ForwardedCommand& command) {
   const int64_t since_us = std::exchange(held_since_us_, 0);
-  const bool observed =
-      command.sets_options || node_.tracking().anyone() || node_.publications().wants_events();
+  const bool observed = command.sets_options || command.sets_users || node_.tracking().anyone() ||
+                        node_.publications().wants_events();
   if (!observed || command.reflects <= node_.log().applied()) return false;
   const bool waits_for_commit =
+      command.sets_users ||
       replication::WriteQuorum(command.settings.write_quorum).needed(cluster_.voters()) >
-      cluster_.voters() / 2;
+          cluster_.voters() / 2;
   if (!waits_for_commit || !same_leader() || cluster_.leads() || shared_.read_index.behind())
     return false;
   const int64_t now_us = node_.clock().patience_us();

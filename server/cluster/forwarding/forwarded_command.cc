@@ -8,6 +8,7 @@
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
+#include "server/engine/users_to_load.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -95,6 +96,8 @@ ForwardedCommand forwarded_command(Node& node, Session& session, const Command& 
   forwarded.repeat = repeat_of(session, command, node.cluster_status().version);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
+  forwarded.sets_users = has_flag(session, command, kSetsUsers);
+  if (command.flags & kLoadsUsers) forwarded.more().attachment = attachment_of_load(node, session);
   if (session.multi.open) {
     take_transaction(node, session, forwarded);
     forwarded.extras->exec_word = arguments[0];
@@ -161,9 +164,10 @@ peer::PackedCommand ForwardedCommand::packed(bool oldest, uint32_t version) cons
   peer::PackedCommand sent;
   sent.settings = settings;
   sent.keeps_database = inherits_database;
-  // A reply about the node is not recorded: CONFIG GET in a transaction may show a password.
-  sent.records_reply =
-      version >= storage::kRecordOutputVersion && repeat != Repeat::kNever && !is_publish();
+  // A reply about the node is not recorded: CONFIG GET in a transaction may show a password. So may
+  // the error of ACL SETUSER.
+  sent.records_reply = version >= storage::kRecordOutputVersion && repeat != Repeat::kNever &&
+                       !is_publish() && !sets_users;
   const bool has_waited = oldest && keeps_its_place && waits();
   sent.counted = command == nullptr || has_waited;
   // With this the next leader restores the order in which the waiters of all nodes came.

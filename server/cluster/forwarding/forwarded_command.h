@@ -50,6 +50,7 @@ struct ForwardedCommand {
     std::unique_ptr<ForwardedRead> tracked;  // null unless the client may cache the answer
     std::string pushes;                      // follow its reply
     std::string monitor_lines;               // of the commands that have run ahead since
+    std::string attachment;                  // see ProxyState
     // Of one that waits.
     TimeoutForm timeout = TimeoutForm::kNone;
     size_t timeout_index = 0;    // which argument says how long
@@ -64,7 +65,8 @@ struct ForwardedCommand {
   Repeat repeat = Repeat::kHarmless;
   Watch watch = Watch::kNone;
   bool runs_scripts = false;
-  bool sets_options = false;       // CONFIG SET of the cluster's options, or EXEC with one
+  bool sets_options = false;  // CONFIG SET of the cluster's options, or EXEC with one
+  bool sets_users = false;
   bool silent = false;             // CLIENT REPLY: its reply is dropped
   bool inherits_database = false;  // from an EXEC before it, whose outcome is not known yet
   bool first_leader_only = false;  // it means something else at a later time: XREAD with `$`

@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/cluster/forwarding/split_transaction.h"
+#include "server/engine/access/access.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/session/command_traits.h"
@@ -50,7 +51,7 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
   if (!links.is_self(follower)) session.proxy.command_names = &command_names_;
   session.proxy.reply_recorder = &reply_recorder_;
   if (!links.is_self(follower)) session.proxy.call_report = &report_;
-  session.authenticated = true;
+  node.access().logins().log_in_remote(session, {});
   // The strictest level, whatever the client has asked for.
   session.settings.consistency = Consistency::kLinearizable;
   session.connection.address = origin.address;  // an older build does not say the client's
@@ -196,7 +197,9 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
     node_.scripts().prepare(*node_.commands().find("eval"), command.script);
   std::string_view words = command.words;
   CHECK(peer::take_words(words, arguments_));
+  session.proxy.attachment = command.attachment;
   const Execution execution = node_.execute(session, arguments_);
+  session.proxy.attachment = {};
   if (command.waited_us != 0)
     node_.waits().backdate(session, static_cast<int64_t>(command.waited_us));
   return execution;
@@ -210,6 +213,7 @@ void RemoteClient::describe(std::string_view bytes) {
   session.settings.no_touch = description.no_touch;
   session.settings.no_evict = description.no_evict;
   command_names_ = std::move(description.command_names);
+  node_.access().logins().log_in_remote(session, description.login);
   publisher_ = description.publisher;
   report_.want(description.wanted);
 }

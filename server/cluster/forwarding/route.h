@@ -29,6 +29,9 @@ enum class Route : uint8_t {
 Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command& command,
                resp::Arguments arguments);
 
+// See ClusterInterface::catch_up: kHere, kLater, kIndexed, kBehind or kLeaderless.
+Route route_to_catch_up(Node& node, Session& session);
+
 // See ClusterInterface::needs_leader.
 bool read_needs_leader(Node& node, int database, const Command& command, resp::Arguments arguments);
 

@@ -74,7 +74,7 @@ void complete_transaction(Node& node, Session& session, const std::vector<KeptCo
     arguments.assign(each.queued.arguments.begin(), each.queued.arguments.end());
     CommandContext context{node,      node.keys(),     session, *each.queued.command,
                            arguments, session.writer()};
-    node.dispatch().call(context);
+    node.dispatch().call_if_allowed(context);
   }
   base::append_long(session.output.buffer(), reply.substr(begin));
   session.inside.transaction = false;

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/access/logins.h"
 #include "server/engine/call_replay.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/disk/cluster_version.h"
@@ -23,6 +24,9 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
   if (version_ < peer::Commands::kSince)
     return send_to_old_build(command, packed, oldest_unanswered);
   packed.reports_keys = tracked != nullptr && tracked->runs_scripts && !tracked->leader_is_older;
+  if (command.extras != nullptr && version_ >= storage::kUsersVersion) {
+    packed.attachment = command.extras->attachment;
+  }
   std::string description, words;
   if (batch_.count++ == 0) {
     batch_.stream = command.stream;
@@ -65,8 +69,10 @@ void StreamWriter::send_to_old_build(const ForwardedCommand& command,
 bool StreamWriter::update_description() {
   CallReport::Wanted wanted = calls_wanted(options_, monitors_);
   if (version_ < storage::kFullCallReportVersion) wanted.request_bytes = wanted.reply_bytes = -1;
-  if (described_.wanted == wanted && described_.name == session_.name &&
-      described_.address == session_.connection.address &&
+  RemoteLogin login =
+      version_ >= storage::kUsersVersion ? logins_.describe(session_) : RemoteLogin();
+  if (described_.wanted == wanted && described_.login == login &&
+      described_.name == session_.name && described_.address == session_.connection.address &&
       described_.no_touch == session_.settings.no_touch &&
       described_.no_evict == session_.settings.no_evict) {
     return false;
@@ -74,6 +80,7 @@ bool StreamWriter::update_description() {
   described_ = {session_.connection.address, session_.name,
                 described_.publisher,        wanted,
                 session_.settings.no_touch,  session_.settings.no_evict};
+  described_.login = std::move(login);
   return true;
 }
 

@@ -11,6 +11,7 @@
 
 namespace kvorum::server {
 
+class Logins;
 class Monitors;
 struct ClusterStatus;
 struct Options;
@@ -19,11 +20,12 @@ class StreamWriter {
  public:
   // `publisher`: see MessageId.
   StreamWriter(const ClusterStatus& cluster, const Options& options, const Monitors& monitors,
-               ForwardingLinks& links, SentScripts scripts, const Session& session,
-               uint64_t publisher)
+               const Logins& logins, ForwardingLinks& links, SentScripts scripts,
+               const Session& session, uint64_t publisher)
       : cluster_(cluster),
         options_(options),
         monitors_(monitors),
+        logins_(logins),
         links_(links),
         session_(session),
         scripts_(std::move(scripts)) {
@@ -49,6 +51,7 @@ class StreamWriter {
   const ClusterStatus& cluster_;
   const Options& options_;
   const Monitors& monitors_;
+  const Logins& logins_;
   ForwardingLinks& links_;
   const Session& session_;
   storage::NodeId leader_{0};

@@ -118,8 +118,8 @@ void ReadIndex::link_lost(NodeId peer) {
 
 void ReadIndex::update_current() {
   const int64_t now_us = clock_.monotonic_us();
-  probe_due_ =
-      tracking_.anyone() && now_us - sent_us_ >= int64_t{1000} * cluster_.membership().heartbeat_ms;
+  probe_due_ = (tracking_.anyone() || keeps_current_) &&
+               now_us - sent_us_ >= int64_t{1000} * cluster_.membership().heartbeat_ms;
   if (log_.disk_full()) return;  // keys expire without a record
   if (cluster_.leads_alone()) {
     current_us_ = now_us;

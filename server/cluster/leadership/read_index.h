@@ -65,10 +65,14 @@ class ReadIndex {
   // Requests sent since the start.
   uint64_t requests() const { return requests_; }
 
-  // --- Any node, for client-side caching.
-  // The keyspace has all that was committed before this time (monotonic). While clients track keys,
-  // a follower asks for an index once per heartbeat to learn it.
+  // --- Any node, for client-side caching and users.
+  // The keyspace has all that was committed before this time (monotonic); 0: no such time is known.
+  // While clients track keys, or after keep_current(true), a follower asks for an index once per
+  // heartbeat to learn it.
   int64_t current_us() const { return current_us_; }
+  void keep_current(bool keep) { keeps_current_ = keep; }
+  // Done at each tick.
+  void update_current();
 
   // --- Leader.
   // Leadership at some time has been confirmed, or the commit has moved: answers the requests that
@@ -99,7 +103,6 @@ class ReadIndex {
   };
 
   storage::Lsn index() const;
-  void update_current();
   void answer(storage::NodeId follower, const Request& request, bool refused);
 
   const ClusterView& cluster_;
@@ -123,6 +126,7 @@ class ReadIndex {
   bool refused_ = false;  // asked again with the next tick, or when somebody else leads
   uint64_t requests_ = 0;
   storage::Lsn behind_until_{0};
+  bool keeps_current_ = false;
   bool probe_due_ = false;  // a request is to be sent though no read waits
   // The oldest answer that current_us_ does not reflect yet.
   struct Answer {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/long_work.h"
+#include "server/engine/access/access.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
@@ -24,16 +25,24 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
                    until_us});
 }
 
+// A record that is not applied yet may have withdrawn a subscriber's right long ago.
+bool MessageReceiver::doubts_users() const {
+  return !access_.trusts_users_at(clock_.monotonic_us());
+}
+
 bool MessageReceiver::may_wait() const {
-  const bool observed = publications_.wants_events() || tracking_.anyone();
+  const bool observed = publications_.wants_events() || tracking_.anyone() || doubts_users();
   return observed && !log_.leading() && !log_.disk_full() && !read_index_.behind();
 }
 
 std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,
                                           bool patient) {
   std::string_view rest = bytes;
+  bool dropped = false;
   for (peer::PackedMessage message; peer::take_message(rest, message); bytes = rest) {
-    if (patient && message.record.lsn > log_.applied().lsn) break;
+    const bool early = message.record.lsn > log_.applied().lsn;
+    if (early && patient) break;
+    if (early && doubts_users() && !std::exchange(dropped, true)) access_.drop_subscribers();
     if (is_new(sender, message.id)) recorded_.receive(message);
   }
   return bytes;

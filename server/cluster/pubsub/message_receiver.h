@@ -21,6 +21,7 @@
 
 namespace kvorum::server {
 
+class Access;
 class Session;
 class Tracking;
 
@@ -28,13 +29,14 @@ class MessageReceiver {
  public:
   MessageReceiver(const ClusterView& cluster, const ReadIndex& read_index, const TurnClock& clock,
                   const RecordLog& log, PubSub& pubsub, const Publications& publications,
-                  const Tracking& tracking)
+                  const Tracking& tracking, Access& access)
       : cluster_(cluster),
         read_index_(read_index),
         clock_(clock),
         log_(log),
         publications_(publications),
         tracking_(tracking),
+        access_(access),
         recorded_(cluster, clock, log, pubsub) {}
 
   void receive(const Session& from, const peer::Messages& messages);
@@ -73,6 +75,7 @@ class MessageReceiver {
   };
   using Runs = absl::flat_hash_map<uint64_t, absl::InlinedVector<Run, 1>>;  // by publisher
 
+  bool doubts_users() const;
   bool may_wait() const;
   // Returns the messages that are left. `patient`: it stops at one whose record is not applied.
   std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient);
@@ -85,6 +88,7 @@ class MessageReceiver {
   const RecordLog& log_;
   const Publications& publications_;
   const Tracking& tracking_;
+  Access& access_;
   RecordedMessages recorded_;
   std::map<storage::NodeId, Received> received_;
   std::deque<Held> held_;  // unconfirmed, so the senders' windows limit them

@@ -1,6 +1,7 @@
 #include "server/cluster/wire/packed_commands.h"
 
 #include "base/long_work.h"
+#include "base/text.h"
 #include "storage/disk/sized_bytes.h"
 
 namespace kvorum::server::peer {
@@ -24,13 +25,15 @@ enum CommandBit : uint64_t {
   kHasDescription = 1 << 8,
   kHasScript = 1 << 9,
   kReportsKeys = 1 << 10,
-  kAllCommandBits = (1 << 11) - 1,
+  kHasAttachment = 1 << 11,
+  kAllCommandBits = (1 << 12) - 1,
 };
 enum ClientBit : uint64_t {
   kIsMonitored = 1 << 0,
   kNoTouch = 1 << 1,
   kNoEvict = 1 << 2,
   kHasSizes = 1 << 3,
+  kHasLogin = 1 << 4,
 };
 
 uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
@@ -53,14 +56,42 @@ void append_arguments(const Arguments& arguments, std::string& out) {
   }
 }
 
+void append_login(const RemoteLogin& login, std::string& out) {
+  const Credential& credential = login.credential;
+  append_sized(login.user, out);
+  append_varint(login.user_id, out);
+  append_varint(login.settled ? 1 : 0, out);
+  append_varint(static_cast<uint64_t>(credential.proof), out);
+  if (credential.proof == Proof::kPassword) append_sized(base::view(credential.password), out);
+}
+
+bool take_login(std::string_view& bytes, RemoteLogin& login) {
+  uint64_t settled = 0, proof = 0;
+  std::string_view user, password;
+  if (!take_sized(bytes, user) || !take_varint(bytes, login.user_id) ||
+      !take_varint(bytes, settled) || settled > 1 || !take_varint(bytes, proof) ||
+      proof > static_cast<uint64_t>(Proof::kRescue)) {
+    return false;
+  }
+  login.user = user;
+  login.settled = settled == 1;
+  login.credential.proof = static_cast<Proof>(proof);
+  if (login.credential.proof != Proof::kPassword) return true;
+  if (!take_sized(bytes, password) || password.size() != sizeof(PasswordHash)) return false;
+  std::ranges::copy(password, login.credential.password.begin());
+  return true;
+}
+
 }  // namespace
 
 std::string pack_description(const ClientDescription& description) {
   const CallReport::Wanted& wanted = description.wanted;
   const bool has_sizes = wanted.request_bytes >= 0 || wanted.reply_bytes >= 0;
+  const bool has_login = description.login != RemoteLogin();
   std::string bytes;
-  append_varint(bit_if(wanted.monitored, kIsMonitored) | bit_if(has_sizes, kHasSizes) |
-                    bit_if(description.no_touch, kNoTouch) | bit_if(description.no_evict, kNoEvict),
+  append_varint(bit_if(wanted.monitored, kIsMonitored) | bit_if(has_login, kHasLogin) |
+                    bit_if(has_sizes, kHasSizes) | bit_if(description.no_touch, kNoTouch) |
+                    bit_if(description.no_evict, kNoEvict),
                 bytes);
   append_varint(description.publisher, bytes);
   append_varint(static_cast<uint64_t>(wanted.slow_us) + 1, bytes);
@@ -70,6 +101,7 @@ std::string pack_description(const ClientDescription& description) {
     append_varint(static_cast<uint64_t>(wanted.request_bytes) + 1, bytes);
     append_varint(static_cast<uint64_t>(wanted.reply_bytes) + 1, bytes);
   }
+  if (has_login) append_login(description.login, bytes);
   for (const auto& [name, command] : description.command_names) {
     append_sized(name, bytes);
     append_sized(command, bytes);
@@ -86,6 +118,8 @@ bool unpack_description(std::string_view bytes, ClientDescription& description) 
   }
   if ((bits & kHasSizes) && !(take_varint(bytes, request) && take_varint(bytes, reply)))
     return false;
+  description.login = {};
+  if ((bits & kHasLogin) && !take_login(bytes, description.login)) return false;
   description.wanted = {static_cast<int64_t>(slow - 1), (bits & kIsMonitored) != 0,
                         static_cast<int64_t>(request - 1), static_cast<int64_t>(reply - 1)};
   description.no_touch = (bits & kNoTouch) != 0;
@@ -110,7 +144,8 @@ void append_command(const PackedCommand& command, std::string& out) {
       bit_if(command.keeps_database, kKeepsDatabase) | bit_if(command.counted, kWasCounted) |
       bit_if(command.serial != 0, kHasSerial) | bit_if(command.waited_us != 0, kHasWaited) |
       bit_if(!command.description.empty(), kHasDescription) |
-      bit_if(!command.script.empty(), kHasScript) | bit_if(command.reports_keys, kReportsKeys);
+      bit_if(!command.script.empty(), kHasScript) | bit_if(command.reports_keys, kReportsKeys) |
+      bit_if(!command.attachment.empty(), kHasAttachment);
   append_varint(bits, out);
   append_varint(settings.database, out);
   append_varint(settings.write_quorum, out);
@@ -118,6 +153,7 @@ void append_command(const PackedCommand& command, std::string& out) {
   if (bits & kHasWaited) append_varint(command.waited_us, out);
   if (bits & kHasDescription) append_sized(command.description, out);
   if (bits & kHasScript) append_sized(command.script, out);
+  if (bits & kHasAttachment) append_sized(command.attachment, out);
   append_sized(command.words, out);
 }
 
@@ -140,6 +176,7 @@ bool take_command(std::string_view& bytes, PackedCommand& command) {
          (!(bits & kHasWaited) || take_varint(bytes, command.waited_us)) &&
          (!(bits & kHasDescription) || take_sized(bytes, command.description)) &&
          (!(bits & kHasScript) || take_sized(bytes, command.script)) &&
+         (!(bits & kHasAttachment) || take_sized(bytes, command.attachment)) &&
          take_sized(bytes, command.words) && command.waited_us <= INT64_MAX / 2;
 }
 

@@ -13,6 +13,7 @@
 #include "resp/reply_writer.h"
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/options/command_names.h"
+#include "server/engine/session/login.h"
 #include "server/engine/stats/call_report.h"
 
 namespace kvorum::server::peer {
@@ -24,6 +25,7 @@ struct ClientDescription {
   CallReport::Wanted wanted;
   bool no_touch = false, no_evict = false;
   CommandNames command_names = {};  // for its scripts; since storage::kCommandNamesVersion
+  RemoteLogin login = {};           // since storage::kUsersVersion
 };
 [[nodiscard]] std::string pack_description(const ClientDescription& description);
 [[nodiscard]] bool unpack_description(std::string_view bytes, ClientDescription& description);
@@ -47,6 +49,7 @@ struct PackedCommand {
   uint64_t serial = 0;           // MessageId::serial; 0: its messages have no id
   std::string_view description;  // empty: unchanged
   std::string_view script;       // a body to cache first, for EVALSHA
+  std::string_view attachment;   // see ProxyState; since storage::kUsersVersion
   std::string_view words;        // one command, or any number in a transaction
 };
 void append_command(const PackedCommand& command, std::string& out);

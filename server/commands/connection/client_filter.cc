@@ -8,6 +8,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/commands/connection/client_line.h"
+#include "server/engine/access/access.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/session/numbers.h"
@@ -45,8 +46,10 @@ ClientCondition clients_of_type(const FilterWords& words) {
 }
 
 ClientCondition clients_of_user(const FilterWords& words) {
-  if (words.value == "default") return [](const Session&) { return true; };
-  return words.refuse(base::concat("ERR No such user '", words.value, "'"));
+  if (words.context.node.access().users().find(words.value) == nullptr) {
+    return words.refuse(base::concat("ERR No such user '", words.value, "'"));
+  }
+  return [user = words.value](const Session& each) { return user_name_of(each) == user; };
 }
 
 template <std::string ConnectionFacts::*kAddress>

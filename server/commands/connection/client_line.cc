@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/access/logins.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
@@ -88,9 +89,9 @@ std::string client_line(const Node& node, const Session& session) {
       " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw", " cmd=",
       session.activity.last_command == nullptr ? std::string_view("NULL")
                                                : session.activity.last_command->name,
-      " user=default redir=", redirect, " resp=", static_cast<int>(session.protocol),
-      " lib-name=", session.library_name, " lib-ver=", session.library_version,
-      " tot-net-in=", session.connection.received_bytes,
+      " user=", user_name_of(session), " redir=", redirect,
+      " resp=", static_cast<int>(session.protocol), " lib-name=", session.library_name,
+      " lib-ver=", session.library_version, " tot-net-in=", session.connection.received_bytes,
       " tot-net-out=", session.connection.sent_bytes, " tot-cmds=", ended_commands(session),
       own_fields(session));
 }

@@ -2,13 +2,15 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/secret.h"
 #include "base/text.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/connection/handlers.h"
+#include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/rights.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
 
@@ -18,10 +20,15 @@ namespace {
 constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
-void log_denial(CommandContext& context) {
+void log_denial(CommandContext& context, std::string_view user) {
   constexpr int64_t kSecond = 1'000'000;
+  using Place = DeniedAttempt::Place;
+  note_denied_attempt(
+      context.node, context.session,
+      {Denial::Reason::kWrongPassword,
+       context.session.inside.any() ? Place::kTransaction : Place::kTopLevel,
+       std::string(context.arguments[0]), std::string(user.substr(0, DenialLog::kMaxTextBytes))});
   Statistics& statistics = context.node.statistics();
-  ++statistics.denied_authentication;
   const int64_t now_us = context.node.clock().monotonic_us();
   if (statistics.denial_logged_us != 0 && now_us - statistics.denial_logged_us < kSecond) return;
   statistics.denial_logged_us = now_us;
@@ -31,20 +38,20 @@ void log_denial(CommandContext& context) {
                    statistics.denied_authentication, " failures in all"));
 }
 
-// False if it has replied with an error. There is one user, "default"; without requirepass any
-// password is right.
+// False if it has replied with an error.
 bool authenticate(CommandContext& context, std::string_view user, std::string_view password) {
-  const std::string& secret = context.node.options().values().requirepass;
-  // Compare the password whatever the user is, so that the time taken does not tell which was
-  // wrong.
-  const bool right = base::same_secret(password, secret) || secret.empty();
-  if (user == "default" && right) {
-    context.session.authenticated = true;
-    return true;
-  }
-  log_denial(context);
-  context.reply.error(kWrongPassword);
-  return false;
+  Access& access = context.node.access();
+  if (!access.users().known()) return fail_with(context, kUsersNotLoaded);
+  const Credential credential{Proof::kPassword, hash_password(password)};
+  if (access.logins().log_in(context.session, user, credential)) return true;
+  log_denial(context, user);
+  return fail_with(context, kWrongPassword);
+}
+
+bool default_needs_no_password(Node& node) {
+  Users& users = node.access().users();
+  const std::shared_ptr<Account> account = users.known() ? users.find(kDefaultUser) : nullptr;
+  return account != nullptr && !account->user().needs_password(node.options().values().requirepass);
 }
 
 struct HelloRequest {
@@ -98,7 +105,7 @@ void auth_command(CommandContext& context) {
     return;
   }
   if (context.arguments.size() == 2) {
-    if (context.node.options().values().requirepass.empty()) {
+    if (default_needs_no_password(context.node)) {
       context.reply.error(
           "ERR AUTH <password> called without any password configured for the default user. Are "
           "you sure your configuration is correct?");
@@ -116,6 +123,9 @@ void hello_command(CommandContext& context) {
   if (!read_hello(context, request)) return;
   if (request.has_password && !authenticate(context, request.user, request.password)) return;
   Session& session = context.session;
+  if (!session.authenticated && !context.node.access().users().known()) {
+    return context.reply.error(kUsersNotLoaded);
+  }
   if (!session.authenticated) {
     context.reply.error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
@@ -187,7 +197,7 @@ void reset_command(CommandContext& context) {
   session.reply_mode = ReplyMode::kOn;
   session.name.clear();
   session.settings = {};
-  session.authenticated = context.node.options().values().requirepass.empty();
+  context.node.access().logins().begin(session);
   session.writer().simple_string("RESET");
 }
 

@@ -93,15 +93,17 @@ int redis_pcall(lua_State* state) {
   return 1;
 }
 
-// There is only one user, and it may run every command.
 int redis_acl_check_cmd(lua_State* state) {
   ScriptArguments arguments;
   const std::string_view error = read_script_arguments(state, arguments);
   if (!error.empty()) return raise_error_table(state, error);
-  if (script_run_of(state).find({arguments.data(), arguments.size()}) == nullptr) {
+  const ScriptRun& run = script_run_of(state);
+  const resp::Arguments words(arguments.data(), arguments.size());
+  const Command* command = run.find(words);
+  if (command == nullptr) {
     return raise_error_table(state, "ERR Invalid command passed to redis.acl_check_cmd()");
   }
-  lua_pushboolean(state, true);
+  lua_pushboolean(state, run.allows(*command, words));
   return 1;
 }
 

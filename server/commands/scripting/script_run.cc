@@ -1,6 +1,7 @@
 #include "server/commands/scripting/script_run.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -65,19 +66,30 @@ const Command* ScriptRun::find(resp::Arguments arguments) const {
   return find_subcommand(*command, arguments[1]);
 }
 
-std::string_view ScriptRun::refusal_of(const Command* command, resp::Arguments arguments) const {
-  static_assert(kNewestNeededVersion == 6, "scripts need 6: newer commands must be checked here");
+bool ScriptRun::allows(const Command& command, resp::Arguments arguments) const {
+  std::vector<std::string_view> words(arguments.begin(), arguments.end());
+  words.resize(std::max(words.size(), static_cast<size_t>(std::abs(command.arity))));
+  words[0] = command.name.substr(0, command.name.find('|'));  // it may have been renamed
+  return !find_denial(context_.node, context_.session, command, words);
+}
+
+std::string ScriptRun::refusal_of(const Command* command, resp::Arguments arguments) const {
+  static_assert(kNewestNeededVersion == 10,
+                "scripts need 6, and cannot call ACL: check newer commands here");
   if (command == nullptr) return "ERR Unknown Redis command called from script";
   if (!arity_fits(*command, arguments.size()) || command->handler == nullptr) {
     return "ERR Wrong number of args calling Redis command from script";
   }
   if (command->flags & (kNoScript | kNoMulti | kOfMembers))
     return "ERR This Redis command is not allowed from script";
-  const std::string_view missing = missing_right(context_.session, *command, arguments);
-  if (!missing.empty()) return missing;
-  if (!(command->flags & (kWrite | kMayReplicate))) return {};
+  std::string missing = check_rights(context_.node, context_.session, *command, arguments);
+  if (!missing.empty() || !(command->flags & (kWrite | kMayReplicate))) return missing;
+  return std::string(refusal_of_write(*command));
+}
+
+std::string_view ScriptRun::refusal_of_write(const Command& command) const {
   if (read_only_) return "ERR Write commands are not allowed from read-only scripts.";
-  if (lacks_memory_ && (command->flags & kDenyOom)) return kOutOfMemory;
+  if (lacks_memory_ && (command.flags & kDenyOom)) return kOutOfMemory;
   return write_refusal(context_.node, context_.session);
 }
 
@@ -88,7 +100,7 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   output.resize(replies_begin_);
   const auto reply = [&] { return std::string_view(output).substr(replies_begin_); };
   const Command* command = find(arguments);
-  if (const std::string_view error = refusal_of(command, arguments); !error.empty()) {
+  if (const std::string error = refusal_of(command, arguments); !error.empty()) {
     session.writer().error(error);
     account_for_refusal(node.statistics(), session, command, reply());
     return reply();

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "server/commands/scripting/shebang.h"
@@ -47,6 +48,8 @@ class ScriptRun {
 
   // Null if there is no such command.
   [[nodiscard]] const Command* find(resp::Arguments arguments) const;
+  // Whether the client's user has the right. A missing argument counts as an empty one.
+  [[nodiscard]] bool allows(const Command& command, resp::Arguments arguments) const;
   // Executes a command and returns its reply, valid until the next call. Meaningless if stopped().
   [[nodiscard]] std::string_view call(resp::Arguments arguments);
 
@@ -59,7 +62,8 @@ class ScriptRun {
   int64_t elapsed_ms();  // in a transaction: since EXEC began
 
  private:
-  std::string_view refusal_of(const Command* command, resp::Arguments arguments) const;
+  std::string refusal_of(const Command* command, resp::Arguments arguments) const;
+  std::string_view refusal_of_write(const Command& command) const;
   bool has_allocated_too_much(int64_t now_ms);
   bool exceeds_memory_limit();
   void become_busy();

@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "base/text.h"
+#include "server/commands/access/handlers.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
@@ -98,7 +99,11 @@ void config_set_command(CommandContext& context) {
   set_options(node.options(), changes.own);
   node.options_changed();
   warn_without_meaning(node.host(), changes);
-  if (logged) node.shared_options().change(changes.shared);
+  if (logged) {
+    node.shared_options().change(changes.shared);
+    const auto password = node.shared_options().logged_password(context.arguments);
+    if (password.has_value()) set_default_password(context, *password);
+  }
   context.reply.ok();
 }
 

@@ -5,11 +5,6 @@
 
 namespace kvorum::server {
 
-// access.cc
-void acl_cat_command(CommandContext& context);
-void acl_users_command(CommandContext& context);
-void acl_whoami_command(CommandContext& context);
-
 // command.cc
 void command_command(CommandContext& context);
 void command_count_command(CommandContext& context);

@@ -119,9 +119,9 @@ void write_stats_section(Node& node, InfoLines& lines) {
   write_loop_statistics(statistics, lines);
   lines.add("acl_access_denied_auth", statistics.denied_authentication);
   // The one user may do everything.
-  lines.add("acl_access_denied_cmd", 0);
-  lines.add("acl_access_denied_key", 0);
-  lines.add("acl_access_denied_channel", 0);
+  lines.add("acl_access_denied_cmd", statistics.denied_commands);
+  lines.add("acl_access_denied_key", statistics.denied_keys);
+  lines.add("acl_access_denied_channel", statistics.denied_channels);
   write_own_statistics(node, lines);
 }
 

@@ -9,16 +9,6 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kAclSubcommands[] = {
-    {"acl|cat", -2, kNoScript | kLoading | kStale, kNoKeys, acl_cat_command, "server", "6.0.0",
-     "categoryname?", "The categories, or the commands of one"},
-    help_row("acl|help", "server", "6.0.0"),
-    {"acl|users", 2, kAdmin | kNoScript | kLoading | kStale, kNoKeys, acl_users_command, "server",
-     "6.0.0", "", "The names of all users"},
-    {"acl|whoami", 2, kNoScript | kLoading | kStale, kNoKeys, acl_whoami_command, "server", "6.0.0",
-     "", "The user of this connection"},
-};
-
 constexpr Command kClusterSubcommands[] = {
     help_row("cluster|help", "cluster", "5.0.0"),
     {"cluster|info", 2, kStale, kNoKeys, cluster_info_command, "cluster", "3.0.0", "",
@@ -186,7 +176,6 @@ constexpr Command kSlowlogSubcommands[] = {
 };
 
 constexpr Command kCommands[] = {
-    container("acl", "server", "6.0.0", "Users and command categories", kAclSubcommands),
     {"backup", 2, kAdmin | kNoScript | kNoAsyncLoading | kNoMulti, kNoKeys, backup_command,
      "server", "7.0.0", "path<string>", "Write a data directory that a server can start on"},
     {"bgrewriteaof", 1, kAdmin | kNoScript | kNoAsyncLoading, kNoKeys, bgrewriteaof_command,

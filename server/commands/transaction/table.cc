@@ -77,7 +77,7 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     // A new writer for each: a queued HELLO may have changed the protocol.
     CommandContext inner{context.node,  context.keys, context.session,
                          *each.command, arguments,    context.session.writer()};
-    context.node.dispatch().call(inner);
+    context.node.dispatch().call_if_allowed(inner);
     base::keep_alive();  // many commands add up, even if none is long enough to call it
     const std::string_view answer = context.session.output.unsealed().substr(reply_begin);
     failed = context.session.settings.rolls_back && answer.starts_with('-');

@@ -4,6 +4,7 @@
 
 #include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"
+#include "storage/keyspace/users_key.h"
 
 namespace kvorum::server {
 
@@ -17,7 +18,8 @@ size_t request_id_count(const storage::Keyspace& keyspace) {
 size_t request_id_bytes(const storage::Keyspace& keyspace) {
   if (request_id_count(keyspace) == 0) return 0;
   size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
-  for (const std::string_view other : {storage::kScriptsKey, storage::kFunctionsKey}) {
+  for (const std::string_view other :
+       {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

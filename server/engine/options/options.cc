@@ -111,6 +111,11 @@ std::vector<Row> users_rows() {
       {{"users", "acllog-max-len", "", kInteger, true, false, 0, kNoLimit, "",
         "Entries of ACL LOG."},
        &Options::acllog_max_len},
+      {{"users", "trust-stale-users", "", kBoolean, true, false, 0, 1, "",
+        "Go on serving by the last known users while this node cannot reach a leader, though a "
+        "right "
+        "may have been withdrawn."},
+       &Options::trust_stale_users},
       {{"users", "rescue-access", "", kBoolean, false, false, 0, 1, "",
         "For an operator who is locked out: clients of the Unix socket have every right, without a "
         "password."},

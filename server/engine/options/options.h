@@ -57,6 +57,7 @@ struct Options {
   std::string aclfile;
   std::string acl_pubsub_default = "resetchannels";  // or allchannels
   int64_t acllog_max_len = 128;
+  bool trust_stale_users = false;
   bool rescue_access = false;
   // [tls]
   int64_t tls_port = 0;  // 0: none

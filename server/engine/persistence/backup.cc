@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "storage/keyspace/users_key.h"
+#include "storage/log/users_mark.h"
 
 namespace kvorum::server {
 namespace {
@@ -53,6 +55,7 @@ void Backup::start(std::string directory, Room room, const storage::Identity& id
 void Backup::write(storage::Keyspace& keyspace, storage::SnapshotInfo info, uint32_t version) {
   CHECK(waiting());
   identity_.version = version;
+  has_users_ = storage::find_users(keyspace) != nullptr;
   stage_ = Stage::kWriting;
   taker_.start(keyspace, std::move(info), directory_);
 }
@@ -79,8 +82,10 @@ void Backup::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   run_blocking(
       [this]() -> absl::Status {
         storage::FileSystem& files = host_.file_system();
-        if (absl::Status status = supplement_(files, directory_); !status.ok()) return status;
-        return storage::finish_restored_directory(files, directory_, identity_);
+        absl::Status status = supplement_(files, directory_);
+        if (status.ok() && has_users_) status = storage::put_users_mark(files, directory_);
+        return status.ok() ? storage::finish_restored_directory(files, directory_, identity_)
+                           : status;
       },
       [this](const absl::Status& status) {
         if (status.ok()) return finish(status);

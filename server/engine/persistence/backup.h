@@ -77,6 +77,7 @@ class Backup {
   Stage stage_ = Stage::kIdle;
   std::string directory_;
   storage::Identity identity_;
+  bool has_users_ = false;
   ClusterStorage::Supplement supplement_;
   Done done_;
   int64_t started_us_ = 0;  // monotonic

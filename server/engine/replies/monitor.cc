@@ -61,10 +61,27 @@ void Monitors::add_line(const Session& session, int database, bool from_script,
 }
 
 void Monitors::send() {
+  constexpr size_t kMaxHeldBytes = 16 << 20;
   if (pending_.empty()) return;
+  std::string lines = std::exchange(pending_, {});
+  const int64_t now_us = host_.monotonic_us();
+  if (held_.empty() && now_us <= shown_until_us_) return push(lines);
+  if (held_bytes_ > kMaxHeldBytes) return;
+  held_bytes_ += lines.size();
+  held_.emplace_back(now_us, std::move(lines));
+}
+
+void Monitors::show_until(int64_t time_us) {
+  shown_until_us_ = time_us;
+  for (; !held_.empty() && (held_.front().first <= time_us || !anyone()); held_.pop_front()) {
+    held_bytes_ -= held_.front().second.size();
+    push(held_.front().second);
+  }
+}
+
+void Monitors::push(std::string_view lines) {
   // Wait until the record of the command is committed; it may still be open.
   const storage::Position gate = log_.record_open() ? log_.next() : log_.last();
-  const std::string lines = std::exchange(pending_, {});
   for (const auto& [id, monitor] : sessions_) gates_.push(*monitor, lines, gate);
 }
 

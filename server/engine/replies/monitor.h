@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,14 +40,22 @@ class Monitors {
   void add_lines(std::string_view lines) { pending_ += anyone() ? lines : std::string_view(); }
   // Sends what was noted. REQUIRES: the open record, if there is one, will not be taken back.
   void send();
+  // Lines of a later time (monotonic) are held until this is raised: a monitor may have lost its
+  // right without this node knowing. REQUIRES: no record is open.
+  void show_until(int64_t time_us);
 
  private:
+  void push(std::string_view lines);
+
   Host& host_;
   const Options& options_;
   const RecordLog& log_;
   ReplyGates& gates_;
   absl::btree_map<uint64_t, Session*> sessions_;  // by id
   std::string pending_;
+  int64_t shown_until_us_ = INT64_MAX;
+  std::deque<std::pair<int64_t, std::string>> held_;  // with their times
+  size_t held_bytes_ = 0;
 };
 
 }  // namespace kvorum::server

@@ -95,6 +95,14 @@ class ClusterInterface {
   // The sessions that stand for clients of other nodes.
   virtual void for_each_remote_session(absl::FunctionRef<void(Session&)> visit) = 0;
 
+  // --- Users.
+  // Until when (monotonic) this node may go by its users: two heartbeats after it last had all that
+  // was committed.
+  virtual int64_t users_sure_until_us() { return INT64_MAX; }
+  // kHere: this node has all that was answered before the session's command came. kRefused: it
+  // cannot get there in time.
+  virtual Placement catch_up(Session& /*session*/) { return {}; }
+
   // --- Published messages.
   // See PubSub::FanOut. The message leaves once the record is committed. `number`: see
   // PubSub::publish.

@@ -77,6 +77,9 @@ inline constexpr uint64_t kSetsOptions = 1ul << 41;   // CONFIG SET (shared_opti
 inline constexpr uint64_t kShowsOptions = 1ul << 42;  // its reply has values of options
 inline constexpr uint64_t kWholeHash = 1ul << 43;     // calls KeyAccess::lookup_whole
 inline constexpr uint64_t kRandomKey = 1ul << 44;     // draws keys until one has not expired
+inline constexpr uint64_t kSetsUsers = 1ul << 45;     // needs version 10
+inline constexpr uint64_t kShowsUsers = 1ul << 46;    // a follower catches up first
+inline constexpr uint64_t kLoadsUsers = 1ul << 47;    // ACL LOAD (users_to_load.h)
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.
@@ -150,6 +153,7 @@ std::span<const Command> transaction_commands();
 std::span<const Command> connection_commands();
 std::span<const Command> pubsub_commands();
 std::span<const Command> scripting_commands();
+std::span<const Command> access_commands();
 std::span<const Command> server_commands();
 std::span<const Command> sentinel_commands();
 

@@ -29,16 +29,17 @@ bool any_queued_has(const Session& session, uint64_t flag) {
 }
 
 bool writes_only_options(const Session& session, const Command& command) {
-  if (!(command.flags & kExec)) return (command.flags & kWrite) && (command.flags & kSetsOptions);
+  constexpr uint64_t kSettings = kSetsOptions | kSetsUsers;
+  if (!(command.flags & kExec)) return (command.flags & kWrite) && (command.flags & kSettings);
   const auto changes_data = [](const QueuedCommand& each) {
-    return (each.command->flags & (kWrite | kMayReplicate)) &&
-           !(each.command->flags & kSetsOptions);
+    return (each.command->flags & (kWrite | kMayReplicate)) && !(each.command->flags & kSettings);
   };
   return std::none_of(session.multi.queued.begin(), session.multi.queued.end(), changes_data) &&
          any_queued_has(session, kWrite);
 }
 
 uint32_t needed_version(const Session& session, const Command& command) {
+  if (has_flag(session, command, kSetsUsers)) return storage::kUsersVersion;
   if (has_flag(session, command, kNeedsVersion6)) return storage::kSystemDatabaseVersion;
   if (has_flag(session, command, kNeedsVersion5)) return storage::kStreamsVersion;
   if (has_flag(session, command, kCollections)) return storage::kCollectionsVersion;

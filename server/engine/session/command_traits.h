@@ -33,8 +33,8 @@ bool any_queued_has(const Session& session, uint64_t flag);
 inline bool writes(const Session& session, const Command& command) {
   return has_flag(session, command, command_flag::kWrite);
 }
-// True if it writes, but only options of the cluster. What holds back writes of data does not hold
-// back these, or a limit that is reached could not be changed.
+// True if it writes, but only options or users of the cluster. What holds back writes of data does
+// not hold back these, or a limit that is reached could not be changed, nor a right withdrawn.
 bool writes_only_options(const Session& session, const Command& command);
 // These writes pass CLIENT PAUSE WRITE and follower-writes.
 inline bool of_scripts_or_options(const Session& session, const Command& command) {
@@ -42,7 +42,7 @@ inline bool of_scripts_or_options(const Session& session, const Command& command
 }
 // The oldest version of the cluster in which the command can run.
 uint32_t needed_version(const Session& session, const Command& command);
-inline constexpr uint32_t kNewestNeededVersion = 6;  // by any command
+inline constexpr uint32_t kNewestNeededVersion = 10;  // by any command
 // MEMBER ADD, PROMOTE, REMOVE: they change no keys, and their replies wait for a majority.
 bool changes_membership(const Command& command);
 // Reads or changes keys, or waits for what was written.

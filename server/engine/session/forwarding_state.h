@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "server/engine/options/command_names.h"
 #include "storage/log/record.h"
@@ -45,6 +46,7 @@ struct ProxyState {
   ReplyRecorder* reply_recorder = nullptr;
   CallReport* call_report = nullptr;            // set if the other node counts its commands
   const CommandNames* command_names = nullptr;  // those of the other node
+  std::string_view attachment;                  // of the command that runs (users_to_load.h)
 };
 
 }  // namespace kvorum::server

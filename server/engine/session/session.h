@@ -16,6 +16,7 @@
 #include "server/engine/session/client_settings.h"
 #include "server/engine/session/connection_facts.h"
 #include "server/engine/session/forwarding_state.h"
+#include "server/engine/session/login.h"
 #include "server/engine/session/message_id.h"
 #include "server/engine/session/multi.h"
 #include "server/engine/session/output_queue.h"
@@ -103,6 +104,7 @@ class Session {
   resp::Protocol protocol = resp::Protocol::kResp2;
   int database = 0;
   bool authenticated = false;
+  Login login;
   // A node of the cluster that has proven who it is (REPLCONF HELLO); 0: a client.
   storage::NodeId peer{0};
   storage::InstanceId peer_instance{};

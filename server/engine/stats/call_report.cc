@@ -64,6 +64,10 @@ void CallReport::add_error(std::string_view reply) {
   }
 }
 
+void CallReport::add_denied(std::string_view attempt) {
+  add_detail(std::string(1, kDeniedEntry).append(attempt));
+}
+
 void CallReport::add_measured(Measure measure, const Command& command, resp::Arguments arguments,
                               uint64_t value) {
   std::string entry(1, kMeasureEntries[static_cast<size_t>(measure)]);

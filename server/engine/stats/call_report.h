@@ -31,6 +31,7 @@ class CallReport {
 
   // The first byte of an entry. docs/replication.md has what follows it.
   static constexpr char kCallsEntry = 'c', kErrorEntry = 'e', kMonitorEntry = 'm', kKeysEntry = 'k';
+  static constexpr char kDeniedEntry = 'd';
   static constexpr std::string_view kMeasureEntries = "sqr";  // in the order of Measure
   // Of the names of the keys that one command's scripts read. More would not fit into the message
   // that has the reply, and so would come too late.
@@ -52,6 +53,7 @@ class CallReport {
   void add_call(const Command& command, int64_t duration_us, bool failed, bool again);
   void add_rejected(const Command& command);
   void add_error(std::string_view reply);
+  void add_denied(std::string_view attempt);  // see pack_denied_attempt()
   void add_measured(Measure measure, const Command& command, resp::Arguments arguments,
                     uint64_t value);
   void add_monitored(int database, bool from_script, std::string_view quoted_arguments);

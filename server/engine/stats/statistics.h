@@ -84,6 +84,7 @@ struct Statistics {
   uint64_t request_id_refusals = 0;  // for lack of room
   uint64_t lazily_freed = 0;         // see Keyspace::unreclaimed()
   uint64_t denied_authentication = 0;
+  uint64_t denied_commands = 0, denied_keys = 0, denied_channels = 0;
   int64_t denial_logged_us = 0;  // monotonic; a denied AUTH is logged once a second at most
   uint64_t output_limit_disconnections = 0, query_limit_disconnections = 0;
   uint64_t loop_turns = 0;

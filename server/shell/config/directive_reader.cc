@@ -10,7 +10,6 @@
 #include "server/engine/options/edit_distance.h"
 #include "server/engine/options/without_meaning.h"
 #include "server/shell/config/command_renames.h"
-#include "server/shell/config/default_user.h"
 #include "server/shell/config/redis_directives.h"
 
 namespace kvorum::server {
@@ -31,10 +30,6 @@ constexpr std::string_view kClampedOptions[] = {"backlog-size",
                                                 "slowlog-max-len",
                                                 "tcp-backlog",
                                                 "tcp-keepalive"};
-
-constexpr std::string_view kUserReason =
-    "kvorum has no users but the default one, which may do everything and has the password of "
-    "requirepass";
 
 std::string shortened(std::string_view text) {
   constexpr size_t kShownBytes = 64;
@@ -183,7 +178,7 @@ absl::Status DirectiveReader::apply(const Directive& directive) {
   }
   if (absl::Status status = check_values(directive, option); !status.ok()) return status;
   saw_name_of_redis_ |= option == nullptr || option->name != directive.name ||
-                        option->section == "process" ||
+                        option->section == "process" || option->name == "aclfile" ||
                         (option->section == "import" && option->name != "import-dir");
   if (method != nullptr) return (this->*method)(directive);
   if (option != nullptr) return apply_option(directive, *option);
@@ -220,9 +215,6 @@ absl::Status DirectiveReader::finish(bool as_redis) {
     return sharding_->error(
         "kvorum does not shard, and cannot be a node of a Redis Cluster; with "
         "emulate-redis-cluster yes it appears to clients as a whole cluster of one shard");
-  }
-  if (user_ && !describes_default_user(user_->values, values.requirepass)) {
-    return user_->error(kUserReason);
   }
   return absl::OkStatus();
 }
@@ -433,8 +425,14 @@ absl::Status DirectiveReader::rename(const Directive& directive) {
 }
 
 absl::Status DirectiveReader::user(const Directive& directive) {
-  if (user_ || directive.values[0] != "default") return directive.error(kUserReason);
-  user_ = directive;
+  // Its rules are checked when the node starts. `--user "bob on >secret"` has them in one value.
+  UserLine line{directive.values, directive.origin};
+  if (directive.values.size() == 1) {
+    const std::vector<std::string_view> words = words_of_values(directive);
+    line.words.assign(words.begin(), words.end());
+  }
+  if (line.words.empty()) return directive.error("it needs a name");
+  options_.add_user_line(std::move(line));
   return absl::OkStatus();
 }
 

@@ -94,7 +94,7 @@ class DirectiveReader {
   std::string directory_;                             // where `dir` has led; empty: nowhere
   CommandNames command_names_;
   // Checked by finish().
-  std::optional<Directive> last_dir_, sharding_, user_;
+  std::optional<Directive> last_dir_, sharding_;
 };
 
 }  // namespace kvorum::server

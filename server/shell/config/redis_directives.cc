@@ -21,7 +21,6 @@ constexpr std::string_view kNoReplicaReason =
     "with the option peers";
 
 constexpr UnsupportedRow kUnsupportedRows[] = {
-    {"aclfile", "", "kvorum has no users but the default one; requirepass sets its password"},
     {"client-default-resp", "2", "connections begin with RESP2; a client chooses with HELLO"},
     {"import-mode", "no", "kvorum cannot hold back expiry and eviction"},
     {"loadmodule", "", "kvorum has no modules"},

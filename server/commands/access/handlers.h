@@ -1,0 +1,29 @@
+// The handlers of ACL; table.cc has their rows.
+#pragma once
+
+#include <string_view>
+
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+// change.cc
+void acl_deluser_command(CommandContext& context);
+void acl_load_command(CommandContext& context);
+void acl_save_command(CommandContext& context);
+void acl_setuser_command(CommandContext& context);
+// For CONFIG SET requirepass, once the default user has passwords of its own. REQUIRES: the command
+// runs as a write.
+void set_default_password(CommandContext& context, std::string_view password);
+
+// show.cc
+void acl_cat_command(CommandContext& context);
+void acl_dryrun_command(CommandContext& context);
+void acl_genpass_command(CommandContext& context);
+void acl_getuser_command(CommandContext& context);
+void acl_list_command(CommandContext& context);
+void acl_log_command(CommandContext& context);
+void acl_users_command(CommandContext& context);
+void acl_whoami_command(CommandContext& context);
+
+}  // namespace kvorum::server

@@ -1,0 +1,215 @@
+#include "server/engine/access/logins.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+
+namespace kvorum::server {
+
+namespace {
+
+// No time makes it settled: only the client's own node can tell.
+constexpr int64_t kUnsettledElsewhere = INT64_MAX;
+
+void set_account(Login& login, std::shared_ptr<Account> account) {
+  login.restricted = account != nullptr && account->restricted();
+  login.account = std::move(account);
+}
+
+uint64_t user_id_of(const Session& session) {
+  return session.login.account == nullptr ? 0 : session.login.account->id();
+}
+
+// Keeps the name and id of a user that this node does not have, and every right.
+std::shared_ptr<Account> stand_in(std::string_view user, uint64_t id) {
+  if (user == kDefaultUser) return nullptr;
+  return std::make_shared<Account>(std::string(user), id, User::unchanged_default().stored_text());
+}
+
+}  // namespace
+
+std::string_view user_name_of(const Session& session) {
+  return session.login.account == nullptr ? kDefaultUser : session.login.account->name();
+}
+
+Logins::Logins(const Options& options, const TurnClock& clock, Users& users,
+               const Sessions& sessions, PubSub& pubsub, Monitors& monitors,
+               const ClusterHandle& cluster)
+    : options_(options),
+      clock_(clock),
+      users_(users),
+      sessions_(sessions),
+      pubsub_(pubsub),
+      monitors_(monitors),
+      cluster_(cluster) {}
+
+// --- Logging in.
+
+bool Logins::default_is_open() { return accepts(kDefaultUser, {}); }
+
+bool Logins::accepts(std::string_view user, const Credential& credential) {
+  if (!users_.known()) return false;
+  const std::shared_ptr<Account> account = users_.find(user);
+  return account != nullptr && account->user().accepts(credential, options_.requirepass);
+}
+
+void Logins::begin(Session& session) {
+  if (session.peer != storage::NodeId{0} || session.login.revoked) return;
+  const ConnectionFacts& connection = session.connection;
+  session.authenticated = false;
+  session.login = {};
+  if (options_.rescue_access && connection.unix_socket) {
+    return assign(session, nullptr, {.proof = Proof::kRescue});
+  }
+  if (log_in(session, connection.certificate_user, {.proof = Proof::kCertificate})) return;
+  if (!log_in(session, kDefaultUser, {})) session.login.awaits_users = !users_.known();
+}
+
+bool Logins::log_in(Session& session, std::string_view user, const Credential& credential) {
+  if (session.login.revoked || !accepts(user, credential)) return false;
+  assign(session, users_.find(user), credential);
+  return true;
+}
+
+void Logins::assign(Session& session, std::shared_ptr<Account> account,
+                    const Credential& credential) {
+  session.authenticated = true;
+  set_account(session.login, std::move(account));
+  session.login.credential = credential;
+  const int64_t now_us = clock_.monotonic_us();
+  const bool sure = now_us <= sure_until_us_ || now_us <= update_sure_until();
+  session.login.unsettled_us = sure ? 0 : std::max<int64_t>(now_us, 1);
+  if (!sure) newest_unsettled_us_ = session.login.unsettled_us;
+}
+
+int64_t Logins::update_sure_until() {
+  return sure_until_us_ = std::max(sure_until_us_, cluster_->users_sure_until_us());
+}
+
+// --- Forwarding.
+
+RemoteLogin Logins::describe(const Session& session) const {
+  const Login& login = session.login;
+  const bool settled = !login.revoked && is_settled(login);
+  const bool told = !settled || login.credential.proof == Proof::kRescue;
+  return {std::string(user_name_of(session)), user_id_of(session), settled,
+          told ? login.credential : Credential()};
+}
+
+void Logins::log_in_remote(Session& session, const RemoteLogin& login) {
+  session.login.credential = login.credential;
+  session.login.unsettled_us = login.settled ? 0 : kUnsettledElsewhere;
+  review_remote(session, login.user, login.user_id);
+}
+
+// Without users in the log, the client's node has checked the commands by its own files.
+void Logins::review_remote(Session& session, std::string_view user, uint64_t id) {
+  Login& login = session.login;
+  const bool trusted = !users_.in_log() || login.credential.proof == Proof::kRescue;
+  std::shared_ptr<Account> account = trusted ? nullptr : users_.find(user);
+  // The password of requirepass is that of the client's node, which has checked it.
+  const bool accepted = account != nullptr && account->id() == id &&
+                        (is_settled(login) || account->user().accepts(login.credential, ""));
+  session.authenticated = trusted || accepted;
+  set_account(login, accepted ? std::move(account) : stand_in(user, id));
+}
+
+// --- Changes.
+
+void Logins::review(Session* running) {
+  if (!users_.known()) return;
+  for (const auto& [id, session] : sessions_) {
+    if (session->peer != storage::NodeId{0} || session->login.revoked) continue;
+    if (session->login.credential.proof == Proof::kRescue) continue;
+    if (!session->authenticated) {
+      if (session->login.awaits_users) begin_late(*session);
+    } else if (!keeps_login(*session) || !may_go_on_listening(*session)) {
+      revoke(*session, session.get() == running);
+    }
+  }
+  cluster_->for_each_remote_session([this](Session& session) {
+    const std::string user(user_name_of(session));
+    review_remote(session, user, user_id_of(session));
+  });
+}
+
+// Protected mode could not tell yet when it connected.
+void Logins::begin_late(Session& session) {
+  if (options_.protected_mode && !session.connection.loopback && default_is_open()) {
+    return revoke(session, /*is_running=*/false);
+  }
+  begin(session);
+}
+
+// As in Redis, a session outlives its password, and its user being switched off.
+bool Logins::keeps_login(Session& session) {
+  std::shared_ptr<Account> account = users_.find(user_name_of(session));
+  if (account == nullptr || account->id() != user_id_of(session)) return false;
+  if (!is_settled(session.login) &&
+      !account->user().accepts(session.login.credential, options_.requirepass)) {
+    return false;
+  }
+  set_account(session.login, std::move(account));
+  return true;
+}
+
+bool Logins::may_go_on_listening(const Session& session) const {
+  if (!session.login.restricted) return true;
+  Account& account = *session.login.account;
+  const auto allows = [&](resp::Arguments words) {
+    return !account.check(*users_.rule_context().find_command(words[0]), words);
+  };
+  if (session.is_monitor() && !allows(std::array<std::string_view, 1>{"monitor"})) return false;
+  return std::ranges::all_of(kSubscriptionKinds, [&](Subscription kind) {
+    const std::string_view command = kind == Subscription::kChannel   ? "subscribe"
+                                     : kind == Subscription::kPattern ? "psubscribe"
+                                                                      : "ssubscribe";
+    return std::ranges::all_of(session.subscriptions.of(kind), [&](std::string_view name) {
+      return allows(std::array{command, name});
+    });
+  });
+}
+
+size_t Logins::drop_subscribers() {
+  size_t dropped = 0;
+  for (const auto& [id, session] : sessions_) {
+    if (!session->subscriptions.any()) continue;
+    revoke(*session, /*is_running=*/false);
+    ++dropped;
+  }
+  return dropped;
+}
+
+// The client still gets the replies of commands that have run, such as the OK of its own ACL
+// DELUSER.
+void Logins::revoke(Session& session, bool is_running) {
+  session.authenticated = false;
+  session.login.revoked = true;
+  pubsub_.forget(session);
+  monitors_.remove(session);
+  if (is_running) {
+    session.close_when_sent();
+  } else if (session.blocked_anywhere()) {
+    session.close_now();
+  } else {
+    any_revoked_ = true;
+  }
+}
+
+void Logins::close_revoked() {
+  any_revoked_ = false;
+  for (const auto& [id, session] : sessions_) {
+    if (!session->login.revoked || session->closing()) continue;
+    if (session->blocked_anywhere()) {
+      session->close_now();
+    } else if (session->forwarding.commands != 0) {
+      any_revoked_ = true;
+    } else {
+      session->close_when_sent();
+      session->make_ready();
+    }
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,19 @@
+// Passwords as they are stored: their SHA-256, which is what Redis's rules and files have. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/engine/session/login.h"
+
+namespace kvorum::server {
+
+[[nodiscard]] PasswordHash hash_password(std::string_view password);
+// 64 lower-case hex digits.
+[[nodiscard]] std::string hex_of_password(const PasswordHash& hash);
+[[nodiscard]] std::optional<PasswordHash> password_of_hex(std::string_view hex);
+// Takes the same time wherever they differ.
+[[nodiscard]] bool same_password(const PasswordHash& one, const PasswordHash& other);
+
+}  // namespace kvorum::server

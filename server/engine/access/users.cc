@@ -1,0 +1,185 @@
+#include "server/engine/access/users.h"
+
+#include <utility>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "storage/disk/byte_order.h"
+#include "storage/keyspace/users_key.h"
+#include "storage/log/users_mark.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::server {
+
+Users::Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command)
+    : host_(host), options_(options), keys_(keys), find_command_(find_command) {
+  of_files_.emplace(kDefaultUser, User::unchanged_default().stored_text());
+}
+
+absl::Status Users::open() {
+  if (options_.rescue_access && options_.unix_socket.empty()) {
+    return absl::InvalidArgumentError("rescue-access needs a unix-socket");
+  }
+  absl::StatusOr<UserRules> users = configured_users(host_.file_system(), options_, rule_context());
+  if (!users.ok()) {
+    return absl::InvalidArgumentError(
+        base::concat("cannot read the users: ", users.status().message()));
+  }
+  in_files_ = *users != of_files_;
+  of_files_ = *std::move(users);
+  accounts_.clear();
+  marked_ = storage::has_users_mark(host_.file_system(), options_.data_dir);
+  if (options_.rescue_access) {
+    host_.log(LogLevel::kWarning,
+              base::concat("rescue-access is on: whoever can open ", options_.unix_socket,
+                           " has every right, without a password"));
+  }
+  return absl::OkStatus();
+}
+
+RuleContext Users::rule_context() const {
+  return {find_command_, options_.acl_pubsub_default == "allchannels"};
+}
+
+// --- Reading.
+
+const storage::Entry* Users::entry() const { return storage::find_users(keys_.keyspace()); }
+
+std::optional<Users::Row> Users::row_of(std::string_view name) const {
+  const storage::Entry* users = entry();
+  if (users == nullptr) {
+    const auto row = of_files_.find(name);
+    return row == of_files_.end() ? std::nullopt : std::optional(Row{0, row->second});
+  }
+  const auto place = users->elements_by_name(keys_.keyspace().hash_seed()).find(name);
+  if (place.at_end()) return std::nullopt;
+  const std::string_view value = place.row().value;
+  if (value.size() < sizeof(Row::id)) return Row();
+  return Row{storage::load_little_endian<uint64_t>(value.data()), value.substr(sizeof(Row::id))};
+}
+
+std::shared_ptr<Account> Users::find(std::string_view name) {
+  if (const auto known = accounts_.find(name); known != accounts_.end()) return known->second;
+  const std::optional<Row> row = row_of(name);
+  if (!row.has_value()) return nullptr;
+  const auto earlier = earlier_.find(name);
+  const bool same = earlier != earlier_.end() && earlier->second->id() == row->id &&
+                    earlier->second->stored_rules() == row->rules;
+  return accounts_[std::string(name)] =
+             same ? earlier->second
+                  : std::make_shared<Account>(std::string(name), row->id, std::string(row->rules));
+}
+
+UserRules Users::all() const {
+  const storage::Entry* users = entry();
+  if (users == nullptr) return of_files_;
+  UserRules found;
+  base::LongLoop loop;
+  const storage::Elements rows = users->elements_by_name(keys_.keyspace().hash_seed());
+  for (auto place = rows.begin(); !place.at_end(); place.next(), loop.step()) {
+    const storage::Row row = place.row();
+    found.emplace(row.name, row.value.substr(std::min(sizeof(Row::id), row.value.size())));
+  }
+  return found;
+}
+
+bool Users::refresh() {
+  const storage::Entry* users = entry();
+  const auto stamp = users == nullptr ? std::nullopt : std::optional(users->stamp());
+  if (!std::exchange(changed_, false) && stamp == stamp_) return false;
+  stamp_ = stamp;
+  earlier_ = std::exchange(accounts_, {});
+  if (in_log() && !marked_) set_mark(true);
+  if (in_log() && !std::exchange(compared_, true)) compare_with_files();
+  return true;
+}
+
+void Users::compare_with_files() {
+  if (!in_files_ || all() == of_files_) return;
+  host_.log(LogLevel::kWarning,
+            base::concat("the users in the log differ from those of ",
+                         options_.aclfile.empty() ? "the configuration" : options_.aclfile,
+                         ", and win; change them with ACL SETUSER",
+                         options_.aclfile.empty() ? "" : " or ACL LOAD"));
+}
+
+// --- The mark.
+
+bool Users::forget_mark() {
+  if (known()) return false;
+  set_mark(false);
+  return true;
+}
+
+// On the log's thread, so that at the leader the mark is on disk before the record.
+void Users::set_mark(bool marked) {
+  marked_ = marked;
+  auto status = std::make_shared<absl::Status>();
+  host_.run(
+      Lane::kWal,
+      [&files = host_.file_system(), directory = options_.data_dir, marked, status] {
+        *status = marked ? storage::put_users_mark(files, directory)
+                         : storage::remove_users_mark(files, directory);
+      },
+      [this, marked, status] {
+        if (status->ok() || !marked) return;
+        marked_ = false;  // the next change tries again
+        host_.log(LogLevel::kWarning,
+                  base::concat("cannot note that the log has users; while the next start loads, "
+                               "those of the configuration hold: ",
+                               status->message()));
+      });
+}
+
+// --- Changing.
+
+void Users::change(std::string_view rows) {
+  changed_ = true;
+  keys_.change({.kind = storage::EffectKind::kChange,
+                .database = storage::kSystemDatabase,
+                .type = storage::ValueType::kHash,
+                .raw = true,
+                .key = storage::kUsersKey,
+                .value = rows});
+}
+
+void Users::put_row(std::string_view name, Row row) {
+  std::string value(sizeof(row.id), '\0');
+  storage::store_little_endian(value.data(), row.id);
+  value += row.rules;
+  std::string rows;
+  storage::begin_put(rows);
+  storage::append_row({.name = name, .value = value}, storage::RowTail::kValue, rows);
+  change(rows);
+}
+
+void Users::seed() {
+  if (entry() != nullptr) return;
+  compared_ = true;
+  for (const auto& [name, rules] : of_files_) put_row(name, {0, rules});
+}
+
+void Users::put(std::string_view name, std::string_view stored_rules) {
+  seed();
+  const std::optional<Row> row = row_of(name);
+  put_row(name, {row.has_value() ? row->id : host_.random() | 1, stored_rules});
+}
+
+bool Users::remove(std::string_view name) {
+  if (!row_of(name).has_value()) return false;
+  seed();
+  std::string rows;
+  storage::begin_take(rows);
+  storage::append_row({.name = name}, storage::RowTail::kNothing, rows);
+  change(rows);
+  return true;
+}
+
+void Users::replace_all(const UserRules& users) {
+  for (const auto& [name, rules] : users) put(name, rules);
+  for (const auto& [name, rules] : all()) {
+    if (!users.contains(name)) remove(name);
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,88 @@
+// The users that hold at this node. They are those of the log: a hash in the system database, which
+// is replicated, undone, saved and restored like any key. Until the log has users, those of the
+// node's files hold, or else the default user alone. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/engine/access/account.h"
+#include "server/engine/access/user_files.h"
+#include "server/engine/host/host.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/options/options.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+inline constexpr std::string_view kUsersNotLoaded =
+    "LOADING kvorum is loading the dataset in memory, and its users with it";
+
+class Users {
+ public:
+  Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command);
+
+  // Reads the files that the options name. Call it before the data is loaded.
+  [[nodiscard]] absl::Status open();
+  [[nodiscard]] RuleContext rule_context() const;
+
+  [[nodiscard]] bool in_log() const { return stamp_.has_value(); }
+  // The files have more to say than the option requirepass.
+  [[nodiscard]] bool in_files() const { return in_files_; }
+  // False: the log has users, but they are not loaded. Nobody can log in.
+  [[nodiscard]] bool known() const { return in_log() || !marked_; }
+
+  // Null if there is no such user.
+  [[nodiscard]] std::shared_ptr<Account> find(std::string_view name);
+  [[nodiscard]] UserRules all() const;
+
+  // Call it whenever the keyspace may have changed. True: the users have.
+  [[nodiscard]] bool refresh();
+  // The node has all that is committed. If that has no users, the change was undone that marked the
+  // data directory. True: the users are known again.
+  [[nodiscard]] bool forget_mark();
+
+  // --- Changes, into the open record. The first one copies the users of the files into the log.
+  // REQUIRES: this node leads.
+  void seed();
+  void put(std::string_view name, std::string_view stored_rules);
+  bool remove(std::string_view name);  // false: there is no such user
+  void replace_all(const UserRules& users);
+
+ private:
+  struct Row {
+    uint64_t id = 0;
+    std::string_view rules;
+  };
+  using Accounts = std::map<std::string, std::shared_ptr<Account>, std::less<>>;
+
+  [[nodiscard]] const storage::Entry* entry() const;
+  [[nodiscard]] std::optional<Row> row_of(std::string_view name) const;
+  void put_row(std::string_view name, Row row);
+  void change(std::string_view rows);
+  void set_mark(bool marked);
+  void compare_with_files();
+
+  Host& host_;
+  const Options& options_;
+  KeyAccess& keys_;
+  const CommandLookup::Find find_command_;
+  UserRules of_files_;
+  bool in_files_ = false;
+  bool compared_ = false;
+  bool marked_ = false;                  // see storage/log/users_mark.h
+  bool changed_ = false;                 // in the open record, whose stamp stays the same
+  std::optional<storage::Stamp> stamp_;  // of the hash
+  // Those that were asked for since the last change, and before it. A change of one user must not
+  // make all others be read again.
+  Accounts accounts_, earlier_;
+};
+
+}  // namespace kvorum::server

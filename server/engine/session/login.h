@@ -1,0 +1,52 @@
+// As whom a session acts, and how it has shown that. Only Logins (access/logins.h) changes it.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+namespace kvorum::server {
+
+class Account;
+
+using PasswordHash = std::array<char, 32>;  // SHA-256
+
+// The numbers are sent between nodes.
+enum class Proof : uint8_t {
+  kNothing = 0,  // the default user needs no password
+  kPassword = 1,
+  kCertificate = 2,
+  kRescue = 3,  // the option rescue-access
+};
+
+struct Credential {
+  Proof proof = Proof::kNothing;
+  PasswordHash password = {};
+
+  bool operator==(const Credential&) const = default;
+};
+
+struct Login {
+  std::shared_ptr<Account> account;  // null: the default user, with every right
+  bool restricted = false;           // the account lacks some right
+  bool revoked = false;              // the session ends when its commands are answered
+  bool awaits_users = false;         // it has connected before the users were loaded
+  Credential credential;
+  // When it logged in (monotonic), if the node was not sure then that its users were the cluster's.
+  // The credential is checked again at each change of users, until the node is sure of that time.
+  // 0: it is settled.
+  int64_t unsettled_us = 0;
+};
+
+// What a node tells the leader of a client whose commands it forwards.
+struct RemoteLogin {
+  std::string user = "default";
+  uint64_t user_id = 0;
+  bool settled = true;
+  Credential credential;  // of a settled login, only Proof::kRescue is told
+
+  bool operator==(const RemoteLogin&) const = default;
+};
+
+}  // namespace kvorum::server

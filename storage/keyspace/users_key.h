@@ -1,0 +1,21 @@
+// The key of kSystemDatabase that holds the users. Its name and contents are part of the formats on
+// disk.
+#pragma once
+
+#include <string_view>
+
+#include "storage/keyspace/effect.h"
+#include "storage/keyspace/keyspace.h"
+
+namespace kvorum::storage {
+
+// A hash: by each user's name an id of 8 bytes, then its rules, with hashes of its passwords.
+inline constexpr std::string_view kUsersKey = "users";
+
+// Null if there are none.
+[[nodiscard]] inline const Entry* find_users(const Keyspace& keyspace) {
+  const Entry* entry = keyspace.find(kSystemDatabase, kUsersKey);
+  return entry != nullptr && entry->type() == ValueType::kHash ? entry : nullptr;
+}
+
+}  // namespace kvorum::storage
