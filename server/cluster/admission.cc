@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/cluster/members/birth.h"
 #include "server/cluster/members/birth_file.h"
+#include "server/cluster/members/growth.h"
 #include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
@@ -33,6 +34,7 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
     absl::StatusOr<peer::Birth> birth = load_birth(host_.file_system(), directory_->path);
     if (!birth.ok() && !absl::IsNotFound(birth.status())) return birth.status();
     if (birth.ok()) birth_ = *std::move(birth);
+    if (absl::Status status = check_grown(); !status.ok()) return status;
     const bool founds =
         directory_->identity.restored && !birth_.has_value() && names_peers(options_);
     if (!founds) {
@@ -45,6 +47,7 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
   } else {
     host_.log(LogLevel::kInfo, "not a member of a cluster yet: waiting for its other nodes");
   }
+  forms_ = true;
   replication::Membership seed = configured_membership(options_);
   // Restored data keeps its version, so the same old builds can read it as before.
   seed.version =
@@ -78,7 +81,37 @@ void Admission::born(const peer::Birth& birth, bool learner) {
   load_();
 }
 
-bool Admission::has_peers() const { return birth_.has_value() || names_peers(options_); }
+// Only a cluster that has grown from a standalone node has a single founder. That node's old
+// options would leave it without a secret, open to anybody and refused by the other members.
+absl::Status Admission::check_grown() const {
+  if (!birth_.has_value()) return absl::OkStatus();
+  const auto founding = founding_membership(*birth_);
+  const std::string missing = missing_for_growth(options_);
+  if (!founding.ok() || founding->members.size() > 1 || missing.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      base::concat(directory_->path,
+                   ": MEMBER ADD has made this node a member of a cluster, and its configuration "
+                   "lacks ",
+                   missing));
+}
+
+absl::Status Admission::grown(const peer::Birth& birth) {
+  const absl::Status status = save_birth(host_.file_system(), directory_->path, birth);
+  if (!status.ok()) {
+    return absl::InternalError(base::concat("cannot found the cluster: ", status.message()));
+  }
+  birth_ = birth;
+  host_.log(LogLevel::kInfo,
+            "this node is now the first member of a cluster: from now on it starts only with "
+            "cluster-id, cluster-secret and peers (CONFIG REWRITE saves them)");
+  return absl::OkStatus();
+}
+
+// Not by the option `peers`: a standalone node has it before it grows, and then nobody else has
+// what is damaged here.
+bool Admission::has_peers() const {
+  return birth_.has_value() || forms_ || (cluster_.started() && !cluster_.standalone());
+}
 
 void Admission::start(Loader::Result result, bool newborn) {
   ClusterStart start;
@@ -93,6 +126,7 @@ void Admission::start(Loader::Result result, bool newborn) {
   start.known_membership = result.log.membership;
   start.log_time_ms = result.time_ms;
   start.birth = birth_;
+  start.save_birth = [this](const peer::Birth& birth) { return grown(birth); };
   if (!result.memberships.empty()) {
     start.membership_lsn = result.memberships.back().first;
     start.membership = std::move(result.memberships.back().second);
@@ -113,6 +147,12 @@ void Admission::start(Loader::Result result, bool newborn) {
 // The log's membership is in force; the options only seed the first start.
 void Admission::warn_of_difference(const replication::Membership& membership) const {
   if (!names_peers(options_)) return;
+  if (!birth_.has_value() && membership.members.size() == 1) {
+    host_.log(LogLevel::kWarning,
+              "this directory has the data of a standalone node, which joins no cluster: MEMBER "
+              "ADD here grows it into one; a new member needs an empty directory");
+    return;
+  }
   replication::Membership configured = configured_membership(options_);
   configured.version = membership.version;
   for (replication::Member& member : configured.members) {

@@ -34,6 +34,8 @@ class Admission final : public ClusterStorage {
 
  private:
   void born(const peer::Birth& birth, bool learner);
+  absl::Status check_grown() const;
+  absl::Status grown(const peer::Birth& birth);
   void begin_with_founding_record(ClusterStart& start);
   void warn_of_difference(const replication::Membership& membership) const;
 
@@ -43,6 +45,7 @@ class Admission final : public ClusterStorage {
   Cluster& cluster_;
   storage::DataDirectory* directory_ = nullptr;
   std::function<void()> load_;
+  bool forms_ = false;                // this start has to wait for the birth of its cluster
   std::optional<peer::Birth> birth_;  // of the cluster this node is a member of
 };
 

@@ -1,11 +1,14 @@
 #include "server/engine/shared_options.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 
@@ -43,6 +46,26 @@ const Option* usable_option(std::string_view name, std::string_view value) {
   return OptionTable().set(*option, value).ok() ? option : nullptr;
 }
 
+// The options by which a node finds its cluster can be set only at a standalone node, so that it
+// can grow. They have to fit together, as at a start.
+std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
+  std::optional<OptionTable> wanted;
+  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
+    const std::string name = base::lower(arguments[i]);
+    if (name != "cluster-id" && name != "cluster-secret" && name != "peers") continue;
+    if (!wanted.has_value()) wanted = node.options();
+    const Option& option = *OptionTable::find(name);
+    const bool same = wanted->set(option, arguments[i + 1]).ok() &&
+                      wanted->get(option) == node.options().get(option);
+    if (!same &&
+        (!node.cluster_status().started || node.cluster_interface().storage().has_peers())) {
+      return config_set_failure(name, "can't set immutable config");
+    }
+  }
+  const auto problem = wanted.has_value() ? check_cluster_options(wanted->values()) : std::nullopt;
+  return problem.has_value() ? config_set_failure(problem->option, problem->text) : std::string();
+}
+
 }  // namespace
 
 const Command& SharedOptions::row_for(const Session& session, resp::Arguments arguments) {
@@ -60,6 +83,8 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
 }
 
 std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
+  if (std::string error = refusal_of_cluster_options(node_, arguments); !error.empty())
+    return error;
   const ClusterStatus& cluster = node_.cluster_status();
   const bool goes_to_leader =
       cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1;

@@ -10,6 +10,7 @@
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
+#include "server/cluster/members/growth.h"
 #include "server/cluster/members/membership_change.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
@@ -52,6 +53,23 @@ void propose(CommandContext& context, const absl::StatusOr<Membership>& changed)
     context.keys.made_record(cluster.driver().change_membership(*changed));
   }
   context.reply.ok();
+}
+
+absl::StatusOr<Membership> with_member(Node& node, NodeId id, const std::string& address,
+                                       bool stays_learner) {
+  Cluster& cluster = cluster_of(node);
+  const Membership& present = cluster.membership();
+  // After a crash the founding record may be there, and the address not in the log yet.
+  const bool grows = cluster.standalone() ||
+                     (present.members.size() == 1 && present.members.front().address.empty());
+  if (!grows) return add_member(cluster.replica(), present, id, address, stays_learner);
+  const absl::StatusOr<Membership> first = first_membership(node.options().values(), present);
+  if (!first.ok()) return first.status();
+  absl::StatusOr<Membership> changed =
+      add_member(cluster.replica(), *first, id, address, stays_learner);
+  if (!changed.ok()) return changed;
+  if (absl::Status status = cluster.found_alone(*first); !status.ok()) return status;
+  return changed;
 }
 
 // What the leader knows of a member's progress.
@@ -117,8 +135,7 @@ void member_add_command(CommandContext& context) {
     return;
   }
   if (!check_address(context)) return;
-  propose(context, add_member(cluster_of(context.node).replica(), id, std::string(arguments[3]),
-                              stays_learner));
+  propose(context, with_member(context.node, id, std::string(arguments[3]), stays_learner));
 }
 
 // MEMBER LIST

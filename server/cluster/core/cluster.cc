@@ -34,7 +34,8 @@ Cluster::Cluster(Node& node)
            .refused = [this](NodeId peer,
                              std::string_view error) { own_membership_.link_refused(peer, error); },
            .lost = [this](NodeId peer) { link_lost(peer); },
-           .room = [this] { end_turn(); }}),
+           .room = [this] { end_turn(); },
+           .showed_secret = [this](NodeId peer) { return handshake_.showed_secret(peer); }}),
       node_(node),
       sessions_(node.host(), node.sessions()),
       versions_(*this, node.host(), clock_, log_, node.persistence(),
@@ -109,6 +110,7 @@ std::string Cluster::forming_waits_for() const {
 
 void Cluster::start(ClusterStart start) {
   identity_ = start.identity;
+  save_birth_ = std::move(start.save_birth);
   if (birth_ != nullptr) {
     // Peers that have dialled us may have heard that we belong to no cluster. Closing the
     // connections makes them ask again.
@@ -125,8 +127,32 @@ void Cluster::start(ClusterStart start) {
   tick();
 }
 
+absl::Status Cluster::found_alone(const replication::Membership& first) {
+  // A leader that steps down applies its uncommitted records again later, from memory.
+  if (log_.commit().lsn < log_.recent().base().lsn) {
+    return absl::UnavailableError("writes from before peers was set are not on disk yet");
+  }
+  if (birth_ != nullptr) return absl::OkStatus();
+  peer::Birth birth = found_cluster_with_data(identity_, first);
+  if (absl::Status status = save_birth_(birth); !status.ok()) return status;
+  make_birth(first, std::move(birth), nullptr);
+  return absl::OkStatus();
+}
+
+// Other nodes may join a node that has an address. It keeps new records in memory for them.
+void Cluster::update_keep_recent() {
+  const bool keep = node_.options().values().peers.size() > 1 ||
+                    std::ranges::any_of(membership().members, [](const replication::Member& each) {
+                      return !each.address.empty();
+                    });
+  if (keep && !keeps_recent_ && leads()) log_.recent().reset(log_.last());
+  keeps_recent_ = keep;
+  log_.set_keep_recent(keep);
+}
+
 void Cluster::options_changed() {
   if (!started()) return;
+  update_keep_recent();
   driver_.replica().set_lease_based_reads(node_.options().values().lease_based_reads);
 }
 
@@ -234,12 +260,7 @@ void Cluster::leadership_ended() {
 void Cluster::membership_changed() {
   voters_ = membership().voters().size();
   log_.wal().set_membership(replica().membership_lsn());
-  // Other nodes may join a node that is alone, if it has an address. It keeps new records in memory
-  // for them.
-  const auto& members = membership().members;
-  log_.set_keep_recent(
-      std::any_of(members.begin(), members.end(),
-                  [](const replication::Member& each) { return !each.address.empty(); }));
+  update_keep_recent();
   node_.keyspace().keep_tombstones(membership().merges(), log_.applied_hlc());
   member_links_.review();
 }
@@ -359,6 +380,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
 
 void Cluster::session_closed(Session& session) {
   sessions_.session_closed(session);
+  handshake_.session_closed(session);
   driver_.forget_members(session);
   read_index_.session_closed(session);
   if (session.peer == NodeId{0}) return;
@@ -372,24 +394,24 @@ void Cluster::session_closed(Session& session) {
 }
 
 void Cluster::receive(Session& session, resp::Arguments arguments) {
-  if (session.peer != NodeId{0} || handshake_.may_decode(session, arguments, birth_ != nullptr)) {
-    handle_message(session, arguments);
-  }
+  if (session.peer != NodeId{0}) return handle_message(session, arguments);
+  const auto hello = handshake_.receive(session, arguments, birth_ != nullptr);
+  if (hello.has_value() && birth_ != nullptr) birth_->heard(*hello);
 }
 
 void Cluster::handle_message(Session& session, resp::Arguments arguments) {
   absl::StatusOr<peer::Message> message = peer::decode(identity_.incarnation, arguments);
   if (!message.ok()) return handshake_.refuse_malformed(session, message.status());
   // Reports of subscribers come all the time, so they are no sign that an election is under way.
-  if (session.peer != NodeId{0} && !std::holds_alternative<peer::Subscribers>(*message)) {
+  if (!std::holds_alternative<peer::Subscribers>(*message)) {
     sessions_.heard(session.peer, clock_.monotonic_us());
   }
   std::visit([&](auto& each) { handle(session, each); }, *message);
   if (!std::holds_alternative<peer::Members>(*message)) driver_.forget_members(session);
 }
 
-void Cluster::handle(Session& session, const peer::Hello& hello) {
-  if (handshake_.accept(session, hello) && birth_ != nullptr) birth_->heard(hello);
+void Cluster::handle(Session& session, const peer::Hello&) {
+  handshake_.refuse_malformed(session, absl::InvalidArgumentError("HELLO after the handshake"));
 }
 
 void Cluster::handle(Session& session, const peer::Members& members) {

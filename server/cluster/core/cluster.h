@@ -57,6 +57,13 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   bool forming() const { return birth_ != nullptr && !birth_->member(); }
   // What forming waits for, for the error of a client: "peers 2 3 to be up".
   std::string forming_waits_for() const;
+  // It has no founding record, and no other member.
+  bool standalone() const {
+    return birth_ == nullptr && started() && membership().members.size() == 1;
+  }
+  // A standalone node is about to add a member: saves the founding record that it offers to new
+  // nodes, unless it has one. Blocks. kUnavailable: in a moment. REQUIRES: it leads.
+  [[nodiscard]] absl::Status found_alone(const replication::Membership& first);
   void options_changed();
 
   // --- Time.
@@ -110,6 +117,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
  private:
   void make_birth(replication::Membership seed, std::optional<peer::Birth> birth,
                   std::function<void(const peer::Birth&, bool learner)> born);
+  void update_keep_recent();
   void tick_as_leader();
 
   // What the parts report.
@@ -163,6 +171,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   Node& node_;
   ClusterListener* listener_ = nullptr;
   std::unique_ptr<Birth> birth_;  // null: a standalone node, or one that is loading
+  ClusterStart::SaveBirth save_birth_;
+  bool keeps_recent_ = false;
   // Each part may use those before it.
   PeerSessions sessions_;
   VersionKeeper versions_;

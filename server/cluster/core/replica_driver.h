@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -40,6 +41,9 @@ struct ClusterStart {
   storage::Lsn known_membership{0};
   uint64_t log_time_ms = 0;          // time of day in the newest record
   std::optional<peer::Birth> birth;  // for nodes that come later; none if standalone
+  // Makes a founding record durable, when a standalone node grows.
+  using SaveBirth = std::function<absl::Status(const peer::Birth&)>;
+  SaveBirth save_birth;
 };
 
 class ReplicaDriver {

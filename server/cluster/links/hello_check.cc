@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/wire/peer_fields.h"
 
@@ -59,9 +58,6 @@ std::string list(std::span<const storage::NodeId> nodes) {
 absl::Status check_hello(const Hello& ours, const Hello& theirs,
                          std::span<const storage::NodeId> known) {
   if (absl::Status status = check_version(ours, theirs); !status.ok()) return status;
-  if (!base::same_secret(theirs.secret, ours.secret)) {
-    return absl::UnauthenticatedError("wrong cluster secret");
-  }
   if (theirs.cluster_id == ours.cluster_id) {  // in another cluster node ids mean other nodes
     if (theirs.node == ours.node) {
       return absl::FailedPreconditionError(

@@ -12,17 +12,18 @@
 
 namespace kvorum::server::peer {
 
-// A node that has dialled us. `known`: the nodes that may do so, by the configuration and the
-// membership; our own id never may. kUnauthenticated: the secret is wrong; the error says nothing
-// about this node. kFailedPrecondition: version (too old for this build or the cluster), cluster
-// id, node id, instance or incarnation. Two incarnations go together if either is zeros (not yet a
-// member of any cluster).
+// A node that has dialled us, and has the secret. `known`: the nodes that may do so, by the
+// configuration and the membership; our own id never may. kFailedPrecondition: version (too old for
+// this build or the cluster), cluster id, node id, instance or incarnation. Two incarnations go
+// together if either is zeros (not yet a member of any cluster).
 [[nodiscard]] absl::Status check_hello(const Hello& ours, const Hello& theirs,
                                        std::span<const storage::NodeId> known);
-// The answer of the node we have dialled, which has to be `expected`. It has no secret.
+// The answer of the node we have dialled, which has to be `expected`.
 [[nodiscard]] absl::Status check_answer(const Hello& ours, const Hello& theirs,
                                         storage::NodeId expected);
 
+// All that a node without the secret is told.
+inline constexpr std::string_view kWrongSecret = "wrong cluster secret";
 // The refusal of a former member begins with this.
 inline constexpr std::string_view kRemoved = "REMOVED ";
 // The error line that refuses the node, without its '-': "NOAUTH wrong cluster secret",

@@ -12,7 +12,7 @@
 namespace kvorum::server {
 namespace {
 
-// An answer is one array of seven short strings or an error line.
+// An answer is one array of short strings, or a line: a challenge or an error.
 constexpr resp::ReplyLimits kAnswerLimits = {.max_depth = 2,
                                              .max_elements = 64,
                                              .max_bulk_bytes = 4096,
@@ -90,7 +90,19 @@ void PeerLink::connected() {
   CHECK(state_ == State::kDialling);
   state_ = State::kHandshake;
   deadline_us_ = host_.monotonic_us() + kHandshakeTimeoutUs;
-  host_.send_to_peer(identity_.peer, peer::encode(identity_.hello), nullptr);
+  const bool shows = may_show_secret();
+  step_ = shows ? Step::kShowedSecret : Step::kAskedForChallenge;
+  host_.send_to_peer(
+      identity_.peer,
+      shows ? peer::encode(identity_.hello) : peer::encode_hello_answer(identity_.hello), nullptr);
+}
+
+// An older build needs the secret itself. Anybody can answer like one, so the peer has to show the
+// secret first.
+bool PeerLink::may_show_secret() const {
+  if (identity_.hello.version < storage::kChallengeVersion) return true;
+  if (identity_.hello.cluster_version >= storage::kChallengeVersion) return false;
+  return events_.showed_secret && events_.showed_secret();
 }
 
 void PeerLink::received(std::string_view bytes) {
@@ -111,16 +123,64 @@ void PeerLink::received(std::string_view bytes) {
 
 // After the answer to HELLO only an error may come: why the peer is about to hang up.
 void PeerLink::answer(const resp::Reply& reply) {
-  if (reply.type == resp::Reply::Type::kError) {
-    if (state_ == State::kHandshake && events_.refused) events_.refused(reply.text);
-    return fail(base::concat("it refuses: ", peer::quoted(reply.text)));
-  }
+  if (reply.type == resp::Reply::Type::kError) return refused(reply.text);
   if (state_ == State::kReady) return fail("it answers a message that needs no answer");
+  if (step_ == Step::kAskedForChallenge && reply.text.starts_with(peer::kChallenge)) {
+    return prove(std::string_view(reply.text).substr(peer::kChallenge.size()));
+  }
   peer::Hello theirs;
   if (const absl::Status status = check(reply, theirs); !status.ok()) {
     return fail(base::view(status.message()));
   }
   come_up(theirs);
+}
+
+void PeerLink::prove(std::string_view challenge) {
+  step_ = Step::kProved;
+  deadline_us_ = host_.monotonic_us() + kHandshakeTimeoutUs;
+  proof_ = peer::Proof::make(identity_.hello, identity_.peer, challenge, peer::draw_nonce(host_));
+  peer::Hello proving = identity_.hello;
+  proving.secret = proof_->field();
+  host_.send_to_peer(identity_.peer, peer::encode(proving), nullptr);
+}
+
+void PeerLink::refused(std::string_view error) {
+  if (state_ == State::kHandshake) {
+    // A build that knows challenges does not say this before it has seen a proof.
+    if (step_ == Step::kAskedForChallenge && error.ends_with(peer::kWrongSecret)) {
+      return wait_for_older_build();
+    }
+    const auto proven = step_ == Step::kProved ? proof_->proven_refusal(error) : std::nullopt;
+    error = proven.value_or(error);
+    const bool believed = proven.has_value() || !needs_proof();
+    if (believed && events_.refused) events_.refused(error);
+  }
+  fail(base::concat("it refuses: ", peer::quoted(error)));
+}
+
+// Without a secret there is nothing to prove, and an older build answers the first HELLO.
+bool PeerLink::needs_proof() const {
+  if (step_ == Step::kAskedForChallenge) return !identity_.hello.secret.empty();
+  return step_ == Step::kProved;
+}
+
+// It logs each attempt as a wrong secret, so the next one waits. When it dials us, admit() ends the
+// wait.
+void PeerLink::wait_for_older_build() {
+  const uint32_t version = identity_.hello.cluster_version;
+  if (version >= storage::kChallengeVersion) {
+    return fail(base::concat("the cluster has version ", version, ", and its build is older"));
+  }
+  constexpr std::string_view kReason = "it has an older build, which has to connect first";
+  const size_t address = address_;
+  host_.hang_up(identity_.peer);
+  log_once(kReason, LogLevel::kInfo);
+  go_down(kReason);
+  // With several addresses, it may be another node that has answered at this one.
+  if (identity_.addresses.size() == 1) dial_at_us_ = host_.monotonic_us() + kOlderBuildWaitUs;
+  if (!may_show_secret()) return;
+  address_ = address;  // it has connected meanwhile
+  dial_at_us_ = 0;
 }
 
 absl::Status PeerLink::check(const resp::Reply& reply, peer::Hello& theirs) {
@@ -131,6 +191,9 @@ absl::Status PeerLink::check(const resp::Reply& reply, peer::Hello& theirs) {
     return absl::InvalidArgumentError(
         base::concat("its answer to HELLO is none: ",
                      message.ok() ? "another message" : base::view(message.status().message())));
+  }
+  if (needs_proof() && !(step_ == Step::kProved && proof_->proves_answer(fields))) {
+    return absl::UnauthenticatedError("its answer does not prove the cluster's secret");
   }
   theirs = std::get<peer::Hello>(*message);
   absl::Status status = peer::check_answer(identity_.hello, theirs, identity_.peer);
@@ -167,11 +230,10 @@ void PeerLink::fail(std::string_view reason) {
 }
 
 // The same reason at every attempt is told once for each address.
-void PeerLink::log_once(std::string_view reason) {
+void PeerLink::log_once(std::string_view reason, LogLevel level) {
   if (logged_[address_] == reason) return;
   logged_[address_] = reason;
-  host_.log(LogLevel::kWarning,
-            base::concat("peer ", identity_.peer.value(), " (", address(), "): ", reason));
+  host_.log(level, base::concat("peer ", identity_.peer.value(), " (", address(), "): ", reason));
 }
 
 void PeerLink::go_down(std::string_view reason) {

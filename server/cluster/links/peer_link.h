@@ -1,19 +1,21 @@
-// This node's connection to one peer: dials it, says HELLO, checks the answer, then sends, short
-// messages before long ones. When the connection is lost it dials again, after a longer pause each
-// time, and at the next address if the peer has several. The peer's messages to us come on the
-// connection that the peer has dialled. Belongs to the loop.
+// This node's connection to one peer: dials it, says HELLO, proves the secret, checks the answer,
+// then sends, short messages before long ones. When the connection is lost it dials again, after a
+// longer pause each time, and at the next address if the peer has several. The peer's messages to
+// us come on the connection that the peer has dialled. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "resp/reply_reader.h"
+#include "server/cluster/links/challenge.h"
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/links/peer_sightings.h"
 #include "server/cluster/wire/peer_message.h"
@@ -24,9 +26,10 @@ namespace kvorum::server {
 class PeerLink {
  public:
   static constexpr int64_t kConnectTimeoutUs = 1'000'000;
-  static constexpr int64_t kHandshakeTimeoutUs = 1'000'000;
+  static constexpr int64_t kHandshakeTimeoutUs = 1'000'000;  // for each answer
   static constexpr int64_t kMinBackoffUs = 50'000;
   static constexpr int64_t kMaxBackoffUs = 2'000'000;
+  static constexpr int64_t kOlderBuildWaitUs = 5'000'000;  // longer than its backoff
   static constexpr int64_t kProvenAfterUs =
       1'000'000;                                      // ready for so long: the backoff begins anew
   static constexpr size_t kHostBytes = 128 * 1024;    // at a time; the rest waits here
@@ -38,12 +41,14 @@ class PeerLink {
   struct Events {
     // The peer has proven who it is: messages may be sent. `hello` is its answer.
     std::function<void(const peer::Hello& hello)> ready;
-    // The peer has answered HELLO with this error.
+    // The peer has answered HELLO with this error. Not called if anybody could have sent it.
     std::function<void(std::string_view error)> refused;
     // What was sent and not confirmed by other means may be lost.
     std::function<void()> lost;
     // There is room for bulk messages again (was_full before).
     std::function<void()> room;
+    // Asks whether the peer has a connection to this node on which it has sent the secret itself.
+    std::function<bool()> showed_secret = nullptr;
   };
   struct Identity {     // ours, and what we expect
     peer::Hello hello;  // with the secret
@@ -108,6 +113,9 @@ class PeerLink {
  private:
   enum class State : uint8_t { kDown, kDialling, kHandshake, kReady };
 
+  // What the dialled node was sent last.
+  enum class Step : uint8_t { kAskedForChallenge, kProved, kShowedSecret };
+
   // A long message, sent whole or in parts: head, records if there are any, tail.
   struct Bulk {
     std::string head;
@@ -121,13 +129,18 @@ class PeerLink {
   };
 
   void dial(int64_t now_us);
+  bool may_show_secret() const;
+  bool needs_proof() const;
   void answer(const resp::Reply& reply);
+  void prove(std::string_view challenge);
+  void refused(std::string_view error);
+  void wait_for_older_build();
   absl::Status check(const resp::Reply& reply, peer::Hello& theirs);
   void come_up(const peer::Hello& theirs);
   // Hangs up, unless the connection is gone already, and says why, once.
   void fail(std::string_view reason);
   void go_down(std::string_view reason);
-  void log_once(std::string_view reason);
+  void log_once(std::string_view reason, LogLevel level = LogLevel::kWarning);
 
   void enqueue(Bulk bulk);
   void pump();
@@ -139,6 +152,8 @@ class PeerLink {
   size_t address_ = 0;  // index of the one in use
   Events events_;
   State state_ = State::kDown;
+  Step step_ = Step::kAskedForChallenge;
+  std::optional<peer::Proof> proof_;  // at Step::kProved
   uint32_t version_ = 0;
   std::string last_error_;
   // For each address the reason that was logged last; empty: the link has been up since.

@@ -15,6 +15,7 @@ void PeerLinks::open(NodeId peer, std::vector<std::string> addresses) {
   events.refused = [this, peer](std::string_view error) { events_.refused(peer, error); };
   events.lost = [this, peer] { lost(peer); };
   events.room = events_.room;
+  events.showed_secret = [this, peer] { return events_.showed_secret(peer); };
   links_[peer] = std::make_unique<PeerLink>(
       host_, PeerLink::Identity{std::move(ours), peer, std::move(addresses)}, std::move(events));
 }

@@ -27,6 +27,7 @@ class PeerLinks {
     std::function<void(storage::NodeId peer, std::string_view error)> refused;
     std::function<void(storage::NodeId peer)> lost;
     std::function<void()> room;
+    std::function<bool(storage::NodeId peer)> showed_secret;
   };
 
   PeerLinks(Host& host, Events events) : host_(host), events_(std::move(events)) {}

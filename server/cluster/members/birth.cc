@@ -57,6 +57,15 @@ peer::Birth found_cluster(Host& host, NodeId founder, const replication::Members
   return birth;
 }
 
+peer::Birth found_cluster_with_data(const storage::Identity& identity,
+                                    const replication::Membership& membership) {
+  peer::Birth birth;
+  birth.incarnation = identity.incarnation;
+  birth.hash_seed = identity.hash_seed;
+  seal_founding_record(identity.node, membership, birth);
+  return birth;
+}
+
 absl::StatusOr<replication::Membership> founding_membership(const peer::Birth& birth) {
   std::string_view bytes = birth.record;
   storage::RecordView record;

@@ -36,6 +36,7 @@
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/host/host.h"
 #include "storage/disk/types.h"
+#include "storage/log/identity.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
@@ -44,6 +45,11 @@ namespace kvorum::server {
 // A node alone needs nothing else to found its cluster.
 [[nodiscard]] peer::Birth found_cluster(Host& host, storage::NodeId founder,
                                         const replication::Membership& membership);
+
+// The same for a directory that has data, and so an incarnation and a hash seed. Its log does not
+// get the record.
+[[nodiscard]] peer::Birth found_cluster_with_data(const storage::Identity& identity,
+                                                  const replication::Membership& membership);
 
 // The membership in a founding record. kInvalidArgument: it is not a founding record.
 [[nodiscard]] absl::StatusOr<replication::Membership> founding_membership(const peer::Birth& birth);

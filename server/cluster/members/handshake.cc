@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/hello_check.h"
-#include "server/cluster/links/hello_secret.h"
 
 namespace kvorum::server {
 
@@ -38,42 +39,87 @@ peer::Hello Handshake::our_hello() const {
   return hello;
 }
 
-bool Handshake::may_decode(Session& session, resp::Arguments arguments, bool founded) {
+std::optional<peer::Hello> Handshake::receive(Session& session, resp::Arguments arguments,
+                                              bool founded) {
   if (!base::equal_ignoring_case(arguments[1], "hello")) {
     session.writer().error("NOAUTH messages between nodes begin with REPLCONF HELLO");
-    return false;
+    return std::nullopt;
   }
-  // Until the secret is right, nothing else is decoded. A standalone node has no secret to ask for,
-  // and one that is still loading does not know which cluster it belongs to.
-  absl::Status status;
+  // A standalone node has no secret to ask for, and one that is still loading does not know which
+  // cluster it belongs to.
   if (!founded && links_.all().empty()) {
-    status = absl::UnavailableError("this node belongs to no cluster, or is still loading");
-  } else if (!peer::shows_secret(arguments, options_.cluster_secret)) {
-    status = absl::UnauthenticatedError("wrong cluster secret");
+    refuse(session, peer::Hello(),
+           absl::UnavailableError("this node belongs to no cluster, or is still loading"));
+    return std::nullopt;
   }
-  if (!status.ok()) refuse(session, peer::Hello(), status);
-  return status.ok();
+  // Until the secret is right, nothing else is decoded.
+  std::optional<peer::Proof> proof;
+  if (!authenticate(session, arguments, proof)) return std::nullopt;
+  absl::StatusOr<peer::Message> message = peer::decode({}, arguments);
+  if (!message.ok()) {
+    refuse_malformed(session, message.status());
+    return std::nullopt;
+  }
+  peer::Hello& hello = std::get<peer::Hello>(*message);
+  if (!accept(session, hello, proof)) return std::nullopt;
+  return std::move(hello);
 }
 
-bool Handshake::accept(Session& session, const peer::Hello& hello) {
+// False: the session has been answered, with a challenge or an error. An older build sends the
+// secret itself and leaves `proof` empty; check_hello() refuses it if the cluster is newer.
+bool Handshake::authenticate(Session& session, resp::Arguments arguments,
+                             std::optional<peer::Proof>& proof) {
+  const std::string_view given = peer::secret_field(arguments);
+  const auto challenge = challenges_.extract(session.id);  // one try for each
+  if (!challenge.empty()) {
+    proof = peer::Proof::check(options_.cluster_secret, challenge.mapped(), arguments);
+    if (proof.has_value()) return true;
+  } else if (host_.newest_version() < storage::kChallengeVersion ||
+             !peer::knows_challenges(arguments)) {
+    if (base::same_secret(given, options_.cluster_secret)) return true;
+  } else if (given.empty()) {
+    const std::string& nonce = challenges_[session.id] = peer::draw_nonce(host_);
+    session.writer().simple_string(base::concat(peer::kChallenge, nonce));
+    return false;
+  }
+  refuse(session, peer::Hello(), absl::UnauthenticatedError(std::string(peer::kWrongSecret)));
+  return false;
+}
+
+bool Handshake::accept(Session& session, const peer::Hello& hello,
+                       const std::optional<peer::Proof>& proof) {
   const peer::Hello ours = our_hello();
   absl::Status status = check_dialler(ours, hello);
+  // Whoever answers at another node's address could pass our challenge on, and the proof back.
+  if (status.ok() && proof.has_value() && proof->dialled() != ours.node) {
+    status = absl::FailedPreconditionError(base::concat(
+        "node id ", proof->dialled().value(), " expected, ", ours.node.value(), " answered"));
+  }
   PeerLink* link = links_.find(hello.node);
   if (status.ok() && link != nullptr) status = link->admit(hello);
   if (status.ok()) status = sessions_.replace(session, hello);
   if (absl::IsAborted(status)) sessions_.close_of(hello.node, clock_.monotonic_us());
   if (!status.ok()) {
-    refuse(session, hello, status);
+    refuse(session, hello, status, proof);
     return false;
   }
   refusals_.erase(hello.node);
+  showing_.erase(hello.node);
+  if (!proof.has_value()) showing_[hello.node] = session.id;
   links_.note_incarnation(hello);
   versions_.met(hello);
   session.authenticated = true;
   session.peer = hello.node;
   session.peer_instance = hello.instance;
-  session.output.buffer().append(peer::encode_hello_answer(ours));
+  session.output.buffer().append(proof.has_value() ? proof->answer(ours)
+                                                   : peer::encode_hello_answer(ours));
   return true;
+}
+
+void Handshake::session_closed(const Session& session) {
+  challenges_.erase(session.id);
+  const auto showing = showing_.find(session.peer);
+  if (showing != showing_.end() && showing->second == session.id) showing_.erase(showing);
 }
 
 absl::Status Handshake::check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const {
@@ -109,9 +155,11 @@ absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
   return absl::NotFoundError(base::concat("node id ", id, " is no member of the cluster"));
 }
 
-void Handshake::refuse(Session& session, const peer::Hello& theirs, const absl::Status& status) {
+void Handshake::refuse(Session& session, const peer::Hello& theirs, const absl::Status& status,
+                       const std::optional<peer::Proof>& proof) {
   log_refusal(session, theirs, base::view(status.message()));
-  session.writer().error(peer::refusal(status));
+  const std::string error = peer::refusal(status);
+  session.writer().error(proof.has_value() ? proof->refusal(error) : error);
   session.close_when_sent();
 }
 

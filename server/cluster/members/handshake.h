@@ -1,14 +1,16 @@
 // What this node says in HELLO, and which nodes it lets in when they dial it. Refusals are logged,
-// but a node that has not shown the secret cannot fill the log. Belongs to the loop.
+// but a node that has not proven the secret cannot fill the log. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "resp/parser.h"
+#include "server/cluster/links/challenge.h"
 #include "server/cluster/links/peer_links.h"
 #include "server/cluster/links/peer_sessions.h"
 #include "server/cluster/members/member_links.h"
@@ -38,19 +40,22 @@ class Handshake {
   // Differs from process to process (Hello::start).
   uint64_t start_number() const { return start_number_; }
 
-  // For a message on a session that is no peer's yet: true if it is a HELLO with the right secret.
-  // Otherwise the session has been answered. `founded`: this node has a founding record, or waits
-  // for one.
-  bool may_decode(Session& session, resp::Arguments arguments, bool founded);
-  // Answers the HELLO. True: the session is that peer's from now on.
-  bool accept(Session& session, const peer::Hello& hello);
+  // Answers a message on a session that is no peer's yet. If it returns a HELLO, the session is
+  // that peer's from now on. `founded`: this node has a founding record, or waits for one.
+  std::optional<peer::Hello> receive(Session& session, resp::Arguments arguments, bool founded);
+  void session_closed(const Session& session);
+  // The peer has sent the secret itself, on a connection that is still open.
+  bool showed_secret(storage::NodeId peer) const { return showing_.contains(peer); }
   // Closes a session whose message could not be decoded.
   void refuse_malformed(Session& session, const absl::Status& status);
 
  private:
+  bool authenticate(Session& session, resp::Arguments arguments, std::optional<peer::Proof>& proof);
+  bool accept(Session& session, const peer::Hello& hello, const std::optional<peer::Proof>& proof);
   absl::Status check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const;
   absl::Status check_unknown_node(const peer::Hello& theirs) const;
-  void refuse(Session& session, const peer::Hello& theirs, const absl::Status& status);
+  void refuse(Session& session, const peer::Hello& theirs, const absl::Status& status,
+              const std::optional<peer::Proof>& proof = std::nullopt);
   void log_refusal(const Session& session, const peer::Hello& theirs, std::string_view reason);
   bool may_log_unauthenticated();
 
@@ -63,6 +68,8 @@ class Handshake {
   const Options& options_;
   const TurnClock& clock_;
   const uint64_t start_number_ = host_.random() >> 16;
+  std::map<uint64_t, std::string> challenges_;   // by session: the nonce that it has to answer
+  std::map<storage::NodeId, uint64_t> showing_;  // older builds, and the sessions they have dialled
   std::map<storage::NodeId, std::string> refusals_;  // logged, by node id
   int64_t next_unauthenticated_log_us_ = 0;
 };

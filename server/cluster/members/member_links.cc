@@ -47,6 +47,7 @@ void MemberLinks::tell_members(NodeId peer) {
 std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const {
   std::map<NodeId, std::vector<std::string>> known;
   const auto add = [&](NodeId node, const std::string& address) {
+    if (address.empty()) return;  // from the time when that node was a standalone one
     std::vector<std::string>& addresses = known[node];
     if (std::find(addresses.begin(), addresses.end(), address) == addresses.end()) {
       addresses.push_back(address);

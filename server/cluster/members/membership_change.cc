@@ -86,16 +86,10 @@ absl::Status may_change_membership(const Replica& replica) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Membership> add_member(const Replica& replica, NodeId id, const std::string& address,
-                                      bool stays_learner) {
+absl::StatusOr<Membership> add_member(const Replica& replica, Membership changed, NodeId id,
+                                      const std::string& address, bool stays_learner) {
   if (absl::Status status = may_change_membership(replica); !status.ok()) return status;
-  Membership changed = replica.membership();
   for (const Member& member : changed.members) {
-    if (member.address.empty()) {
-      return refused(
-          "this node runs alone, and the option peers gives it no address that another "
-          "one could reach");
-    }
     if (member.id == id) {
       return refused("node ", id.value(), " is a member already, at ", member.address);
     }

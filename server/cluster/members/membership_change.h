@@ -21,10 +21,10 @@ namespace kvorum::server {
 // the change. If nothing has to change, they return the membership in force.
 
 // Adds a learner: for good with `stays_learner`, else until it has caught up. Its instance is not
-// known yet.
+// known yet. `changed`: the membership in force; at a standalone node, first_membership() of it.
 [[nodiscard]] absl::StatusOr<replication::Membership> add_member(
-    const replication::Replica& replica, storage::NodeId id, const std::string& address,
-    bool stays_learner);
+    const replication::Replica& replica, replication::Membership changed, storage::NodeId id,
+    const std::string& address, bool stays_learner);
 // Makes it a voter: now if it has caught up, else as soon as it has.
 [[nodiscard]] absl::StatusOr<replication::Membership> promote_member(
     const replication::Replica& replica, storage::NodeId id);

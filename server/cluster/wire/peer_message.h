@@ -38,7 +38,7 @@ struct Hello {
   // Only in our own, and not sent: the cluster's version. Nodes that do not know it are refused.
   uint32_t cluster_version = storage::kOldestVersion;
   std::string cluster_id;
-  std::string secret;  // not in the answer
+  std::string secret;  // on the wire: a proof of it (links/challenge.h), before version 10 itself
   storage::NodeId node{0};
   storage::InstanceId instance{};
   storage::Incarnation incarnation{};  // zeros: never a member of a cluster
@@ -325,7 +325,8 @@ struct EncodedAppend {
 // True for a word that is a message between nodes (not LISTENING-PORT, CAPA, GETACK … of Redis).
 [[nodiscard]] bool is_peer_word(std::string_view word);
 
-// The answer to a Hello: as encode(hello), but the secret is not there, from version 2 on empty.
+// As encode(hello), but the secret is not there, from version 2 on empty: the answer to a Hello
+// that has shown the secret, and the Hello that asks for a challenge.
 [[nodiscard]] std::string encode_hello_answer(const Hello& hello);
 
 // One part of a long message: REPLCONF PART … around a piece of its bytes.

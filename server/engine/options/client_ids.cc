@@ -25,7 +25,9 @@ uint64_t first_client_id(const Options& options, std::string_view run_id) {
 }
 
 uint64_t next_client_id(const Options& options, uint64_t id) {
-  return id + (client_ids_name_node(options) ? kClientIdStep : 1);
+  if (!client_ids_name_node(options)) return id + 1;
+  // `id` may be from before a standalone node got its cluster id.
+  return (id / kClientIdStep + 1) * kClientIdStep + static_cast<uint64_t>(options.id);
 }
 
 storage::NodeId other_node_of_client(const Options& options, uint64_t id) {

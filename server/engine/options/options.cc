@@ -159,15 +159,19 @@ std::vector<Row> import_rows() {
 std::vector<Row> cluster_rows() {
   using enum OptionType;
   return {
-      {{"cluster", "cluster-id", "", kString, false, false, 0, 0, "",
-        "Name of the cluster; nodes with another one are refused. Needed with more than one peer.",
+      {{"cluster", "cluster-id", "", kString, true, false, 0, 0, "",
+        "Name of the cluster; nodes with another one are refused. Needed with more than one peer. "
+        "Only a standalone node can change it while running.",
         "id"},
        &Options::cluster_id},
-      {{"cluster", "cluster-secret", "", kString, false, true, 0, 0, "",
-        "What nodes prove to each other before anything else; the same on every node.", "secret"},
+      {{"cluster", "cluster-secret", "", kString, true, true, 0, 0, "",
+        "What nodes prove to each other before anything else; the same on every node. Only a "
+        "standalone node can change it while running.",
+        "secret"},
        &Options::cluster_secret},
-      {{"cluster", "peers", "", kStringList, false, false, 0, 0, "",
-        "All nodes of the cluster, this one included, as id=host:port; empty: this node alone."},
+      {{"cluster", "peers", "", kStringList, true, false, 0, 0, "",
+        "All nodes of the cluster, this one included, as id=host:port; empty: this node alone. "
+        "Only a standalone node can change it while running."},
        &Options::peers},
       {{"cluster", "write-quorum", "", kQuorum, false, false, 0, 0, "",
         "Nodes that must have a write on disk before it is answered, the leader counted."},

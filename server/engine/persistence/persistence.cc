@@ -182,13 +182,17 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
               base::concat("ALARM: ", result.log.damage,
                            "; the log ends before it, the rest comes from the other nodes"));
   }
+  // The log shows a member even if its founding record is lost.
+  const bool member =
+      cluster().has_peers() ||
+      (!result.memberships.empty() && result.memberships.back().second.members.size() > 1);
   // With fsync everysec or never, a power cut may have lost what was acknowledged.
   const bool another_boot = result.log.kernel_boot != host_.kernel_boot();
-  if (cluster().has_peers() && !newborn_ && !result.log.clean_stop && another_boot &&
+  if (member && !newborn_ && !result.log.clean_stop && another_boot &&
       options_.fsync != storage::FsyncPolicy::kAlways) {
     result.log.claim_unknown = true;
   }
-  if (cluster().has_peers() && directory_.identity.copied) {
+  if (member && directory_.identity.copied) {
     host_.log(LogLevel::kWarning,
               base::concat(directory_.path,
                            " is a copy: what this node has acknowledged since it was made "

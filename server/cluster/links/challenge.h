@@ -1,0 +1,62 @@
+// How two nodes prove to each other that they have the cluster's secret, without sending it.
+// docs/replication.md, Proving the secret. A proof stands in the field of HELLO where builds before
+// version 10 put the secret itself. Belongs to the loop.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/host/host.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server::peer {
+
+// 128 random bits, in hex.
+[[nodiscard]] std::string draw_nonce(Host& host);
+
+// These look at a HELLO before it is decoded. `hello`: REPLCONF, HELLO, its fields.
+// True if the sender's build knows challenges, and so never sends the secret to one that does too.
+[[nodiscard]] bool knows_challenges(resp::Arguments hello);
+// The secret, a proof, or nothing. It is found by its place alone.
+[[nodiscard]] std::string_view secret_field(resp::Arguments hello);
+
+// The dialled node's answer to a HELLO without a proof is a simple string: this, then its nonce.
+inline constexpr std::string_view kChallenge = "CHALLENGE ";
+
+// One handshake from the dialler's proof on; both ends have one. The dialled node's proofs cover
+// the dialler's, and with it both nonces and all that the dialler has claimed.
+class Proof {
+ public:
+  // At the dialler. `challenge`: the nonce that node `dialled` has sent.
+  static Proof make(const Hello& ours, storage::NodeId dialled, std::string_view challenge,
+                    std::string_view nonce);
+  // At the dialled node, which has sent the nonce `challenge`. nullopt: the proof is wrong.
+  static std::optional<Proof> check(std::string_view secret, std::string_view challenge,
+                                    resp::Arguments hello);
+
+  // What the dialler sends in place of the secret.
+  const std::string& field() const { return field_; }
+  // The node for which it was made. No other one may accept it.
+  storage::NodeId dialled() const { return dialled_; }
+
+  // The dialled node's answer, encoded, with its own proof.
+  [[nodiscard]] std::string answer(Hello ours) const;
+  [[nodiscard]] bool proves_answer(resp::Arguments answer) const;
+  // A refusal has a proof too, as a node acts on it: it may learn that it was removed.
+  [[nodiscard]] std::string refusal(std::string_view error) const;
+  // The error without its proof; nullopt: it has no right one.
+  [[nodiscard]] std::optional<std::string_view> proven_refusal(std::string_view line) const;
+
+ private:
+  Proof(std::string_view secret, storage::NodeId dialled, std::string_view challenge,
+        std::string_view nonce, std::string_view claims);
+
+  std::string secret_;
+  storage::NodeId dialled_;
+  std::string field_;
+};
+
+}  // namespace kvorum::server::peer

@@ -1,0 +1,40 @@
+#include "server/cluster/members/growth.h"
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/engine/options/cluster_options.h"
+
+namespace kvorum::server {
+
+std::string missing_for_growth(const Options& options) {
+  std::string missing;
+  const auto add = [&](std::string_view name) {
+    missing += base::concat(missing.empty() ? "" : ", ", name);
+  };
+  if (options.cluster_id.empty()) add("cluster-id");
+  // Without a secret anybody could pose as a node, and would need no password.
+  if (options.cluster_secret.empty()) add("cluster-secret");
+  // With only itself in the list, a node that has lost its disk would start as a standalone one.
+  if (options.peers.size() < 2) add("peers (this node and the others, each as id=host:port)");
+  return missing;
+}
+
+absl::StatusOr<replication::Membership> first_membership(const Options& options,
+                                                         replication::Membership lone) {
+  CHECK(lone.members.size() == 1);
+  if (const std::string missing = missing_for_growth(options); !missing.empty()) {
+    return absl::FailedPreconditionError(base::concat(
+        "this is a standalone node; before it can grow, CONFIG SET has to give it ", missing));
+  }
+  const replication::Membership configured = configured_membership(options);
+  if (configured.write_quorum.needed(1) > 1) {
+    return absl::FailedPreconditionError(
+        base::concat("write-quorum is ", options.write_quorum,
+                     ", which this node cannot reach while the others catch up"));
+  }
+  lone.write_quorum = configured.write_quorum;
+  lone.members.front().address = configured.find(lone.members.front().id)->address;
+  return lone;
+}
+
+}  // namespace kvorum::server
