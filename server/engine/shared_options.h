@@ -28,7 +28,8 @@ class SharedOptions {
   // of the table's row with the flag kWrite.
   const Command& row_for(const Session& session, resp::Arguments arguments);
   // The error if this CONFIG SET names an option that the leader's build may not know, or empty.
-  // Such a leader would skip the name, and answer OK.
+  // Such a leader would skip the name, and answer OK. Also if it changes cluster-id, cluster-secret
+  // or peers at a member, or to values that do not fit together.
   [[nodiscard]] std::string refusal_of(resp::Arguments arguments) const;
   // For the handler. REQUIRES: it runs with the row that writes.
   void change(const OptionValues& changes);

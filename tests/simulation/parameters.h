@@ -20,6 +20,8 @@ struct KindModel;
 // the time that messages take.
 inline constexpr int64_t kExpiryToleranceUs = 2'000'000;
 
+inline constexpr char kClusterSecret[] = "a secret that all of them share";
+
 struct Parameters {
   uint64_t seed = 1;
   int nodes = 3;                     // members at the birth

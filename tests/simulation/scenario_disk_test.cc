@@ -61,7 +61,7 @@ TEST_F(ScenarioDiskTest, WhereAllDisksAreSlowTheLeaderStays) {
 TEST_F(ScenarioDiskTest, ALeaderNeededForAMajorityStays) {
   const Endpoint leader = story_.leader();
   story_.crash(story_.follower());
-  make_slow(leader, 4000);
+  make_slow(leader, 2000);  // two of the longest writes in a row are within the write timeout
   ScenarioClient client = story_.client(leader);
   for (int i = 0; i < 40; ++i) EXPECT_EQ(client.ask({"SET", "key", "value"}), "OK");
   EXPECT_EQ(story_.leader(), leader);

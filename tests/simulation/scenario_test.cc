@@ -127,12 +127,11 @@ TEST(ScenarioTest, ALeaderThatHasSteppedDownIsReplacedThoughCommandsAreSentToIt)
   story.elect();
   const Endpoint old = story.leader();
   ScenarioClient client = story.client(story.follower());
-  story.node(old).fill_disk(0);  // it does not campaign
+  story.node(old).stick_disk(story.simulation().world().now_us() + 6'000'000);  // it cannot win
   story.node(old).post([&] { cluster_of(*story.node(old).node()).step_down(); });
   EXPECT_THAT(client.ask({"SET", "k", "v"}), AnyOf("OK", StartsWith("-")));
   ASSERT_TRUE(story.simulation().run_until(
       [&] { return story.leader() != 0 && story.leader() != old; }, 5'000'000));
-  story.node(old).free_disk();
   EXPECT_EQ(client.ask({"SET", "k", "w"}), "OK");
   story.expect_recovery();
 }

@@ -121,6 +121,11 @@ void SimulatedHost::send_to_peer(NodeId peer, std::string head,
   const auto link = links_.find(peer);
   CHECK(link != links_.end()) << "sends without a connection";
   if (body != nullptr) head += *body;
+  const bool hello = head.starts_with("*10\r\n$8\r\nREPLCONF\r\n$5\r\nHELLO\r\n");
+  if (hello && node_->cluster_status().version >= storage::kChallengeVersion &&
+      head.find(kClusterSecret) != std::string::npos) {
+    world_.fail("node ", machine_.id(), " sends the cluster's secret");
+  }
   world_.trace.add(head);
   if (world_.trace.printing()) print_messages(peer, head);
   world_.network.send(link->second, Side::kDialler, std::move(head));

@@ -126,6 +126,8 @@ void SimulatedNetwork::send(ConnectionId id, Side side, std::string bytes) {
   Connection* connection = find(id);
   if (connection == nullptr || bytes.empty()) return;
   Stream& stream = connection->streams[index(side)];
+  if (watcher_)
+    watcher_(connection->ends[index(side)], connection->ends[index(other(side))], bytes);
   stream.unsent_bytes += bytes.size();
   bytes_[connection->ends[index(side)]] += bytes.size();
   stream.unsent.push_back(std::move(bytes));

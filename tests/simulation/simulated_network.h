@@ -46,6 +46,10 @@ class SimulatedNetwork {
 
   void listen(Endpoint endpoint, Listener listener) { listeners_[endpoint] = std::move(listener); }
 
+  // Is shown all bytes that are sent.
+  using Watcher = std::function<void(Endpoint from, Endpoint to, std::string_view bytes)>;
+  void watch(Watcher watcher) { watcher_ = std::move(watcher); }
+
   ConnectionId dial(Endpoint from, Endpoint to, ConnectionEnd end);
   void send(ConnectionId id, Side side, std::string bytes);
   size_t unsent_bytes(ConnectionId id, Side side) const;
@@ -128,6 +132,7 @@ class SimulatedNetwork {
   std::map<Endpoint, int64_t> slow_;
   std::map<Endpoint, bool> off_;
   std::map<Endpoint, uint64_t> bytes_;
+  Watcher watcher_;
   ConnectionId next_ = 1;
   bool message_faults_ = true;
 };

@@ -58,9 +58,10 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   options.maxmemory_policy = parameters.maxmemory_policy;
   options.write_timeout_ms = parameters.write_timeout_ms;
   options.slowlog_log_slower_than_us = -1;
+  if (configure) configure(options);
   if (parameters.nodes == 1) return;
   options.cluster_id = "simulation";
-  options.cluster_secret = "a secret that all of them share";
+  options.cluster_secret = kClusterSecret;
   // A node that is added later knows two of the founders.
   const bool founder = static_cast<int>(id_) <= parameters.nodes;
   for (int node = 1; node <= (founder ? parameters.nodes : 2); ++node) {

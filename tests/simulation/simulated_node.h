@@ -75,6 +75,8 @@ class SimulatedNode {
 
   // The other nodes have to replace data that was lost on this disk: it was wiped or damaged.
   bool needs_repair = false;
+  // What a scenario has put into the configuration of a standalone node, or of a spare beside it.
+  std::function<void(server::Options&)> configure;
 
   // --- For host and connections.
   // At the next turn of the process; never, if it ends before.

@@ -24,8 +24,9 @@ inline const char* earlier_server() {
 class UpgradeFixture : public ClusterLoadFixture {
  protected:
   static constexpr int kWriters = 6;
-  // So small that snapshots are taken, and sent between builds.
-  inline static const ClusterProcess::Flags kFlags = steady_and({"--snapshot-wal-size", "1mb"});
+  // So small that snapshots are taken, and sent between builds. Earlier builds send the secret.
+  inline static const ClusterProcess::Flags kFlags =
+      steady_and({"--snapshot-wal-size", "1mb", "--cluster-secret", "of the upgrade"});
 
   // Three nodes of the build before, and clients that write at all of them.
   void start_earlier(const std::vector<Surroundings>& surroundings = std::vector<Surroundings>(3)) {

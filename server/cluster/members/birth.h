@@ -21,6 +21,8 @@
 // have the lowest id. It is the only voter of its founding record, as only its log has what was
 // restored; the others are learners until they have caught up.
 //
+// A standalone node that grows (growth.h) makes its founding record alone, and then only offers it.
+//
 // Belongs to the loop; no I/O.
 #pragma once
 

@@ -156,7 +156,8 @@ std::vector<Row> import_rows() {
   };
 }
 
-std::vector<Row> cluster_rows() {
+// The beginning of [cluster]: how a node finds the others.
+std::vector<Row> peer_rows() {
   using enum OptionType;
   return {
       {{"cluster", "cluster-id", "", kString, true, false, 0, 0, "",
@@ -173,6 +174,12 @@ std::vector<Row> cluster_rows() {
         "All nodes of the cluster, this one included, as id=host:port; empty: this node alone. "
         "Only a standalone node can change it while running."},
        &Options::peers},
+  };
+}
+
+std::vector<Row> cluster_rows() {
+  using enum OptionType;
+  return {
       {{"cluster", "write-quorum", "", kQuorum, false, false, 0, 0, "",
         "Nodes that must have a write on disk before it is answered, the leader counted."},
        &Options::write_quorum},
@@ -438,10 +445,10 @@ std::vector<Row> observe_rows() {
 const std::vector<OptionRow>& option_rows() {
   static const auto* const kRows = [] {
     auto* all = new std::vector<Row>();
-    std::array sections = {node_rows(),     process_rows(), users_rows(),   tls_rows(),
-                           metrics_rows(),  import_rows(),  cluster_rows(), wal_rows(),
-                           snapshot_rows(), limits_rows(),  script_rows(),  log_rows(),
-                           encoding_rows(), observe_rows()};
+    std::array sections = {node_rows(),    process_rows(),  users_rows(),  tls_rows(),
+                           metrics_rows(), import_rows(),   peer_rows(),   cluster_rows(),
+                           wal_rows(),     snapshot_rows(), limits_rows(), script_rows(),
+                           log_rows(),     encoding_rows(), observe_rows()};
     for (std::vector<Row>& section : sections) {
       for (Row& row : section) all->push_back(std::move(row));
     }

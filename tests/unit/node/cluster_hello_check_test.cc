@@ -74,16 +74,5 @@ TEST(HelloCheckTest, ABuildThatDoesNotKnowTheClustersVersionIsRefusedByName) {
   EXPECT_EQ(peer::check_answer(ours, theirs, NodeId{2}).message(), kRefused);
 }
 
-TEST(HelloCheckTest, AWrongSecretLearnsNothing) {
-  const std::vector<NodeId> known = {NodeId{1}, NodeId{2}};
-  for (const char* secret : {"", "hunter", "hunter22", "hunter3", "hunter2hunter2"}) {
-    Hello theirs = hello_of(9);
-    theirs.cluster_id = "prod";
-    theirs.secret = secret;
-    const absl::Status status = peer::check_hello(hello_of(1), theirs, known);
-    EXPECT_EQ(peer::refusal(status), "NOAUTH wrong cluster secret") << secret;
-  }
-}
-
 }  // namespace
 }  // namespace kvorum::server

@@ -2,18 +2,16 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstring>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "base/text.h"
-#include "resp/parser.h"
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/links/peer_link.h"
 #include "storage/disk/cluster_version.h"
 #include "tests/support/test_host.h"
+#include "tests/unit/node/peer_link_fixture.h"
 #include "tests/unit/node/test_hello.h"
 
 namespace kvorum::server {
@@ -25,80 +23,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr NodeId kPeer{2};
 constexpr int64_t kMs = 1000;
-
-class PeerLinkTest : public testing::Test {
- protected:
-  PeerLinkTest()
-      : link(host, {.hello = hello_of(1), .peer = kPeer, .addresses = {"127.0.0.1:7001"}},
-             {.ready =
-                  [this](const Hello& hello) {
-                    events.push_back("ready");
-                    answered = hello;
-                  },
-              .refused = [this](std::string_view error) { refusal = error; },
-              .lost = [this] { events.push_back("lost"); },
-              .room = [this] { events.push_back("room"); }}) {}
-
-  void tick(int64_t after_us = 0) {
-    host.monotonic_now_us += after_us;
-    link.tick(host.monotonic_now_us);
-  }
-  // Connects, up to the answer to HELLO.
-  void dial() {
-    while (link.state_text() == "down") tick(10 * kMs);
-    link.connected();
-  }
-  void answer(const Hello& hello) { link.received(peer::encode_hello_answer(hello)); }
-  void come_up() {
-    dial();
-    answer(hello_of(2));
-    ASSERT_TRUE(link.ready());
-    sent().clear();
-    events.clear();
-  }
-  std::string& sent() { return host.connections.at(kPeer).bytes; }
-  TestHost::Connection& connection() { return host.connections.at(kPeer); }
-
-  // The words of the messages that were sent; messages in parts are put together.
-  std::vector<std::string> sent_words() {
-    resp::Parser parser;
-    const std::span<char> room = parser.reserve(sent().size());
-    std::memcpy(room.data(), sent().data(), sent().size());
-    parser.commit(sent().size());
-    std::vector<std::string> words;
-    while (parser.next() == resp::Parser::Result::kCommand) {
-      auto message = peer::decode(hello_of(1).incarnation, parser.arguments());
-      EXPECT_TRUE(message.ok()) << message.status();
-      words.emplace_back(parser.arguments()[1]);
-      if (auto* part = std::get_if<peer::Part>(&*message)) {
-        EXPECT_LE(part->bytes.size(), peer::kPartBytes);
-        auto whole = assembler.add(*part);
-        EXPECT_TRUE(whole.ok()) << whole.status();
-        if (whole.ok() && *whole) words.emplace_back(assembler.arguments()[1]);
-      }
-    }
-    EXPECT_EQ(parser.buffered_bytes(), 0u);
-    return words;
-  }
-
-  // Lets the link refuse the answer, and returns its error.
-  std::string refused(const Hello& hello) {
-    dial();
-    answer(hello);
-    EXPECT_EQ(link.state_text(), "down");
-    EXPECT_TRUE(host.connections.empty());
-    return std::string(link.last_error());
-  }
-
-  TestHost host;
-  std::vector<std::string> events;
-  std::optional<Hello> answered;
-  peer::PartAssembler assembler;
-  std::string refusal;
-  PeerLink link;
-};
 
 replication::Message append() {
   replication::Message message;
@@ -118,21 +43,22 @@ peer::Published published(size_t bytes) { return {"c", std::string(bytes, 'x')};
 
 // --- Coming up.
 
-TEST_F(PeerLinkTest, DialsAndSaysHelloWithTheSecret) {
+TEST_F(PeerLinkTest, DialsAndSaysHelloWithoutTheSecret) {
   EXPECT_EQ(link.state_text(), "down");
   tick();
   EXPECT_EQ(link.state_text(), "connecting");
   EXPECT_EQ(connection().address, "127.0.0.1:7001");
   link.connected();
   EXPECT_EQ(link.state_text(), "handshake");
-  EXPECT_EQ(sent(), peer::encode(hello_of(1)));
-  EXPECT_THAT(sent(), HasSubstr("hunter2"));
+  EXPECT_EQ(sent(), peer::encode_hello_answer(hello_of(1)));
+  EXPECT_EQ(challenge().dialled(), kPeer);
+  EXPECT_THAT(sent(), testing::Not(HasSubstr("hunter2")));
   EXPECT_FALSE(link.ready());
 }
 
 TEST_F(PeerLinkTest, IsReadyWhenTheAnswerFitsHoweverItIsCut) {
   dial();
-  const std::string bytes = peer::encode_hello_answer(hello_of(2));
+  const std::string bytes = challenge().answer(hello_of(2));
   for (const char byte : bytes) {
     EXPECT_FALSE(link.ready());
     link.received({&byte, 1});
@@ -145,6 +71,7 @@ TEST_F(PeerLinkTest, IsReadyWhenTheAnswerFitsHoweverItIsCut) {
 }
 
 TEST_F(PeerLinkTest, RefusesAnUnexpectedNodeAndNamesBothValues) {
+  showed_secret = true;  // no build of version 0 has a proof
   Hello wrong = hello_of(3);
   EXPECT_EQ(refused(wrong), "node id 2 expected, 3 answered");
   wrong = hello_of(2);
@@ -206,9 +133,9 @@ TEST_F(PeerLinkTest, EitherSideMayBeUnborn) {
 
 TEST_F(PeerLinkTest, AnErrorOrNonsenseForAnAnswerIsAFailure) {
   dial();
+  challenge();
   link.received("-NOAUTH wrong cluster secret\r\n");
   EXPECT_EQ(link.last_error(), "it refuses: \"NOAUTH wrong cluster secret\"");
-  EXPECT_EQ(refusal, "NOAUTH wrong cluster secret");
   dial();
   link.received("+OK\r\n");
   EXPECT_THAT(std::string(link.last_error()), HasSubstr("its answer to HELLO is none"));
@@ -346,7 +273,7 @@ TEST_F(PeerLinkTest, ANewIdentityIsSaidInANewConnection) {
   EXPECT_TRUE(host.connections.empty());
   tick();
   link.connected();
-  EXPECT_EQ(sent(), peer::encode(ours));
+  EXPECT_EQ(sent(), peer::encode_hello_answer(ours));
 }
 
 TEST_F(PeerLinkTest, ANewIdentityIsNoFailureThatDelays) {
@@ -527,7 +454,7 @@ TEST_F(PeerLinkTest, APeerThatReadsNothingIsHungUpAndNothingIsKeptForIt) {
   EXPECT_THAT(events, ElementsAre("lost"));
   EXPECT_EQ(link.queued_bytes(), 0u);
   dial();
-  EXPECT_EQ(sent(), peer::encode(hello_of(1)));
+  EXPECT_EQ(sent(), peer::encode_hello_answer(hello_of(1)));
 }
 
 TEST_F(PeerLinkTest, QueuedMessagesAreDroppedWithTheConnection) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/cluster/wire/peer_fields.h"
+#include "server/cluster/links/challenge.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -58,13 +58,26 @@ TEST_F(UnauthenticatedPeerTest, NothingOfAHelloIsDecodedBeforeItsSecretIsRight) 
   EXPECT_EQ(say(*node, {"REPLCONF", "HELLO", "no version"}), kWrongSecret);
   EXPECT_EQ(say(*node, hello("no version", "no node", "guess")), kWrongSecret);
   EXPECT_EQ(say(*node, hello("0", "7", "guess")), kWrongSecret);
-  EXPECT_EQ(say(*node, hello("99", "7", "")), kWrongSecret);
+  EXPECT_EQ(say(*node, hello("99", "7", "secret")), kWrongSecret) << "it has to be proven";
+  for (const char* secret : {"", "secre", "secrets", "secreT", "secretsecret"}) {
+    EXPECT_EQ(say(*node, hello("1", "7", secret)), kWrongSecret) << secret;
+  }
   Words longer = hello("99", "no node", "guess");
   longer.insert(longer.end(), 1000, "secret");
   EXPECT_EQ(say(*node, longer), kWrongSecret);
 
   EXPECT_THAT(say(*node, hello("no version", "7", "secret")), HasSubstr("version: expected"));
   EXPECT_THAT(say(*node, hello("0", "7", "secret")), HasSubstr(" here, 0 there"));
+}
+
+TEST_F(UnauthenticatedPeerTest, AConnectionGetsOneChallengeAndOneTry) {
+  for (const char* proof : {"", "secret", "1", "1 ", "1 a b", "99999 a b", " "}) {
+    TestClient& stranger = connect(*leader());
+    EXPECT_THAT(ask(stranger, hello("10", "no node", "")),
+                testing::MatchesRegex("\\+CHALLENGE [0-9a-f]{32}\r\n"));
+    EXPECT_EQ(ask(stranger, hello("10", "no node", proof)), kWrongSecret) << proof;
+    EXPECT_TRUE(stranger.closed());
+  }
 }
 
 TEST_F(UnauthenticatedPeerTest, RefusalsAreLoggedOnceASecondAndRepeatedOnesNotAtAll) {
@@ -87,17 +100,22 @@ TEST_F(UnauthenticatedPeerTest, ASessionThatEndsIsNotMadeReadyAnyMore) {
   Member& other = follower();
   const storage::Identity& leads = cluster_of(*leader()->node).identity();
   Session& session = other.node->connect();
-  const Words hello = {"REPLCONF",
-                       "HELLO",
-                       std::to_string(storage::newest_version()),
-                       "test",
-                       std::to_string(leads.node.value()),
-                       peer::hex(leads.instance),
-                       peer::hex(leads.incarnation),
-                       std::to_string(leads.boot + 1),
-                       "secret",
-                       "0003000000000000"};
-  other.node->execute(session, std::vector<std::string_view>(hello.begin(), hello.end()));
+  peer::Hello hello;
+  hello.cluster_id = "test";
+  hello.secret = "secret";
+  hello.node = leads.node;
+  hello.instance = leads.instance;
+  hello.incarnation = leads.incarnation;
+  hello.boot = leads.boot + 1;
+  const auto execute = [&](const std::string& message) {
+    peer::PartAssembler parser;
+    ASSERT_TRUE(parser.add({.last = true, .bytes = message}).ok());
+    other.node->execute(session, parser.arguments());
+  };
+  execute(peer::encode_hello_answer(hello));
+  const std::string_view challenge = session.output.sendable().substr(11, 32);
+  hello.secret = peer::Proof::make(hello, other.id, challenge, std::string(32, '0')).field();
+  execute(peer::encode(hello));
   ASSERT_EQ(session.peer, leads.node);
   const std::vector<std::string_view> set = {"SET", "key", "value"};
   other.node->execute(session, set);

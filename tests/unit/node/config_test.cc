@@ -92,8 +92,8 @@ TEST_F(ConfigCommands, ClusterOptionsThatTheLogHoldsCannotBeSet) {
             "+OK\r\n");
   EXPECT_EQ(options.values().write_timeout_ms, 250);
   EXPECT_EQ(options.values().follower_writes, "readonly");
-  for (const char* name : {"cluster-id", "cluster-secret", "peers", "write-quorum", "heartbeat-ms",
-                           "election-timeout-ms", "max-clock-drift-ms"}) {
+  for (const char* name :
+       {"write-quorum", "heartbeat-ms", "election-timeout-ms", "max-clock-drift-ms"}) {
     EXPECT_THAT(run({"CONFIG", "SET", name, "1"}), HasSubstr("can't set immutable config"));
   }
   EXPECT_EQ(run({"CONFIG", "GET", "write-quorum"}),

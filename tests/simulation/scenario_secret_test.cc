@@ -1,0 +1,226 @@
+// The cluster's secret: who gets it, and what a proof of it is good for.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "server/cluster/links/challenge.h"
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+class ScenarioSecretTest : public testing::Test {
+ protected:
+  using Hello = server::peer::Hello;
+  using Proof = server::peer::Proof;
+  using Words = std::vector<std::string>;
+
+  static constexpr std::string_view kWrongSecret = "-NOAUTH wrong cluster secret";
+  static constexpr std::string_view kNonce = "0123456789abcdef0123456789abcdef";
+
+  void begin(uint32_t build) {
+    story = std::make_unique<Scenario>(3, [=](Parameters& each) { each.first_build = build; });
+    network().watch([this](Endpoint from, Endpoint to, std::string_view bytes) {
+      if (bytes.find(kClusterSecret) != std::string_view::npos) showed.emplace(from, to);
+    });
+    story->elect();
+    story->run_ms(3000);
+  }
+  SimulatedNetwork& network() { return story->simulation().world().network; }
+  server::Cluster& cluster(Endpoint id) { return cluster_of(*story->node(id).node()); }
+  bool linked(Endpoint from, Endpoint to) {
+    return cluster(from).ready_link(storage::NodeId{static_cast<uint16_t>(to)}) != nullptr;
+  }
+  void replace_build(Endpoint id, uint32_t build) {
+    story->crash(id);
+    story->node(id).install(build);
+    story->start(id);
+    story->run_ms(3000);
+    for (const Endpoint other : {id % 3 + 1, (id + 1) % 3 + 1}) {
+      EXPECT_TRUE(linked(id, other) && linked(other, id)) << id << " and " << other;
+    }
+  }
+
+  static Words words_of(const std::string& message) {
+    server::peer::PartAssembler parser;
+    EXPECT_TRUE(parser.add({.last = true, .bytes = message}).ok());
+    return {parser.arguments().begin(), parser.arguments().end()};
+  }
+  // Stops node 3, and returns what it would say after its next start.
+  Hello stop_third() {
+    const storage::Identity identity = cluster(3).identity();
+    story->crash(3);
+    story->run_ms(1000);
+    Hello hello;
+    hello.cluster_id = "simulation";
+    hello.secret = kClusterSecret;
+    hello.node = identity.node;
+    hello.instance = identity.instance;
+    hello.incarnation = identity.incarnation;
+    hello.boot = identity.boot + 1;
+    return hello;
+  }
+  static std::string say(ScenarioClient& client, const std::string& message) {
+    client.send(words_of(message));
+    return client.answer();
+  }
+  // Asks for a challenge, and returns the HELLO that answers it.
+  static Hello proven(ScenarioClient& client, Hello hello, uint16_t dialled) {
+    const std::string challenge = say(client, server::peer::encode_hello_answer(hello));
+    EXPECT_THAT(challenge, testing::MatchesRegex("CHALLENGE [0-9a-f]{32}"));
+    hello.secret =
+        Proof::make(hello, storage::NodeId{dialled}, challenge.substr(10), kNonce).field();
+    return hello;
+  }
+  // Another program has node 3's address, and answers each message like this.
+  void pose_as_third(std::function<std::string(Hello dialler)> answer) {
+    network().listen(3, [this, answer](SimulatedNetwork::ConnectionId id, Endpoint) {
+      ConnectionEnd end;
+      end.received = [this, answer, id](const std::string& bytes) {
+        const Words words = words_of(bytes);
+        const std::vector<std::string_view> arguments(words.begin(), words.end());
+        const auto message = server::peer::decode({}, arguments);
+        ASSERT_TRUE(message.ok() && std::holds_alternative<Hello>(*message)) << "it was believed";
+        ++posed;
+        network().send(id, Side::kAcceptor, answer(std::get<Hello>(*message)));
+      };
+      end.closed = [](std::string_view) {};
+      return std::optional(end);
+    });
+    posed = 0;
+    story->run_ms(8000);
+    EXPECT_GT(posed, 0);
+    EXPECT_FALSE(linked(1, 3) || linked(2, 3));
+  }
+
+  std::unique_ptr<Scenario> story;
+  std::set<std::pair<Endpoint, Endpoint>> showed;  // who has sent the secret to whom
+  int posed = 0;
+};
+
+TEST_F(ScenarioSecretTest, NoLinkCarriesItFromBirthToAWipedNodesReturn) {
+  begin(storage::newest_version());
+  replace_build(story->leader(), storage::newest_version());
+  story->wipe(story->follower());
+  story->expect_recovery();
+  EXPECT_THAT(showed, testing::IsEmpty());
+}
+
+TEST_F(ScenarioSecretTest, AProofHoldsForOneConnectionAndOneSetOfClaims) {
+  begin(storage::newest_version());
+  const Hello third = stop_third();
+  ScenarioClient first = story->client(1);
+  const std::string recorded = server::peer::encode(proven(first, third, 1));
+  EXPECT_THAT(say(first, recorded), testing::StartsWith("[REPLCONF HELLO"));
+
+  ScenarioClient unasked = story->client(1), replaying = story->client(1);
+  EXPECT_EQ(say(unasked, recorded), kWrongSecret);
+  proven(replaying, third, 1);
+  EXPECT_EQ(say(replaying, recorded), kWrongSecret);
+
+  for (size_t field = 2; field < 10; ++field) {
+    ScenarioClient changing = story->client(1);
+    Words words = words_of(server::peer::encode(proven(changing, third, 1)));
+    words[field].back() = words[field].back() == '1' ? '2' : '1';
+    changing.send(words);
+    EXPECT_EQ(changing.answer(), kWrongSecret) << "field " << field;
+    EXPECT_EQ(changing.answer(), "closed");
+  }
+}
+
+// Whoever has node 2's address passes node 1's challenge on to node 3, and the proof back.
+TEST_F(ScenarioSecretTest, AProofForAnotherNodeIsRefused) {
+  begin(storage::newest_version());
+  const Hello third = stop_third();
+  ScenarioClient passing = story->client(1), changing = story->client(1);
+  EXPECT_THAT(say(passing, server::peer::encode(proven(passing, third, 2))),
+              testing::StartsWith("-ERR node id 2 expected, 1 answered"));
+  Hello changed = proven(changing, third, 2);
+  changed.secret.front() = '1';
+  EXPECT_EQ(say(changing, server::peer::encode(changed)), kWrongSecret);
+}
+
+TEST_F(ScenarioSecretTest, TheDialledNodeHasToProveItToo) {
+  begin(storage::newest_version());
+  Hello third = stop_third();
+  const std::string challenge = base::concat("+CHALLENGE ", kNonce, "\r\n");
+  pose_as_third([=](const Hello&) { return server::peer::encode_hello_answer(third); });
+  for (const size_t skipped : {0, 35}) {  // the dialler's own proof, whole or its last part
+    pose_as_third([=](const Hello& dialler) mutable {
+      if (dialler.secret.empty()) return challenge;
+      third.secret = dialler.secret.substr(skipped);
+      return server::peer::encode(third);
+    });
+  }
+}
+
+// A node without a leader would stop serving and campaigning.
+TEST_F(ScenarioSecretTest, ARefusalWithoutAProofRemovesNobody) {
+  begin(storage::newest_version());
+  stop_third();
+  story->crash(2);
+  network().listen(3, [this](SimulatedNetwork::ConnectionId id, Endpoint) {
+    ConnectionEnd end;
+    end.received = [this, id](const std::string&) {
+      ++posed;
+      network().send(id, Side::kAcceptor, "-REMOVED node id 1 is no member of the cluster\r\n");
+    };
+    end.closed = [](std::string_view) {};
+    return std::optional(end);
+  });
+  story->run_ms(8000);
+  EXPECT_GT(posed, 1);
+  EXPECT_FALSE(cluster(1).removed());
+}
+
+TEST_F(ScenarioSecretTest, WhoPosesAsAnOlderBuildDoesNotGetIt) {
+  begin(storage::kChallengeVersion - 1);
+  replace_build(1, storage::newest_version());
+  replace_build(2, storage::newest_version());
+  Hello third = stop_third();
+  third.version = storage::kChallengeVersion - 1;
+  third.secret = "a guess";
+  showed.clear();
+  ScenarioClient guessing = story->client(1);
+  EXPECT_EQ(say(guessing, server::peer::encode(third)), kWrongSecret);
+  pose_as_third([](const Hello&) { return base::concat(kWrongSecret, "\r\n"); });
+  pose_as_third([=](const Hello&) { return server::peer::encode_hello_answer(third); });
+  EXPECT_THAT(showed, testing::IsEmpty());
+}
+
+TEST_F(ScenarioSecretTest, OnlyOlderBuildsGetItAndOnlyUntilTheUpgrade) {
+  constexpr uint32_t kOlder = storage::kChallengeVersion - 1;
+  begin(kOlder);
+  replace_build(1, storage::newest_version());
+  story->wipe(2);
+  showed.clear();
+  replace_build(2, storage::newest_version());
+  EXPECT_THAT(showed, testing::ElementsAre(testing::Pair(2, 3), testing::Pair(3, 2)));
+  replace_build(1, kOlder);
+  replace_build(1, storage::newest_version());
+  replace_build(3, storage::newest_version());
+  story->expect_recovery();
+  EXPECT_EQ(story->client(story->leader()).ask({"MEMBER", "UPGRADE"}), "OK");
+  story->run_ms(1000);
+  showed.clear();
+  replace_build(1, storage::newest_version());
+  EXPECT_THAT(showed, testing::IsEmpty());
+
+  Hello third = stop_third();
+  ScenarioClient as_newer = story->client(1), as_older = story->client(1);
+  EXPECT_EQ(say(as_newer, server::peer::encode(third)), kWrongSecret);
+  third.version = kOlder;
+  EXPECT_THAT(say(as_older, server::peer::encode(third)),
+              testing::StartsWith("-ERR the cluster has version"));
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
