@@ -81,7 +81,7 @@ class ScenarioSecretTest : public testing::Test {
     return hello;
   }
   // Another program has node 3's address, and answers each message like this.
-  void pose_as_third(std::function<std::string(Hello dialler)> answer) {
+  void pose_as_third(const std::function<std::string(const Hello& dialler)>& answer) {
     network().listen(3, [this, answer](SimulatedNetwork::ConnectionId id, Endpoint) {
       ConnectionEnd end;
       end.received = [this, answer, id](const std::string& bytes) {
@@ -151,11 +151,10 @@ TEST_F(ScenarioSecretTest, AProofForAnotherNodeIsRefused) {
 TEST_F(ScenarioSecretTest, TheDialledNodeHasToProveItToo) {
   begin(storage::newest_version());
   Hello third = stop_third();
-  const std::string challenge = base::concat("+CHALLENGE ", kNonce, "\r\n");
   pose_as_third([=](const Hello&) { return server::peer::encode_hello_answer(third); });
   for (const size_t skipped : {0, 35}) {  // the dialler's own proof, whole or its last part
     pose_as_third([=](const Hello& dialler) mutable {
-      if (dialler.secret.empty()) return challenge;
+      if (dialler.secret.empty()) return base::concat("+CHALLENGE ", kNonce, "\r\n");
       third.secret = dialler.secret.substr(skipped);
       return server::peer::encode(third);
     });

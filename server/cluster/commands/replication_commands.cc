@@ -168,7 +168,13 @@ void replconf_command(CommandContext& context) {
   const bool from_peer = context.session.peer != storage::NodeId{0};
   if (arguments.size() >= 2 && peer::is_peer_word(arguments[1]) &&
       (from_peer || !is_word(arguments[1], "ack"))) {
-    cluster_of(context.node).receive(context.session, arguments);
+    Session& session = context.session;
+    cluster_of(context.node).receive(session, arguments);
+    // A HELLO that got a challenge is about to be counted as a client's command.
+    if (session.peer == storage::NodeId{0} && session.open() && is_word(arguments[1], "hello") &&
+        session.proxy.call_report == nullptr) {
+      --context.node.statistics().commands_processed;
+    }
     return;
   }
   if (arguments.size() % 2 == 0) {

@@ -138,8 +138,9 @@ TEST_F(ClusterHandOverTest, ALeaderThatStopsWithoutASuccessorLeavesNoUnknownOutc
   start_three();
   Member* const old = leader();
   slow_->disk_stuck = quick_->disk_stuck = true;
-  EXPECT_EQ(ask(connect(*old), {"CLIENT", "QUORUM", "1"}), "+OK\r\n");
-  connect(*old).send({"SET", "a", "1"});  // which no other node gets on disk
+  TestClient& writer = connect(*old);
+  EXPECT_EQ(ask(writer, {"CLIENT", "QUORUM", "1"}), "+OK\r\n");
+  EXPECT_EQ(ask(writer, {"SET", "a", "1"}), "+OK\r\n");  // which no other node gets on disk
   run_ms(10);
   old->node->shut_down().begin(/*snapshot=*/false, /*force=*/false);
   TestClient& client = connect(*quick_);
