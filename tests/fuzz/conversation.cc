@@ -310,9 +310,8 @@ Words command_words(Input& input) {
 
 std::string command(Input& input) { return request(command_words(input)); }
 
-std::string hello(Input& input, const Knowledge& knowledge) {
+std::string hello(Input& input, const Knowledge& knowledge, server::peer::Hello& hello) {
   const size_t node = input.below(knowledge.instances.size() + 2);
-  server::peer::Hello hello;
   if (input.one_in(8)) hello.version = input.number<uint32_t>();
   hello.cluster_id = knowledge.cluster_id;
   hello.secret = input.one_in(8) ? text(input) : knowledge.cluster_secret;
@@ -322,7 +321,9 @@ std::string hello(Input& input, const Knowledge& knowledge) {
   if (known) hello.instance = knowledge.instances[node];
   if (!input.one_in(2)) hello.incarnation = knowledge.incarnation;
   hello.boot = input.below(100);
-  std::string bytes = server::peer::encode(hello);
+  const bool proves = hello.version >= storage::kChallengeVersion;
+  std::string bytes =
+      proves ? server::peer::encode_hello_answer(hello) : server::peer::encode(hello);
   if (input.one_in(8)) edit(input, bytes);
   return bytes;
 }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/cluster/wire/peer_message.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
 #include "tests/fuzz/input.h"
@@ -25,8 +26,9 @@ struct Knowledge {
 [[nodiscard]] std::vector<std::string> command_words(Input& input);
 // A RESP request: a command that a client might send.
 [[nodiscard]] std::string command(Input& input);
-// REPLCONF HELLO; the secret is right in most.
-[[nodiscard]] std::string hello(Input& input, const Knowledge& knowledge);
+// The first REPLCONF HELLO, and in `hello` what it says; the secret is right in most.
+[[nodiscard]] std::string hello(Input& input, const Knowledge& knowledge,
+                                server::peer::Hello& hello);
 // REPLCONF and any other word of the protocol between nodes.
 [[nodiscard]] std::string peer_message(Input& input, const Knowledge& knowledge);
 

@@ -15,6 +15,7 @@
 #include "resp/reply_reader.h"
 #include "resp/request.h"
 #include "server/cluster/core/cluster_of.h"
+#include "server/cluster/links/challenge.h"
 #include "server/cluster/wire/peer_fields.h"
 #include "server/engine/node.h"
 #include "storage/log/identity.h"
@@ -57,6 +58,8 @@ class Visitor {
       state_->unsent += bytes;
     }
   }
+  // What it answers a challenge with.
+  void claim(const server::peer::Hello& hello) { state_->hello = hello; }
   void leave() {
     if (state_ == nullptr || state_->closed) return;
     world_.network.close(state_->id, Side::kDialler);
@@ -71,6 +74,7 @@ class Visitor {
     Endpoint node = 0;
     std::string unsent;
     resp::ReplyReader reader;
+    server::peer::Hello hello;
     size_t replies = 0;
     bool connected = false, closed = false;
   };
@@ -84,7 +88,7 @@ class Visitor {
       state->connected = true;
       network.send(state->id, Side::kDialler, std::exchange(state->unsent, {}));
     };
-    end.received = [state = state_](const std::string& bytes) {
+    end.received = [state = state_, &network = world_.network](const std::string& bytes) {
       state->reader.feed(bytes);
       resp::Reply reply;
       while (true) {
@@ -92,6 +96,13 @@ class Visitor {
         CHECK(result != resp::ReplyReader::Result::kError) << state->reader.error();
         if (result == resp::ReplyReader::Result::kNeedMore) return;
         ++state->replies;
+        if (!reply.text.starts_with(server::peer::kChallenge)) continue;
+        server::peer::Hello proving = state->hello;
+        const storage::NodeId dialled{static_cast<uint16_t>(state->node)};
+        const std::string challenge = reply.text.substr(server::peer::kChallenge.size());
+        proving.secret =
+            server::peer::Proof::make(proving, dialled, challenge, std::string(32, '0')).field();
+        network.send(state->id, Side::kDialler, server::peer::encode(proving));
       }
     };
     end.closed = [state = state_](std::string_view) { state->closed = true; };
@@ -139,8 +150,12 @@ class Visit {
         return visitor.say(node.id(), command(input));
       case 1:
         return visitor.say(node.id(), std::string(input.bytes(input.below(64))));
-      case 2:
-        return visitor.say(node.id(), hello(input, knowledge(node)));
+      case 2: {
+        server::peer::Hello claimed;
+        visitor.say(node.id(), hello(input, knowledge(node), claimed));
+        visitor.claim(claimed);
+        return run_for(5000);  // until it has answered the challenge
+      }
       case 3:
       case 4:
         return visitor.say(node.id(), peer_message(input, knowledge(node)));

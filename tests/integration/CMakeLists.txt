@@ -53,7 +53,8 @@ target_compile_definitions(integration_test
                                    KVORUM_ODD_FILE_SYSTEM_LIBRARY="$<TARGET_FILE:kvorum_odd_file_system>"
                                    KVORUM_QUOTA_LIBRARY="$<TARGET_FILE:kvorum_quota>")
 add_dependencies(integration_test kvorum_host_names kvorum_odd_file_system kvorum_quota)
-target_link_libraries(integration_test PRIVATE kvorum_integration GTest::gmock GTest::gtest_main)
+target_link_libraries(integration_test PRIVATE kvorum_integration GTest::gmock GTest::gtest_main
+                                               PkgConfig::nettle)
 kvorum_precompile(integration_test <gmock/gmock.h> <gtest/gtest.h>)
 gtest_discover_tests(
   integration_test

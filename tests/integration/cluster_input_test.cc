@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "storage/disk/cluster_version.h"
 #include "tests/integration/cluster_fixture.h"
+#include "tests/integration/peer_handshake.h"
 
 namespace kvorum::integration {
 namespace {
@@ -19,23 +20,14 @@ constexpr char kSecret[] = "a long secret of the cluster";
 const std::string kNobody(32, '0');
 const std::string kInstance(32, '7');
 
-std::string encode(const Arguments& words) {
-  std::string bytes = base::concat("*", words.size(), "\r\n");
-  for (const std::string& word : words) {
-    bytes += base::concat("$", word.size(), "\r\n", word, "\r\n");
-  }
-  return bytes;
-}
-
 struct Identity {
   std::string version = std::to_string(storage::newest_version()), cluster = "test", node = "3",
               instance = kInstance, incarnation = kNobody, boot = "1", secret = kSecret;
 
-  std::string hello() const {
+  Arguments hello() const {
     // Version of the directory, and the number drawn at the start.
-    const std::string last = base::concat("000", storage::newest_version(), "000000000001");
-    return encode(
-        {"REPLCONF", "HELLO", version, cluster, node, instance, incarnation, boot, secret, last});
+    const std::string last = "000a000000000001";
+    return {"REPLCONF", "HELLO", version, cluster, node, instance, incarnation, boot, "", last};
   }
 };
 
@@ -55,6 +47,14 @@ class ClusterInputTest : public ClusterFixture {
     RawConnection connection(cluster_->port(leader_));
     EXPECT_TRUE(connection.connected());
     connection.send(bytes);
+    return connection.read_to_end().value_or("(not closed)");
+  }
+
+  // The same after a handshake.
+  std::string answer_and_close(const Identity& identity, const std::string& bytes = "") {
+    RawConnection connection(cluster_->port(leader_));
+    connection.send(answer_challenge(connection, identity.hello(), identity.secret, leader_) +
+                    bytes);
     return connection.read_to_end().value_or("(not closed)");
   }
 
@@ -91,33 +91,31 @@ class ClusterInputTest : public ClusterFixture {
 TEST_F(ClusterInputTest, ANodeWithTheWrongSecretIsRefusedAndToldNothing) {
   Identity stranger;
   stranger.secret = "guess";
-  EXPECT_EQ(answer_and_close(stranger.hello()), "-NOAUTH wrong cluster secret\r\n");
+  EXPECT_EQ(answer_and_close(stranger), "-NOAUTH wrong cluster secret\r\n");
   stranger.secret = "";
-  EXPECT_EQ(answer_and_close(stranger.hello()), "-NOAUTH wrong cluster secret\r\n");
+  EXPECT_EQ(answer_and_close(stranger), "-NOAUTH wrong cluster secret\r\n");
   stranger.secret = std::string(kSecret) + "x";
-  EXPECT_EQ(answer_and_close(stranger.hello()), "-NOAUTH wrong cluster secret\r\n");
+  EXPECT_EQ(answer_and_close(stranger), "-NOAUTH wrong cluster secret\r\n");
   expect_undisturbed();
 }
 
 TEST_F(ClusterInputTest, AMismatchNamesBothSidesValues) {
   Identity other_cluster;
   other_cluster.cluster = "production";
-  EXPECT_THAT(answer_and_close(other_cluster.hello()),
+  EXPECT_THAT(answer_and_close(other_cluster),
               AllOf(StartsWith("-ERR cluster id"), HasSubstr("test"), HasSubstr("production")));
-  Identity other_version;
-  other_version.version = "0";
-  EXPECT_THAT(answer_and_close(other_version.hello()),
+  EXPECT_THAT(answer_and_close(encode({"REPLCONF", "HELLO", "0", "", "", "", "", "", kSecret})),
               AllOf(StartsWith("-ERR version"), HasSubstr("1"), HasSubstr("0 there")));
   Identity nobodys;
   nobodys.node = "7";
-  EXPECT_THAT(answer_and_close(nobodys.hello()), AllOf(StartsWith("-ERR"), HasSubstr("7")));
+  EXPECT_THAT(answer_and_close(nobodys), AllOf(StartsWith("-ERR"), HasSubstr("7")));
   Identity born_elsewhere;
   born_elsewhere.incarnation = std::string(32, 'a');
-  EXPECT_THAT(answer_and_close(born_elsewhere.hello()),
+  EXPECT_THAT(answer_and_close(born_elsewhere),
               AllOf(StartsWith("-ERR cluster incarnation"), HasSubstr(std::string(32, 'a'))));
   Identity twice;
   twice.node = std::to_string(leader_);
-  EXPECT_THAT(answer_and_close(twice.hello()), AllOf(StartsWith("-ERR"), HasSubstr("twice")));
+  EXPECT_THAT(answer_and_close(twice), AllOf(StartsWith("-ERR"), HasSubstr("twice")));
   expect_undisturbed();
 }
 
@@ -170,7 +168,6 @@ TEST_F(ClusterInputTest, AMessageBeforeHelloIsRefused) {
 }
 
 TEST_F(ClusterInputTest, GarbageClosesItsConnectionAndNothingElse) {
-  const std::string hello = Identity().hello();
   const std::vector<std::string> cases = {
       "*abc\r\n",
       "*3\r\n$8\r\nREPLCONF\r\n$5\r\nHELLO\r\n$-5\r\n",
@@ -180,30 +177,37 @@ TEST_F(ClusterInputTest, GarbageClosesItsConnectionAndNothingElse) {
       encode({"REPLCONF", "HELLO", "1", "test", "99999", kInstance, kNobody, "1", kSecret}),
       encode({"REPLCONF", "HELLO", "99", "test", "x", kInstance, kNobody, "1", kSecret, "more"}),
       encode({"REPLCONF", "HELLO", "99", "test", "x", kInstance, kNobody, "1", "guess", "more"}),
-      hello + encode({"REPLCONF", "APPEND", "no", "number"}),
-      hello + encode({"REPLCONF", "APPEND", "99", "1", "1", "0", "0", "0", "not a record"}),
-      hello + encode({"REPLCONF", "VOTE", "-1", "0", "0", "0", "0", "0", "0", "0"}),
-      hello + encode({"REPLCONF", "FORWARD", "1", "1", "1", "0", "2", "0", "0", "99999"}),
-      hello + encode({"REPLCONF", "SNAPSHOT", "1"}),
-      hello + encode({"REPLCONF", "PART", "1", "not a message"}),
-      hello + std::string(1000, '\xff') + "\r\n",
-      hello + encode({"SET", "key", "from a peer"}),
+  };
+  const std::vector<std::string> after_hello = {
+      encode(Identity().hello()),
+      encode({"REPLCONF", "APPEND", "no", "number"}),
+      encode({"REPLCONF", "APPEND", "99", "1", "1", "0", "0", "0", "not a record"}),
+      encode({"REPLCONF", "VOTE", "-1", "0", "0", "0", "0", "0", "0", "0"}),
+      encode({"REPLCONF", "FORWARD", "1", "1", "1", "0", "2", "0", "0", "99999"}),
+      encode({"REPLCONF", "SNAPSHOT", "1"}),
+      encode({"REPLCONF", "PART", "1", "not a message"}),
+      std::string(1000, '\xff') + "\r\n",
+      encode({"SET", "key", "from a peer"}),
   };
   for (const std::string& bytes : cases) {
     SCOPED_TRACE(bytes.substr(0, 200));
     EXPECT_NE(answer_and_close(bytes), "(not closed)");
+  }
+  for (const std::string& bytes : after_hello) {
+    SCOPED_TRACE(bytes.substr(0, 200));
+    EXPECT_THAT(answer_and_close(Identity(), bytes),
+                AllOf(Not("(not closed)"), Not(StartsWith("-NOAUTH"))));
   }
   expect_undisturbed();
 }
 
 // 1 MiB is far more than any message takes, since longer ones travel in parts of 64 KiB.
 TEST_F(ClusterInputTest, AnOversizedFrameIsRefusedBeforeItIsRead) {
-  const std::string hello = Identity().hello();
   for (const char* frame : {"*8\r\n$8\r\nREPLCONF\r\n$6\r\nAPPEND\r\n$1048577\r\n",
                             "*3\r\n$8\r\nREPLCONF\r\n$4\r\nPART\r\n$99999999999\r\n",
                             "*1000000\r\n$8\r\nREPLCONF\r\n"}) {
     SCOPED_TRACE(frame);
-    EXPECT_THAT(answer_and_close(hello + frame), HasSubstr("Protocol error: "));
+    EXPECT_THAT(answer_and_close(Identity(), frame), HasSubstr("Protocol error: "));
   }
   // Before HELLO the limit is lower still.
   EXPECT_NE(answer_and_close("*9\r\n$8\r\nREPLCONF\r\n$5\r\nHELLO\r\n$536870913\r\n"),
@@ -214,7 +218,7 @@ TEST_F(ClusterInputTest, AnOversizedFrameIsRefusedBeforeItIsRead) {
 TEST_F(ClusterInputTest, AnErrorQuotesAPeersFieldWithoutItsLineBreaks) {
   Identity stranger;
   stranger.cluster = "a\r\n+OK\r\nb";
-  const std::string answer = answer_and_close(stranger.hello());
+  const std::string answer = answer_and_close(stranger);
   EXPECT_THAT(answer, StartsWith("-ERR cluster id"));
   EXPECT_EQ(answer.find('\n'), answer.size() - 1);
   EXPECT_THAT(cluster_->node(leader_).log(), Not(HasSubstr("\n+OK")));

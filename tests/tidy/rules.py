@@ -115,7 +115,7 @@ PACKAGES = [
     (r"zlib\.h$", ["storage/disk/sequential_file.cc", "tests/"]),
     (r"xxhash", ["storage/"]),
     (r"lua\.hpp$", ["lua/", "server/commands/scripting/"]),
-    (r"nettle/", ["server/commands/", "server/cluster/links/", "server/engine/access/"]),
+    (r"nettle/", ["server/commands/", "server/cluster/links/", "server/engine/access/", "tests/"]),
     (r"openssl/", ["server/shell/net/", "tests/"]),
     (r"microhttpd\.h$", ["server/shell/http/"]),
     (r"hiredis/", ["tests/", "redis-tests/"]),

@@ -32,6 +32,8 @@ void unpause_all_nodes(CommandContext& context) {
 }
 
 NodeId member_with_client(Node& node, uint64_t id) {
+  // A client from before a standalone node grew has an id that names no node.
+  if (node.sessions().contains(id)) return NodeId{0};
   const NodeId other = other_node_of_client(node.options().values(), id);
   Cluster& cluster = cluster_of(node);
   // An older build numbers its clients 1, 2, 3, so the last digits of an id do not name that node.

@@ -21,6 +21,8 @@
 // have the lowest id. It is the only voter of its founding record, as only its log has what was
 // restored; the others are learners until they have caught up.
 //
+// A standalone node that grows (growth.h) makes its founding record alone, and then only offers it.
+//
 // Belongs to the loop; no I/O.
 #pragma once
 
@@ -36,6 +38,7 @@
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/host/host.h"
 #include "storage/disk/types.h"
+#include "storage/log/identity.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
@@ -44,6 +47,11 @@ namespace kvorum::server {
 // A node alone needs nothing else to found its cluster.
 [[nodiscard]] peer::Birth found_cluster(Host& host, storage::NodeId founder,
                                         const replication::Membership& membership);
+
+// The same for a directory that has data, and so an incarnation and a hash seed. Its log does not
+// get the record.
+[[nodiscard]] peer::Birth found_cluster_with_data(const storage::Identity& identity,
+                                                  const replication::Membership& membership);
 
 // The membership in a founding record. kInvalidArgument: it is not a founding record.
 [[nodiscard]] absl::StatusOr<replication::Membership> founding_membership(const peer::Birth& birth);
