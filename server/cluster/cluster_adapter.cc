@@ -13,6 +13,7 @@
 #include "server/cluster/clean_stop.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/hash_slot.h"
+#include "server/cluster/commands/sentinel_watch.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/busy_leader.h"
 #include "server/cluster/forwarding/forwarded_command.h"
@@ -44,11 +45,13 @@ class ClusterAdapter final : public ClusterOwner {
         forwarding_(node, cluster_, cluster_.read_index()),
         admission_(node.host(), node.options().values(), node.log(), cluster_),
         clean_stop_(cluster_, forwarding_, node.options().values(), node.clock(), node.log(),
-                    node.gates()) {
+                    node.gates()),
+        sentinel_watch_(node, cluster_) {
     cluster_.report_to(forwarding_);
   }
 
   Forwarding& forwarding() { return forwarding_; }
+  SentinelWatch& sentinel_watch() { return sentinel_watch_; }
 
   ClusterStorage& storage() override { return admission_; }
 
@@ -143,6 +146,7 @@ class ClusterAdapter final : public ClusterOwner {
   void end_turn() override {
     forwarding_.end_turn();
     cluster_.end_turn();
+    sentinel_watch_.look();
   }
   void options_changed() override { cluster_.options_changed(); }
   void session_closed(Session& session) override {
@@ -172,6 +176,7 @@ class ClusterAdapter final : public ClusterOwner {
   Forwarding forwarding_;
   Admission admission_;
   CleanStop clean_stop_;
+  SentinelWatch sentinel_watch_;
 };
 
 void ClusterAdapter::tick_tracking() {
@@ -311,6 +316,10 @@ std::unique_ptr<ClusterInterface> make_cluster(Node& node) {
 
 Forwarding& forwarding_of(Node& node) {
   return static_cast<ClusterAdapter&>(node.cluster_interface()).forwarding();
+}
+
+SentinelWatch& sentinel_watch_of(Node& node) {
+  return static_cast<ClusterAdapter&>(node.cluster_interface()).sentinel_watch();
 }
 
 }  // namespace kvorum::server

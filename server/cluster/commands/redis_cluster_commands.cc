@@ -9,6 +9,7 @@
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/hash_slot.h"
+#include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
 #include "server/engine/stats/info_lines.h"
@@ -30,14 +31,9 @@ bool emulates_redis_cluster(CommandContext& context) {
   return false;
 }
 
-// 40 hexadecimal digits, the same at every node and after a restart.
-std::string shard_node_name(const Node& node, storage::NodeId id) {
-  return absl::StrFormat("%04x%s", id.value(), node.replication_id().substr(0, 36));
-}
-
 ShardNode shard_node_of(Node& node, const replication::Member& member) {
   Cluster& cluster = cluster_of(node);
-  ShardNode shown{shard_node_name(node, member.id), address_of(member.address)};
+  ShardNode shown{member_name(node, member.id), address_of(member.address)};
   shown.myself = member.id == cluster.identity().node;
   // Without a leader this node calls itself the master: clients give up on slots that have none,
   // and this node can hold their commands until there is a new leader.
@@ -129,7 +125,7 @@ void cluster_keyslot_command(CommandContext& context) {
 // CLUSTER MYID
 void cluster_myid_command(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return;
-  context.reply.bulk(shard_node_name(context.node, cluster_of(context.node).identity().node));
+  context.reply.bulk(member_name(context.node, cluster_of(context.node).identity().node));
 }
 
 // CLUSTER NODES

@@ -1,0 +1,1 @@
+"""Clients that ask the nodes as their Sentinels, and real Sentinels."""

@@ -1,0 +1,62 @@
+# Sidekiq asks the nodes for the master: its job, and the program that enqueues it. See README.md.
+require "json"
+require "openssl"
+require "sidekiq"
+
+KEY = ENV.fetch("KEY")
+PAUSE_S = 0.01
+
+def tls_options
+  return {} unless ENV.key?("TLS_CA")
+
+  params = { ca_file: ENV.fetch("TLS_CA") }
+  if ENV.key?("TLS_CERT")
+    params[:cert] = OpenSSL::X509::Certificate.new(File.read(ENV.fetch("TLS_CERT")))
+    params[:key] = OpenSSL::PKey.read(File.read(ENV.fetch("TLS_KEY")))
+  end
+  { ssl: true, ssl_params: params }
+end
+
+def redis_options
+  login = { username: ENV["REDIS_USER"], password: ENV["REDIS_PASSWORD"] }.compact
+  sentinels = ENV.fetch("SENTINELS").split(",").map do |address|
+    host, _, port = address.rpartition(":")
+    { host: host, port: Integer(port), **login }
+  end
+  # Elections are slow in the tests.
+  { host: ENV.fetch("SENTINEL_NAME"), sentinels: sentinels, network_timeout: 30, **login, **tls_options }
+end
+
+Redis.silence_deprecations = true
+Sidekiq.configure_client { |config| config.redis = redis_options }
+Sidekiq.configure_server do |config|
+  config.redis = redis_options
+  config.logger.level = Logger::ERROR
+end
+
+class Add
+  include Sidekiq::Worker
+
+  # Sidekiq's own retry would come only after 15 s.
+  def perform(number)
+    Sidekiq.redis { |redis| redis.sadd(KEY, number) }
+  rescue Redis::BaseConnectionError, Redis::CommandError
+    sleep(PAUSE_S)
+    retry
+  end
+end
+
+unless Sidekiq.server?
+  result = { answered: 0, repeated: 0, errors: [] }
+  until IO.select([$stdin], nil, nil, PAUSE_S)
+    begin
+      [KEY, "#{KEY}-kept"].each { |queue| Add.set(queue: queue).perform_async(result[:answered]) }
+      result[:answered] += 1
+    rescue Redis::BaseConnectionError
+      result[:repeated] += 1
+    rescue Redis::BaseError => e
+      result[:errors] << e.inspect
+    end
+  end
+  puts JSON.generate(result)
+end

@@ -1,0 +1,228 @@
+// SENTINEL: every node answers as a Sentinel whose master is the leader. A node without a leader
+// answers in the form that makes client libraries ask the next node. That form differs from one
+// subcommand to the next: docs/sentinel.md, Without a leader.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/commands/sentinel_fields.h"
+#include "server/cluster/commands/sentinel_handlers.h"
+#include "server/cluster/commands/shown_members.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/forwarding/forwarded_client.h"
+#include "server/engine/node.h"
+#include "server/engine/refusals.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+namespace {
+
+constexpr std::string_view kFailoverInProgress = "INPROG Failover already in progress";
+constexpr std::string_view kNoGoodReplica = "NOGOODSLAVE No suitable replica to promote";
+
+// An error and not an empty list, as some tools take any server that answers for a Sentinel.
+// False: the reply says what is wrong.
+bool has_sentinel_name(CommandContext& context) {
+  if (!sentinel_name(context.node.options().values()).empty()) return true;
+  context.reply.error("ERR this node has no name for SENTINEL: set the option sentinel-name");
+  return false;
+}
+
+bool asks_for_own_name(const CommandContext& context) {
+  return context.arguments[2] == sentinel_name(context.node.options().values());
+}
+
+// False: the reply says what is wrong.
+bool may_speak_of_master(CommandContext& context) {
+  if (!has_sentinel_name(context)) return false;
+  if (!asks_for_own_name(context)) {
+    context.reply.error("ERR No such master with that name");
+    return false;
+  }
+  if (cluster_of(context.node).removed()) context.reply.error(kNoMember);
+  return !cluster_of(context.node).removed();
+}
+
+bool names_leader(Node& node) { return leader_for_clients(cluster_of(node)) != NodeId{0}; }
+
+// It ends with a leader or an outage. A node that has just started may be alone for long, and its
+// clients had better ask another one.
+bool leader_is_expected(Node& node) {
+  const Cluster& cluster = cluster_of(node);
+  return cluster.started() && !cluster.removed() && !cluster.outage() && !names_leader(node) &&
+         (cluster.leader_watch().has_had_leader() || cluster.leads_alone());
+}
+
+// Many libraries go through their list only once or twice, and then raise an error. Waiting makes
+// an election a pause for them, as it is for other commands.
+void answer_after_election(CommandContext& context, void (*answer)(Node&, Session&)) {
+  Node& node = context.node;
+  if (!leader_is_expected(node) || context.session.inside.any()) {
+    return answer(node, context.session);
+  }
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish = [&node, answer](Session& session) {
+    if (leader_is_expected(node)) return false;
+    answer(node, session);
+    return true;
+  };
+  node.waits().block(context.session, std::move(blocked));
+}
+
+void answer_no_leader(Node& node, Session& session) {
+  const Cluster& cluster = cluster_of(node);
+  session.writer().error(cluster.removed() ? kNoMember : why_not_sent(cluster));
+}
+
+void write_members_but(Node& node, Session& session, NodeId left_out,
+                       void (*write)(Node&, Session&, const replication::Member&)) {
+  const replication::Membership& membership = cluster_of(node).membership();
+  session.writer().array(membership.members.size() - (membership.find(left_out) ? 1 : 0));
+  for (const replication::Member& member : membership.members) {
+    if (member.id != left_out) write(node, session, member);
+  }
+}
+
+void fail_over_as_leader(CommandContext& context) {
+  Cluster& cluster = cluster_of(context.node);
+  if (cluster.succession().handing_over() || cluster.replica().transferring()) {
+    return context.reply.error(kFailoverInProgress);
+  }
+  if (cluster.voters() <= 1 || !cluster.succession().hand_over({}).ok()) {
+    return context.reply.error(kNoGoodReplica);
+  }
+  context.reply.ok();
+}
+
+// `reply`: the leader's, to FAILOVER.
+void write_as_sentinel(const std::string& reply, Session& session) {
+  if (reply.starts_with("-ERR FAILOVER requires")) {
+    session.writer().error(kNoGoodReplica);
+  } else if (reply.starts_with("-ERR FAILOVER")) {  // under way, or it is no longer the leader
+    session.writer().error(kFailoverInProgress);
+  } else {
+    session.output.buffer().append(reply);
+  }
+}
+
+// By plain FAILOVER, which a leader with an older build knows too.
+void fail_over_as_follower(CommandContext& context) {
+  Cluster& cluster = cluster_of(context.node);
+  if (cluster.requests().link_to(cluster.leader()) == nullptr) {
+    return context.reply.error("ERR the leader has an older build; send FAILOVER there");
+  }
+  const std::string_view words[] = {"FAILOVER"};
+  const auto call = cluster.requests().ask(cluster.leader(), words, resp::Protocol::kResp2);
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->deadline_us =
+      context.node.clock().monotonic_us() + 1000 * context.node.options().values().write_timeout_ms;
+  blocked->on_timeout = [to = call->to](Session& session) {
+    session.writer().error(base::concat("TIMEOUT The command was passed on to node ", to.value(),
+                                        ", which has not answered. It may have been executed."));
+  };
+  blocked->try_finish = [call, give_up = blocked->on_timeout](Session& session) {
+    if (call->reply.has_value()) {
+      write_as_sentinel(*call->reply, session);
+    } else if (call->lost) {
+      give_up(session);
+    }
+    return call->over();
+  };
+  context.node.waits().block(context.session, std::move(blocked));
+}
+
+}  // namespace
+
+// SENTINEL CKQUORUM name
+void sentinel_ckquorum_command(CommandContext& context) {
+  if (!may_speak_of_master(context)) return;
+  const Cluster& cluster = cluster_of(context.node);
+  const auto usable = static_cast<size_t>(std::ranges::count_if(
+      cluster.membership().voters(), [&](NodeId id) { return member_is_up(context.node, id); }));
+  // Monitoring scripts compare these texts.
+  if (usable > cluster.voters() / 2) {
+    return context.reply.simple_string(base::concat(
+        "OK ", usable, " usable Sentinels. Quorum and failover authorization can be reached"));
+  }
+  context.reply.error(base::concat(
+      "NOQUORUM ", usable,
+      " usable Sentinels. Not enough available Sentinels to reach the specified quorum for this "
+      "master. Not enough available Sentinels to reach the majority and authorize a failover"));
+}
+
+// SENTINEL FAILOVER name
+void sentinel_failover_command(CommandContext& context) {
+  if (!may_speak_of_master(context)) return;
+  if (cluster_of(context.node).leads()) {
+    fail_over_as_leader(context);
+  } else if (names_leader(context.node)) {
+    fail_over_as_follower(context);
+  } else if (leader_is_expected(context.node)) {
+    context.reply.error(kFailoverInProgress);
+  } else {
+    answer_no_leader(context.node, context.session);
+  }
+}
+
+// SENTINEL GET-MASTER-ADDR-BY-NAME name
+void sentinel_get_master_addr_command(CommandContext& context) {
+  if (!has_sentinel_name(context)) return;
+  if (!asks_for_own_name(context)) return context.reply.null_array();
+  answer_after_election(context, [](Node& node, Session& session) {
+    resp::ReplyWriter reply = session.writer();
+    if (!names_leader(node)) return reply.null_array();  // redis-rb gives up at an error
+    const HostAndPort leader = address_for_client(node, session, cluster_of(node).leader_address());
+    reply.array(2);
+    reply.bulk(leader.host);
+    reply.bulk_integer(leader.port);
+  });
+}
+
+// SENTINEL MASTER name
+void sentinel_master_command(CommandContext& context) {
+  if (!may_speak_of_master(context)) return;
+  answer_after_election(context, [](Node& node, Session& session) {
+    // Told of a master that is down, node-redis would ask this node again, for ever.
+    if (!names_leader(node)) return answer_no_leader(node, session);
+    write_sentinel_master(node, session);
+  });
+}
+
+// SENTINEL MASTERS
+void sentinel_masters_command(CommandContext& context) {
+  if (!has_sentinel_name(context)) return;
+  answer_after_election(context, [](Node& node, Session& session) {
+    if (!names_leader(node)) return session.writer().array(0);  // redis-py gives up at an error
+    session.writer().array(1);
+    write_sentinel_master(node, session);
+  });
+}
+
+// SENTINEL MYID
+void sentinel_myid_command(CommandContext& context) {
+  context.reply.bulk(member_name(context.node, cluster_of(context.node).identity().node));
+}
+
+// SENTINEL REPLICAS name
+void sentinel_replicas_command(CommandContext& context) {
+  if (!may_speak_of_master(context)) return;
+  answer_after_election(context, [](Node& node, Session& session) {
+    if (!names_leader(node)) return answer_no_leader(node, session);
+    write_members_but(node, session, cluster_of(node).leader(), write_sentinel_replica);
+  });
+}
+
+// SENTINEL SENTINELS name
+void sentinel_sentinels_command(CommandContext& context) {
+  if (!may_speak_of_master(context)) return;
+  write_members_but(context.node, context.session, cluster_of(context.node).identity().node,
+                    write_sentinel_peer);
+}
+
+}  // namespace kvorum::server

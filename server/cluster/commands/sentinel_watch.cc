@@ -1,0 +1,137 @@
+#include "server/cluster/commands/sentinel_watch.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/commands/follower_view.h"
+#include "server/cluster/commands/shown_members.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+namespace {
+
+// While the leader stays the same.
+constexpr int64_t kSentinelLookIntervalUs = 10'000;
+
+std::string host_and_port_words(std::string_view address) {
+  const HostAndPort parts = address_of(address);
+  return base::concat(parts.host, " ", parts.port);
+}
+
+}  // namespace
+
+void SentinelWatch::look() {
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (!cluster_.started() || (cluster_.leader() == believed_leader_ && now_us < next_look_us_)) {
+    return;
+  }
+  believed_leader_ = cluster_.leader();
+  next_look_us_ = now_us + kSentinelLookIntervalUs;
+  if (promotion_ == Promotion::kAsked && cluster_.leads()) promotion_ = Promotion::kDone;
+  const bool announce = master_ != NodeId{0};  // the members that a node starts with are no news
+  look_at_leader();
+  look_at_members(announce);
+  send_due_events();
+  look_at_outage();
+}
+
+int64_t SentinelWatch::down_for_us(NodeId member) const {
+  const auto row = members_.find(member);
+  const int64_t now_us = node_.clock().monotonic_us();
+  return row == members_.end() ? 0 : now_us - row->second.down_since_us.value_or(now_us);
+}
+
+// Libraries ask for the master only when a connection breaks, so they would stay with a node that
+// is cut off. Other programs expect to keep their connection, hence only with the option.
+void SentinelWatch::look_at_outage() {
+  const bool began = cluster_.outage() && !outage_;
+  outage_ = cluster_.outage();
+  had_outage_ |= outage_;
+  if (began && cluster_.voters() > 1 && !node_.options().values().sentinel_name.empty()) {
+    node_.dismiss_clients();
+  }
+}
+
+void SentinelWatch::look_at_leader() {
+  const std::string_view name = sentinel_name(node_.options().values());
+  const auto publish_about_master = [&](std::string_view event) {
+    publish(event, base::concat("master ", name, " ", host_and_port_words(master_address_)));
+  };
+  const NodeId leader = leader_for_clients(cluster_);
+  if (master_ != NodeId{0} && !member_is_up(node_, master_)) master_failed_ = true;
+  if (leader == NodeId{0}) {
+    if (master_ != NodeId{0} && !std::exchange(master_down_, true)) publish_about_master("+sdown");
+    return;
+  }
+  std::string address = cluster_.leader_address();
+  // Empty: a leader that is removing itself, or a standalone node, which MEMBER ADD may give one.
+  if (address.empty() && leader == master_) address = master_address_;
+  const bool same = leader == master_ && (address == master_address_ || master_address_.empty());
+  const bool first = master_ == NodeId{0};
+  const std::string before = std::exchange(master_address_, address);
+  const bool was_down = std::exchange(master_down_, false);
+  const bool failed = std::exchange(master_failed_, false) || first;
+  master_ = leader;
+  if (same) {
+    if (was_down) publish_about_master("-sdown");
+  } else if (!first || had_outage_) {
+    // Subscriptions wait for a node's first leader, unless there is an outage. Those made then may
+    // remember any master.
+    // After a failure, clients are waiting for an answer, and get that first: ioredis closes for
+    // good if the event reaches it while it asks for the master.
+    publish("+switch-master",
+            base::concat(name, " ", host_and_port_words(before.empty() ? address : before), " ",
+                         host_and_port_words(address)),
+            failed ? int64_t{1000} * cluster_.membership().election_timeout_ms : 0);
+  }
+}
+
+// node-redis asks again after these events, and has no use for +switch-master.
+void SentinelWatch::look_at_members(bool announce) {
+  const replication::Membership& membership = cluster_.membership();
+  std::erase_if(members_, [&](const auto& row) { return membership.find(row.first) == nullptr; });
+  for (const replication::Member& member : membership.members) {
+    Seen& seen = members_[member.id];
+    const bool is_master = member.id == master_;
+    const bool is_new = std::exchange(seen.was_master, is_master) || seen.address != member.address;
+    const bool down = !member_is_up(node_, member.id);
+    const bool changed = down != seen.down_since_us.has_value();
+    if (is_new) seen.address = member.address;
+    if (changed) {
+      seen.down_since_us = down ? std::optional(node_.clock().monotonic_us()) : std::nullopt;
+      if (down && promotion_ == Promotion::kDone) promotion_ = Promotion::kNone;
+    }
+    if (is_master || !announce) continue;
+    if (is_new) publish_about_replica("+slave", member.address);
+    if (is_new ? down : changed) publish_about_replica(down ? "+sdown" : "-sdown", member.address);
+  }
+}
+
+void SentinelWatch::publish_about_replica(std::string_view event, std::string_view address) {
+  publish(event, base::concat("slave ", address, " ", host_and_port_words(address), " @ ",
+                              sentinel_name(node_.options().values()), " ",
+                              host_and_port_words(master_address_)));
+}
+
+void SentinelWatch::publish(std::string_view event, std::string message, int64_t delay_us) {
+  const Options& options = node_.options().values();
+  if (master_address_.empty() || sentinel_name(options).empty()) return;
+  if (!has_a_name(options.command_names, "sentinel")) return;
+  const int64_t now_us = node_.clock().monotonic_us();
+  events_.push_back({event, std::move(message), now_us, now_us + delay_us});
+}
+
+// Each node tells what it sees itself, so nothing goes to the others.
+void SentinelWatch::send_due_events() {
+  while (!events_.empty() && events_.front().due_us <= node_.clock().monotonic_us()) {
+    const Event& event = events_.front();
+    node_.pubsub().send_here(event.channel, event.message, {}, event.happened_us);
+    events_.pop_front();
+  }
+}
+
+}  // namespace kvorum::server

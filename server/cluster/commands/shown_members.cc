@@ -1,0 +1,47 @@
+#include "server/cluster/commands/shown_members.h"
+
+#include "absl/strings/str_format.h"
+#include "server/cluster/commands/follower_view.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+std::string member_name(const Node& node, NodeId id) {
+  return absl::StrFormat("%04x%s", id.value(), node.replication_id().substr(0, 36));
+}
+
+std::string_view sentinel_name(const Options& options) {
+  return options.sentinel_name.empty() ? options.cluster_id : options.sentinel_name;
+}
+
+NodeId leader_for_clients(const ClusterView& cluster) {
+  if (!cluster.started() || cluster.removed()) return NodeId{0};
+  const bool there = cluster.leads() || cluster.ready_link(cluster.leader()) != nullptr;
+  return there ? cluster.leader() : NodeId{0};
+}
+
+bool member_is_up(Node& node, NodeId id) {
+  const Cluster& cluster = cluster_of(node);
+  if (id == cluster.identity().node) return true;
+  if (cluster.ready_link(id) == nullptr) return false;
+  // A leader also knows of members that are connected but silent. Progress::active would not do:
+  // it is false for a moment after each election, for those that have not voted.
+  const auto& followers = cluster.replica().progress();
+  const auto row = followers.find(id);
+  if (!cluster.leads() || row == followers.end()) return true;
+  return node.clock().monotonic_us() - row->second.heard_us <
+         int64_t{1000} * cluster.membership().election_timeout_ms;
+}
+
+HostAndPort address_for_client(Node& node, const Session& session, std::string_view recorded) {
+  if (!recorded.empty()) return address_of(recorded);
+  if (!session.connection.unix_socket) return address_of(session.connection.local_address);
+  // Such a client is on this machine, and the reply has no place for a path.
+  const Options& options = node.options().values();
+  return {"127.0.0.1", static_cast<uint16_t>(options.port != 0 ? options.port : options.tls_port)};
+}
+
+}  // namespace kvorum::server
