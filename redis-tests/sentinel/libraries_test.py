@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 from functools import partial
 from pathlib import Path
-from typing import Callable, Dict, Iterator, List, Sequence, Set
+from typing import Callable, Dict, Iterator, Sequence, Set
 
 from clients.client_programs import install_node_packages
 from cluster.probes import PATIENCE_S, Wrong, call, expect, on_new_cluster, text
@@ -129,7 +129,7 @@ def killed_leader(cluster: StartedCluster) -> None:
 
 def each_leader_ends(cluster: StartedCluster, ways: Sequence[str]) -> None:
     """The libraries have to keep, or find again, the nodes that come back."""
-    with at_work(cluster, kills=list(ways).count("kill")) as libraries:
+    with at_work(cluster, kills=ways.count("kill")) as libraries:
         for way in ways:
             leader = cluster.leader()
             (cluster.kill if way == "kill" else cluster.stop)(leader)
@@ -151,7 +151,7 @@ def failover_at_each_node(cluster: StartedCluster) -> None:
 
 def tests(server_command: str) -> Dict[str, Test]:
     command = server_command + OPTIONS
-    ways: List[str] = ["kill", "stop"] * 2
+    ways = ["kill", "stop"] * 2
     return {
         "sentinel/libraries/killed-leader": on_new_cluster(command, killed_leader),
         "sentinel/libraries/kills-and-stops": on_new_cluster(

@@ -23,8 +23,8 @@ def redis_options
     host, _, port = address.rpartition(":")
     { host: host, port: Integer(port), **login }
   end
-  # Elections are slow in the tests.
-  { host: ENV.fetch("SENTINEL_NAME"), sentinels: sentinels, network_timeout: 30, **login, **tls_options }
+  patient = { network_timeout: 30 } # elections are slow in the tests
+  { host: ENV.fetch("SENTINEL_NAME"), sentinels: sentinels, **patient, **login, **tls_options }
 end
 
 Redis.silence_deprecations = true

@@ -68,7 +68,7 @@ void SentinelWatch::look_at_leader() {
     return;
   }
   std::string address = cluster_.leader_address();
-  // Empty: a leader that is removing itself, or a standalone node, which MEMBER ADD may give one.
+  // Empty at a leader that is removing itself, and at a standalone node until it gets an address.
   if (address.empty() && leader == master_) address = master_address_;
   const bool same = leader == master_ && (address == master_address_ || master_address_.empty());
   const bool first = master_ == NodeId{0};
