@@ -81,12 +81,12 @@ class SentinelOfThree : public ThreeNodes {
     EXPECT_THAT(say(member, kFailover), StartsWith(std::string(error)));
   }
   std::string reconfigure(Member& at, const std::string& host, const std::string& port) {
-    const std::string replies = all_replies(send(at, {{"MULTI"},
-                                                      {"SLAVEOF", host, port},
-                                                      {"CONFIG", "REWRITE"},
-                                                      {"CLIENT", "KILL", "TYPE", "normal"},
-                                                      {"CLIENT", "KILL", "TYPE", "pubsub"},
-                                                      {"EXEC"}}));
+    std::string replies = all_replies(send(at, {{"MULTI"},
+                                                {"SLAVEOF", host, port},
+                                                {"CONFIG", "REWRITE"},
+                                                {"CLIENT", "KILL", "TYPE", "normal"},
+                                                {"CLIENT", "KILL", "TYPE", "pubsub"},
+                                                {"EXEC"}}));
     run_ms(200);
     return replies;
   }
