@@ -79,7 +79,7 @@ class Node {
   Execution protocol_error(Session& session, std::string_view message) {
     return dispatch_.protocol_error(session, message);
   }
-  // For a node that was removed from its cluster: closes each client connection that is open now as
+  // For a node that was removed or is cut off: closes each client connection that is open now as
   // soon as its commands are answered, so that client libraries connect to another node.
   void dismiss_clients() { dismissed_before_ = next_session_id_; }
 

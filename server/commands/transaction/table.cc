@@ -6,6 +6,7 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/cluster/commands/sentinel_handlers.h"
 #include "server/commands/long_reply.h"
 #include "server/commands/transaction/once.h"
 #include "server/engine/keys/rollback.h"
@@ -116,6 +117,7 @@ void exec(CommandContext& context) {
     context.reply.error("EXECABORT Transaction discarded because of previous errors.");
     return;
   }
+  if (answer_real_sentinel(context, queued)) return;
   std::optional<IdentifiedRequest> request;
   if (!identify_transaction(context, queued, request)) return;
   // Check for a retry before WATCH: the first attempt itself may have changed the watched key.

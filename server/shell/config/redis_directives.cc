@@ -26,7 +26,9 @@ constexpr UnsupportedRow kUnsupportedRows[] = {
     {"loadmodule", "", "kvorum has no modules"},
     {"rdma-port", "0", "kvorum has no RDMA"},
     {"replicaof", "no one", kNoReplicaReason},
-    {"sentinel", "", "kvorum is no Sentinel; its nodes elect a leader themselves"},
+    {"sentinel", "",
+     "kvorum is no Sentinel, and needs none: set sentinel-name on every node, and give clients the "
+     "nodes as their Sentinels"},
     {"slaveof", "no one", kNoReplicaReason},
     {"socket-mark-id", "0",
      "kvorum does not mark its sockets, so rules for the mark would not apply"},
