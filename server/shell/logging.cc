@@ -4,6 +4,7 @@
 
 #include <atomic>
 
+#include "server/shell/http/log_counts.h"
 #include "server/shell/log_writer.h"
 
 namespace kvorum::server {
@@ -63,6 +64,7 @@ std::string printable(std::string_view message) {
 }
 
 void write_log(LogLevel level, std::string_view message) {
+  log_counts.count(level, message);
   if (writer != nullptr && level >= least_level) writer->write(level, printable(message));
 }
 

@@ -30,6 +30,21 @@ int64_t LatencyHistogram::upper_bound_us(size_t bucket) {
   return static_cast<int64_t>(((first + 1) << shift) - 1);
 }
 
+void LatencyHistogram::add(const LatencyHistogram& other) {
+  for (size_t i = 0; i < kBuckets; ++i) counts_[i] += other.counts_[i];
+  total_ += other.total_;
+}
+
+LatencyHistogram LatencyHistogram::since(const LatencyHistogram& earlier) const {
+  LatencyHistogram rest;
+  for (size_t i = 0; i < kBuckets; ++i) {
+    if (counts_[i] < earlier.counts_[i]) return *this;
+    rest.counts_[i] = counts_[i] - earlier.counts_[i];
+  }
+  rest.total_ = total_ - earlier.total_;
+  return rest;
+}
+
 int64_t LatencyHistogram::percentile_us(double percent) const {
   if (total_ == 0) return 0;
   const auto wanted =

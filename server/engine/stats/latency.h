@@ -58,6 +58,9 @@ class LatencyHistogram {
     counts_[bucket(duration_us)] += times;
     total_ += times;
   }
+  void add(const LatencyHistogram& other);
+  // What was recorded after this histogram was `earlier`; everything, if it was reset meanwhile.
+  LatencyHistogram since(const LatencyHistogram& earlier) const;
   uint64_t total() const { return total_; }
   // The upper bound of the bucket that holds the given share (0 … 100) of the durations.
   int64_t percentile_us(double percent) const;

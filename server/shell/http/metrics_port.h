@@ -1,24 +1,46 @@
-// The HTTP port of metrics, health checks and the status page. Loop thread only.
+// The HTTP port of metrics, health checks and the status page: the side of it that belongs to the
+// node's loop. Without the option metrics-port it does nothing.
 #pragma once
 
 #include <uv.h>
+
+#include <cstddef>
+#include <memory>
 
 #include "absl/status/status.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
 
+class MetricsSite;
+class NodeWatch;
+
 class MetricsPort {
  public:
   // Both outlive it.
-  MetricsPort(uv_loop_t*, Node&) {}
+  MetricsPort(uv_loop_t* loop, Node& node);
+  ~MetricsPort();
+
+  // How many files it may have open.
+  static size_t open_files(const Options& options);
 
   // Listens, if the options name a port.
-  absl::Status open() { return absl::OkStatus(); }
+  absl::Status open();
   // Every few milliseconds.
-  void tick() {}
+  void tick();
+  // After the node's end_turn().
+  void end_turn();
   // The loop has to turn once more before this object is destroyed.
-  void close() {}
+  void close();
+
+ private:
+  void publish_sample();
+
+  uv_loop_t* loop_;
+  Node& node_;
+  uv_async_t sample_wanted_;
+  std::unique_ptr<NodeWatch> watch_;
+  std::unique_ptr<MetricsSite> site_;  // null: not open
 };
 
 }  // namespace kvorum::server

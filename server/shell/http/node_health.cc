@@ -1,0 +1,99 @@
+#include "server/shell/http/node_health.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "server/cluster/core/cluster_of.h"
+#include "server/engine/keys/eviction.h"
+#include "server/engine/node.h"
+#include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/shut_down.h"
+#include "server/shell/http/node_watch.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// It asks the leader once per heartbeat, and asks again after an election timeout.
+bool has_caught_up(Node& node) {
+  constexpr int64_t kLeastLimitUs = 2'000'000;
+  const int64_t limit_us =
+      std::max(kLeastLimitUs, int64_t{2000} * cluster_of(node).membership().election_timeout_ms);
+  const std::optional<int64_t> stale_us = staleness_us(node);
+  return stale_us.has_value() && *stale_us < limit_us;
+}
+
+bool waits_for_vote(const Cluster& cluster) {
+  const replication::Member* self = cluster.membership().find(cluster.identity().node);
+  return !cluster.replica().is_voter() && (self == nullptr || !self->stays_learner);
+}
+
+bool knows_wrong_clock(const Cluster& cluster) {
+  const int64_t limit_us = int64_t{1000} * cluster.membership().max_clock_drift_ms;
+  const auto& members = cluster.membership().members;
+  return limit_us != 0 && std::any_of(members.begin(), members.end(), [&](const auto& member) {
+           return std::abs(cluster.replica().clock_ahead_us(member.id)) > limit_us;
+         });
+}
+
+bool lacks_write_quorum(const Cluster& cluster) {
+  return cluster.leads() && cluster.replica().reachable_voters() <
+                                cluster.membership().write_quorum.needed(cluster.voters());
+}
+
+}  // namespace
+
+std::string_view why_not_ready(Node& node) {
+  const Cluster& cluster = cluster_of(node);
+  if (node.shut_down().in_progress()) return "stopping";
+  if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
+  if (cluster.removed()) return "no longer a member";
+  // The only voter still serves reads, and there is no other node to send clients to.
+  if (node.log().disk_full()) return cluster.leads_alone() ? "" : "the disk is full";
+  if (!cluster.leads() && cluster.ready_link(cluster.leader()) == nullptr) return "no leader";
+  if (cluster.snapshots().receiving()) return "receiving a snapshot";
+  if (cluster.keyspace_differs()) return "its keyspace differs from the majority's";
+  if (cluster.leads()) return cluster.replica().settled() ? "" : "taking over as leader";
+  if (!has_caught_up(node) || cluster.replica().doubtful()) return "catching up with the leader";
+  if (waits_for_vote(cluster)) return "not yet a voter";
+  return {};
+}
+
+std::optional<int64_t> staleness_us(Node& node) {
+  const int64_t current_us = cluster_of(node).read_index().current_us();
+  if (current_us <= 0) return std::nullopt;
+  return std::max<int64_t>(0, node.clock().monotonic_us() - current_us);
+}
+
+std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
+                                   const std::vector<MemberSample>& members) {
+  const Cluster& cluster = cluster_of(node);
+  const PersistenceFigures disk = node.persistence().figures();
+  const bool member = node.loaded() && !cluster.removed();
+  const bool all_connected = std::all_of(members.begin(), members.end(),
+                                         [](const MemberSample& each) { return each.connected; });
+  return {
+      {"no_leader", "There is no leader, and no election is about to end.",
+       member && cluster.outage()},
+      {"no_write_quorum", "Too few voters can be reached: writes are refused.",
+       member && lacks_write_quorum(cluster)},
+      {"member_lost", "A member cannot be reached from this node.", !all_connected},
+      {"removed", "This node is no longer a member.", cluster.removed()},
+      {"doubtful", "This node may have lost records that it had acknowledged.",
+       member && cluster.replica().doubtful()},
+      {"keyspace_differs", "This node's keyspace differs from the majority's.",
+       cluster.keyspace_differs()},
+      {"wrong_clock", "A member's clock is further off than max-clock-drift-ms.",
+       member && knows_wrong_clock(cluster)},
+      {"disk_full", "The disk is full: this node cannot write its log.", !disk.wal_last_write_ok},
+      {"disk_low", "The disk is nearly full: writes wait for a snapshot.", disk.wal_waits},
+      {"snapshot_failed", "The last snapshot has failed.", !disk.snapshot_last_ok},
+      {"backup_failed", "The last backup has failed.", !disk.backup.last_ok},
+      {"out_of_memory", "Memory is above maxmemory and no key can be evicted: writes are refused.",
+       member && node.options().values().maxmemory != 0 && node.eviction().out_of_memory()},
+      {"alarm_logged", "The log has a line that begins with ALARM, from the last five minutes.",
+       watch.alarm_logged()},
+  };
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,170 @@
+// Asks the node for status.json once a second, and shows it.
+import { element, leaderBars, plot } from "./draw.js";
+import { age, bytes, count, latency, whole } from "./format.js";
+
+const INTERVAL_MS = 1000;
+const TIMEOUT_MS = 2500;
+const HISTORY_MS = 300_000;
+
+const PLOTS = [
+  { title: "Commands per second", format: count, series: [["commands", "all"], ["forwarded", "forwarded"]] },
+  { title: "Command time", format: latency, series: [["command_p99", "p99"], ["command_p50", "median"]] },
+  { title: "Write time, p99", format: latency, series: [["commit_p99", "commit"], ["fsync_p99", "fsync"]] },
+  { title: "Followers' lag", format: count, series: [["lag_records", "records"]], leads: true },
+  { title: "This node's lag", format: latency, series: [["staleness", "at most"]], leads: false },
+  { title: "Network per second", format: bytes, series: [["received", "in"], ["sent", "out"]] },
+  { title: "Clients", format: count, series: [["clients", "connected"]] },
+  { title: "Memory", format: bytes, series: [["memory", "allocated"]] },
+  { title: "Errors per second", format: count, series: [["errors", "replies"]] },
+];
+
+let nodeId;
+let answeredAt = Date.now();
+let points = [];
+
+const byId = (id) => document.getElementById(id);
+
+function setText(id, text) {
+  // Unchanged text keeps its selection, and is not read out again.
+  if (byId(id).textContent !== text) byId(id).textContent = text;
+}
+
+function setChildren(id, children) {
+  const old = byId(id).children;
+  const same = old.length === children.length && children.every((each, i) => each.isEqualNode(old[i]));
+  if (!same) byId(id).replaceChildren(...children);
+}
+
+function showState(text, kind) {
+  setText("state", text);
+  byId("state").className = `badge ${kind}`;
+  document.title = `${nodeId === undefined ? "kvorum" : `node ${nodeId}`}: ${text}`;
+}
+
+function showHeader({ figures, cluster_id, role, version, not_ready, time }) {
+  if (nodeId !== undefined) {
+    setText("name", `${cluster_id || "kvorum"} · node ${nodeId}`);
+    const facts = [
+      role,
+      figures.kvorum_term !== undefined && `term ${figures.kvorum_term}`,
+      `kvorum ${version}`,
+      `up ${age(time / 1000 - figures.process_start_time_seconds)}`,
+    ];
+    setText("summary", facts.filter(Boolean).join(" · "));
+  }
+  const loaded = figures.kvorum_loading_ratio;
+  const progress = loaded === undefined ? "" : `, ${Math.floor(100 * loaded)} %`;
+  showState(not_ready ? `not ready: ${not_ready}${progress}` : "ready", not_ready ? "warn" : "good");
+}
+
+function memberRow(member, { figures }) {
+  const self = member.id === nodeId;
+  const [state, kind] =
+    self ? ["this node", ""]
+    : !member.connected ? ["unreachable", "bad"]
+    : member.needs_snapshot ? ["gets a snapshot", "warn"]
+    : ["connected", "good"];
+  let lag = "–";
+  if (member.lag_records === 0) lag = "none";
+  else if (member.lag_records > 0) lag = `${count(member.lag_records)} records, ${bytes(member.lag_bytes)}`;
+  else if (self && member.role !== "leader") lag = latency(figures.kvorum_staleness_seconds);
+  return element("tr", "",
+    element("td", "", member.id),
+    element("td", "", member.address || "standalone"),
+    element("td", member.role === "leader" ? "leader" : "", member.role),
+    element("td", kind, state),
+    element("td", "", lag));
+}
+
+function showMembers(status) {
+  const leader = status.figures.kvorum_leader_id;
+  setText("members-note",
+    !leader ? "no leader is known"
+    : status.role === "leader" ? "this node leads"
+    : `node ${leader} leads; its page has the lag of all`);
+  setChildren("members", status.members.map((member) => memberRow(member, status)));
+}
+
+function showList(id, rows) {
+  setChildren(id, rows.map(([name, value]) =>
+    element("div", "", element("dt", "", name), element("dd", "", value))));
+}
+
+function showFigures({ figures, data_dir, errors, time }) {
+  const limit = figures.kvorum_memory_max_bytes;
+  showList("memory", [
+    ["Keys", whole(figures.kvorum_keys)],
+    ["Data", bytes(figures.kvorum_memory_data_bytes)],
+    ["Limit", limit === 0 ? "none" : bytes(limit)],
+    ["Resident", bytes(figures.process_resident_memory_bytes)],
+    ["Evicted keys", whole(figures.kvorum_evicted_keys_total)],
+    ["Expired keys", whole(figures.kvorum_expired_keys_total)],
+  ]);
+  const snapshot =
+    figures.kvorum_snapshot_in_progress ? "being written"
+    : !figures.kvorum_snapshot_size_bytes ? "none"
+    : `${bytes(figures.kvorum_snapshot_size_bytes)}, ` +
+      `${age(time / 1000 - figures.kvorum_snapshot_timestamp_seconds)} ago`;
+  showList("disk", [
+    ["Free", bytes(figures.kvorum_disk_free_bytes)],
+    ["Room for the log", bytes(figures.kvorum_wal_room_bytes)],
+    ["Log", bytes(figures.kvorum_wal_size_bytes)],
+    ["Snapshot", snapshot],
+    ["Directory", data_dir],
+  ]);
+  showList("log", [
+    ["Last record", whole(figures.kvorum_last_lsn)],
+    ["Committed", whole(figures.kvorum_commit_lsn)],
+    ["Applied", whole(figures.kvorum_applied_lsn)],
+    ["Write quorum", `${whole(figures.kvorum_write_quorum_voters)} of ${whole(figures.kvorum_voters)}`],
+    ["Cluster's version", whole(figures.kvorum_cluster_version)],
+    ["This build's version", whole(figures.kvorum_newest_version)],
+  ]);
+  const frequent = Object.entries(errors).sort((a, b) => b[1] - a[1]).slice(0, 6);
+  showList("errors", frequent.length ? frequent.map(([code, times]) => [code, whole(times)]) : [["none", ""]]);
+}
+
+// Points from before the node's restart are kept, so that an upgrade shows as a gap.
+function showHistory({ history, time, role }) {
+  const first = history[0]?.time ?? time;
+  points = [...points.filter((point) => point.time < first), ...history]
+    .filter((point) => point.time > time - HISTORY_MS && point.time <= time);
+  const minutes = Math.max(1, Math.ceil((time - (points[0]?.time ?? time)) / 60_000));
+  const period = { from: time - minutes * 60_000, to: time };
+  const shown = PLOTS.filter(({ leads }) => leads === undefined || leads === (role === "leader"));
+  byId("plots").replaceChildren(...shown.map((each) => plot(each, points, period)));
+  byId("leaders").replaceChildren(...leaderBars(points, period));
+  for (const label of document.querySelectorAll(".start")) label.textContent = `${minutes} min ago`;
+}
+
+function showSilence() {
+  const since = new Date(answeredAt).toLocaleTimeString();
+  setText("silent", `This node has not answered since ${since}. What you see is from then.`);
+  showState(`no answer for ${age((Date.now() - answeredAt) / 1000)}`, "bad");
+}
+
+async function ask() {
+  try {
+    const response = await fetch("status.json", { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    return response.ok ? await response.json() : null;
+  } catch {
+    return null;
+  }
+}
+
+async function refresh() {
+  const answer = await ask();
+  setTimeout(refresh, INTERVAL_MS);
+  byId("silent").hidden = answer !== null;
+  document.body.classList.toggle("stale", answer === null);
+  if (answer === null) return showSilence();
+  nodeId = answer.figures.kvorum_node_id;
+  answeredAt = Date.now();
+  showHeader(answer);
+  setChildren("alarms", answer.alarms.map((text) => element("li", "notice", text)));
+  showMembers(answer);
+  showFigures(answer);
+  showHistory(answer);
+}
+
+refresh();

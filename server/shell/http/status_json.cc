@@ -1,0 +1,79 @@
+#include "server/shell/http/status_json.h"
+
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "server/shell/http/readable_name.h"
+
+namespace kvorum::server {
+
+namespace {
+
+nlohmann::json number_or_null(std::optional<double> value) {
+  return value.has_value() ? nlohmann::json(*value) : nlohmann::json();
+}
+
+nlohmann::json member_json(const MemberSample& member) {
+  nlohmann::json out;
+  out["id"] = member.id;
+  out["address"] = readable_name(member.address);
+  out["role"] = std::string(member.role);
+  out["connected"] = member.connected;
+  out["needs_snapshot"] = member.needs_snapshot;
+  if (member.lag.has_value()) {
+    out["lag_records"] = member.lag->records;
+    out["lag_bytes"] = member.lag->bytes;
+  }
+  return out;
+}
+
+nlohmann::json point_json(const History::Point& point) {
+  nlohmann::json out;
+  out["time"] = point.unix_ms;
+  out["commands"] = point.commands;
+  out["forwarded"] = point.forwarded;
+  out["errors"] = point.errors;
+  out["received"] = point.received;
+  out["sent"] = point.sent;
+  out["memory"] = point.memory;
+  out["clients"] = point.clients;
+  out["leader"] = point.leader;
+  out["command_p50"] = number_or_null(point.command_p50);
+  out["command_p99"] = number_or_null(point.command_p99);
+  out["commit_p99"] = number_or_null(point.commit_p99);
+  out["fsync_p99"] = number_or_null(point.fsync_p99);
+  out["lag_records"] = number_or_null(point.lag_records);
+  out["staleness"] = number_or_null(point.staleness);
+  return out;
+}
+
+}  // namespace
+
+std::string status_json(const Sample& sample, const History& history, std::string_view not_ready,
+                        int64_t now_unix_ms) {
+  nlohmann::json out;
+  out["time"] = now_unix_ms;
+  out["not_ready"] = std::string(not_ready);
+  out["cluster_id"] = readable_name(sample.cluster_id);
+  out["data_dir"] = readable_name(sample.data_dir);
+  out["version"] = std::string(sample.version);
+  out["role"] = std::string(sample.role);
+  out["figures"] = out["errors"] = nlohmann::json::object();
+  out["members"] = out["alarms"] = out["history"] = nlohmann::json::array();
+  for (const Figure& figure : sample.figures) {
+    if (figure.name == "kvorum_errors_total") {
+      out["errors"][readable_name(figure.labels[0].second)] = figure.value;
+    } else {
+      out["figures"][std::string(figure.name)] = sample.sum(figure.name);
+    }
+  }
+  for (const MemberSample& member : sample.members) out["members"].push_back(member_json(member));
+  for (const AlarmSample& alarm : sample.alarms) {
+    if (alarm.raised) out["alarms"].push_back(std::string(alarm.text));
+  }
+  for (const History::Point& point : history.points()) out["history"].push_back(point_json(point));
+  return out.dump();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,14 @@
+// The list of the node's metrics; docs/monitoring.md has them too. Belongs to the loop.
+#pragma once
+
+#include "server/shell/http/sample.h"
+
+namespace kvorum::server {
+
+class Node;
+class NodeWatch;
+
+// At any time between two commands, also while the node loads. Costs about as much as INFO.
+Sample take_sample(Node& node, const NodeWatch& watch);
+
+}  // namespace kvorum::server
