@@ -1,0 +1,128 @@
+# Alert rules for Prometheus; docs/monitoring.md explains the metrics. Each cluster has to be a job
+# of its own, with "kvorum" in its name.
+groups:
+  - name: kvorum
+    rules:
+      - alert: KvorumNodeDown
+        expr: up{job=~".*kvorum.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+
+      - alert: KvorumNoLeader
+        expr: max by (job) (kvorum_role{role="leader"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of {{ $labels.job }} that answers is the leader"
+
+      - alert: KvorumNodeNotReady
+        expr: kvorum_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot serve clients; its /ready says why"
+
+      - alert: KvorumNodeBusy
+        expr: kvorum_busy_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is stuck in one command; try SCRIPT KILL"
+
+      - alert: KvorumAlarm
+        expr: >-
+          kvorum_alarm{alarm=~"no_write_quorum|keyspace_differs|disk_full|out_of_memory"} == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
+
+      - alert: KvorumLastingAlarm
+        expr: >-
+          kvorum_alarm{alarm=~"removed|doubtful|wrong_clock|disk_low|snapshot_failed|backup_failed"}
+          == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
+
+      # Not by the counter of lines: a line at the start comes before the first scrape.
+      - alert: KvorumAlarmLogged
+        expr: kvorum_alarm{alarm="alarm_logged"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The log of {{ $labels.instance }} has a line that begins with ALARM"
+
+      - alert: KvorumErrorLogged
+        expr: increase(kvorum_log_lines_total{level="error"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The log of {{ $labels.instance }} has errors"
+
+      - alert: KvorumMemberLost
+        expr: min by (job, member) (kvorum_member_connected) == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some nodes of {{ $labels.job }} cannot reach node {{ $labels.member }}"
+
+      - alert: KvorumFrequentElections
+        expr: max by (job) (increase(kvorum_leader_changes_total[15m])) > 6
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had more than six new leaders in 15 minutes"
+
+      - alert: KvorumFollowerBehind
+        expr: kvorum_staleness_seconds > 10
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $value | humanizeDuration }} behind the leader"
+
+      - alert: KvorumSlowCommits
+        expr: histogram_quantile(0.99, rate(kvorum_commit_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes at {{ $labels.instance }} take {{ $value | humanizeDuration }} (p99)"
+
+      - alert: KvorumSlowDisk
+        expr: histogram_quantile(0.99, rate(kvorum_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs at {{ $labels.instance }} take {{ $value | humanizeDuration }} (p99)"
+
+      # The log grows and is cut all the time, so its own space counts as free.
+      - alert: KvorumDiskFillsUp
+        expr: >-
+          predict_linear((kvorum_disk_free_bytes + kvorum_wal_size_bytes)[1h:1m], 4 * 3600) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within four hours"
+
+      # A cache lives at its limit, and evicts.
+      - alert: KvorumMemoryNearLimit
+        expr: >-
+          kvorum_memory_data_bytes / (kvorum_memory_max_bytes > 0) > 0.9
+          and kvorum_eviction_enabled == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxmemory"
+
+      - alert: KvorumClientsNearLimit
+        expr: kvorum_connected_clients / kvorum_max_clients > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of maxclients"
+
+      - alert: KvorumAccessDenied
+        expr: rate(kvorum_access_denied_total[5m]) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps denying access ({{ $labels.reason }})"
