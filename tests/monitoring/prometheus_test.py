@@ -1,0 +1,175 @@
+"""The metrics, the dashboard and the alert rules, against Prometheus and its promtool."""
+
+import json
+import re
+import subprocess
+import unittest
+from urllib.parse import urlencode
+
+from nodes import (ROOT, cluster, end, eventually, free_port, get, leader_among, metric_names,
+                   temporary_directory)
+
+ALERTS = ROOT / "monitoring/alerts.yml"
+DASHBOARD = ROOT / "monitoring/grafana-dashboard.json"
+
+
+def buckets(name, fast):
+    """All of a histogram's durations are below 1 ms, or between 1 ms and 1 s."""
+    return {f'{name}_bucket le="0.001"': "0+60x120" if fast else "0+0x120",
+            f'{name}_bucket le="1"': "0+60x120", f'{name}_bucket le="+Inf"': "0+60x120"}
+
+
+# Two hours of a node, a value per minute. After a series's name come its labels.
+HEALTHY = {
+    "up": "1x120",
+    'kvorum_role role="leader"': "1x120",
+    "kvorum_ready": "1x120",
+    "kvorum_busy_seconds": "0x120",
+    'kvorum_alarm alarm="disk_full"': "0x120",
+    'kvorum_log_lines_total level="error"': "3x120",
+    'kvorum_member_connected member="2"': "1x120",
+    "kvorum_leader_changes_total": "0x110 3x9",  # a rolling upgrade
+    "kvorum_staleness_seconds": "0.06x120",
+    **buckets("kvorum_commit_duration_seconds", fast=True),
+    **buckets("kvorum_wal_fsync_duration_seconds", fast=True),
+    "kvorum_disk_free_bytes": "1300-10x120",
+    "kvorum_wal_size_bytes": "0+10x120",
+    "kvorum_memory_data_bytes": "95x120",
+    "kvorum_memory_max_bytes": "0x120",
+    "kvorum_eviction_enabled": "0x120",
+    "kvorum_connected_clients": "10x120",
+    "kvorum_max_clients": "100x120",
+    'kvorum_access_denied_total reason="auth"': "0+1x120",
+}
+# What differs from that, and the one alert that has to fire.
+CASES = [
+    ({}, None),
+    ({"kvorum_memory_max_bytes": "100x120", "kvorum_eviction_enabled": "1x120"}, None),
+    ({"up": "0x120"}, "KvorumNodeDown"),
+    ({'kvorum_role role="leader"': "0x120"}, "KvorumNoLeader"),
+    ({"kvorum_ready": "0x120"}, "KvorumNodeNotReady"),
+    ({"kvorum_busy_seconds": "0+60x120"}, "KvorumNodeBusy"),
+    ({'kvorum_alarm alarm="disk_full"': "1x120"}, "KvorumAlarm"),
+    ({'kvorum_alarm alarm="wrong_clock"': "1x120"}, "KvorumLastingAlarm"),
+    ({'kvorum_alarm alarm="alarm_logged"': "1x120"}, "KvorumAlarmLogged"),
+    ({'kvorum_log_lines_total level="error"': "0x115 1x4"}, "KvorumErrorLogged"),
+    ({'kvorum_member_connected member="2"': "0x120"}, "KvorumMemberLost"),
+    ({"kvorum_leader_changes_total": "0+1x120"}, "KvorumFrequentElections"),
+    ({"kvorum_staleness_seconds": "30x120"}, "KvorumFollowerBehind"),
+    (buckets("kvorum_commit_duration_seconds", fast=False), "KvorumSlowCommits"),
+    (buckets("kvorum_wal_fsync_duration_seconds", fast=False), "KvorumSlowDisk"),
+    ({"kvorum_wal_size_bytes": "10x120"}, "KvorumDiskFillsUp"),
+    ({"kvorum_memory_max_bytes": "100x120"}, "KvorumMemoryNearLimit"),
+    ({"kvorum_connected_clients": "95x120"}, "KvorumClientsNearLimit"),
+    ({'kvorum_access_denied_total reason="auth"': "0+600x120"}, "KvorumAccessDenied"),
+]
+
+
+def promtool(*words, text=None):
+    return subprocess.run(["promtool", *map(str, words)], input=text, encoding="utf-8",
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+
+def rule_test(changes, alert):
+    inputs = []
+    for series, values in {**HEALTHY, **changes}.items():
+        name, _, labels = series.partition(" ")
+        inputs.append({"series": f'{name}{{job="kvorum",instance="a",{labels}}}', "values": values})
+    firing = [{"labels": f'{{alertname="{alert}"}}', "value": 1}] if alert else []
+    return {"interval": "1m", "input_series": inputs, "promql_expr_test": [
+        {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "2h",
+         "exp_samples": firing}]}
+
+
+class Rules(unittest.TestCase):
+    def test_each_alert_fires_for_its_fault_and_none_without_one(self):
+        names = set(re.findall(r"- alert: (\w+)", ALERTS.read_text()))
+        self.assertEqual(names, {alert for _, alert in CASES} - {None})
+        tests = temporary_directory(self) / "tests.yml"
+        tests.write_text(json.dumps(
+            {"rule_files": [str(ALERTS)], "tests": [rule_test(*case) for case in CASES]}))
+        result = promtool("test", "rules", tests)
+        self.assertEqual(result.returncode, 0, result.stdout)
+
+
+class RealCluster(unittest.TestCase):
+    def start_prometheus(self, nodes):
+        directory = temporary_directory(self)
+        targets = [f"127.0.0.1:{node.http_port}" for node in nodes]
+        (directory / "prometheus.yml").write_text(json.dumps({
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+            "rule_files": [str(ALERTS)],
+            "scrape_configs": [{"job_name": "kvorum", "static_configs": [{"targets": targets}]}]}))
+        self.port = free_port()
+        with open(directory / "log", "wb") as log:
+            self.addCleanup(end, subprocess.Popen(
+                ["prometheus", f"--config.file={directory}/prometheus.yml",
+                 f"--storage.tsdb.path={directory}/data",
+                 f"--web.listen-address=127.0.0.1:{self.port}"], stdout=log, stderr=log))
+        eventually(lambda: get(self.port, "/-/ready")[0] == 200, "Prometheus is ready")
+
+    def api(self, name, **parameters):
+        status, body = get(self.port, f"/api/v1/{name}?{urlencode(parameters)}")
+        self.assertEqual(status, 200, f"{parameters}: {body}")
+        return json.loads(body)["data"]
+
+    def values(self, query):
+        for variable, value in (("$job", "kvorum"), ("$instance", ".*"),
+                                ("$__rate_interval", "1m")):
+            query = query.replace(variable, value)
+        values = [each["value"][1] for each in self.api("query", query=query)["result"]]
+        return [float(value) for value in values if value != "NaN"]
+
+    def check_selectors(self, query):
+        """A wrong name or label would only make a query, or a part of it, return nothing."""
+        selectors = re.findall(r"\b(?:kvorum_\w+|process_\w+|up\b)(?:{[^}]*})?", query)
+        self.assertTrue(selectors, query)
+        for selector in selectors:
+            self.assertTrue(self.values(selector), selector)
+        for alarms in re.findall(r'alarm=~?"([^"]+)"', query):
+            self.assertLessEqual(set(alarms.split("|")), set(self.api("label/alarm/values")))
+
+    def test_every_query_finds_data_and_a_killed_node_raises_alerts(self):
+        nodes = [node.start() for node in cluster(self, name='a"b\\c')]
+        leader = leader_among(nodes)
+        self.start_prometheus(nodes)
+
+        def has_data(query):
+            for node in nodes:
+                node.command("SET", "key", "text")
+                node.command("EVAL", "return {err = ARGV[1] .. ' text'}", "0", b'\xff"\\')
+            return self.values(query)
+
+        eventually(lambda: has_data("count(count_over_time(kvorum_keys[1m]) > 2) == 3"), "scrapes")
+        dashboard = json.loads(DASHBOARD.read_text())
+        panels = {panel["title"]: [target["expr"] for target in panel["targets"]]
+                  for panel in dashboard["panels"] if panel["type"] != "row"}
+        for query in sum(panels.values(), []):
+            eventually(lambda: has_data(query), query, timeout_s=20)
+            self.check_selectors(query)
+        self.assertEqual(self.values(panels["Leader"][0]), [nodes.index(leader) + 1])
+        for variable in dashboard["templating"]["list"][1:]:
+            selector, label = re.findall(r"label_values\((.*), (\w+)\)", variable["query"])[0]
+            self.assertTrue(self.values(f'{selector} and on () up{{{label}!=""}}'), variable)
+        for node in nodes:
+            result = promtool("check", "metrics", text=node.get("/metrics")[1])
+            self.assertEqual((result.returncode, result.stdout), (0, ""))
+        manual = (ROOT / "docs/monitoring.md").read_text(encoding="utf-8")
+        self.assertLessEqual(metric_names(leader.get("/metrics")[1]), metric_names(manual))
+
+        for rule in self.api("rules")["groups"][0]["rules"]:
+            self.assertEqual((rule["name"], rule["health"]), (rule["name"], "ok"))
+            self.check_selectors(rule["query"])
+        self.assertEqual(self.values('ALERTS{alertstate="firing"}'), [])
+        for node in nodes:
+            if node is not nodes[nodes.index(leader) - 1]:
+                end(node.process)
+        wanted = {"KvorumNodeDown", "KvorumNoLeader", "KvorumAlarmLogged"}
+        eventually(lambda: wanted <= {alert["labels"]["alertname"]
+                                      for alert in self.api("alerts")["alerts"]
+                                      if alert["state"] == "firing"}, "alerts", timeout_s=120)
+        self.assertEqual(self.values(panels["Nodes not ready"][0]), [3])
+
+
+if __name__ == "__main__":
+    unittest.main()
