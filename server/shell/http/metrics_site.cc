@@ -39,7 +39,7 @@ MetricsSite::MetricsSite(Host& host, std::function<void()> want_sample)
 }
 
 absl::Status MetricsSite::open(const Options& options) {
-  const absl::Status status = http_.open(options.metrics_bind, options.metrics_port);
+  absl::Status status = http_.open(options.metrics_bind, options.metrics_port);
   if (status.ok()) return status;
   return {status.code(), base::concat("metrics-port and metrics-bind: ", status.message())};
 }

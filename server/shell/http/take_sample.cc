@@ -133,6 +133,7 @@ void sample_commands(const Statistics& statistics, Sample& out) {
   }
 }
 
+// One series for each reason, also while it is 0: otherwise rate() would miss the first denial.
 void sample_access(const Statistics& statistics, Sample& out) {
   const auto denied = [&](const char* reason, uint64_t count) {
     out.add("kvorum_access_denied_total", count, "Logins and commands that were denied.",
