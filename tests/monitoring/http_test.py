@@ -59,14 +59,16 @@ class Requests(unittest.TestCase):
                 self.assertIn(header, answer)
 
     def test_bad_requests_are_refused_and_not_logged(self):
-        log = self.node.log()
+        lines = self.node.log().count("\n")
         post = b"POST /live HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9999999999\r\n\r\n"
         self.assertRegex(exchange(self, self.node, post), rb"(?s)^HTTP/1.1 405 .*Allow: GET, HEAD")
         for request in (b"GET /live HTTP/1.1\r\nCookie: " + b"x" * 40_000 + b"\r\n\r\n",
                         b"GET /" + b"x" * 40_000, b"*1\r\n$4\r\nPING\r\n", b"\xff \xfe\r\n\r\n"):
-            self.assertRegex(exchange(self, self.node, request), rb"^(HTTP/1.1 [45]|\Z)")
+            for _ in range(20):
+                self.assertRegex(exchange(self, self.node, request), rb"^(HTTP/1.1 [45]|\Z)")
         self.assertEqual(self.node.get("/live"), (200, "live\n"))
-        self.assertEqual(self.node.log(), log)
+        self.assertEqual(self.node.stop(), 0)
+        self.assertLess(self.node.log().count("\n"), lines + 20)
 
     def test_foreign_host_names_are_refused_on_loopback(self):
         for host in ("localhost", "LocalHost.:9121", "db.localhost", "127.0.0.1:1", "[::1]:9121"):

@@ -8,7 +8,7 @@ from nodes import ROOT, SECRET, Node, eventually, metric_names
 
 class Standalone(unittest.TestCase):
     def test_commands_keys_and_syncs_are_counted(self):
-        node = Node(self).start(fail_points="wal.sync:times:always=delay-20").wait_ready()
+        node = Node(self).start(fail_points="wal.sync:times:always=delay-50").wait_ready()
         before = node.metrics()
         for i in range(3):
             self.assertEqual(node.command("SET", f"key{i}", "text").body, b"OK")
@@ -24,7 +24,7 @@ class Standalone(unittest.TestCase):
             'kvorum_command_failures_total{command="lpush"}': 1,
             'kvorum_command_refusals_total{command="get"}': 1,
             'kvorum_errors_total{code="WRONGTYPE"}': 1,
-            # Each sync takes 20 ms.
+            # Each sync takes 50 ms.
             'kvorum_commit_duration_seconds_bucket{le="0.016384"}': 0,
             'kvorum_wal_fsync_duration_seconds_bucket{le="0.016384"}': 0,
         }.items():
