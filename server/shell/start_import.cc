@@ -5,13 +5,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <optional>
 #include <string>
 
 #include "base/progress.h"
 #include "base/text.h"
 #include "server/import/first_start.h"
-#include "server/shell/http/metrics_site.h"
 
 namespace kvorum::server {
 namespace {
@@ -34,13 +32,7 @@ bool unix_socket_answers(const std::string& path) {
 
 absl::Status import_before_start(Host& host, const OptionTable& options, Listeners& listeners) {
   base::Progress progress(base::has_place_for_bar(/*many_lines=*/false));
-  // An import may take minutes, and a probe that got no answer would end the process.
-  std::optional<MetricsSite> site;
   return import_at_first_start(host, options, progress, [&] {
-    if (options.values().metrics_port != 0) {
-      absl::Status status = site.emplace(host, nullptr).open(options.values());
-      if (!status.ok()) return status;
-    }
     // Listening on the Unix socket would take it from whoever has it.
     if (const std::string& path = options.values().unix_socket; unix_socket_answers(path)) {
       return absl::UnavailableError(

@@ -106,7 +106,7 @@ struct HttpServer::Callbacks {
 HttpServer::HttpServer(Host& host, HttpHandler& handler)
     : host_(host),
       handler_(handler),
-      listeners_(&loop_, host, [this](int socket, SocketKind) { accept(socket); }) {
+      listeners_(&loop_, host, [this](int socket, auto...) { accept(socket); }) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
 }
 
