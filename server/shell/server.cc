@@ -69,7 +69,8 @@ int64_t read_clock_us(clockid_t clock) {
 
 size_t own_files(const Options& options) {
   const size_t peers = options.peers.size();
-  return kOwnFiles + (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
+  return kOwnFiles + MetricsPort::open_files(options) +
+         (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
 }
 
 template <class Handle>
@@ -208,6 +209,7 @@ void Server::end_turn() {
     node_->end_turn();
   } while (!ready_.empty());
   peers_.end_turn();
+  metrics_port_->end_turn();
   ++node_->statistics().loop_turns;
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
     node_->statistics().loop_us += static_cast<uint64_t>(monotonic_us() - begin_us);
