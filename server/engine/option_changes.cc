@@ -10,6 +10,8 @@
 #include "server/engine/arguments.h"
 #include "server/engine/host/host.h"
 #include "server/engine/options/byte_amount.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/options/tls_options.h"
 #include "server/engine/options/without_meaning.h"
 
 namespace kvorum::server {
@@ -45,7 +47,6 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"sanitize-dump-payload", "yes"},
     {"slave-read-only", "yes"},
     {"slaveof", ""},
-    {"tls-port", "0"},
 };
 
 // Redis' options that correspond to several options here.
@@ -151,10 +152,42 @@ absl::Status add_change(const NamedOption& named, OptionScope scope, OptionChang
   return absl::OkStatus();
 }
 
-bool moves_member(const Options& options, const OptionValues& changes) {
-  const auto port = changes.find("port");
-  return port != changes.end() && port->second != std::to_string(options.port) &&
-         (!options.peers.empty() || !options.cluster_id.empty());
+// The port at which the other nodes reach this one.
+int64_t member_port(const Options& options) {
+  const auto peers = parse_peers(options.peers);
+  for (const PeerAddress& peer : peers.value_or(std::vector<PeerAddress>())) {
+    const uint16_t port = split_address(peer.address)->port;
+    if (static_cast<int64_t>(peer.id.value()) == options.id && listens_on(options, port))
+      return port;
+  }
+  return main_port(options);
+}
+
+// What a member may not do with its ports and certificates; returns the error.
+std::string check_member_sockets(const OptionTable& table, const std::vector<NamedOption>& found,
+                                 const OptionValues& own) {
+  const Options& options = table.values();
+  if (options.peers.empty() && options.cluster_id.empty()) return {};
+  const auto of_sockets = [](const NamedOption& each) { return concerns_sockets(*each.option); };
+  const auto first = std::ranges::find_if(found, of_sockets);
+  if (first == found.end()) return {};
+  OptionTable wanted = table;
+  set_options(wanted, own);
+  const int64_t port = member_port(options);
+  if (port != 0 && !listens_on(wanted.values(), port)) {
+    return config_set_failure(port == options.port ? "port" : "tls-port",
+                              "the port is a part of this node's address in its cluster");
+  }
+  // The leader sets the cluster's options first. A bad certificate could not take that back.
+  const auto changes_sockets = [&](const NamedOption& each) {
+    return of_sockets(each) && (each.name != "port" || wanted.values().port != options.port);
+  };
+  const auto of_cluster = [](const NamedOption& each) { return is_shared(*each.option); };
+  if (std::ranges::any_of(found, changes_sockets) && std::ranges::any_of(found, of_cluster)) {
+    return config_set_failure(
+        first->name, "options of TLS and options of the whole cluster need separate commands");
+  }
+  return {};
 }
 
 }  // namespace
@@ -217,6 +250,10 @@ bool is_shared(const Option& option) {
              std::end(kSharedOptions);
 }
 
+bool concerns_sockets(const Option& option) {
+  return option.name == "port" || option.section == "tls";
+}
+
 OptionChanges read_option_changes(const OptionTable& options, resp::Arguments arguments,
                                   OptionScope scope) {
   if (arguments.size() % 2 != 0) return {.error = std::string(kSyntaxError)};
@@ -229,10 +266,8 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
     if (!status.ok())
       return {.error = config_set_failure(named.name, base::view(status.message()))};
   }
-  if (moves_member(options.values(), changes.own)) {
-    return {.error = config_set_failure(
-                "port", "the port is a part of this node's address in its cluster")};
-  }
+  error = check_member_sockets(options, found, changes.own);
+  if (!error.empty()) return {.error = std::move(error)};
   return changes;
 }
 

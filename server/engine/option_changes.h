@@ -40,6 +40,8 @@ inline constexpr std::string_view kOwnValue = "own";
 // True if CONFIG SET changes it for the whole cluster: it decides what a write or a script does at
 // the leader.
 [[nodiscard]] bool is_shared(const Option& option);
+// True if a change needs Host::change_sockets().
+[[nodiscard]] bool concerns_sockets(const Option& option);
 
 enum class OptionScope : uint8_t {
   kNode,        // all options count as this node's

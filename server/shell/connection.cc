@@ -8,6 +8,8 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/busy_dispatch.h"
+#include "server/shell/net/tls/certificate_facts.h"
+#include "server/shell/net/tls/tls_transport.h"
 #include "server/shell/server.h"
 
 namespace kvorum::server {
@@ -41,13 +43,16 @@ bool is_peer_hello(resp::Arguments arguments) {
 
 }  // namespace
 
-Connection::Connection(Server& server, SocketKind kind)
+Connection::Connection(Server& server, SocketKind kind, std::unique_ptr<TlsStream> tls)
     : server_(server),
-      transport_(make_socket_transport(server.loop(), kind, *this)),
-      parser_(resp::kUnauthenticatedLimits) {}
+      tls_(tls.get()),
+      transport_(tls_ != nullptr ? make_tls_transport(server.loop(), std::move(tls), *this)
+                                 : make_socket_transport(server.loop(), kind, *this)),
+      parser_(resp::kUnauthenticatedLimits),
+      greeting_(tls_ != nullptr ? Greeting::kOther : Greeting::kNotYet) {}
 
-void Connection::open(Server& server, int socket, SocketKind kind) {
-  auto* connection = new Connection(server, kind);
+void Connection::open(Server& server, int socket, SocketKind kind, std::unique_ptr<TlsStream> tls) {
+  auto* connection = new Connection(server, kind, std::move(tls));
   if (connection->transport_.accept(socket).ok() && connection->open_session(kind)) {
     connection->start_reading();
   } else {
@@ -58,7 +63,8 @@ void Connection::open(Server& server, int socket, SocketKind kind) {
 bool Connection::open_session(SocketKind kind) {
   const SocketAddresses addresses = transport_.addresses();
   refusal_ = server_.refusal(addresses.loopback);
-  if (!refusal_.empty() && !server_.make_room_for_peer()) {
+  const bool only_client = tls_ != nullptr && !tls_->claims_to_be_node();
+  if (!refusal_.empty() && (only_client || !server_.make_room_for_peer())) {
     ++server_.node().statistics().connections_rejected;
     transport_.write_now(refusal_);  // best effort: the connection closes either way
     return false;
@@ -70,6 +76,11 @@ bool Connection::open_session(SocketKind kind) {
   session_->connection.local_address = addresses.local;
   session_->connection.loopback = addresses.loopback;
   session_->connection.unix_socket = kind == SocketKind::kUnix;
+  session_->connection.tls = tls_ != nullptr;
+  if (tls_ != nullptr && tls_->certificate() != nullptr &&
+      server_.options().tls_auth_clients_user == "cn") {
+    session_->connection.certificate_user = common_name(*tls_->certificate());
+  }
   session_->connection.host_tag = reinterpret_cast<uintptr_t>(this);
   session_->connection.file_descriptor = transport_.descriptor();
   set_standing(refusal_.empty() ? Standing::kClient : Standing::kUnproven);
@@ -89,6 +100,7 @@ void Connection::update_limits() {
   const bool trusted = session_->authenticated && standing_ != Standing::kUnproven;
   if (peer ? standing_ == Standing::kPeer : trusted == trusted_limits_) return;
   if (peer) {
+    admit_as_peer();  // once more: HELLO may have come in a transaction, or by another name
     set_standing(Standing::kPeer);
     transport_.end_when_machine_is_silent();
   }
@@ -96,6 +108,28 @@ void Connection::update_limits() {
   parser_.set_limits(peer      ? server_.peer_limits()
                      : trusted ? server_.client_limits()
                                : resp::kUnauthenticatedLimits);
+}
+
+// False if it may not be another node; the next turn then closes the connection.
+bool Connection::admit_as_peer() {
+  const std::string_view reason = server_.refuse_as_peer(*session_, tls_);
+  if (reason.empty()) return true;
+  if (session_->output.sendable().empty() && writing_bytes_ == 0) {
+    transport_.write_now(base::concat("-ERR ", reason, "\r\n"));  // best effort
+  }
+  session_->close_now();
+  return false;
+}
+
+bool Connection::begins_with_tls() {
+  if (greeting_ == Greeting::kOther) return false;
+  greeting_ = peek_at_greeting(transport_.descriptor());
+  return greeting_ == Greeting::kTls;
+}
+
+void Connection::leave_to_tls() {
+  server_.upgrade_to_tls(*session_);
+  close();
 }
 
 void Connection::refuse_unproven() {
@@ -117,7 +151,7 @@ void Connection::stop_reading() {
 }
 
 std::span<char> Connection::input_room() {
-  if (command_waits_) return {};
+  if (command_waits_ || begins_with_tls()) return {};
   return parser_.reserve(standing_ == Standing::kPeer ? kPeerReadBytes : kReadBytes);
 }
 
@@ -131,6 +165,7 @@ void Connection::received(Transfer transfer) {
     return;
   }
   if (transfer.outcome == Transfer::Outcome::kNoRoom) {
+    if (greeting_ == Greeting::kTls) return leave_to_tls();
     server_.log_client(LogLevel::kWarning, *session_, "closed: its query buffer is full");
     ++server_.node().statistics().query_limit_disconnections;
     close();
@@ -251,6 +286,9 @@ void Connection::execute_buffered() {
       refuse_unproven();
       break;
     }
+    if (standing_ != Standing::kPeer && is_peer_hello(parser_.arguments()) && !admit_as_peer()) {
+      break;
+    }
     if (standing_ == Standing::kPeer && !is_between_nodes(parser_.arguments())) {
       server_.log_client(LogLevel::kWarning, *session_,
                          "closed: another node sent a client's command");
@@ -346,6 +384,7 @@ void Connection::execute_held_input() {
 // clients are closed here: those that reconnect on -BUSY would use up maxclients, and keep SCRIPT
 // KILL out.
 void Connection::serve_while_busy(Readiness readiness) {
+  if (readiness.readable && begins_with_tls()) return leave_to_tls();
   // Nothing is read behind a command that waits, such as WATCH, so a read would not see the end.
   if (command_waits_ && !served_by_loop_ && !deferred_ && readiness.input_ended) {
     command_waits_ = false;
@@ -403,6 +442,8 @@ void Connection::flush() {
     output.sent(sent.bytes);
     if (!session_->subscriptions.any())
       session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
+    // Encrypting may be slower than the client reads. The socket is then never full.
+    if (tls_ != nullptr && !output.sendable().empty()) return queue_write();
   }
   if (gone_) output.sent(output.sendable().size());
   if (session_->closing() && writing_bytes_ == 0 && (gone_ || output.size() == 0)) close();

@@ -11,6 +11,8 @@
 #include "server/engine/session/session.h"
 #include "server/shell/held_input.h"
 #include "server/shell/net/socket_transport.h"
+#include "server/shell/net/tls/handshakes.h"
+#include "server/shell/net/tls/tls_stream.h"
 #include "server/shell/net/transport.h"
 
 namespace kvorum::server {
@@ -28,8 +30,8 @@ enum class Standing : uint8_t {
 class Connection final : private TransportEvents {
  public:
   // Takes over an accepted socket and registers it with the node, or refuses it with an error. The
-  // connection deletes itself when it has been closed.
-  static void open(Server& server, int socket, SocketKind kind);
+  // connection deletes itself when it has been closed. `tls`: null, or its handshake has ended.
+  static void open(Server& server, int socket, SocketKind kind, std::unique_ptr<TlsStream> tls);
 
   // The node has made the session ready: sends replies that may leave, executes commands that
   // waited, or closes.
@@ -62,7 +64,7 @@ class Connection final : private TransportEvents {
   void discard_socket_input();
 
  private:
-  Connection(Server& server, SocketKind kind);
+  Connection(Server& server, SocketKind kind, std::unique_ptr<TlsStream> tls);
   ~Connection() = default;
 
   // TransportEvents.
@@ -74,6 +76,9 @@ class Connection final : private TransportEvents {
   bool open_session(SocketKind kind);
   void set_standing(Standing standing);
   void update_limits();
+  bool begins_with_tls();
+  void leave_to_tls();
+  bool admit_as_peer();
   void start_reading();
   void stop_reading();
   void end_input();
@@ -91,10 +96,12 @@ class Connection final : private TransportEvents {
   void queue_write();
 
   Server& server_;
+  const TlsStream* const tls_;  // the transport's; null: a plain connection
   Transport& transport_;
   resp::Parser parser_;
   std::unique_ptr<HeldInput> held_input_;  // while there is some, the loop does not read
   Session* session_ = nullptr;
+  Greeting greeting_;  // of a plain connection
   bool reading_ = false;
   bool input_ended_ = false;  // the client sends nothing more, but may wait for replies
   // The connection is broken. Replies are dropped, but what the client has sent is still executed.

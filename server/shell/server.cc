@@ -1,15 +1,9 @@
 #include "server/shell/server.h"
 
-#include <poll.h>
-#include <sys/random.h>
-#include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
+#include <fcntl.h>
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
-#include <fstream>
 #include <utility>
 
 #include "base/check.h"
@@ -18,10 +12,13 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/options/tls_options.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/import/directory_claim.h"
 #include "server/shell/logging.h"
 #include "server/shell/open_files.h"
+#include "server/shell/peer_admission.h"
+#include "server/shell/process_figures.h"
 #include "server/shell/start_import.h"
 
 namespace kvorum::server {
@@ -50,6 +47,8 @@ constexpr size_t kFilesPerPeer = 5;
 constexpr size_t kPeerSlots = 2 * Listeners::kAcceptedPerTurn;
 // How long such a connection may take to say HELLO before it is refused.
 constexpr int64_t kUnprovenUs = 1'000'000;
+// How many TLS handshakes may be pending when no open file is left for a client.
+constexpr size_t kHandshakeSlots = 2 * Listeners::kTlsAcceptedPerTurn;
 // The limit for one message from a peer. Longer ones are sent in parts of 64 KiB.
 constexpr size_t kPeerMessageBytes = 1 << 20;
 
@@ -60,32 +59,15 @@ constexpr std::string_view kProtectedModeError =
     "trusted.\r\n";
 constexpr std::string_view kTooManyClients = "-ERR max number of clients reached\r\n";
 
-int64_t read_clock_us(clockid_t clock) {
-  timespec now;
-  clock_gettime(clock, &now);
-  return int64_t{now.tv_sec} * 1'000'000 + now.tv_nsec / 1000;
-}
-
 size_t own_files(const Options& options) {
   const size_t peers = options.peers.size();
-  return kOwnFiles + (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
+  const size_t handshakes = options.tls_cert_file.empty() ? 0 : kHandshakeSlots;
+  return kOwnFiles + handshakes + (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
 }
 
 template <class Handle>
 uv_handle_t* as_handle(Handle* handle) {
   return reinterpret_cast<uv_handle_t*>(handle);
-}
-
-// One of the standard files is a terminal that has been closed.
-bool terminal_closed() {
-  std::array<pollfd, 3> standard = {
-      {{STDIN_FILENO, 0, 0}, {STDOUT_FILENO, 0, 0}, {STDERR_FILENO, 0, 0}}};
-  ::poll(standard.data(), standard.size(), 0);
-  return std::any_of(standard.begin(), standard.end(), [](const pollfd& file) {
-    struct stat status {};
-    return (file.revents & POLLHUP) != 0 && ::fstat(file.fd, &status) == 0 &&
-           S_ISCHR(status.st_mode);
-  });
 }
 
 }  // namespace
@@ -94,9 +76,14 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
     : options_(options),
       files_(files),
       settings_(std::move(settings)),
-      listeners_(&loop_, *this,
-                 [this](int socket, SocketKind kind) { Connection::open(*this, socket, kind); }),
-      peers_(&loop_, *this) {
+      listeners_(&loop_, *this, std::bind_front(&Server::accepted, this)),
+      certificates_(*this),
+      handshakes_(&loop_, *this, certificates_,
+                  [this](int socket, std::unique_ptr<TlsStream> stream) {
+                    Connection::open(*this, socket, SocketKind::kTcp, std::move(stream));
+                  }),
+      peer_events_(node_),
+      peers_(&loop_, peer_events_) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
 }
 
@@ -140,6 +127,9 @@ absl::Status Server::open() {
   for (const std::string& warning : cluster_warnings(options())) {
     log(LogLevel::kWarning, warning);
   }
+  absl::StatusOr<CertificateWatch::Loaded> loaded = certificates_.load(options());
+  if (!loaded.ok()) return loaded.status();
+  certificates_.use(*std::move(loaded));
   // The data directory first: its lock shows whether another server is using it.
   if (absl::Status status = node_->start(); !status.ok()) return status;
   if (absl::Status status = claim_directory(files_, options()); !status.ok()) return status;
@@ -148,6 +138,34 @@ absl::Status Server::open() {
   if (absl::Status status = metrics_port_->open(); !status.ok()) return status;
   settings_.service->begin(ServicePhase::kListening);
   return absl::OkStatus();
+}
+
+void Server::accepted(int socket, SocketKind kind, bool tls) {
+  if (tls) {
+    handshakes_.begin(socket);
+  } else {
+    Connection::open(*this, socket, kind, nullptr);
+  }
+  // Handshakes use the open files that clients leave.
+  handshakes_.keep_at_most(kHandshakeSlots + client_room_ - std::min(clients_, client_room_));
+}
+
+void Server::upgrade_to_tls(const Session& session) {
+  if (certificates_.contexts() == nullptr || session.connection.unix_socket) {
+    return handshakes_.log_failure(session.connection.address,
+                                   "it begins a handshake, but there is no certificate for it");
+  }
+  const int socket = ::fcntl(session.connection.file_descriptor, F_DUPFD_CLOEXEC, 0);
+  if (socket < 0) return;
+  // It is counted again after its handshake. CONFIG RESETSTAT may have come in between.
+  if (node_->statistics().connections_received > 0) --node_->statistics().connections_received;
+  accepted(socket, SocketKind::kTcp, /*tls=*/true);
+}
+
+std::string_view Server::refuse_as_peer(const Session& session, const TlsStream* tls) {
+  const std::string_view reason = peer_refusal(options(), tls, peers_.dialled_hosts());
+  if (!reason.empty()) handshakes_.log_failure(session.connection.address, reason);
+  return reason;
 }
 
 // Accepts fewer clients rather than lack files for the log, a snapshot, a peer or a backup.
@@ -269,6 +287,7 @@ void Server::serve_ready() {
 void Server::serve_while_busy(const Session& running) {
   script_busy_ = true;
   listeners_.accept_now();
+  handshakes_.serve_now();
   std::vector<Connection*> connections;
   std::vector<const Transport*> transports;
   for (const auto& [id, session] : node_->sessions()) {
@@ -292,6 +311,8 @@ void Server::serve_while_busy(const Session& running) {
 
 void Server::tick() {
   listeners_.tick();
+  certificates_.tick();
+  handshakes_.tick();
   metrics_port_->tick();
   // A member does not wait: the other nodes may be started only when this one is ready.
   if (node_->loaded() || options().peers.size() > 1) settings_.service->begin(ServicePhase::kReady);
@@ -340,12 +361,14 @@ void Server::look_at_idle_clients(int64_t now_us) {
   }
 }
 
-// SIGHUP has two meanings: the terminal was closed, or logrotate has moved the log file away. Some
-// tools send SIGUSR1 for the latter.
+// SIGHUP has two meanings: the terminal was closed, or files were replaced, be it the log file or
+// the certificates. Some tools send SIGUSR1 when they have moved the log file away.
 void Server::handle_signal(int number) {
   if (number == SIGTERM || number == SIGINT || (number == SIGHUP && terminal_closed())) {
-    stop_for(number);
-  } else if (options().log_file.empty()) {
+    return stop_for(number);
+  }
+  if (number == SIGHUP) certificates_.reload();
+  if (options().log_file.empty()) {
     log(LogLevel::kInfo, base::concat("got signal ", number, ": there is no log file to reopen"));
   } else {
     reopen_log();
@@ -373,6 +396,7 @@ void Server::close_everything() {
   settings_.service->begin(ServicePhase::kStopping);
   listeners_.close();
   drain_output();
+  handshakes_.close();
   // Clients first, while there are connections to peers: those are told that their streams and
   // subscribers are gone.
   for (const Standing standing : {Standing::kClient, Standing::kUnproven, Standing::kPeer}) {
@@ -493,47 +517,19 @@ void Server::log_cross_protocol(const Session& session) {
              "to this port would; closed");
 }
 
-int64_t Server::wall_us() { return read_clock_us(CLOCK_REALTIME); }
-
-int64_t Server::monotonic_us() { return read_clock_us(CLOCK_BOOTTIME); }
-
-int64_t Server::stopwatch_us() { return read_clock_us(CLOCK_MONOTONIC); }
-
-uint64_t Server::random() {
-  uint64_t value = 0;
-  CHECK_EQ(getrandom(&value, sizeof(value), 0), static_cast<ssize_t>(sizeof(value)));
-  return value;
-}
-
 void Server::show_loading(const LoadingProgress& progress) {
   loading_report_.show(progress, monotonic_us());
 }
-
-std::array<uint8_t, 16> Server::kernel_boot() {
-  std::array<uint8_t, 16> id{};
-  std::ifstream file("/proc/sys/kernel/random/boot_id");
-  std::string text;
-  file >> text;
-  std::erase(text, '-');
-  if (text.size() != 2 * id.size()) return {};
-  for (size_t i = 0; i < id.size(); ++i) {
-    std::from_chars(text.data() + 2 * i, text.data() + 2 * i + 2, id[i], 16);
-  }
-  return id;
-}
-
-uint64_t (*Server::lane_clock_us())() {
-  return [] { return static_cast<uint64_t>(read_clock_us(CLOCK_BOOTTIME)); };
-}
-
-void Server::log(LogLevel level, std::string_view message) { write_log(level, message); }
 
 void Server::run(Lane lane, std::function<void()> work, std::function<void()> done) {
   LaneThread& thread = lane == Lane::kWal ? *wal_lane_ : *background_lane_;
   thread.run(std::move(work), std::move(done));
 }
 
-void Server::dial(storage::NodeId peer, const std::string& address) { peers_.dial(peer, address); }
+void Server::dial(storage::NodeId peer, const std::string& address) {
+  peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
+  peers_.dial(peer, address);
+}
 
 void Server::send_to_peer(storage::NodeId peer, std::string head,
                           std::shared_ptr<const std::string> body) {
@@ -543,27 +539,6 @@ void Server::send_to_peer(storage::NodeId peer, std::string head,
 size_t Server::peer_unsent_bytes(storage::NodeId peer) { return peers_.unsent_bytes(peer); }
 
 void Server::hang_up(storage::NodeId peer) { peers_.hang_up(peer); }
-
-// Refreshes the clock first: what arrives must not be judged by a time before its arrival.
-void Server::peer_connected(storage::NodeId peer) {
-  node_->refresh_clock();
-  node_->peer_connected(peer);
-}
-
-void Server::peer_received(storage::NodeId peer, std::string_view bytes) {
-  node_->refresh_clock();
-  node_->peer_received(peer, bytes);
-}
-
-void Server::peer_sent(storage::NodeId peer) {
-  node_->refresh_clock();
-  node_->peer_sent(peer);
-}
-
-void Server::peer_closed(storage::NodeId peer, std::string_view reason) {
-  node_->refresh_clock();
-  node_->peer_closed(peer, reason);
-}
 
 NetworkBytes Server::network_bytes() const {
   return {input_bytes_ + peers_.received_bytes(), output_bytes_ + peers_.sent_bytes()};
@@ -576,16 +551,36 @@ ProcessFigures Server::process_figures() {
   figures.config_file = settings_.config_file;
   figures.supervised = settings_.service->manager();
   figures.client_room = client_room_;
+  figures.tls = certificates_.figures();
+  handshakes_.add_figures(figures.tls);
   return figures;
 }
 
 void Server::options_changed() {
   look_at_open_files();
+  peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
+  if (options().tls_refuse_plain_peers) {
+    for (const auto& [id, session] : node_->sessions()) {
+      if (session->peer != storage::NodeId{0} && !session->connection.tls) session->close_now();
+    }
+  }
   settings_.options_changed(options());
 }
 
-absl::Status Server::listen_on_port(const Options& wanted) {
-  return listeners_.change_port(wanted);
+absl::Status Server::change_sockets(const Options& wanted) {
+  absl::StatusOr<CertificateWatch::Loaded> loaded = certificates_.load(wanted);
+  if (!loaded.ok()) {
+    return absl::InvalidArgumentError(
+        base::concat("Unable to update TLS configuration: ", loaded.status().message()));
+  }
+  if (wanted.port != options().port || wanted.tls_port != options().tls_port) {
+    if (const absl::Status status = listeners_.change_ports(wanted); !status.ok()) {
+      return absl::UnavailableError(
+          base::concat("Unable to listen on this port: ", status.message()));
+    }
+  }
+  certificates_.use(*std::move(loaded));
+  return absl::OkStatus();
 }
 
 absl::Status Server::rewrite_configuration() {

@@ -26,12 +26,15 @@
 #include "server/shell/loading_report.h"
 #include "server/shell/net/listener.h"
 #include "server/shell/net/peer_connection.h"
-#include "server/shell/process_figures.h"
+#include "server/shell/net/tls/certificate_watch.h"
+#include "server/shell/net/tls/handshakes.h"
+#include "server/shell/node_peer_events.h"
 #include "server/shell/service.h"
+#include "server/shell/system_host.h"
 
 namespace kvorum::server {
 
-class Server : public Host, private PeerEvents {
+class Server : public SystemHost {
  public:
   struct Settings {
     std::string executable;
@@ -61,6 +64,11 @@ class Server : public Host, private PeerEvents {
   // and say so. If too many such connections are open, the oldest is closed, as it has had the most
   // time to do so. False if there are no peers.
   bool make_room_for_peer();
+  // A connection to the plain port begins with a TLS handshake. If this node has a certificate,
+  // that goes on with a duplicate of the socket. The caller closes the connection either way.
+  void upgrade_to_tls(const Session& session);
+  // See peer_refusal(); logs the reason too.
+  std::string_view refuse_as_peer(const Session& session, const TlsStream* tls);
   // Called before the connection's standing changes to `now`.
   void standing_changed(Connection& connection, Standing now);
   void connection_closed(Connection& connection);
@@ -78,13 +86,6 @@ class Server : public Host, private PeerEvents {
   void log_cross_protocol(const Session& session);
 
   // --- Host.
-  int64_t wall_us() override;
-  int64_t monotonic_us() override;
-  int64_t stopwatch_us() override;
-  uint64_t random() override;
-  std::array<uint8_t, 16> kernel_boot() override;
-  uint64_t (*lane_clock_us())() override;
-  void log(LogLevel level, std::string_view message) override;
   void show_loading(const LoadingProgress& progress) override;
   storage::FileSystem& file_system() override { return files_; }
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override;
@@ -98,22 +99,15 @@ class Server : public Host, private PeerEvents {
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
   NetworkBytes network_bytes() const override;
-  void release_free_memory() override { purge_allocator(); }
-  std::string allocator_report() override { return read_allocator_report(); }
   void options_changed() override;
-  absl::Status listen_on_port(const Options& wanted) override;
+  absl::Status change_sockets(const Options& wanted) override;
   absl::Status rewrite_configuration() override;
   void stopped(int exit_code) override;
   int64_t soon_us() const override;
 
  private:
-  // PeerEvents.
-  void peer_connected(storage::NodeId peer) override;
-  void peer_received(storage::NodeId peer, std::string_view bytes) override;
-  void peer_sent(storage::NodeId peer) override;
-  void peer_closed(storage::NodeId peer, std::string_view reason) override;
-
   absl::Status open();
+  void accepted(int socket, SocketKind kind, bool tls);
   void look_at_open_files();
   void start_loop_handles();
   std::array<uv_handle_t*, 10> own_handles();
@@ -144,6 +138,9 @@ class Server : public Host, private PeerEvents {
   std::unique_ptr<Node> node_;
   std::unique_ptr<MetricsPort> metrics_port_;
   Listeners listeners_;
+  CertificateWatch certificates_;
+  TlsHandshakes handshakes_;
+  NodePeerEvents peer_events_;
   PeerConnections peers_;
   std::vector<Session*> ready_;
   std::vector<Session*>* serving_ = nullptr;  // the batch of ready_ being served

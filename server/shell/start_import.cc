@@ -9,6 +9,7 @@
 
 #include "base/progress.h"
 #include "base/text.h"
+#include "server/engine/options/tls_options.h"
 #include "server/import/first_start.h"
 
 namespace kvorum::server {
@@ -40,7 +41,7 @@ absl::Status import_before_start(Host& host, const OptionTable& options, Listene
     }
     Options tcp_only = options.values();
     tcp_only.unix_socket.clear();
-    if (tcp_only.port == 0 || tcp_only.bind.empty()) return absl::OkStatus();
+    if (main_port(tcp_only) == 0 || tcp_only.bind.empty()) return absl::OkStatus();
     absl::Status status = listeners.open(tcp_only);
     listeners.close();
     return status;

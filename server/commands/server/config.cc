@@ -26,13 +26,20 @@ OptionValues all_values(const OptionTable& table) {
   return values;
 }
 
-absl::Status move_to_port(Node& node, const OptionValues& changes) {
-  const auto port = changes.find("port");
-  if (port == changes.end()) return absl::OkStatus();
-  Options wanted = node.options().values();
-  wanted.port = *base::parse_integer<int64_t>(port->second);
-  if (wanted.port == node.options().values().port) return absl::OkStatus();
-  return node.host().listen_on_port(wanted);
+// Returns the error. An option of [tls] counts also if it keeps its value: that is how Redis is
+// told to read its certificates again.
+std::string apply_to_sockets(Node& node, const OptionValues& changes) {
+  std::string_view first;
+  for (const auto& [name, value] : changes) {
+    const Option& option = *OptionTable::find(name);
+    if (name == "port" && value == node.options().get(option)) continue;
+    if (first.empty() && concerns_sockets(option)) first = name;
+  }
+  if (first.empty()) return {};
+  OptionTable wanted = node.options();
+  set_options(wanted, changes);
+  const absl::Status status = node.host().change_sockets(wanted.values());
+  return status.ok() ? "" : config_set_failure(first, base::view(status.message()));
 }
 
 }  // namespace
@@ -91,9 +98,8 @@ void config_set_command(CommandContext& context) {
                                                     : logged  ? OptionScope::kBoth
                                                               : OptionScope::kNode);
   if (!changes.error.empty()) return context.reply.error(changes.error);
-  if (const absl::Status status = move_to_port(node, changes.own); !status.ok()) {
-    return context.reply.error(config_set_failure(
-        "port", base::concat("Unable to listen on this port: ", status.message())));
+  if (const std::string error = apply_to_sockets(node, changes.own); !error.empty()) {
+    return context.reply.error(error);
   }
   set_options(node.options(), changes.own);
   node.options_changed();

@@ -26,6 +26,7 @@ constexpr Section kSections[] = {
     {"stats", "Stats", true, write_stats_section},
     {"replication", "Replication", true, write_replication_section},
     {"quorum", "Quorum", true, write_quorum_section},
+    {"tls", "TLS", false, write_tls_section},
     {"cpu", "CPU", true, write_cpu_section},
     {"modules", "Modules", true, [](Node&, InfoLines&) {}},
     {"commandstats", "Commandstats", false, write_commandstats_section},

@@ -13,6 +13,7 @@ void write_memory_section(Node& node, InfoLines& lines);
 void write_persistence_section(Node& node, InfoLines& lines);
 void write_stats_section(Node& node, InfoLines& lines);
 void write_cpu_section(Node& node, InfoLines& lines);
+void write_tls_section(Node& node, InfoLines& lines);
 void write_commandstats_section(Node& node, InfoLines& lines);
 void write_errorstats_section(Node& node, InfoLines& lines);
 void write_latencystats_section(Node& node, InfoLines& lines);

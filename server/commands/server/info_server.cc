@@ -7,6 +7,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/host/host.h"
 #include "server/engine/node.h"
+#include "server/engine/options/tls_options.h"
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/replies/tracking.h"
@@ -52,13 +53,16 @@ void write_pause(Node& node, InfoLines& lines) {
 }
 
 void write_listeners(const Options& options, InfoLines& lines) {
+  std::string bind;
+  for (const std::string& address : options.bind) bind += base::concat(",bind=", address);
   if (options.port != 0) {
-    std::string tcp = "name=tcp";
-    for (const std::string& address : options.bind) tcp += base::concat(",bind=", address);
-    lines.add("listener0", base::concat(tcp, ",port=", options.port));
+    lines.add("listener0", base::concat("name=tcp", bind, ",port=", options.port));
   }
   if (!options.unix_socket.empty()) {
     lines.add("listener1", base::concat("name=unix,bind=", options.unix_socket));
+  }
+  if (options.tls_port != 0) {
+    lines.add("listener2", base::concat("name=tls", bind, ",port=", options.tls_port));
   }
 }
 
@@ -91,7 +95,7 @@ void write_server_section(Node& node, InfoLines& lines) {
   lines.add("process_id", process.process_id);
   lines.add("process_supervised", process.supervised);
   lines.add("run_id", node.run_id());
-  lines.add("tcp_port", node.options().values().port);
+  lines.add("tcp_port", main_port(node.options().values()));
   lines.add("server_time_usec", node.clock().now_us());
   lines.add("uptime_in_seconds", uptime_s);
   lines.add("uptime_in_days", uptime_s / (24 * 3600));

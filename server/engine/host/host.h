@@ -30,6 +30,19 @@ struct NetworkBytes {
   uint64_t input = 0, output = 0;
 };
 
+struct CertificateFigures {
+  std::string serial;        // hexadecimal; empty: there is no such certificate
+  int64_t expires_at_s = 0;  // Unix time; 0: there is no such certificate
+};
+
+struct TlsFigures {
+  // Of a file with several certificates, the one that expires first.
+  CertificateFigures server, client, authority;
+  bool reload_failed = false;  // the files on disk are not those in use
+  // Of accepted connections.
+  uint64_t handshakes_pending = 0, handshakes_completed = 0, handshakes_failed = 0;
+};
+
 // Figures about the whole process, for INFO.
 struct ProcessFigures {
   uint64_t resident_bytes = 0;
@@ -47,6 +60,7 @@ struct ProcessFigures {
   uint64_t log_lines_dropped = 0;     // of the process' log
   std::string executable, config_file, operating_system, multiplexing_api, allocator, compiler;
   std::string supervised = "no";  // or the service manager: "systemd", "upstart"
+  TlsFigures tls;
 };
 
 class Host : public SessionOwner {
@@ -100,9 +114,10 @@ class Host : public SessionOwner {
   virtual std::string allocator_report() { return {}; }
   // An option was changed by CONFIG SET: the host re-reads those it cares about.
   virtual void options_changed() = 0;
-  // Listens on the TCP port of these options in place of the present one. Connections stay open.
-  // After an error nothing has changed.
-  virtual absl::Status listen_on_port(const Options&) {
+  // Listens on the TCP ports of these options in place of the present ones, and reads their
+  // certificates anew. Connections stay open. After an error nothing has changed; its text is for
+  // the client of CONFIG SET.
+  virtual absl::Status change_sockets(const Options&) {
     return absl::UnimplementedError("this host has no sockets");
   }
   // Writes the options in force to the configuration file (CONFIG REWRITE).

@@ -63,8 +63,12 @@ struct Options {
   std::string tls_cert_file, tls_key_file, tls_key_file_pass;
   std::string tls_client_cert_file, tls_client_key_file, tls_client_key_file_pass;
   std::string tls_ca_cert_file, tls_ca_cert_dir, tls_dh_params_file;
-  std::string tls_auth_clients = "yes";  // yes, no, optional
-  bool tls_replication = false;
+  std::string tls_auth_clients = "yes";               // yes, no, optional
+  std::string tls_auth_clients_user = "off";          // off, cn
+  int64_t tls_auto_reload_interval_s = 1;             // 0: never
+  bool tls_replication = false, tls_cluster = false;  // see dials_with_tls()
+  bool tls_refuse_plain_peers = false;
+  bool tls_verify_peer_name = true;
   std::string tls_protocols, tls_ciphers, tls_ciphersuites;  // empty: the defaults
   bool tls_prefer_server_ciphers = false;
   bool tls_session_caching = true;

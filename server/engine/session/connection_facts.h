@@ -15,6 +15,8 @@ struct ConnectionFacts {
   bool unix_socket = false;
   bool loopback = true;
   bool tls = false;
+  // With tls-auth-clients-user, the name in the client's verified certificate; else empty.
+  std::string certificate_user;
   uintptr_t host_tag = 0;  // the host's own
 
   // How often bytes of the client have arrived. 0: the host does not count; then every linearizable

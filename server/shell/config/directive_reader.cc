@@ -169,7 +169,7 @@ absl::Status DirectiveReader::check_values(const Directive& directive, const Opt
 }
 
 absl::Status DirectiveReader::apply(const Directive& directive) {
-  // Also `tls-key-file-pass=secret`, which the error for `tls-*` would show.
+  // Such as `masterauth=secret`, which no error may show.
   if (leading_name(directive.name) != directive.name) return unknown_directive(directive);
   const Method method = method_for(directive.name);
   const Option* option = OptionTable::find(directive.name);

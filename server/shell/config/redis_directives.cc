@@ -11,8 +11,8 @@ namespace kvorum::server {
 namespace {
 
 struct UnsupportedRow {
-  std::string_view name;  // or, with a dash at its end, what names begin with
-  std::string_view off;   // values that ask for nothing, separated by '|'; an empty one does too
+  std::string_view name;
+  std::string_view off;  // values that ask for nothing, separated by '|'; an empty one does too
   std::string_view reason;
 };
 
@@ -31,7 +31,6 @@ constexpr UnsupportedRow kUnsupportedRows[] = {
     {"slaveof", "no one", kNoReplicaReason},
     {"socket-mark-id", "0",
      "kvorum does not mark its sockets, so rules for the mark would not apply"},
-    {"tls-", "0|no", "kvorum has no TLS, and would serve without encryption"},
     {"check-system", "", "kvorum has no such test"},
     {"test-memory", "", "kvorum has no such test"},
 };
@@ -51,9 +50,7 @@ bool takes_several_values(std::string_view name) {
 
 Unsupported find_unsupported(const Directive& directive) {
   for (const UnsupportedRow& row : kUnsupportedRows) {
-    const bool named =
-        row.name.ends_with('-') ? directive.name.starts_with(row.name) : directive.name == row.name;
-    if (!named) continue;
+    if (directive.name != row.name) continue;
     std::string said;
     for (const std::string& value : directive.values) {
       said += base::concat(said.empty() ? "" : " ", base::lower(value));

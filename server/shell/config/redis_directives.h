@@ -12,7 +12,7 @@ namespace kvorum::server {
 
 struct Unsupported {
   std::string_view reason;
-  bool is_off = false;  // this value asks for nothing: `tls-port 0`
+  bool is_off = false;  // this value asks for nothing: `rdma-port 0`
 };
 // The reason is empty unless the directive asks for something that kvorum does not do, and without
 // which data or access would not be what the file says.

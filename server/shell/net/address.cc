@@ -34,6 +34,13 @@ std::string as_text(const sockaddr_storage& address) {
 
 }  // namespace
 
+std::string peer_address_of(int socket) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof(address);
+  const bool known = ::getpeername(socket, reinterpret_cast<sockaddr*>(&address), &size) == 0;
+  return known ? as_text(address) : "";
+}
+
 SocketAddresses socket_addresses(const uv_stream_t* stream, bool unix_socket) {
   SocketAddresses result;
   if (unix_socket) {

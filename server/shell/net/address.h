@@ -13,5 +13,7 @@ struct SocketAddresses {
 };
 
 SocketAddresses socket_addresses(const uv_stream_t* stream, bool unix_socket);
+// SocketAddresses::peer of a TCP socket; empty if it is not connected any more.
+std::string peer_address_of(int socket);
 
 }  // namespace kvorum::server

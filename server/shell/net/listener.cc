@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/options/tls_options.h"
 
 namespace kvorum::server {
 
@@ -59,32 +60,45 @@ absl::Status give_to_group(const std::string& path, const std::string& name) {
 }  // namespace
 
 absl::Status Listeners::open(const Options& options) {
-  if (absl::Status status = listen_on_addresses(options); !status.ok()) return status;
+  if (absl::Status status = listen_on_ports(options); !status.ok()) return status;
   return options.unix_socket.empty() ? absl::OkStatus() : listen_on_path(options);
 }
 
-absl::Status Listeners::change_port(const Options& options) {
+absl::Status Listeners::change_ports(const Options& options) {
   const size_t old_ones = listeners_.size();
-  absl::Status status = listen_on_addresses(options);
+  absl::Status status = listen_on_ports(options);
   for (size_t i = listeners_.size(); i-- > 0;) {
-    const bool unwanted = status.ok() ? i < old_ones : i >= old_ones;
+    const bool unwanted = status.ok() ? !listens_on(options, listeners_[i]->port) : i >= old_ones;
     if (unwanted && listeners_[i]->kind == SocketKind::kTcp) close(listeners_[i]);
   }
   if (status.ok()) log_addresses();
   return status;
 }
 
-absl::Status Listeners::listen_on_addresses(const Options& options) {
+absl::Status Listeners::listen_on_ports(const Options& options) {
   skipped_.clear();
-  if (options.port == 0 || options.bind.empty()) {
+  if (main_port(options) == 0 || options.bind.empty()) {
     if (!options.unix_socket.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("nothing to listen on: port is 0 and unix-socket is empty");
   }
+  if (options.port == options.tls_port) {
+    return absl::InvalidArgumentError(base::concat("port and tls-port are both ", options.port,
+                                                   ": for TLS alone, set port to 0"));
+  }
+  for (const int64_t port : {options.port, options.tls_port}) {
+    if (port == 0) continue;
+    if (absl::Status status = listen_on_addresses(port, options); !status.ok()) return status;
+  }
+  tls_port_ = options.tls_port;
+  return absl::OkStatus();
+}
+
+absl::Status Listeners::listen_on_addresses(int64_t port, const Options& options) {
   bool any = false;
   absl::Status status;
   for (const std::string& address : options.bind) {
     const bool optional = address.starts_with('-');
-    status = listen_on_address(optional ? address.substr(1) : address, options);
+    status = listen_on_address(optional ? address.substr(1) : address, port, options.tcp_backlog);
     any |= status.ok();
     // An optional address may be missing, but not in use: clients would reach another server there.
     if (!status.ok() && !(optional && absl::IsNotFound(status))) return status;
@@ -93,29 +107,31 @@ absl::Status Listeners::listen_on_addresses(const Options& options) {
   return any ? absl::OkStatus() : status;
 }
 
-absl::Status Listeners::listen_on_address(const std::string& address, const Options& options) {
+absl::Status Listeners::listen_on_address(const std::string& address, int64_t port,
+                                          int64_t backlog) {
   const std::string host = address == "*" ? "0.0.0.0" : address == "::*" ? "::" : address;
-  const std::string port = std::to_string(options.port);
+  const std::string service = std::to_string(port);
   const std::string name = base::concat(host, ":", port);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
   AddressList found;
-  if (const int error = getaddrinfo(host.c_str(), port.c_str(), &hints, &found.first); error != 0) {
+  if (const int error = getaddrinfo(host.c_str(), service.c_str(), &hints, &found.first);
+      error != 0) {
     return absl::NotFoundError(base::concat("cannot listen on ", name, ": ", gai_strerror(error)));
   }
   // Of a name's addresses one is enough: localhost has ::1 also where IPv6 is turned off.
   absl::Status status;
   bool any = false;
   for (const addrinfo* each = found.first; each != nullptr; each = each->ai_next) {
-    status = listen_on_found(*each, options.tcp_backlog);
+    status = listen_on_found(*each, port, backlog);
     if (!status.ok() && !absl::IsNotFound(status)) return status;
     any |= status.ok();
   }
   return any ? absl::OkStatus() : status;
 }
 
-absl::Status Listeners::listen_on_found(const addrinfo& address, int64_t backlog) {
+absl::Status Listeners::listen_on_found(const addrinfo& address, int64_t port, int64_t backlog) {
   const std::string name = numeric_name(address);
   const auto has_name = [&](const Listener* listener) { return listener->name == name; };
   if (std::ranges::any_of(listeners_, has_name)) return absl::OkStatus();
@@ -129,7 +145,7 @@ absl::Status Listeners::listen_on_found(const addrinfo& address, int64_t backlog
   if (::bind(socket, address.ai_addr, address.ai_addrlen) != 0) {
     return cannot_listen(name, errno, socket);
   }
-  return listen(socket, SocketKind::kTcp, name, backlog);
+  return listen(socket, SocketKind::kTcp, name, port, backlog);
 }
 
 absl::Status Listeners::listen_on_path(const Options& options) {
@@ -161,13 +177,13 @@ absl::Status Listeners::listen_on_path(const Options& options) {
     return absl::UnavailableError(
         base::concat("cannot set the permissions of ", path, ": ", std::strerror(error)));
   }
-  return listen(socket, SocketKind::kUnix, path, options.tcp_backlog);
+  return listen(socket, SocketKind::kUnix, path, 0, options.tcp_backlog);
 }
 
-absl::Status Listeners::listen(int socket, SocketKind kind, const std::string& name,
+absl::Status Listeners::listen(int socket, SocketKind kind, const std::string& name, int64_t port,
                                int64_t backlog) {
   if (::listen(socket, static_cast<int>(backlog)) != 0) return cannot_listen(name, errno, socket);
-  auto* listener = new Listener{this, kind, socket, name, {}};
+  auto* listener = new Listener{this, kind, socket, name, port, {}};
   CHECK_EQ(uv_poll_init(loop_, &listener->readable, socket), 0);
   listener->readable.data = listener;
   listeners_.push_back(listener);
@@ -177,7 +193,8 @@ absl::Status Listeners::listen(int socket, SocketKind kind, const std::string& n
 
 void Listeners::log_addresses() {
   for (const Listener* listener : listeners_) {
-    host_.log(LogLevel::kInfo, base::concat("listening on ", listener->name));
+    host_.log(LogLevel::kInfo, base::concat("listening on ", listener->name,
+                                            takes_only_tls(*listener) ? " (TLS)" : ""));
   }
   for (const std::string& error : skipped_) {
     host_.log(LogLevel::kInfo, base::concat("an optional address is skipped: ", error));
@@ -192,10 +209,11 @@ void Listeners::watch(Listener& listener) {
 }
 
 void Listeners::accept_some(Listener& listener) {
-  for (int i = 0; i < kAcceptedPerTurn; ++i) {
+  const bool tls = takes_only_tls(listener);
+  for (int i = 0; i < (tls ? kTlsAcceptedPerTurn : kAcceptedPerTurn); ++i) {
     const int socket = ::accept4(listener.socket, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (socket >= 0) {
-      accepted_(socket, listener.kind);
+      accepted_(socket, listener.kind, tls);
     } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
       pause(errno);
       return;

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/shell/net/socket_transport.h"
+#include "server/shell/net/tls/tls_transport.h"
 
 namespace kvorum::server {
 
@@ -54,9 +55,7 @@ struct PeerConnections::Piece {
 // write_later(): those bytes would only be sent in a turn of the loop, and never by flush_now().
 struct PeerConnections::Socket final : TransportEvents {
   Socket(PeerConnections& all, Peer& owner)
-      : connections(all),
-        peer(owner),
-        transport(make_socket_transport(all.loop_, SocketKind::kTcp, *this)) {}
+      : connections(all), peer(owner), transport(all.make_transport(owner, *this)) {}
 
   PeerConnections& connections;
   Peer& peer;  // may be gone once the transport is being closed
@@ -129,6 +128,7 @@ void PeerConnections::dial(NodeId id, const std::string& address) {
     fail(peer, base::concat("not an address: ", address));
     return;
   }
+  hosts_[id] = where->host;
   sockaddr_storage numeric{};
   if (uv_ip4_addr(where->host.c_str(), where->port, reinterpret_cast<sockaddr_in*>(&numeric)) ==
           0 ||
@@ -139,6 +139,24 @@ void PeerConnections::dial(NodeId id, const std::string& address) {
   } else {
     look_up(peer, where->host, where->port);
   }
+}
+
+Transport& PeerConnections::make_transport(const Peer& peer, TransportEvents& events) {
+  if (tls_ == nullptr) return make_socket_transport(loop_, SocketKind::kTcp, events);
+  return make_tls_transport(loop_, std::make_unique<TlsStream>(tls_, hosts_[peer.id]), events);
+}
+
+void PeerConnections::use_tls(std::shared_ptr<const TlsContexts> contexts) {
+  const bool changes = (contexts == nullptr) != (tls_ == nullptr);
+  tls_ = std::move(contexts);
+  if (!changes) return;
+  for (const auto& [id, peer] : peers_) fail(*peer, "tls-replication has changed");
+}
+
+std::vector<std::string> PeerConnections::dialled_hosts() const {
+  std::vector<std::string> hosts;
+  for (const auto& [id, host] : hosts_) hosts.push_back(host);
+  return hosts;
 }
 
 void PeerConnections::look_up(Peer& peer, const std::string& host, uint16_t port) {

@@ -16,6 +16,7 @@
 
 #include "absl/container/btree_map.h"
 #include "server/shell/net/name_lookups.h"
+#include "server/shell/net/tls/tls_contexts.h"
 #include "server/shell/net/transport.h"
 #include "storage/disk/types.h"
 
@@ -48,6 +49,10 @@ class PeerConnections {
   void send(storage::NodeId peer, std::string head, std::shared_ptr<const std::string> body);
   size_t unsent_bytes(storage::NodeId peer) const;
   void hang_up(storage::NodeId peer);
+  // What later connections use; null: no TLS. A change between the two ends the present ones.
+  void use_tls(std::shared_ptr<const TlsContexts> contexts);
+  // For each peer that was ever dialled, the host of the last attempt.
+  std::vector<std::string> dialled_hosts() const;
 
   // At the end of each turn of the loop, not from inside the node: sends what was collected, and
   // calls `events` for what has happened meanwhile.
@@ -67,6 +72,7 @@ class PeerConnections {
   struct Peer;
 
   Peer* find(storage::NodeId id);
+  Transport& make_transport(const Peer& peer, TransportEvents& events);
   void look_up(Peer& peer, const std::string& host, uint16_t port);
   void looked_up(Peer& peer, int error, const NameLookups::Addresses& addresses);
   void connect_next(Peer& peer);
@@ -87,6 +93,8 @@ class PeerConnections {
   absl::btree_map<storage::NodeId, std::unique_ptr<Peer>> peers_;
   // The addresses of each peer that have not answered in time, the latest one last.
   absl::btree_map<storage::NodeId, NameLookups::Addresses> silent_;
+  absl::btree_map<storage::NodeId, std::string> hosts_;
+  std::shared_ptr<const TlsContexts> tls_;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes
   uint64_t sent_bytes_ = 0, received_bytes_ = 0;

@@ -66,6 +66,7 @@ class SocketTransport final : public Transport {
 
   SocketAddresses addresses() const override;
   int descriptor() const override { return descriptor_; }
+  Readiness readiness(int events) const override;
   void probe_when_idle(int seconds) override { server::probe_when_idle(&socket_.stream, seconds); }
   void end_when_machine_is_silent() override {
     server::end_when_machine_is_silent(&socket_.stream);
@@ -86,7 +87,6 @@ class SocketTransport final : public Transport {
   static SocketTransport& of(Handle* handle) {
     return *static_cast<SocketTransport*>(handle->data);
   }
-  Readiness readiness(int events) const override;
   void finish_connect(int error);
   int watch_room();
   void finish_write(int error);

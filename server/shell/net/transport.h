@@ -93,9 +93,11 @@ class Transport {
   // The same for many, with one system call.
   static std::vector<Readiness> poll_now(std::span<const Transport* const> transports);
 
-  // --- Writing. When write_now() has not taken everything, there are two ways to go on.
+  // --- Writing. When write_now() has not taken everything, there are two ways to go on. Either
+  // way the next write begins with all that was not taken: TLS may have encrypted some of it.
 
-  // Writes as many of the first bytes as there is room for. REQUIRES: there are some.
+  // Writes as many of the first bytes as there is room for; TLS takes about 1 MiB at most.
+  // REQUIRES: there are some.
   virtual Transfer write_now(std::string_view bytes) = 0;
   virtual Transfer write_now(std::span<const std::string_view> pieces) = 0;
   // Copies the bytes and writes them in turns of the loop; write_now() takes nothing meanwhile.
@@ -113,6 +115,8 @@ class Transport {
   virtual SocketAddresses addresses() const = 0;
   // For CLIENT LIST and poll(). Only the transport reads or writes it.
   virtual int descriptor() const = 0;
+  // What it means that poll() has reported these events for descriptor().
+  virtual Readiness readiness(int events) const = 0;
   // See dead_peer.h.
   virtual void probe_when_idle(int seconds) = 0;
   virtual void end_when_machine_is_silent() = 0;
@@ -120,9 +124,6 @@ class Transport {
  protected:
   Transport() = default;
   virtual ~Transport() = default;
-
-  // What it means that poll() has reported these events for descriptor().
-  virtual Readiness readiness(int events) const = 0;
 };
 
 }  // namespace kvorum::server

@@ -115,7 +115,7 @@ TEST_F(RedisConf, SaveAndPeersAddUpAndTheLastBindCounts) {
 TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
   ASSERT_EQ(start_with("hz 10\nclient-output-buffer-limit normal 1mb 0 0\nHZ 20\n"
                        "client-output-buffer-limit pubsub 2mb 1mb 60 slave 1 1 1\n"
-                       "auto-aof-rewrite-min-size 64mb\ntcp-backlog 65536\ntls-port 0\n"
+                       "auto-aof-rewrite-min-size 64mb\ntcp-backlog 65536\nrdma-port 0\n"
                        "oom-score-adj-values 0 200 800\nreplicaof NO ONE\n"),
             "");
   EXPECT_EQ(value("max-output-bytes"), "1048576");
@@ -126,7 +126,7 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
               ElementsAre("r.conf:6: tcp-backlog: beyond the range of this option, using 65535"));
   EXPECT_THAT(command_line.notes.without_meaning,
               ElementsAre("hz", "client-output-buffer-limit (soft limits)",
-                          "client-output-buffer-limit (of replicas)", "tls-port",
+                          "client-output-buffer-limit (of replicas)", "rdma-port",
                           "oom-score-adj-values", "replicaof"));
   ASSERT_EQ(start_with("auto-aof-rewrite-percentage 0\nauto-aof-rewrite-min-size 64mb\n"), "");
   EXPECT_EQ(value("snapshot-wal-size"), "0");
@@ -134,10 +134,10 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
 
 TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   for (const std::string line :
-       {"user alice on >secret ~* +@all", "user default off", "aclfile users.acl", "tls-port 6380",
-        "tls-cert-file a.crt", "tls-auth-clients yes", "replicaof 10.0.0.1 6379", "slaveof a 1",
-        "loadmodule json.so", "cluster-enabled yes", "databases 17", "sentinel monitor m a 1 2",
-        "import-mode yes", "rename-command FLUSHAL \"\""}) {
+       {"user alice on >secret ~* +@all", "user default off", "aclfile users.acl",
+        "tls-auth-clients-user URI", "replicaof 10.0.0.1 6379", "slaveof a 1", "loadmodule json.so",
+        "cluster-enabled yes", "databases 17", "sentinel monitor m a 1 2", "import-mode yes",
+        "rename-command FLUSHAL \"\""}) {
     const std::string name = line.substr(0, line.find(' '));
     EXPECT_THAT(start_with("port 1\n" + line), StartsWith("r.conf:2: " + name + ": "));
   }

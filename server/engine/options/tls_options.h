@@ -1,0 +1,24 @@
+// What the options of [tls] and the ports mean together. Pure functions, any thread.
+#pragma once
+
+#include <cstdint>
+
+#include "server/engine/options/options.h"
+
+namespace kvorum::server {
+
+// This node connects to the other nodes with TLS.
+inline bool dials_with_tls(const Options& options) {
+  return options.tls_replication || options.tls_cluster;
+}
+
+// The port that stands for this node where only one can be named; 0: it has no TCP port.
+inline int64_t main_port(const Options& options) {
+  return options.port != 0 ? options.port : options.tls_port;
+}
+
+inline bool listens_on(const Options& options, int64_t port) {
+  return port == options.port || port == options.tls_port;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,91 @@
+// TLS for one connection, without I/O: ciphertext is fed in, and what has to be sent is appended to
+// the caller's string `out`. One thread at a time.
+#pragma once
+
+#include <openssl/bio.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "server/shell/net/tls/openssl.h"
+#include "server/shell/net/tls/tls_contexts.h"
+#include "server/shell/net/transport.h"
+
+namespace kvorum::server {
+
+class TlsStream {
+ public:
+  // The most plaintext in one record.
+  static constexpr size_t kRecordBytes = 16 * 1024;
+  // A handshake that has not ended after so many bytes of the other side fails.
+  static constexpr size_t kMaxHandshakeBytes = kMaxChainBytes + 16 * 1024;
+
+  enum class Handshake : uint8_t { kNeedsInput, kDone, kFailed };
+
+  // The side of a server.
+  explicit TlsStream(std::shared_ptr<const TlsContexts> contexts);
+  // The side of a node that has dialled this host.
+  TlsStream(std::shared_ptr<const TlsContexts> contexts, std::string host);
+  TlsStream(const TlsStream&) = delete;
+  TlsStream& operator=(const TlsStream&) = delete;
+
+  // The bytes have to stay until the next handshake(), read() or peek() has returned, which copies
+  // what it has not used. REQUIRES: !has_input().
+  void feed(std::string_view ciphertext);
+  // read() may return something without another feed().
+  bool has_input() const;
+
+  // Goes on as far as the input allows. After kFailed, `out` may have an alert for the other side.
+  Handshake handshake(std::string& out);
+  // Why something has failed; a static text.
+  const char* error() const { return end_.reason; }
+
+  // --- After the handshake.
+
+  // kNotNow: it needs more input. The end and errors are returned again by every later call.
+  // REQUIRES: there is room.
+  Transfer read(std::span<char> room, std::string& out);
+  // What read() would return, but only of the first byte, which stays.
+  Transfer peek(std::string& out);
+  // The other side has said that it sends nothing more, or has sent something invalid.
+  bool input_ended() const { return !end_.done(); }
+  // False if the connection has failed. REQUIRES: there are bytes.
+  [[nodiscard]] bool write(std::string_view plaintext, std::string& out);
+  // Tells the other side that nothing was cut off.
+  void end_output(std::string& out);
+
+  // Verified; null if the other side has shown none.
+  X509* certificate() const;
+  // The other side has asked for kNodeProtocol.
+  bool claims_to_be_node() const;
+  // Its certificate has the names of one of this node's own, or names one of the hosts. Always true
+  // with `tls-verify-peer-name no`. REQUIRES: certificate().
+  bool is_named_as_node(std::span<const std::string> hosts) const;
+
+ private:
+  static const BIO_METHOD* bio_method();
+  void open(const TlsContexts::Side& side);
+  const char* refusal_of_certificate() const;
+  bool decrypt(int result);
+  void refuse_renegotiation(size_t sent_before);
+  void fail(const char* reason);
+  void keep_input();
+
+  const std::shared_ptr<const TlsContexts> contexts_;
+  const std::string dialled_host_;  // empty: it was accepted
+  OpenSslPointer<SSL> connection_;
+  std::string_view input_;  // not yet given to OpenSSL: the caller's bytes, or of kept_
+  std::string kept_;
+  std::string* output_ = nullptr;  // `out` of the running call
+  size_t handshake_bytes_ = 0;
+  Transfer end_;  // kDone until the input has ended or something has failed
+};
+
+// True if a connection with these first bytes speaks TLS. No command begins like that.
+bool begins_like_tls(std::string_view first_bytes);
+
+}  // namespace kvorum::server

@@ -1,0 +1,18 @@
+// The transport of TLS over TCP. Loop thread only.
+#pragma once
+
+#include <uv.h>
+
+#include <memory>
+
+#include "server/shell/net/tls/tls_stream.h"
+#include "server/shell/net/transport.h"
+
+namespace kvorum::server {
+
+// For accept(), the stream's handshake has ended (handshakes.h). With connect() it has not begun,
+// and connected() follows when it has ended. `events` and the stream live until closed() is called.
+Transport& make_tls_transport(uv_loop_t* loop, std::unique_ptr<TlsStream> stream,
+                              TransportEvents& events);
+
+}  // namespace kvorum::server
