@@ -1,7 +1,9 @@
 """One blocking client connection on a raw socket."""
 
 import socket
+import ssl
 import time
+from typing import Optional
 
 from harness.resp import (
     CLOSED,
@@ -19,9 +21,11 @@ REPLY_TIMEOUT_S = 10.0
 class Connection:
     """Sends bytes and reads replies; a lost connection or a missing reply is a value too."""
 
-    def __init__(self, host: str, port: int) -> None:
+    def __init__(self, host: str, port: int, tls: Optional[ssl.SSLContext] = None) -> None:
         self._socket = socket.create_connection((host, port), timeout=REPLY_TIMEOUT_S)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if tls is not None:
+            self._socket = tls.wrap_socket(self._socket)
         self._parser = Parser()
         self.address = "{}:{}".format(*self._socket.getsockname()[:2])
         self.server_address = "{}:{}".format(*self._socket.getpeername()[:2])

@@ -3,6 +3,7 @@
 import shlex
 import shutil
 import socket
+import ssl
 import subprocess
 import tempfile
 import time
@@ -25,10 +26,11 @@ class Endpoint:
     host: str
     port: int
     password: Optional[str] = None
+    tls: Optional[ssl.SSLContext] = None
 
     def connect(self) -> Connection:
         """A new connection, authenticated when there is a password."""
-        connection = Connection(self.host, self.port)
+        connection = Connection(self.host, self.port, tls=self.tls)
         if self.password:
             reply = connection.command("AUTH", self.password)
             if reply.is_error:
@@ -48,11 +50,17 @@ def free_port() -> int:
 class StartedServer:
     """A server process of our own, in a temporary directory that goes with it."""
 
-    def __init__(self, name: str, command_template: str, password: Optional[str] = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        command_template: str,
+        password: Optional[str] = None,
+        tls: Optional[ssl.SSLContext] = None,
+    ) -> None:
         self._name = name
         self._directory = Path(tempfile.mkdtemp(prefix=f"redis-tests-{name}-"))
         self._process: Optional[subprocess.Popen] = None
-        self.endpoint = Endpoint("127.0.0.1", free_port(), password)
+        self.endpoint = Endpoint("127.0.0.1", free_port(), password, tls)
         data_directory = self._directory / "data"
         data_directory.mkdir()
         try:

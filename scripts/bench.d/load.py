@@ -34,7 +34,9 @@ class Load:
     def __init__(self, workspace, program, servers, wrapper=(), **options):
         command = [*wrapper, str(program)]
         for server in servers:
-            command += ["--target", f"{server.name}=127.0.0.1:{server.port}"]
+            command += ["--target", f"{server.name}=127.0.0.1:{server.tls_port or server.port}"]
+            if server.tls_port:
+                command += ["--transport", "tls"]
             if server.wait_replicas:
                 command += ["--wait-replicas", str(server.wait_replicas)]
             if server.consistency:

@@ -121,6 +121,7 @@ class Server:
         self.port = free_port()
         self.wait_replicas = 0  # a load waits for so many after each request
         self.consistency = ""  # what a load's connections ask for
+        self.tls_port = 0  # if it has one, loads use it
         self.more_flags = []
         self._process = None
 

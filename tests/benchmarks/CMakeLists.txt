@@ -1,10 +1,11 @@
 # The load generator of scripts/bench. It shares no code with the server: it must not see it as it
 # sees itself.
 set(load_parts connection.cc latency_histogram.cc options.cc reply_scanner.cc request_writer.cc
-               result_json.cc target_load.cc)
+               result_json.cc target_load.cc tls_session.cc)
 add_library(kvorum_load_parts STATIC ${load_parts})
 kvorum_build_together(kvorum_load_parts ${load_parts})
 target_include_directories(kvorum_load_parts PUBLIC ${CMAKE_SOURCE_DIR})
+target_link_libraries(kvorum_load_parts PUBLIC OpenSSL::SSL)
 
 add_executable(kvorum_load main.cc)
 target_link_libraries(kvorum_load PRIVATE kvorum_load_parts)

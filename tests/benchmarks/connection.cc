@@ -58,6 +58,7 @@ Connection::Connection(const Endpoint& endpoint, int epoll_fd)
       socket_fd_(connect_to(endpoint)) {
   const int on = 1;
   setsockopt(socket_fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (endpoint.tls) tls_ = std::make_unique<TlsSession>(socket_fd_, name_);
   if (!endpoint.consistency.empty()) ask_for(endpoint.consistency);
   watch(EPOLL_CTL_ADD, false);
 }
@@ -85,17 +86,22 @@ void Connection::watch(int operation, bool writable) {
 }
 
 void Connection::flush() {
-  while (sent_ < output_.size()) {
-    const ssize_t n = send(socket_fd_, output_.data() + sent_, output_.size() - sent_,
-                           MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (tls_ != nullptr) {
+    tls_->encrypt(output_, encrypted_);
+    output_.clear();
+  }
+  std::string& bytes = tls_ != nullptr ? encrypted_ : output_;
+  while (sent_ < bytes.size()) {
+    const ssize_t n =
+        send(socket_fd_, bytes.data() + sent_, bytes.size() - sent_, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && errno == EAGAIN) break;
     if (n < 0) fail("sending to " + name_ + ": " + std::strerror(errno));
     sent_ += static_cast<size_t>(n);
   }
-  const bool all_sent = sent_ == output_.size();
+  const bool all_sent = sent_ == bytes.size();
   if (all_sent) {
-    output_.clear();
+    bytes.clear();
     sent_ = 0;
   }
   if (waits_for_room_ == all_sent) {
@@ -110,7 +116,8 @@ ReplyCounts Connection::receive() {
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) return {};
   if (n < 0) fail("receiving from " + name_ + ": " + std::strerror(errno));
   if (n == 0) fail(name_ + " closed a connection");
-  ReplyCounts counts = scanner_.feed({buffer.data(), static_cast<size_t>(n)});
+  const std::string_view received(buffer.data(), static_cast<size_t>(n));
+  ReplyCounts counts = scanner_.feed(tls_ != nullptr ? tls_->decrypt(received) : received);
   if (waits_for_replicas_) counts.replies = finish_batches(counts.replies);
   if (scanner_.malformed()) fail(name_ + " sent something that is no reply");
   if (counts.replies > awaited()) fail(name_ + " sent more replies than it got requests");

@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "tests/benchmarks/options.h"
 #include "tests/benchmarks/reply_scanner.h"
+#include "tests/benchmarks/tls_session.h"
 
 namespace kvorum::load {
 
@@ -57,8 +59,10 @@ class Connection {
   const int epoll_fd_;
   int socket_fd_ = -1;
   bool waits_for_room_ = false;
+  std::unique_ptr<TlsSession> tls_;  // null: plain
   std::string output_;
-  size_t sent_ = 0;  // of output_
+  std::string encrypted_;  // with TLS, what is sent in place of output_
+  size_t sent_ = 0;        // of either
   std::vector<int64_t> starts_ns_;
   size_t answered_ = 0;            // of starts_ns_
   std::deque<uint64_t> batches_;   // requests before each WAIT that is not yet answered

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: kvorum_load --target NAME=HOST:PORT [--wait-replicas N] [--consistency LEVEL]\n"
-    "                   [--target ...]\n"
+    "                   [--transport tcp|tls] [--target ...]\n"
     "                   [--option value ...]\n"
     "  --workload get|set|mset|incr   --order random|sequential   --seed N\n"
     "  --command 'WORD ...' instead of a workload. Each request draws a number below --keys; {N} "
@@ -24,7 +24,8 @@ constexpr std::string_view kUsage =
     "--wait-replicas is for the target before it: each pipeline ends with WAIT N 0, and its "
     "requests\n"
     "count as answered when that is. --consistency is too: what its connections say with CLIENT\n"
-    "CONSISTENCY. Slices alternate between the targets; who goes first rotates.\n"
+    "CONSISTENCY, and so is --transport. Slices alternate between the targets; who goes first\n"
+    "rotates.\n"
     "SIGINT or SIGTERM ends the run early. The result is JSON on standard output; times are\n"
     "CLOCK_MONOTONIC.\n";
 
@@ -68,6 +69,9 @@ void check(const Options& options) {
     refuse("--connections and --pipeline must be at least 1");
   }
   if (options.rate != 0 && options.pipeline != 1) refuse("--rate sends one request at a time");
+  for (const Endpoint& target : options.targets) {
+    if (target.tls && !target.consistency.empty()) refuse("--consistency needs --transport tcp");
+  }
   if (options.keys == 0 || options.mset_keys == 0) refuse("no keys");
   if (options.slice_ms == 0 && options.requests == 0) refuse("the run would not end");
   const size_t digits = std::to_string(options.keys - 1).size();
@@ -107,6 +111,10 @@ Options parse_options(int argc, char** argv) {
     } else if (flag == "--consistency") {
       if (options.targets.empty()) refuse(flag + " comes after a --target");
       options.targets.back().consistency = value;
+    } else if (flag == "--transport") {
+      if (options.targets.empty()) refuse(flag + " comes after a --target");
+      if (value != "tcp" && value != "tls") refuse("unknown transport '" + value + "'");
+      options.targets.back().tls = value == "tls";
     } else if (flag == "--workload") {
       options.workload = parse_workload(value);
       options.workload_name = value;

@@ -16,6 +16,7 @@ struct Endpoint {
   uint64_t wait_replicas = 0;
   // What each connection says CLIENT CONSISTENCY with before anything else; empty: nothing.
   std::string consistency;
+  bool tls = false;  // shows no certificate, and verifies none
 };
 
 struct Options {
