@@ -123,7 +123,9 @@ bool Connection::admit_as_peer() {
 
 bool Connection::begins_with_tls() {
   if (greeting_ == Greeting::kOther) return false;
-  greeting_ = peek_at_greeting(transport_.descriptor());
+  // A read may have got the first bytes just after a peek that found none.
+  greeting_ = session_->connection.inputs > 0 ? Greeting::kOther
+                                              : peek_at_greeting(transport_.descriptor());
   return greeting_ == Greeting::kTls;
 }
 

@@ -23,7 +23,8 @@ set_target_properties(kvorum_chaos PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_B
 # clock of the nodes is preloaded.
 if(NOT KVORUM_SANITIZE)
   add_test(NAME chaos.nothing_acknowledged_is_lost COMMAND kvorum_chaos)
-  set_tests_properties(chaos.nothing_acknowledged_is_lost
+  add_test(NAME chaos.over_tls COMMAND kvorum_chaos --tls)
+  set_tests_properties(chaos.nothing_acknowledged_is_lost chaos.over_tls
                        PROPERTIES LABELS chaos TIMEOUT 1200 COST 1000)
 endif()
 

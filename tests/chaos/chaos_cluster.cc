@@ -18,9 +18,21 @@ std::string end_of(const std::string& text) {
   return text.substr(text.size() - std::min(text.size(), kShownLogBytes));
 }
 
+// Adds the nodes' flags, and returns what their clients use. All share one certificate.
+integration::TlsContext set_up_tls(const std::string& directory, bool between_nodes,
+                                   std::vector<std::string>& flags) {
+  using test_certificates::kCenturyS;  // the nodes' clocks jump
+  const test_certificates::Request lasting = {.from_s = -kCenturyS, .until_s = kCenturyS};
+  const integration::TlsAuthority authority(directory);
+  authority.issue("node", lasting);
+  for (const std::string& flag : authority.server_flags("node")) flags.push_back(flag);
+  flags.insert(flags.end(), {"--tls-replication", between_nodes ? "yes" : "no"});
+  return authority.client("node");
+}
+
 }  // namespace
 
-ChaosCluster::ChaosCluster(const std::string& directory, uint64_t seed, bool plain)
+ChaosCluster::ChaosCluster(const std::string& directory, uint64_t seed, bool plain, bool tls)
     : directory_(directory) {
   simulation::Random random(seed ^ 0x636c7573746572u);
   // Small, so that segments, snapshots and full syncs come and go within seconds.
@@ -36,6 +48,8 @@ ChaosCluster::ChaosCluster(const std::string& directory, uint64_t seed, bool pla
             "no"};
   small_disk_node_ = static_cast<int>(random.between(1, kNodes));
   if (!plain) namespaces_ = NamespaceLinks::make(kMostNodes);
+  integration::TlsContext tls_client;
+  if (tls) tls_client = set_up_tls(directory, /*between_nodes=*/namespaces_ != nullptr, flags_);
   std::vector<integration::Surroundings> surroundings;
   for (int i = 1; i <= kMostNodes; ++i) {
     clocks_.push_back(std::make_unique<WallClock>(base::concat(directory, "/clock-", i)));
@@ -48,6 +62,9 @@ ChaosCluster::ChaosCluster(const std::string& directory, uint64_t seed, bool pla
   using Ways = integration::ClusterProcess::Links;
   processes_ = std::make_unique<integration::ClusterProcess>(
       surroundings, flags_, namespaces_ == nullptr ? Ways::kThroughNetwork : Ways::kDirect);
+  for (int i = 1; i <= kMostNodes; ++i) {
+    processes_->node(i).use_tls(tls_client, /*plain_too=*/namespaces_ == nullptr);
+  }
   links_ = namespaces_.get();
   if (links_ == nullptr) {
     proxy_ = std::make_unique<ProxyLinks>(processes_->network());

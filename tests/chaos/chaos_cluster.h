@@ -22,8 +22,9 @@ class ChaosCluster {
   static constexpr int kMostNodes = 5;  // numbers are from 1 to this one
 
   // The nodes' files are below `directory`, which is kept. Namespaces and a small disk are tried
-  // unless `plain`. REQUIRES: the process has one thread.
-  ChaosCluster(const std::string& directory, uint64_t seed, bool plain);
+  // unless `plain`. With `tls` clients use TLS, and so do the nodes unless a proxy stands between
+  // them, which has to read who dials. REQUIRES: the process has one thread.
+  ChaosCluster(const std::string& directory, uint64_t seed, bool plain, bool tls);
 
   // Starts the first nodes; false if they do not serve in time.
   bool start();

@@ -1,6 +1,6 @@
 // Chaos on real processes; docs/testing.md says what that proves.
 //
-//   kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--keep]
+//   kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--keep]
 //
 // Exit code 0 only if everything held. A failed run tells its seed and keeps its directory.
 #include <stdlib.h>
@@ -20,11 +20,12 @@ namespace {
 using kvorum::chaos::RunOptions;
 
 constexpr const char* kUsage =
-    "usage: kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--keep]\n"
+    "usage: kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--keep]\n"
     "  --seconds N  how long; without it KVORUM_CHAOS_SECONDS, or 60\n"
     "  --seed S     draws faults and operations; without it KVORUM_TEST_SEED, or by chance\n"
     "  --plain      a proxy between the nodes and no small disk, though namespaces and mounts are\n"
     "               allowed\n"
+    "  --tls        clients use TLS, and in namespaces the nodes too\n"
     "  --keep       keep logs and data of a run that passed, too\n";
 
 struct Arguments {
@@ -53,6 +54,8 @@ Arguments parse(int count, char** values) {
     const int64_t value = i + 1 < count ? positive(values[i + 1]) : 0;
     if (name == "--plain") {
       arguments.run.plain = true;
+    } else if (name == "--tls") {
+      arguments.run.tls = true;
     } else if (name == "--keep") {
       arguments.keep = true;
     } else if (value > 0 && (name == "--minutes" || name == "--seconds")) {
@@ -93,8 +96,9 @@ int main(int count, char** values) {
     std::printf("logs, events and data: %s\n", arguments.run.directory.c_str());
   }
   if (!passed) {
-    std::printf("again: scripts/chaos --seed %llu (the same faults; the moment is the machine's)\n",
-                static_cast<unsigned long long>(arguments.run.seed));
+    std::printf(
+        "again: scripts/chaos --seed %llu%s (the same faults; the moment is the machine's)\n",
+        static_cast<unsigned long long>(arguments.run.seed), arguments.run.tls ? " --tls" : "");
   }
   return passed ? 0 : 1;
 }

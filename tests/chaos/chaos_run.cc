@@ -36,7 +36,7 @@ unsigned long long printable(uint64_t number) { return number; }
 ChaosRun::ChaosRun(const RunOptions& options)
     : options_(options),
       begin_us_(now_us()),
-      cluster_(options.directory, options.seed, options.plain),
+      cluster_(options.directory, options.seed, options.plain, options.tls),
       nemesis_(cluster_, tally_, options.seed, [this](const std::string& event) { tell(event); }) {
   for (int i = 0; i < kClients; ++i) {
     clients_.push_back(std::make_unique<LoadClient>(

@@ -20,7 +20,8 @@ namespace kvorum::chaos {
 struct RunOptions {
   uint64_t seed = 1;
   int64_t seconds = 60;
-  bool plain = false;     // no namespaces and no small disk, though they are allowed
+  bool plain = false;  // no namespaces and no small disk, though they are allowed
+  bool tls = false;
   std::string directory;  // for logs and data; it exists
 };
 

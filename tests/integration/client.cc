@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "tests/integration/wait.h"
 
@@ -29,13 +30,16 @@ Reply copy_of(const redisReply& reply) {
 
 }  // namespace
 
-std::unique_ptr<Client> Client::connect(const std::string& host, int port, int patience_ms) {
+std::unique_ptr<Client> Client::connect(const std::string& host, int port, int patience_ms,
+                                        const TlsContext& tls) {
   ::signal(SIGPIPE, SIG_IGN);  // hiredis writes to sockets that may be closed
   const timeval patience = time_of(patience_ms);
   std::unique_ptr<Client> client(new Client(redisConnectWithTimeout(host.c_str(), port, patience)));
   if (client->context_ == nullptr || client->context_->err != 0) return nullptr;
   redisSetTimeout(client->context_.get(), patience);
-  return client;
+  if (tls == nullptr) return client;
+  client->tls_ = TlsSession::open(tls, client->context_->fd);
+  return client->tls_ == nullptr ? nullptr : std::move(client);
 }
 
 std::unique_ptr<Client> Client::connect(const std::string& unix_socket) {
@@ -54,11 +58,22 @@ void Client::append(const Arguments& arguments) {
     pieces.push_back(argument.data());
     sizes.push_back(argument.size());
   }
-  redisAppendCommandArgv(context_.get(), static_cast<int>(pieces.size()), pieces.data(),
-                         sizes.data());
+  const int count = static_cast<int>(pieces.size());
+  if (tls_ == nullptr) {
+    redisAppendCommandArgv(context_.get(), count, pieces.data(), sizes.data());
+    return;
+  }
+  char* command = nullptr;
+  const int bytes = redisFormatCommandArgv(&command, count, pieces.data(), sizes.data());
+  tls_output_.append(command, static_cast<size_t>(bytes));
+  redisFreeCommand(command);
 }
 
 void Client::send() {
+  if (tls_ != nullptr) {
+    tls_->send(std::exchange(tls_output_, {}));
+    return;
+  }
   int all_sent = 0;
   while (all_sent == 0 && redisBufferWrite(context_.get(), &all_sent) == REDIS_OK) {
   }
@@ -66,7 +81,17 @@ void Client::send() {
 
 std::optional<Reply> Client::read() {
   void* reply = nullptr;
-  if (redisGetReply(context_.get(), &reply) != REDIS_OK || reply == nullptr) return std::nullopt;
+  if (tls_ == nullptr) {
+    redisGetReply(context_.get(), &reply);
+  } else {
+    send();
+    while (redisGetReplyFromReader(context_.get(), &reply) == REDIS_OK && reply == nullptr) {
+      const std::string bytes = tls_->receive();
+      if (bytes.empty()) break;
+      redisReaderFeed(context_->reader, bytes.data(), bytes.size());
+    }
+  }
+  if (reply == nullptr) return std::nullopt;
   const std::optional<Reply> copy = copy_of(*static_cast<redisReply*>(reply));
   freeReplyObject(reply);
   return copy;

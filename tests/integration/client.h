@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/integration/tls_client.h"
 #include "tests/integration/wait.h"
 
 namespace kvorum::integration {
@@ -29,9 +30,11 @@ class Client {
  public:
   // Null if nobody listens, or the connection fails.
   static std::unique_ptr<Client> connect(int port) { return connect("127.0.0.1", port); }
-  // The connection counts as broken when it is silent for `patience_ms`.
+  // The connection counts as broken when it is silent for `patience_ms`. With `tls` it is
+  // encrypted.
   static std::unique_ptr<Client> connect(const std::string& host, int port,
-                                         int patience_ms = kPatienceMs);
+                                         int patience_ms = kPatienceMs,
+                                         const TlsContext& tls = nullptr);
   static std::unique_ptr<Client> connect(const std::string& unix_socket);
 
   // Sends and waits; nothing if the connection broke.
@@ -44,6 +47,9 @@ class Client {
   void send();
   std::optional<Reply> read();
 
+  // REQUIRES: it is encrypted.
+  TlsSession& tls() { return *tls_; }
+
  private:
   struct Free {
     void operator()(redisContext* context) const { redisFree(context); }
@@ -51,6 +57,9 @@ class Client {
   explicit Client(redisContext* context) : context_(context) {}
 
   std::unique_ptr<redisContext, Free> context_;
+  // Debian's hiredis has no TLS. With this it only writes commands and parses replies.
+  std::unique_ptr<TlsSession> tls_;
+  std::string tls_output_;
 };
 
 class RawConnection {
@@ -61,6 +70,7 @@ class RawConnection {
   RawConnection& operator=(const RawConnection&) = delete;
 
   bool connected() const { return connected_; }
+  int descriptor() const { return socket_; }
   // False if the other side closed before everything was sent.
   bool send(std::string_view bytes);
   // Closes this half of the connection: nothing more is sent.

@@ -35,11 +35,12 @@ int free_ports(int count) {
 
 class Script {
  public:
-  Script(const TemporaryDirectory& directory, int port, const std::string& nodes)
+  Script(const TemporaryDirectory& directory, int port, const std::string& nodes, bool tls = false)
       : output_(directory.file("output-" + nodes)) {
-    const std::vector<std::string> words = {
+    std::vector<std::string> words = {
         KVORUM_RUN_SCRIPT, "--port", std::to_string(port), "--data", directory.file("data"),
         "--nodes",         nodes};
+    if (tls) words.emplace_back("--tls");
     process_ =
         std::make_unique<Process>(words, Process::Environment{}, output_, output_ + "-error");
   }
@@ -98,6 +99,21 @@ TEST(RunScriptTest, ThreeNodesBecomeFiveAndNothingIsLeftRunning) {
     expected.insert(base::concat("node-", node, ".log"));
   }
   EXPECT_EQ(files, expected);
+}
+
+TEST(RunScriptTest, WithTlsOnlyClientsWithItsCertificatesAreServed) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(3);
+  Script script(directory, port, "3", /*tls=*/true);
+  ASSERT_TRUE(script.serves()) << script.output();
+  const std::string files = directory.file("data/tls/");
+  EXPECT_EQ(run_program({"/usr/bin/redis-cli", "--tls", "--cacert", files + "ca.crt", "--cert",
+                         files + "client.crt", "--key", files + "client.key", "-p",
+                         std::to_string(port + 2), "set", "greeting", "hello"})
+                .output,
+            "OK\n");
+  EXPECT_EQ(Client::connect(port)->ask({"PING"}), "(closed)");
+  EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
 }
 
 }  // namespace

@@ -61,9 +61,10 @@ std::vector<std::string> ServerProcess::arguments(const Flags& flags) const {
   std::vector<std::string> words = surroundings_.launcher;
   for (const std::string& word :
        {program_, std::string("--bind"), surroundings_.host, std::string("--port"),
-        std::to_string(port_), std::string("--data-dir"), data_directory()}) {
+        std::to_string(only_tls_ ? 0 : port_), std::string("--data-dir"), data_directory()}) {
     words.push_back(word);
   }
+  if (only_tls_) words.insert(words.end(), {"--tls-port", std::to_string(port_)});
   words.insert(words.end(), flags_.begin(), flags_.end());
   words.insert(words.end(), flags.begin(), flags.end());
   return words;

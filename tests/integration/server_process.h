@@ -41,6 +41,12 @@ class ServerProcess {
   void configure(Flags flags) { flags_ = std::move(flags); }
   // Where it runs from the next start on.
   void place(Surroundings surroundings) { surroundings_ = std::move(surroundings); }
+  // From now on this is how it is connected to, and from the next start on its port is the
+  // tls-port, unless it has to take plain text too. Null: no TLS.
+  void use_tls(TlsContext client, bool plain_too = false) {
+    only_tls_ = client != nullptr && !plain_too;
+    tls_ = std::move(client);
+  }
   // The program from the next start on, instead of KVORUM_SERVER: such as KVORUM_SERVER_LATER,
   // another build.
   void replace_program(std::string path) { program_ = std::move(path); }
@@ -57,7 +63,7 @@ class ServerProcess {
 
   int port() const { return port_; }
   std::unique_ptr<Client> connect(int patience_ms = kPatienceMs) const {
-    return Client::connect(surroundings_.host, port_, patience_ms);
+    return Client::connect(surroundings_.host, port_, patience_ms, tls_);
   }
   // One command on a connection of its own, as Client::ask().
   std::string ask(const Arguments& arguments) const;
@@ -83,6 +89,8 @@ class ServerProcess {
   std::string program_ = KVORUM_SERVER;
   Flags flags_;
   Surroundings surroundings_;
+  TlsContext tls_;
+  bool only_tls_ = false;
   int port_ = 0;
   bool port_stays_ = false;
   std::unique_ptr<Process> process_;

@@ -1,1 +1,1 @@
-kvorum_library(kvorum_test_support kvorum_storage)
+kvorum_library(kvorum_test_support kvorum_storage OpenSSL::SSL)
