@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/resource.h>
@@ -41,13 +42,22 @@ class HandshakeStorm {
     }
   }
 
-  // Goes on until so many have their answer or have failed.
-  void run_until(size_t ended) {
-    while (answered + failed<ended&& ::poll(sockets_.data(), sockets_.size(), kPatienceMs)> 0) {
-      for (size_t i = 0; i < sockets_.size(); ++i) {
-        if (sockets_[i].revents != 0) step(clients_[i], sockets_[i]);
+  // One turn of the clients' event loop. False when each has its answer, or has failed.
+  bool turn() {
+    // Twice what the server begins at a time, so that there is always a queue.
+    constexpr size_t kHellosPerTurn = 2048;
+    if (answered + failed == clients_.size()) return false;
+    if (::poll(sockets_.data(), sockets_.size(), kPatienceMs) <= 0) return false;
+    size_t hellos = 0;
+    for (size_t i = 0; i < sockets_.size(); ++i) {
+      if (sockets_[i].revents == 0) continue;
+      if (sockets_[i].events == POLLIN) {
+        step(clients_[i], sockets_[i]);
+      } else if (hellos++ < kHellosPerTurn) {
+        greet(clients_[i], sockets_[i]);
       }
     }
+    return true;
   }
 
   size_t answered = 0, failed = 0;
@@ -58,15 +68,22 @@ class HandshakeStorm {
     bool asked = false;
   };
 
+  // Reads nothing yet, however fast the server answers.
+  void greet(One& client, pollfd& socket) {
+    SSL_set0_rbio(client.ssl, BIO_new(BIO_s_mem()));
+    SSL_do_handshake(client.ssl);
+    SSL_set_rfd(client.ssl, socket.fd);
+    socket.events = POLLIN;
+  }
   void step(One& client, pollfd& socket) {
     char reply[7];
     int result = client.asked ? 1 : SSL_write(client.ssl, "PING\r\n", 6);
     client.asked = result > 0;
     if (client.asked) result = SSL_read(client.ssl, reply, sizeof(reply));
-    socket.events = POLLIN;
     if (result <= 0 && SSL_get_error(client.ssl, result) == SSL_ERROR_WANT_READ) return;
     ++(result == 7 && std::string_view(reply, 7) == "+PONG\r\n" ? answered : failed);
     socket.fd = -1;
+    ERR_clear_error();
   }
 
   std::vector<One> clients_;
@@ -189,12 +206,14 @@ TEST_F(TlsCluster, FiveThousandClientsAtOnceCostNoElection) {
   const TlsContext context = authority_.client("client");
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_NONE, nullptr);
   HandshakeStorm storm(context, cluster_->port(leader), kClients);
-  storm.run_until(1);
-  // Until the clients go on, their handshakes take all places and thousands wait for one.
-  ASSERT_TRUE(cluster_->start(follower, flags_of_node(std::to_string(follower))));
-  EXPECT_EQ(cluster_->ask(follower, {"INCR", "n"}), "1");
-  EXPECT_GT(std::stoi(info_field(watcher->ask({"INFO", "tls"}), "tls_handshakes_pending")), 512);
-  storm.run_until(kClients);
+  storm.turn();
+  cluster_->node(follower).launch(flags_of_node(std::to_string(follower)));
+  while (!cluster_->in_order(follower) && storm.turn()) {
+  }
+  // It has overtaken the clients that came before it.
+  EXPECT_GT(std::stoi(info_field(watcher->ask({"INFO", "tls"}), "tls_handshakes_pending")), 500);
+  while (storm.turn()) {
+  }
   EXPECT_EQ(storm.answered, kClients) << cluster_->logs();
   for (int i = 1; i <= 3; ++i) EXPECT_EQ(cluster_->info(i, "quorum", "term"), term);
 }

@@ -21,12 +21,13 @@ namespace {
 
 // How long one turn works on handshakes. A single step may take longer.
 constexpr int64_t kHandshakeTurnUs = 4000;
-// How long the other side may take in all. The time in this node's queues does not count.
-constexpr int64_t kHandshakeDeadlineUs = 10'000'000;
+// How long the other side may take in all. The time in this node's queues does not count. One
+// process that opens thousands of connections needs many seconds to come back to the first.
+constexpr int64_t kHandshakeDeadlineUs = 30'000'000;
 // OpenSSL holds some 50 KiB for a handshake. Beyond this many, connections wait without memory.
-constexpr size_t kMaxBegunHandshakes = 512;
+constexpr size_t kMaxBegunHandshakes = 1024;
 // The deadline of those while others wait for their place.
-constexpr int64_t kCrowdedDeadlineUs = 3'000'000;
+constexpr int64_t kCrowdedDeadlineUs = 10'000'000;
 // Connections that claim to be nodes wait for no place, so they have a limit of their own.
 constexpr size_t kMaxNodeHandshakes = 32;
 constexpr int64_t kHandshakeSweepUs = 100'000;
@@ -200,9 +201,9 @@ void TlsHandshakes::tick() {
   const int64_t now_us = host_.monotonic_us();
   if (now_us - swept_us_ < kHandshakeSweepUs) return;
   swept_us_ = now_us;
-  const bool crowded = !new_.empty() && streams_ >= kMaxBegunHandshakes;
   for (auto each = all_.begin(); each != all_.end();) {
     Pending& pending = **each++;
+    const bool crowded = !new_.empty() && streams_ + new_.size() > kMaxBegunHandshakes;
     const int64_t deadline_us =
         crowded && pending.stream != nullptr ? kCrowdedDeadlineUs : kHandshakeDeadlineUs;
     // Also one that is in a queue: a client that sends byte by byte could always be there.
