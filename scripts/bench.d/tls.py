@@ -16,9 +16,10 @@ GOALS = ((1, 1.0), (16, 1.2))  # by the length of the pipeline
 
 
 def valkey_template(durability: str) -> str:
-    program = shutil.which(os.environ.get("KVORUM_VALKEY_SERVER", "valkey-server"))
+    folders = ":".join(filter(None, (os.environ.get(name) for name in ("KVORUM_PEERS", "PATH"))))
+    program = shutil.which("valkey-server", path=folders)
     if program is None:
-        raise BenchError("valkey-server is not on PATH; KVORUM_VALKEY_SERVER may name it")
+        raise BenchError("valkey-server is neither in a folder of KVORUM_PEERS nor on PATH")
     return (f"'{program}' --port {{port}} --bind 127.0.0.1 --dir '{{data_dir}}' --save '' "
             f"--auto-aof-rewrite-percentage 0 {' '.join(REDIS_FLAGS[durability])}")
 

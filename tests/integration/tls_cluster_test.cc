@@ -190,6 +190,19 @@ TEST_F(TlsCluster, SharedCertificateNeedNotNameTheHosts) {
   expect_equal_keyspaces();
 }
 
+// The leader's loop does not turn: it reads and writes its links from inside the script.
+TEST_F(TlsCluster, BusyScriptIsKilledThroughAFollower) {
+  ASSERT_NO_FATAL_FAILURE(start_with_tls(steady_and({"--busy-reply-threshold", "20"})));
+  const int leader = cluster_->leader(), follower = cluster_->a_follower();
+  const auto runner = cluster_->connect(follower);
+  runner->append({"EVAL", "while true do end", "0"});
+  runner->send();
+  ASSERT_TRUE(eventually([&] { return cluster_->ask(leader, {"GET", "k"}).starts_with("-BUSY"); }));
+  EXPECT_EQ(cluster_->ask(follower, {"SCRIPT", "KILL"}), "OK");
+  EXPECT_TRUE(runner->read().value().is_error());
+  EXPECT_EQ(cluster_->ask(follower, {"INCR", "n"}), "1");
+}
+
 TEST_F(TlsCluster, FiveThousandClientsAtOnceCostNoElection) {
   constexpr size_t kClients = 5000;
   rlimit files{};

@@ -203,6 +203,23 @@ TEST_F(Tls, FailedConfigSetChangesNothing) {
   EXPECT_THAT(server_.log(), Not(HasSubstr("S3cret")));
 }
 
+TEST_F(Tls, RewrittenFileStartsWithTls) {
+  authority_.issue("server");
+  const std::string file = files_.file("kvorum.toml");
+  test_certificates::save(file, "[tls]\nauth-clients = \"no\"\n");
+  server_.configure({"--config", file});
+  ASSERT_TRUE(server_.start()) << server_.error();
+  ASSERT_EQ(server_.ask({"CONFIG", "SET", "tls-cert-file", authority_.file("server.crt")}), "OK");
+  ASSERT_EQ(server_.ask({"CONFIG", "SET", "tls-key-file", authority_.file("server.key")}), "OK");
+  ASSERT_EQ(server_.ask({"CONFIG", "REWRITE"}), "OK");
+  server_.stop(SIGTERM);
+  server_.use_tls(authority_.client(""));
+  ASSERT_TRUE(server_.start()) << server_.error();
+  server_.stop(SIGTERM);
+  EXPECT_FALSE(server_.start({"--tls-key-file", files_.file("missing")}));
+  EXPECT_THAT(server_.error(), HasSubstr("tls-key-file: cannot read"));
+}
+
 TEST_F(Tls, HangUpSignalReloadsAndExpiryIsWarnedOf) {
   ASSERT_NO_FATAL_FAILURE(start({"--tls-auto-reload-interval", "0"}));
   authority_.issue("server", {.until_s = 3600, .serial = 0x2a});

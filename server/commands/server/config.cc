@@ -26,13 +26,13 @@ OptionValues all_values(const OptionTable& table) {
   return values;
 }
 
-// Returns the error. An option of [tls] counts also if it keeps its value: that is how Redis is
-// told to read its certificates again.
+// Returns the error. Except for a port, an option counts also if it keeps its value: that is how
+// Redis is told to read its certificates again.
 std::string apply_to_sockets(Node& node, const OptionValues& changes) {
   std::string_view first;
   for (const auto& [name, value] : changes) {
     const Option& option = *OptionTable::find(name);
-    if (name == "port" && value == node.options().get(option)) continue;
+    if (name.ends_with("port") && value == node.options().get(option)) continue;
     if (first.empty() && concerns_sockets(option)) first = name;
   }
   if (first.empty()) return {};
