@@ -6,6 +6,23 @@
 
 namespace kvorum::server {
 
+namespace {
+
+// Open files that belong to no client or peer: log, snapshots, backups, listening sockets, the
+// loop's own.
+constexpr size_t kOwnFiles = 64;
+// For each peer: the connections in both directions, a second descriptor for one of them, and the
+// files from which it is sent the log and a snapshot.
+constexpr size_t kFilesPerPeer = 5;
+
+}  // namespace
+
+size_t own_files(const Options& options) {
+  const size_t peers = options.peers.size();
+  const size_t handshakes = options.tls_cert_file.empty() ? 0 : kHandshakeSlots;
+  return kOwnFiles + handshakes + (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
+}
+
 uint64_t clients_beside(uint64_t own, uint64_t clients) {
   rlimit limit;
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return clients;

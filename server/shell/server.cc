@@ -36,19 +36,8 @@ constexpr int64_t kIdleMemoryUs = 5'000'000;
 // How long a stopping server waits for clients to read more of their last replies, and in all.
 constexpr int64_t kDrainUs = 1'000'000, kLongestDrainUs = 10'000'000;
 constexpr int64_t kHttpLogIntervalUs = 60'000'000;
-// Open files that belong to no client or peer: log, snapshots, backups, listening sockets, the
-// loop's own.
-constexpr size_t kOwnFiles = 64;
-// For each peer: the connections in both directions, a second descriptor for one of them, and the
-// files from which it is sent the log and a snapshot.
-constexpr size_t kFilesPerPeer = 5;
-// How many connections beyond maxclients may stay, as they may be peers. However many come, each of
-// them has a whole turn of the loop to say HELLO.
-constexpr size_t kPeerSlots = 2 * Listeners::kAcceptedPerTurn;
-// How long such a connection may take to say HELLO before it is refused.
+// How long a connection beyond maxclients may take to say HELLO before it is refused.
 constexpr int64_t kUnprovenUs = 1'000'000;
-// How many TLS handshakes may be pending when no open file is left for a client.
-constexpr size_t kHandshakeSlots = 2 * Listeners::kTlsAcceptedPerTurn;
 // The limit for one message from a peer. Longer ones are sent in parts of 64 KiB.
 constexpr size_t kPeerMessageBytes = 1 << 20;
 
@@ -58,12 +47,6 @@ constexpr std::string_view kProtectedModeError =
     "password with the option requirepass, or give protected-mode = false if the network is "
     "trusted.\r\n";
 constexpr std::string_view kTooManyClients = "-ERR max number of clients reached\r\n";
-
-size_t own_files(const Options& options) {
-  const size_t peers = options.peers.size();
-  const size_t handshakes = options.tls_cert_file.empty() ? 0 : kHandshakeSlots;
-  return kOwnFiles + handshakes + (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
-}
 
 template <class Handle>
 uv_handle_t* as_handle(Handle* handle) {

@@ -66,6 +66,7 @@ void fuzz_handshake(size_t piece_bytes, std::string_view bytes) {
 }  // namespace
 }  // namespace kvorum::server
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls it by this name
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   kvorum::server::fuzz_handshake(data[0], {reinterpret_cast<const char*>(data + 1), size - 1});

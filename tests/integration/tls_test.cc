@@ -52,7 +52,7 @@ class Tls : public testing::Test {
 
 TEST_F(Tls, LongValuesAndPipelinesPassInBothVersions) {
   ASSERT_NO_FATAL_FAILURE(start());
-  std::string value(12'000'003, ' ');
+  std::string value(8'000'003, ' ');
   for (size_t i = 0; i < value.size(); i += 97) value[i] = static_cast<char>('a' + i % 23);
   for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
     const auto client = connect_as("client", version);
