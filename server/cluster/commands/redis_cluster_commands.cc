@@ -12,6 +12,7 @@
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
+#include "server/engine/options/tls_options.h"
 #include "server/engine/stats/info_lines.h"
 
 namespace kvorum::server {
@@ -65,7 +66,7 @@ std::vector<ShardNode> shard_nodes(CommandContext& context) {
   // A node alone has not been told its address.
   if (nodes.size() == 1 && node.options().values().peers.empty()) {
     nodes.front().address = {address_of(context.session.connection.local_address).host,
-                             static_cast<uint16_t>(node.options().values().port)};
+                             static_cast<uint16_t>(main_port(node.options().values()))};
   }
   return nodes;
 }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/options/tls_options.h"
 
 namespace kvorum::server {
 
@@ -176,8 +177,8 @@ std::vector<std::string> cluster_warnings(const Options& options) {
   for (const PeerAddress& peer : *peers) {
     const HostAndPort where = *split_address(peer.address);
     all_loopback = all_loopback && is_loopback(where.host);
-    if (static_cast<int64_t>(peer.id.value()) == options.id && where.port != options.port) {
-      warnings.push_back(base::concat("this node listens on port ", options.port,
+    if (static_cast<int64_t>(peer.id.value()) == options.id && !listens_on(options, where.port)) {
+      warnings.push_back(base::concat("this node listens on port ", main_port(options),
                                       ", its peers reach it on port ", where.port,
                                       ": this only works with port forwarding"));
     }

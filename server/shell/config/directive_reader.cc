@@ -164,7 +164,7 @@ absl::Status DirectiveReader::check_values(const Directive& directive, const Opt
 }
 
 absl::Status DirectiveReader::apply(const Directive& directive) {
-  // Also `tls-key-file-pass=secret`, which the error for `tls-*` would show.
+  // Such as `masterauth=secret`, which no error may show.
   if (leading_name(directive.name) != directive.name) return unknown_directive(directive);
   const Method method = method_for(directive.name);
   const Option* option = OptionTable::find(directive.name);
@@ -178,7 +178,8 @@ absl::Status DirectiveReader::apply(const Directive& directive) {
   }
   if (absl::Status status = check_values(directive, option); !status.ok()) return status;
   saw_name_of_redis_ |= option == nullptr || option->name != directive.name ||
-                        option->section == "process" || option->name == "aclfile" ||
+                        option->section == "process" || option->section == "tls" ||
+                        option->name == "aclfile" ||
                         (option->section == "import" && option->name != "import-dir");
   if (method != nullptr) return (this->*method)(directive);
   if (option != nullptr) return apply_option(directive, *option);
