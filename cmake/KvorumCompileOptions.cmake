@@ -1,5 +1,13 @@
 # Flags of every target of ours, the tests included.
-add_compile_options(-Wall -Wextra -Wpedantic -Werror)
+add_compile_options(-Wall -Wextra -Wpedantic)
+# Another compiler has other warnings, which should not keep anybody from building a release.
+string(REGEX MATCH "^(GNU-12|Clang-14)\\." tested_compiler
+             "${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION}")
+string(COMPARE NOTEQUAL "${tested_compiler}" "" tested_compiler)
+option(KVORUM_WERROR "Warnings are errors (default: with Debian 12's compilers)" ${tested_compiler})
+if(KVORUM_WERROR)
+  add_compile_options(-Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   # GCC 12 sees overlapping copies in std::string concatenation that are not there (GCC bug 105651).
   add_compile_options(-Wno-restrict)

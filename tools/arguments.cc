@@ -26,6 +26,7 @@ void add_options(CLI::App& app, Arguments& arguments) {
   };
   app.set_help_flag();
   app.add_flag_callback("-h,--help", [] { throw CLI::CallForHelp(); })->trigger_on_parse();
+  app.add_flag("--version", arguments.version);
   app.add_flag("--json", arguments.json);
   add_value("--from", [&](const std::string& value) { arguments.from = value; });
   add_value("--to", [&](const std::string& value) { arguments.to = value; });
@@ -112,6 +113,7 @@ const std::string_view kHelp =
     "                           [--snapshot DIR|FILE]... [--rejoin]\n"
     "       kvorum-wal [--json] import FILE DIR [--skip-unsupported] [--keep-expired]\n"
     "       kvorum-wal [--json] import --dry-run FILE\n"
+    "       kvorum-wal --help | --version\n"
     "\n"
     "dump     prints every frame, record and effect of the segments and of the orphaned records\n"
     "         of a data directory, or of such files. Keys and values are escaped; long ones are\n"
@@ -177,7 +179,9 @@ absl::StatusOr<Arguments> parse_arguments(const std::vector<std::string>& words)
     }
   }
   if (!parsed.ok()) return parsed;
-  if (arguments.help) return arguments;
+  // `verify --version DIR` must not end with success when nothing was verified.
+  if (arguments.version && !arguments.command.empty()) return wrong("--version takes no command");
+  if (arguments.help || arguments.version) return arguments;
   if (absl::Status status = check(arguments); !status.ok()) return status;
   return arguments;
 }

@@ -12,6 +12,7 @@ namespace kvorum::tools {
 
 struct Arguments {
   bool help = false;
+  bool version = false;
   std::string command;
   std::vector<std::string> paths;
   bool json = false;

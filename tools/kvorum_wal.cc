@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/build.h"
 #include "base/progress.h"
 #include "base/text.h"
 #include "server/import/import.h"
@@ -300,6 +301,11 @@ int main_with(const std::vector<std::string>& words) {
     std::fprintf(stderr, "kvorum-wal: %s\n%.*s", message.c_str(), static_cast<int>(kHelp.size()),
                  kHelp.data());
     return kUnusable;
+  }
+  if (arguments->version) {
+    print_line(
+        base::concat("kvorum-wal ", base::built_release(), " commit ", base::built_commit()));
+    return kGood;
   }
   if (!arguments->help) return Tool(*arguments).run();
   std::fwrite(kHelp.data(), 1, kHelp.size(), stdout);

@@ -138,7 +138,7 @@ std::string help_text() {
       "  --config FILE  the same for a TOML file\n"
       "  -              read options in Redis's syntax from standard input\n"
       "  -h, --help     this text\n"
-      "  -v, --version  the version\n\n"
+      "  -v, --version  the release and the commit\n\n"
       "Redis's directives are flags too: --dir, --save, --appendfsync, --rename-command and "
       "others.\n";
   std::string_view section;
@@ -155,9 +155,10 @@ std::string help_text() {
   return text;
 }
 
-std::string version_text() {
+// Scripts pick words of it by their position, so what is new goes at the end.
+std::string version_text(std::string_view commit) {
   return base::concat("kvorum-server ", kVersion, " (speaks the protocol of Redis ", kRedisVersion,
-                      ")\n");
+                      ") commit ", commit);
 }
 
 }  // namespace kvorum::server

@@ -38,6 +38,7 @@ enum class Machine : uint8_t { kHost, kContainer };
     Machine machine = Machine::kHost);
 
 std::string help_text();
-std::string version_text();
+// One line, without its end.
+std::string version_text(std::string_view commit);
 
 }  // namespace kvorum::server

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/build.h"
 #include "base/standard_error.h"
 #include "base/text.h"
 #include "server/shell/command_line.h"
@@ -95,8 +96,9 @@ int main(int count, char** values) {
     std::cout << kvorum::server::help_text();
     return 0;
   }
+  const std::string version = kvorum::server::version_text(kvorum::base::built_commit());
   if (command_line->action == CommandLine::Action::kVersion) {
-    std::cout << kvorum::server::version_text();
+    std::cout << version << "\n";
     return 0;
   }
   Server::Settings settings = settings_for(*command_line, config_files);
@@ -110,6 +112,7 @@ int main(int count, char** values) {
     return fail(view(status.message()));
   }
   kvorum::server::log_start_report(options, command_line->notes);
+  kvorum::server::write_log(LogLevel::kInfo, version);
   std::unique_ptr<kvorum::storage::FileSystem> files = kvorum::storage::make_posix_file_system(
       [](std::string_view text) { kvorum::server::write_log(LogLevel::kWarning, text); });
   std::unique_ptr<kvorum::storage::FileSystem> failing_files;

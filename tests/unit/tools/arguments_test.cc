@@ -29,12 +29,14 @@ TEST(ArgumentsTest, OptionsMayStandAnywhere) {
   EXPECT_EQ(parse_arguments({"dump", "x", "y", "--json"})->paths,
             (std::vector<std::string>{"x", "y"}));
   EXPECT_TRUE(parse_arguments({"dump", "--help"})->help);
+  EXPECT_TRUE(parse_arguments({"--version"})->version);
 }
 
 TEST(ArgumentsTest, TheErrorNamesTheWrongArgument) {
   EXPECT_THAT(error({}), HasSubstr("no command"));
   EXPECT_THAT(error({"frobnicate", "x"}), HasSubstr("unknown command 'frobnicate'"));
   EXPECT_THAT(error({"dump", "--frob", "x"}), HasSubstr("unknown option '--frob'"));
+  EXPECT_THAT(error({"verify", "--version", "x"}), HasSubstr("--version takes no command"));
   EXPECT_THAT(error({"dump"}), HasSubstr("dump needs a directory or a file"));
   EXPECT_THAT(error({"restore", "--from", "a", "--to=", "--rejoin"}),
               HasSubstr("--to= needs a value"));

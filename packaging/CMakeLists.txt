@@ -1,0 +1,29 @@
+# What `cmake --install` installs, and the Debian package of it: docs/installation.md.
+install(TARGETS kvorum-server kvorum-wal RUNTIME DESTINATION bin)
+install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
+install(FILES ../README.md DESTINATION share/doc/kvorum)
+install(DIRECTORY ../docs DESTINATION share/doc/kvorum
+        FILES_MATCHING PATTERN *.md PATTERN *.svg)
+install(FILES container/Containerfile container/compose.yaml container/kubernetes.yaml
+        DESTINATION share/doc/kvorum/packaging/container)
+install(FILES ../monitoring/alerts.yml ../monitoring/grafana-dashboard.json DESTINATION share/kvorum
+        OPTIONAL)
+install(PROGRAMS ../scripts/certificates DESTINATION share/kvorum OPTIONAL)
+
+# The prefix is known only then: `cmake --install --prefix` and CPack both replace it.
+install(CODE "
+  set(release ${PROJECT_VERSION})
+  set(built_programs \"${CMAKE_BINARY_DIR}\")
+  set(staging \"${CMAKE_CURRENT_BINARY_DIR}\")
+  set(etc \"${CMAKE_INSTALL_SYSCONFDIR}\")")
+install(SCRIPT install_generated.cmake)
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_VERBATIM_VARIABLES ON)
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/debian/package.cmake)
+set(CPACK_KVORUM_COMMIT_RECORD ${KVORUM_COMMIT_RECORD})
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Redis-protocol server that keeps what it acknowledges")
+include(CPack)
+# Without this file there is no target package_source, which would pack build/ and data/ and name
+# no commit. `git archive` makes source archives.
+file(REMOVE ${CMAKE_BINARY_DIR}/CPackSourceConfig.cmake)

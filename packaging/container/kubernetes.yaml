@@ -1,0 +1,131 @@
+# Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/installation.md.
+
+# For clients. Any node takes any command.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kvorum
+spec:
+  selector:
+    app.kubernetes.io/name: kvorum
+  ports:
+    - {name: redis, port: 6379}
+---
+# Gives each pod a name that outlasts its address.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kvorum-nodes
+spec:
+  clusterIP: None
+  # No node is ready before the nodes have found each other.
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: kvorum
+  ports:
+    - {name: redis, port: 6379}
+    - {name: metrics, port: 9121}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kvorum
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: kvorum
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: kvorum
+spec:
+  serviceName: kvorum-nodes
+  # Changing this number does not change the members: that takes --peers and MEMBER ADD or REMOVE.
+  replicas: 3
+  # One pod alone never becomes ready, so all are started at once. Updates still go one by one.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: kvorum
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: kvorum
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 120
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 999
+        runAsGroup: 999
+        fsGroup: 999
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          # Two nodes on one machine would fail together. Remove this for a trial on one machine.
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: kvorum
+      containers:
+        - name: kvorum
+          image: kvorum:local
+          command:
+            - sh
+            - -c
+            # The pod kvorum-0 is node 1.
+            - |
+              domain=kvorum-nodes.$POD_NAMESPACE.svc
+              exec kvorum-server --config /run/secrets/kvorum/kvorum.toml \
+                --id $((${POD_NAME##*-} + 1)) --bind '*' '-::*' --data-dir /data/data \
+                --cluster-id main \
+                --peers "1=kvorum-0.$domain:6379" \
+                --peers "2=kvorum-1.$domain:6379" \
+                --peers "3=kvorum-2.$domain:6379" \
+                --metrics-port 9121 --metrics-bind '*' '-::*'
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+          ports:
+            - {name: redis, containerPort: 6379}
+            - {name: metrics, containerPort: 9121}
+          livenessProbe:
+            httpGet: {path: /live, port: metrics}
+            # A minute: longer than script-time-limit-ms.
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: metrics}
+            # An election takes no pod out of the Service.
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 3
+          resources:
+            requests: {cpu: "1", memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: secrets, mountPath: /run/secrets/kvorum, readOnly: true}
+      volumes:
+        - name: secrets
+          secret:
+            secretName: kvorum
+            defaultMode: 288  # 0440
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}

@@ -1,0 +1,15 @@
+# CPack runs this on the installed files, before it packs them: what Debian's policy asks for.
+set(root "${CPACK_TEMPORARY_DIRECTORY}")
+set(documents "${root}/usr/share/doc/kvorum")
+
+configure_file("${CMAKE_CURRENT_LIST_DIR}/copyright" "${documents}/copyright" COPYONLY)
+configure_file("${CMAKE_CURRENT_LIST_DIR}/changelog.in" "${documents}/changelog" @ONLY)
+configure_file("${CMAKE_CURRENT_LIST_DIR}/lintian-overrides"
+               "${root}/usr/share/lintian/overrides/kvorum" COPYONLY)
+execute_process(COMMAND gzip -9n changelog ../../man/man1/kvorum-server.1
+                        ../../man/man1/kvorum-wal.1
+                WORKING_DIRECTORY "${documents}" COMMAND_ERROR_IS_FATAL ANY)
+
+# Whatever the builder's umask is. postinst opens /etc/kvorum to the server.
+execute_process(COMMAND chmod -R u=rwX,go=rX "${root}" COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND chmod -R o= "${root}/etc/kvorum" COMMAND_ERROR_IS_FATAL ANY)

@@ -1,0 +1,81 @@
+"""What an operator does with three nodes: writes their files, starts them, and asks them."""
+
+import re
+import shlex
+import socket
+
+from common import run, wait_for
+
+CONFIGURATION = "/etc/kvorum/kvorum.toml"
+PORT = 6379
+PASSWORD = "for clients"
+
+
+def configure(system, node_id, systems):
+    """The one edit on each system. It changes the package's file, as a person would."""
+    peers = ", ".join(f'"{number}={each.address}:{PORT}"' for number, each in enumerate(systems, 1))
+    settings = {
+        "node": {"id": node_id, "bind": '["*"]', "requirepass": f'"{PASSWORD}"'},
+        "cluster": {"id": '"main"', "secret": '"for nodes"', "peers": f"[{peers}]"},
+    }
+    edit(system.path(CONFIGURATION), settings)
+
+
+def edit(path, settings):
+    """Replaces each key's line or example in its section, or adds it."""
+    _, *parts = sections = re.split(r"^(?=\[)", path.read_text(), flags=re.MULTILINE)
+    texts = {text[1:text.index("]")]: text for text in parts}
+    for section, values in settings.items():
+        text = texts.get(section, f"[{section}]\n")
+        for key, value in values.items():
+            line = f"{key} = {value}"
+            text, found = re.subn(f"^#?{key} = .*", lambda _: line, text, 1, re.MULTILINE)
+            text += "" if found else f"{line}\n"
+        texts[section] = text
+    path.write_text(sections[0] + "".join(texts.values()))
+
+
+def start_as_the_unit_does(system):
+    """The unit's command as the unit's user. Returns the process when it has said READY=1."""
+    text = system.path("/usr/lib/systemd/system/kvorum.service").read_text()
+    unit = dict(re.findall(r"^(\w+)=(.*)$", text, re.MULTILINE))
+    path = system.path("/run/notify")
+    path.unlink(missing_ok=True)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind(str(path))
+        path.chmod(0o666)
+        manager.settimeout(60)
+        process = system.start(f"{unit['User']}:{unit['Group']}", shlex.split(unit["ExecStart"]),
+                               ["NOTIFY_SOCKET=/run/notify"])
+        try:
+            while b"READY=1" not in manager.recv(4096):
+                pass
+        except TimeoutError:
+            raise AssertionError(f"not ready: {system.output.read_text()}") from None
+    return process
+
+
+class Operator:
+    """Asks the nodes with redis-cli, from the switch."""
+
+    def __init__(self, switch, systems):
+        self._switch, self._systems = switch, systems
+
+    def ask(self, system, *command):
+        options = ["-h", system.address, "-p", PORT, "--pass", PASSWORD, "--no-auth-warning"]
+        return run(*self._switch.enter, "redis-cli", *options, *command, check=False, timeout=60)
+
+    def info(self, system):
+        return dict(re.findall(r"^(\w+):(.*)$", self.ask(system, "INFO", "quorum"), re.MULTILINE))
+
+    def wait_until_whole(self):
+        """The leader, once every node votes and has all that was committed."""
+        def leader():
+            for system in self._systems:
+                info = self.info(system)
+                if info.get("node_role") == "leader" and info["reachable_voters"] == "3":
+                    commits = [self.info(each).get("commit_lsn", -1) for each in self._systems]
+                    if min(map(int, commits)) >= int(info["commit_lsn"]):
+                        return system
+            return None
+        return wait_for("a leader with three voters", leader)

@@ -1,0 +1,123 @@
+"""The package under a real systemd, in a container of systemd-nspawn, with the unit's sandbox."""
+
+import re
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+import cluster
+from common import run, wait_for
+from packages import commit_of, packages
+from systems import ENVIRONMENT, System
+
+LOG = "/var/log/kvorum/kvorum.log"
+
+
+class SystemdTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.installed = System()
+        cls.installed.install(packages()[0], "--no-install-recommends", "systemd", "logrotate",
+                              "redis-tools")
+
+    def setUp(self):
+        self.system = System(lower=self.installed.root)
+        run("umount", self.system.path("/proc"))
+        with self.system.output.open("w") as output:
+            self.container = subprocess.Popen(
+                ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--private-network",
+                 "--link-journal=no", "--directory", self.system.root],
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        self.addCleanup(self.container.wait, 120)
+        self.addCleanup(self.container.terminate)
+        self.init = wait_for("systemd", self.find_init)
+        state = ["systemctl", "is-system-running"]
+        wait_for("the boot", lambda: self.inside(*state, check=False) in ("running", "degraded"))
+
+    def find_init(self):
+        self.assertIsNone(self.container.poll(), self.system.output.read_text())
+        pid = self.container.pid
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        is_init = (child for child in children
+                   if run("cat", f"/proc/{child}/comm", check=False) == "systemd")
+        return next(is_init, None)
+
+    def inside(self, *command, **options):
+        return run("nsenter", "--target", self.init, "--all", "env", "-i", *ENVIRONMENT, *command,
+                   **options)
+
+    def ask(self, *command):
+        return self.inside("redis-cli", *command, check=False)
+
+    def service(self, name):
+        return self.inside("systemctl", "show", "--value", "--property", name, "kvorum")
+
+    def upgrade(self):
+        shutil.copy(packages()[1], self.system.path("/srv/next.deb"))
+        self.inside("apt", "install", "--yes", "--no-install-recommends", "/srv/next.deb")
+
+    def test_the_server_works_in_its_sandbox(self):
+        self.assertEqual(self.inside("systemd-analyze", "verify", "--man=no", "kvorum.service"), "")
+        self.inside("systemd-analyze", "security", "--threshold=20", "kvorum.service")
+        socket = "/run/kvorum/kvorum.sock"
+        cluster.edit(self.system.path(cluster.CONFIGURATION),
+                     {"node": {"bind": '["localhost"]', "unix-socket": f'"{socket}"',
+                               "unix-socket-group": '"kvorum"'}})
+        self.system.path("/etc/hosts").write_text("127.0.0.1 localhost\n")
+        self.inside("systemctl", "enable", "--now", "kvorum")
+        self.assertEqual(self.ask("-s", socket, "SET", "k", "v"), "OK")
+        status = self.inside("cat", f"/proc/{self.service('MainPID')}/status")
+        self.assertRegex(status, r"(?s)CapBnd:\s+0+\n.*NoNewPrivs:\s+1\n")
+
+        hot_loop = "local n = 0 for i = 1, 1e6 do n = n + 1 end return cjson.encode({n})"
+        self.assertEqual(self.ask("EVAL", hot_loop, 0), "[1000000]")
+        self.assertEqual(self.ask("BACKUP", "/var/backups/kvorum/monday"), "OK")
+        self.inside("kvorum-wal", "verify", "/var/backups/kvorum/monday")
+        for path in ("/tmp/backup", "/etc/kvorum/tls/backup"):
+            self.assertIn("Read-only file system", self.ask("BACKUP", path))
+
+        self.assertEqual(self.ask("CONFIG", "SET", "timeout", 77), "OK")
+        self.assertEqual(self.ask("CONFIG", "REWRITE"), "OK")
+        self.assertEqual(self.inside("stat", "--format=%U:%G %a", cluster.CONFIGURATION),
+                         "kvorum:kvorum 640")
+        self.inside("logrotate", "--force", "/etc/logrotate.d/kvorum")
+        self.inside("systemctl", "restart", "kvorum")
+        self.assertEqual(self.ask("CONFIG", "GET", "timeout").split(), ["timeout", "77"])
+        log = self.system.path(LOG).read_text()
+        self.assertIn("got signal 15", log)  # the old process has gone on in the new file
+        self.assertNotRegex(log, " (warning|error) ")
+
+    def test_the_server_can_read_a_key_that_root_puts_there_and_others_cannot(self):
+        self.inside("sh", "-c", "umask 027; echo secret > /etc/kvorum/tls/node.key")
+        for path in ("/etc/kvorum/tls/node.key", cluster.CONFIGURATION):
+            self.inside("runuser", "-u", "kvorum", "cat", path)
+            self.assertIn("denied", self.inside("runuser", "-u", "nobody", "cat", path, check=False))
+
+    def test_it_is_restarted_after_a_crash_and_an_upgrade_and_stopped_by_a_removal(self):
+        self.inside("systemctl", "enable", "--now", "kvorum")
+        self.assertEqual(self.ask("SET", "k", "v"), "OK")
+        self.inside("systemctl", "kill", "--signal=KILL", "kvorum")
+        wait_for("a restart", lambda: self.service("NRestarts") == "1")
+        wait_for("the data", lambda: self.ask("GET", "k") == "v")
+
+        self.upgrade()
+        self.assertEqual(self.ask("GET", "k"), "v")
+        started = re.findall(r" kvorum-server .* commit (\S+)", self.system.path(LOG).read_text())
+        self.assertEqual(started[-1], commit_of(packages()[1]))
+
+        self.inside("apt", "purge", "--yes", "kvorum")
+        self.assertIn("refused", self.ask("PING"))
+        self.assertEqual(list(self.system.path("/etc/systemd").rglob("kvorum*")), [])
+        self.assertTrue(self.system.path("/var/lib/kvorum/identity").exists())
+
+    def test_neither_installation_nor_upgrade_starts_it(self):
+        self.upgrade()
+        self.assertEqual(self.service("ActiveState"), "inactive")
+        self.assertEqual(self.service("UnitFileState"), "disabled")
+        self.assertEqual(list(self.system.path("/var/lib/kvorum").iterdir()), [])
+
+    def test_a_bad_file_fails_the_start_and_the_journal_says_why(self):
+        cluster.edit(self.system.path(cluster.CONFIGURATION), {"node": {"prot": 7000}})
+        self.assertIn("failed", self.inside("systemctl", "start", "kvorum", check=False))
+        wait_for("the reason", lambda: f"{cluster.CONFIGURATION}:" in self.inside("journalctl"))
