@@ -23,7 +23,7 @@ def configure(system, node_id, systems):
 
 def edit(path, settings):
     """Replaces each key's line or example in its section, or adds it."""
-    _, *parts = sections = re.split(r"^(?=\[)", path.read_text(), flags=re.MULTILINE)
+    head, *parts = re.split(r"^(?=\[)", path.read_text(), flags=re.MULTILINE)
     texts = {text[1:text.index("]")]: text for text in parts}
     for section, values in settings.items():
         text = texts.get(section, f"[{section}]\n")
@@ -32,7 +32,7 @@ def edit(path, settings):
             text, found = re.subn(f"^#?{key} = .*", lambda _: line, text, 1, re.MULTILINE)
             text += "" if found else f"{line}\n"
         texts[section] = text
-    path.write_text(sections[0] + "".join(texts.values()))
+    path.write_text(head + "".join(texts.values()))
 
 
 def start_as_the_unit_does(system):

@@ -14,7 +14,7 @@ from packages import packages
 from systems import Switch, System
 
 EXAMPLES = SOURCE / "packaging/container"
-SECRETS = f'[node]\nrequirepass = "{cluster.PASSWORD}"\n[cluster]\nsecret = "for nodes"\n'
+SECRETS = f'node.requirepass = "{cluster.PASSWORD}"\ncluster.secret = "for nodes"\n'
 
 
 @functools.cache

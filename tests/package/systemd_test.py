@@ -81,7 +81,13 @@ class SystemdTest(unittest.TestCase):
         self.assertEqual(self.ask("CONFIG", "REWRITE"), "OK")
         self.assertEqual(self.inside("stat", "--format=%U:%G %a", cluster.CONFIGURATION),
                          "kvorum:kvorum 640")
+        self.system.path(LOG).rename(self.system.path(f"{LOG}.moved"))
+        self.inside("systemctl", "reload", "kvorum")
+        wait_for("a new log file", self.system.path(LOG).exists)
+        with self.system.path(LOG).open("a") as log:
+            log.write("an empty file is not rotated\n")
         self.inside("logrotate", "--force", "/etc/logrotate.d/kvorum")
+        self.assertTrue(self.system.path(f"{LOG}.1").exists())
         self.inside("systemctl", "restart", "kvorum")
         self.assertEqual(self.ask("CONFIG", "GET", "timeout").split(), ["timeout", "77"])
         log = self.system.path(LOG).read_text()
@@ -92,7 +98,8 @@ class SystemdTest(unittest.TestCase):
         self.inside("sh", "-c", "umask 027; echo secret > /etc/kvorum/tls/node.key")
         for path in ("/etc/kvorum/tls/node.key", cluster.CONFIGURATION):
             self.inside("runuser", "-u", "kvorum", "cat", path)
-            self.assertIn("denied", self.inside("runuser", "-u", "nobody", "cat", path, check=False))
+            error = self.inside("runuser", "-u", "nobody", "cat", path, check=False)
+            self.assertIn("Permission denied", error)
 
     def test_it_is_restarted_after_a_crash_and_an_upgrade_and_stopped_by_a_removal(self):
         self.inside("systemctl", "enable", "--now", "kvorum")
