@@ -74,7 +74,7 @@ class SystemdTest(unittest.TestCase):
         self.assertEqual(self.ask("EVAL", hot_loop, 0), "[1000000]")
         self.assertEqual(self.ask("BACKUP", "/var/backups/kvorum/monday"), "OK")
         self.inside("kvorum-wal", "verify", "/var/backups/kvorum/monday")
-        for path in ("/tmp/backup", "/etc/kvorum/tls/backup"):
+        for path in ("/tmp/backup", "/dev/shm/backup", "/etc/kvorum/tls/backup"):
             self.assertIn("Read-only file system", self.ask("BACKUP", path))
 
         self.assertEqual(self.ask("CONFIG", "SET", "timeout", 77), "OK")
