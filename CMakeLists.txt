@@ -38,17 +38,6 @@ include(cmake/KvorumTargets.cmake)
 include(cmake/KvorumCompileOptions.cmake)
 include(cmake/KvorumDependencies.cmake)
 
-# Runs at every build, and touches its files only if the commit is another one.
-set(KVORUM_COMMIT_SOURCE ${CMAKE_BINARY_DIR}/commit/commit.cc)
-set(KVORUM_COMMIT_RECORD ${CMAKE_BINARY_DIR}/commit/commit.cmake)
-add_custom_target(
-  kvorum_commit
-  COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DRELEASE=${PROJECT_VERSION}
-          -DOUTPUT=${CMAKE_BINARY_DIR}/commit -P ${CMAKE_SOURCE_DIR}/cmake/WriteCommit.cmake
-  BYPRODUCTS ${KVORUM_COMMIT_SOURCE} ${KVORUM_COMMIT_RECORD}
-  COMMENT "Looking for the commit"
-  VERBATIM)
-
 # The arrows of docs/architecture.md: every folder is one library and links only what it may use.
 add_subdirectory(base)
 add_subdirectory(lua)
@@ -62,6 +51,7 @@ add_subdirectory(server/import)
 add_subdirectory(server/shell)
 add_subdirectory(tools)
 if(NOT KVORUM_FUZZ)
+  include(cmake/KvorumCommit.cmake)
   add_subdirectory(packaging)
 endif()
 

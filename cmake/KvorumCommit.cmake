@@ -1,0 +1,16 @@
+# Runs at every build, and touches its files only if the commit is another one.
+set(KVORUM_COMMIT_SOURCE ${CMAKE_BINARY_DIR}/commit/commit.cc)
+set(KVORUM_COMMIT_RECORD ${CMAKE_BINARY_DIR}/commit/commit.cmake)
+add_custom_target(
+  kvorum_commit
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DRELEASE=${PROJECT_VERSION}
+          -DOUTPUT=${CMAKE_BINARY_DIR}/commit -P ${CMAKE_SOURCE_DIR}/cmake/WriteCommit.cmake
+  BYPRODUCTS ${KVORUM_COMMIT_SOURCE} ${KVORUM_COMMIT_RECORD}
+  COMMENT "Looking for the commit"
+  VERBATIM)
+
+# The two programs that name it (base/build.h).
+foreach(program IN ITEMS kvorum-server kvorum-wal)
+  target_sources(${program} PRIVATE ${KVORUM_COMMIT_SOURCE})
+  add_dependencies(${program} kvorum_commit)
+endforeach()
