@@ -50,6 +50,10 @@ add_subdirectory(server/commands)
 add_subdirectory(server/import)
 add_subdirectory(server/shell)
 add_subdirectory(tools)
+if(NOT KVORUM_FUZZ)
+  include(cmake/KvorumCommit.cmake)
+  add_subdirectory(packaging)
+endif()
 
 # The server can be built where the packages of the tests are not installed, or not all of them:
 # then there are no tests, unless BUILD_TESTING asks for them.

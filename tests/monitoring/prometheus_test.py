@@ -132,7 +132,15 @@ class RealCluster(unittest.TestCase):
             self.assertLessEqual(set(alarms.split("|")), set(self.api("label/alarm/values")))
 
     def test_every_query_finds_data_and_a_killed_node_raises_alerts(self):
-        nodes = [node.start() for node in cluster(self, name='a"b\\c')]
+        nodes = cluster(self, name='a"b\\c')
+        key, certificate = (str(nodes[0].directory / name) for name in ("key.pem", "cert.pem"))
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "90",
+                        "-subj", "/CN=localhost", "-keyout", key, "-out", certificate],
+                       check=True, capture_output=True)
+        nodes[0].flags += ["--tls-port", str(free_port()), "--tls-key-file", key,
+                           "--tls-cert-file", certificate, "--tls-ca-cert-file", certificate]
+        for node in nodes:
+            node.start()
         leader = leader_among(nodes)
         self.start_prometheus(nodes)
 

@@ -140,6 +140,20 @@ void sample_access(const Statistics& statistics, Sample& out) {
             {{"reason", reason}});
   };
   denied("auth", statistics.denied_authentication);
+  denied("command", statistics.denied_commands);
+  denied("key", statistics.denied_keys);
+  denied("channel", statistics.denied_channels);
+}
+
+void sample_tls(const TlsFigures& tls, Sample& out) {
+  const auto expiry = [&](const char* name, const CertificateFigures& certificate) {
+    if (certificate.expires_at_s == 0) return;
+    out.add("kvorum_tls_certificate_expiry_timestamp_seconds", certificate.expires_at_s,
+            "When the certificate expires.", {{"certificate", name}});
+  };
+  expiry("server", tls.server);
+  expiry("client", tls.client);
+  expiry("ca", tls.authority);
 }
 
 void sample_clients(Node& node, const ProcessFigures& process, Sample& out) {
@@ -275,6 +289,7 @@ Sample take_sample(Node& node, const NodeWatch& watch) {
   sample_members(out);
   sample_commands(node.statistics(), out);
   sample_access(node.statistics(), out);
+  sample_tls(process.tls, out);
   sample_clients(node, process, out);
   if (node.loaded()) sample_keyspace(node, out);
   sample_disk(node, out);
