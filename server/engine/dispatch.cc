@@ -73,7 +73,7 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   if (command.flags & kShowsUsers) return true;
   const std::optional<GivenPassword> given = password_in(command, arguments);
   return given.has_value() &&
-         !logins.accepts(given->user, {Proof::kPassword, hash_password(given->password)});
+         !logins.accepts(given->user, {Evidence::kPassword, hash_password(given->password)});
 }
 
 void reply_discarded(Session& session, std::string_view error) {

@@ -42,7 +42,7 @@ void log_denial(CommandContext& context, std::string_view user) {
 bool authenticate(CommandContext& context, std::string_view user, std::string_view password) {
   Access& access = context.node.access();
   if (!access.users().known()) return fail_with(context, kUsersNotLoaded);
-  const Credential credential{Proof::kPassword, hash_password(password)};
+  const Credential credential{Evidence::kPassword, hash_password(password)};
   if (access.logins().log_in(context.session, user, credential)) return true;
   log_denial(context, user);
   return fail_with(context, kWrongPassword);

@@ -60,9 +60,9 @@ void Logins::begin(Session& session) {
   session.authenticated = false;
   session.login = {};
   if (options_.rescue_access && connection.unix_socket) {
-    return assign(session, nullptr, {.proof = Proof::kRescue});
+    return assign(session, nullptr, {.evidence = Evidence::kRescue});
   }
-  if (log_in(session, connection.certificate_user, {.proof = Proof::kCertificate})) return;
+  if (log_in(session, connection.certificate_user, {.evidence = Evidence::kCertificate})) return;
   if (!log_in(session, kDefaultUser, {})) session.login.awaits_users = !users_.known();
 }
 
@@ -92,7 +92,7 @@ int64_t Logins::update_sure_until() {
 RemoteLogin Logins::describe(const Session& session) const {
   const Login& login = session.login;
   const bool settled = !login.revoked && is_settled(login);
-  const bool told = !settled || login.credential.proof == Proof::kRescue;
+  const bool told = !settled || login.credential.evidence == Evidence::kRescue;
   return {std::string(user_name_of(session)), user_id_of(session), settled,
           told ? login.credential : Credential()};
 }
@@ -106,7 +106,7 @@ void Logins::log_in_remote(Session& session, const RemoteLogin& login) {
 // Without users in the log, the client's node has checked the commands by its own files.
 void Logins::review_remote(Session& session, std::string_view user, uint64_t id) {
   Login& login = session.login;
-  const bool trusted = !users_.in_log() || login.credential.proof == Proof::kRescue;
+  const bool trusted = !users_.in_log() || login.credential.evidence == Evidence::kRescue;
   std::shared_ptr<Account> account = trusted ? nullptr : users_.find(user);
   // The password of requirepass is that of the client's node, which has checked it.
   const bool accepted = account != nullptr && account->id() == id &&
@@ -121,7 +121,7 @@ void Logins::review(Session* running) {
   if (!users_.known()) return;
   for (const auto& [id, session] : sessions_) {
     if (session->peer != storage::NodeId{0} || session->login.revoked) continue;
-    if (session->login.credential.proof == Proof::kRescue) continue;
+    if (session->login.credential.evidence == Evidence::kRescue) continue;
     if (!session->authenticated) {
       if (session->login.awaits_users) begin_late(*session);
     } else if (!keeps_login(*session) || !may_go_on_listening(*session)) {

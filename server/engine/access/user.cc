@@ -155,8 +155,9 @@ bool User::accepts(const Credential& credential, std::string_view requirepass) c
   bool right =
       follows_requirepass_ && same_password(credential.password, hash_password(requirepass));
   for (const PasswordHash& each : passwords_) right |= same_password(credential.password, each);
-  return enabled_ && (!needs_password(requirepass) || credential.proof == Proof::kCertificate ||
-                      (credential.proof == Proof::kPassword && right));
+  return enabled_ &&
+         (!needs_password(requirepass) || credential.evidence == Evidence::kCertificate ||
+          (credential.evidence == Evidence::kPassword && right));
 }
 
 // --- As text.

@@ -13,7 +13,7 @@ class Account;
 using PasswordHash = std::array<char, 32>;  // SHA-256
 
 // The numbers are sent between nodes.
-enum class Proof : uint8_t {
+enum class Evidence : uint8_t {
   kNothing = 0,  // the default user needs no password
   kPassword = 1,
   kCertificate = 2,
@@ -21,7 +21,7 @@ enum class Proof : uint8_t {
 };
 
 struct Credential {
-  Proof proof = Proof::kNothing;
+  Evidence evidence = Evidence::kNothing;
   PasswordHash password = {};
 
   bool operator==(const Credential&) const = default;
@@ -44,7 +44,7 @@ struct RemoteLogin {
   std::string user = "default";
   uint64_t user_id = 0;
   bool settled = true;
-  Credential credential;  // of a settled login, only Proof::kRescue is told
+  Credential credential;  // of a settled login, only Evidence::kRescue is told
 
   bool operator==(const RemoteLogin&) const = default;
 };
