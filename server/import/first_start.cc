@@ -216,10 +216,12 @@ void FirstStart::warn_of_other_names() {
                           name == options_.appenddirname || name == RedisFileNames().aof_directory;
     if (!of_redis) continue;
     warn_unread(
-        path, base::concat("dbfilename, appenddirname and appendfilename name other files; "
-                           "to import it after this start, correct them, and discard kvorum's "
-                           "data: remove identity, birth, kvorum-claim, snapshot-* and *.wal from ",
-                           data_dir_));
+        path,
+        base::concat(
+            "dbfilename, appenddirname and appendfilename name other files; "
+            "to import it after this start, correct them, and discard kvorum's "
+            "data: remove identity, birth, has-users, kvorum-claim, snapshot-* and *.wal from ",
+            data_dir_));
   }
 }
 

@@ -22,7 +22,8 @@ constexpr size_t kFilesPerPeer = 5;
 size_t own_files(const Options& options) {
   const size_t peers = options.peers.size();
   const size_t handshakes = options.tls_cert_file.empty() ? 0 : kHandshakeSlots;
-  return kOwnFiles + handshakes + MetricsPort::open_files(options) + (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
+  return kOwnFiles + handshakes + MetricsPort::open_files(options) +
+         (peers > 1 ? kPeerSlots + kFilesPerPeer * peers : 0);
 }
 
 uint64_t clients_beside(uint64_t own, uint64_t clients) {

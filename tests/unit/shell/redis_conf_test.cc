@@ -134,8 +134,7 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
 
 TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   for (const std::string line :
-       {"user alice on >secret ~* +@all", "user default off", "aclfile users.acl",
-        "tls-auth-clients-user URI", "replicaof 10.0.0.1 6379", "slaveof a 1", "loadmodule json.so",
+       {"tls-auth-clients-user URI", "replicaof 10.0.0.1 6379", "slaveof a 1", "loadmodule json.so",
         "cluster-enabled yes", "databases 17", "sentinel monitor m a 1 2", "import-mode yes",
         "rename-command FLUSHAL \"\""}) {
     const std::string name = line.substr(0, line.find(' '));
@@ -145,17 +144,12 @@ TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   EXPECT_EQ(start_with("cluster-enabled yes\nemulate-redis-cluster yes\n"), "");
 }
 
-TEST_F(RedisConf, TheUserThatRedisWritesItselfIsTakenIfItSaysNothingNew) {
-  const std::string abc = "#ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
-  EXPECT_EQ(start_with("user default on nopass sanitize-payload ~* &* +@all"), "");
-  EXPECT_EQ(start_with("user default on " + abc + " ~* &* +@all\nrequirepass abc"), "");
-  for (const std::string& text : std::vector<std::string>{
-           "user default on " + abc + " ~* &* +@all",
-           "user default on " + abc + " ~* &* +@all\nrequirepass other",
-           "user default on nopass ~* &* +@all\nrequirepass abc",
-           "user default on nopass ~* &* +@all -flushall", "user default on nopass ~a* &* +@all"}) {
-    EXPECT_THAT(start_with(text), StartsWith("r.conf:1: user: ")) << text;
-  }
+TEST_F(RedisConf, UserLinesAreKeptWithTheirOrigin) {
+  ASSERT_EQ(start_with("user alice on \">a b\" ~* +@all\nuser default off\n"), "");
+  const std::vector<UserLine>& lines = options.values().user_lines;
+  ASSERT_EQ(lines.size(), 2u);
+  EXPECT_THAT(lines[0].words, ElementsAre("alice", "on", ">a b", "~*", "+@all"));
+  EXPECT_EQ(lines[1].origin, "r.conf:2");
 }
 
 TEST_F(RedisConf, RenamesBuildOnEachOther) {
