@@ -1,4 +1,5 @@
 // What reads promise on each level, at leaders and followers: CLIENT CONSISTENCY, CLIENT TOKEN.
+#include "server/engine/access/access.h"
 #include "server/engine/session/session_token.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -28,6 +29,9 @@ class ConsistencyTest : public ClusterFixture {
   TestClient& connect_with(Member& member, const std::string& level) {
     TestClient& client = connect(member);
     EXPECT_EQ(ask(client, {"CLIENT", "CONSISTENCY", level}), "+OK\r\n");
+    // A follower asks for an index to settle a new login, too. That is not counted here.
+    EXPECT_TRUE(wait_for([&] { return !member.node->access().logins().any_unsettled(); }));
+    requests_before_ = cluster_of(*asked_->node).read_index().requests();
     return client;
   }
   std::string token_of(TestClient& client) {
@@ -40,10 +44,13 @@ class ConsistencyTest : public ClusterFixture {
     run_ms(ms);
     return client.take();
   }
-  uint64_t requests() { return cluster_of(*asked_->node).read_index().requests(); }
+  uint64_t requests() {
+    return cluster_of(*asked_->node).read_index().requests() - requests_before_;
+  }
 
   Member* leads_ = nullptr;
   Member* asked_ = nullptr;
+  uint64_t requests_before_ = 0;
 };
 
 TEST_F(ConsistencyTest, OnlyALinearizableReadWaitsForWritesOfOthers) {

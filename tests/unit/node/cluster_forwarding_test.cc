@@ -509,7 +509,10 @@ TEST_F(ForwardingTest, WithoutALeaderAWriteIsCertainlyNotExecuted) {
   run_ms(450);
   EXPECT_EQ(client.output(), "");
   run_ms(100);
-  EXPECT_EQ(client.take(), "-CLUSTERDOWN The cluster has no leader\r\n");
+  // The follower gives its leader up at a random time between 300 and 600 ms.
+  EXPECT_EQ(client.take(), cluster_of(*asked.node).leader() == NodeId{0}
+                               ? "-CLUSTERDOWN The cluster has no leader\r\n"
+                               : "-CLUSTERDOWN The leader cannot be reached from this node\r\n");
 }
 
 TEST_F(ForwardingTest, AMessageReachesSubscribersOfEveryNode) {
