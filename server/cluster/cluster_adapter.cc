@@ -203,6 +203,7 @@ Placement ClusterAdapter::catch_up(Session& session) {
   using Kind = Placement::Kind;
   switch (route_to_catch_up(node_, session)) {
     case Route::kHere:
+      if (!cluster_.busy_nodes().leader_is_busy()) Logins::settle(session);
       return {Kind::kHere};
     case Route::kLater:
       return {Kind::kRetryLater};

@@ -343,6 +343,10 @@ std::optional<Execution> Dispatch::send_elsewhere(Session& session, const Comman
   if (needs_newest_users(node_, session, command, arguments)) {
     if (const auto waits = wait_for_newest_users(session)) return waits;
   }
+  // The leader does not see the commands of a transaction that stay at this node.
+  if ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin)) {
+    if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
+  }
   return follow(node_.cluster_interface().place(session, command, arguments), session, command);
 }
 
@@ -393,9 +397,6 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
     case Placement::Kind::kRetryWhenWoken:
       session.postpone();
       return Execution::kComeAgain;
-    case Placement::Kind::kHere:
-      Logins::settle(session);
-      return std::nullopt;
     default:
       return std::nullopt;
   }

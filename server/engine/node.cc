@@ -117,7 +117,8 @@ RecordLog::Events Node::log_events() {
       [this] {
         shared_options_->refresh();
         access_->refresh();
-      }};
+      },
+      [this] { access_->refresh(); }};
 }
 
 absl::Status Node::start() {

@@ -125,6 +125,14 @@ constexpr Refusal kRefusals[] = {
                             storage::kCommandNamesVersion);
      }},
 
+    // The leader would begin with its own users, and those of this node would be lost.
+    {[](const Attempt& a) {
+       return a.is(kSetsUsers) && !a.is(kLoadsUsers) && !a.leads() && !a.cluster().only_voter &&
+              a.cluster().version >= storage::kUsersVersion && a.node.access().users().in_files() &&
+              !a.node.access().users().in_log();
+     },
+     "TRYAGAIN The users of this node are not in the log yet: give the leader the same ones"},
+
     // The leader does not know this node's users, and would let the script do anything.
     {[](const Attempt& a) {
        return a.session.login.restricted && !a.leads() && !a.cluster().only_voter &&

@@ -29,8 +29,9 @@ constexpr uint64_t kMaxStoredRequestBytes = 512 << 20;  // as any string
 std::string key_of_request(const Session& session, std::string_view id) {
   if (id.empty() || id.size() > kMaxRequestIdBytes) return {};
   const std::string_view user = user_name_of(session);
-  return user == kDefaultUser ? base::concat(kRequestKeyPrefix, id)
-                              : base::concat("request ", user, " ", id);
+  return user == kDefaultUser
+             ? base::concat(kRequestKeyPrefix, id)
+             : base::concat("request ", user, " ", session.login.account->id(), " ", id);
 }
 
 // Clients remove the cause of these errors, and then send the same request again.

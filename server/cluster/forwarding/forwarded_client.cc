@@ -463,8 +463,10 @@ void ForwardedClient::refuse_waiting() {
     if (command.state != State::kWaiting) continue;
     if (behind_own) command.deadline_us = renewed_us;
     if (!outage && now_us < command.deadline_us) continue;
-    // The messages of a removed node reach nobody.
-    if (command.is_publish() && !cluster_.removed()) {
+    // The messages of a removed node reach nobody. And only a leader can tell whether the user may
+    // still publish.
+    if (command.is_publish() && !cluster_.removed() &&
+        node_.access().trusts_users_at(node_.clock().monotonic_us())) {
       queue.answer(command, {});  // this node sends the message itself
     } else {
       answer_error(command, command.may_have_published() ? kLeaderLost : why_not_sent(cluster_));

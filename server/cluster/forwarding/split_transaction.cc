@@ -6,6 +6,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/access/user.h"
 #include "server/engine/node.h"
 #include "server/engine/session/command_traits.h"
 
@@ -26,6 +27,13 @@ bool needs_own_connection(const Command& command) {
 }
 
 bool may_split(const Session& session) {
+  // The commands after it would run with the rights of the user before it.
+  const auto changes_rights = [&](const QueuedCommand& each) {
+    return each.command->name == "auth" &&
+           (session.login.restricted ||
+            (each.arguments.size() > 2 && each.arguments[1] != kDefaultUser));
+  };
+  if (std::ranges::any_of(session.multi.queued, changes_rights)) return false;
   return !session.settings.rolls_back && !any_queued_has(session, kGivesRequestId) &&
          std::none_of(session.multi.queued.begin(), session.multi.queued.end(),
                       [](const QueuedCommand& each) {

@@ -48,7 +48,11 @@ std::string apply_to_sockets(Node& node, const OptionValues& changes) {
 // CONFIG GET pattern [pattern ...]
 void config_get_command(CommandContext& context) {
   OptionValues matching;
-  const OptionValues values = all_values(context.node.options());
+  OptionValues values = all_values(context.node.options());
+  // With the cluster's secret or the default user's password it would get more rights than it has.
+  for (const Option& option : OptionTable::options()) {
+    if (option.secret && context.session.login.restricted) values.erase(std::string(option.name));
+  }
   for (const std::string_view pattern : context.arguments.subspan(2)) {
     if (pattern.find_first_of("*?[") == std::string_view::npos) {
       // Redis answers a plain name as the client wrote it.

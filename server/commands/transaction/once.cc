@@ -16,7 +16,8 @@ namespace {
 // get the stored reply, although the command has never run there.
 bool is_about_connection_or_node(const Command& command) {
   using namespace command_flag;
-  if (command.flags & (kSelects | kAdmin)) return true;
+  if ((command.flags & (kSelects | kAdmin | kSetsOptions)) || command.name.starts_with("acl|"))
+    return true;
   return (command.flags & kNoScript) &&
          (command.group == "connection" || command.group == "pubsub");
 }

@@ -130,6 +130,11 @@ void exec(CommandContext& context) {
                return changes_subscriptions(*each.command);
              })) {
     context.keys.refuse("ERR subscriptions cannot be rolled back");
+  } else if (session.settings.rolls_back &&
+             std::any_of(queued.begin(), queued.end(), [](const QueuedCommand& each) {
+               return each.command->flags & command_flag::kSetsUsers;
+             })) {
+    context.keys.refuse("ERR changes of users cannot be rolled back");  // they close connections
   } else if (bytes_to_store(queued) > context.keys.room_in_record()) {
     // Saves making up to a record's worth of changes only to take them back.
     context.keys.refuse(kRecordTooLong);

@@ -32,7 +32,7 @@ void Access::refresh(Session* running) {
 void Access::update_trust() {
   const int64_t sure_until_us = logins_.update_sure_until();
   const bool may_be_stale = cluster_.status.started && !cluster_.status.only_voter &&
-                            (users_.in_log() || !users_.known());
+                            cluster_.status.version >= storage::kUsersVersion && has_users();
   trusted_until_us_ = may_be_stale && !options_.trust_stale_users ? sure_until_us : INT64_MAX;
   monitors_.show_until(trusted_until_us_);
 }
@@ -57,6 +57,12 @@ void Access::tick(bool may_write) {
   if (!cluster_.status.started) return;
   if (clock_.monotonic_us() <= logins_.sure_until_us() && users_.forget_mark()) {
     logins_.review(nullptr);
+  }
+  if (has_users() && cluster_.status.members > 1 && options_.cluster_secret.empty() &&
+      !std::exchange(told_no_secret_, true)) {
+    host_.log(LogLevel::kWarning,
+              "there are users and no cluster-secret: any client can pose as a node, and needs no "
+              "right then");
   }
   if (!users_.in_files() || users_.in_log() || !users_.known()) return;
   if (may_write && cluster_.status.version >= storage::kUsersVersion) return seed();

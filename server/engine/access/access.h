@@ -67,7 +67,7 @@ class Access {
   int64_t trusted_until_us_ = INT64_MAX;
   storage::Lsn changed_at_{0};
   int64_t unseeded_since_us_ = 0;  // while the users of the files are not in the log
-  bool told_unseeded_ = false;
+  bool told_unseeded_ = false, told_no_secret_ = false;
 };
 
 }  // namespace kvorum::server

@@ -134,7 +134,7 @@ void User::follow_if_same(std::string_view requirepass) {
                         : passwords_ == std::vector<PasswordHash>{hash_password(requirepass)};
   if (!same) return;
   follows_requirepass_ = true;
-  no_password_ = false;
+  no_password_ = skips_sanitizing_ = false;
   passwords_.clear();
 }
 

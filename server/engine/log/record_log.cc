@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "storage/keyspace/users_key.h"
 #include "storage/log/orphan_file.h"
 
 namespace kvorum::server {
@@ -418,11 +419,14 @@ void RecordLog::apply_effects(const RecordView& record, storage::Inverse& invers
   const Position gate = header.lsn <= commit_.lsn ? Position{} : Position{header.term, header.lsn};
   std::string_view payload = record.payload;
   Effect effect;
+  bool has_users = false;
   for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
     CHECK(storage::decode_effect(payload, effect));
     events_.applying(effect, header.unix_ms(), gate);
     if (keyspace_->apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
+    has_users |= effect.database == storage::kSystemDatabase && effect.key == storage::kUsersKey;
   }
+  if (has_users) events_.users_changed();
 }
 
 void RecordLog::apply(const RecordView& record) {

@@ -73,6 +73,9 @@ class RecordLog {
     // The keyspace has changed other than by change(): it was loaded or replaced, or records were
     // applied or undone.
     std::function<void()> keyspace_changed;
+    // After `applying`: the record has changed users. Whoever has lost a right must not get the
+    // events of later records.
+    std::function<void()> users_changed;
   };
 
   RecordLog(Host& host, Events events);

@@ -47,8 +47,12 @@ bool has_category(const Command& command, std::string_view category) {
   }
   if (wanted == "slow") return (command.flags & command_flag::kFast) == 0;
   if (command.flags & command_flag::kScript) return wanted == "scripting";
+  // MEMBER ADD and its like make records, but `+@write` must not allow them.
+  const uint64_t flags = command.flags & command_flag::kOfMembers
+                             ? command.flags & command_flag::kAdmin
+                             : shown_flags(command);
   for (const auto& [flag, name] : kFlagCategories) {
-    if ((shown_flags(command) & flag) != 0 && name == wanted) return true;
+    if ((flags & flag) != 0 && name == wanted) return true;
   }
   const auto own = base::split(command.own_categories, " ");
   if (!own.empty()) return std::find(own.begin(), own.end(), wanted) != own.end();

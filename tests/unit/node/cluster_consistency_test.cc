@@ -30,7 +30,8 @@ class ConsistencyTest : public ClusterFixture {
     TestClient& client = connect(member);
     EXPECT_EQ(ask(client, {"CLIENT", "CONSISTENCY", level}), "+OK\r\n");
     // A follower asks for an index to settle a new login, too. That is not counted here.
-    EXPECT_TRUE(wait_for([&] { return !member.node->access().logins().any_unsettled(); }));
+    EXPECT_TRUE(
+        wait_for([&] { return !held.empty() || !member.node->access().logins().any_unsettled(); }));
     requests_before_ = cluster_of(*asked_->node).read_index().requests();
     return client;
   }

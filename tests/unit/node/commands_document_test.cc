@@ -73,7 +73,7 @@ TEST(CommandsDocument, ListsEveryCommandOfTheTableWithItsSummaryAndNoOther) {
 TEST(CommandsDocument, ListsNoSupportedCommandAsMissing) {
   const Summaries there = table();
   const Names missing = missing_names(read_document());
-  EXPECT_TRUE(missing.contains("acl|setuser"));
+  EXPECT_TRUE(missing.contains("sentinel|monitor"));
   EXPECT_TRUE(missing.contains("psync"));
   for (const std::string& name : missing) EXPECT_FALSE(there.contains(name)) << name;
 }
