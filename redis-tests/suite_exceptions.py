@@ -10,7 +10,14 @@ from typing import Dict
 
 Reasons = Dict[str, Dict[str, str]]
 
+REPLICAOF = "needs REPLICAOF; kvorum replicates among the members of a cluster"
+
 AT_ANY_NODE: Reasons = {
+    "unit/acl": {
+        "ACLs can block all DEBUG subcommands except one": "needs DEBUG OBJECT, which kvorum lacks",
+        "First server should have role slave after SLAVEOF": REPLICAOF,
+    },
+    "unit/auth": {"MASTERAUTH test with binary password": REPLICAOF},
     "unit/latency-monitor": {
         "LATENCY of expire events are correctly collected": (
             "expects the expiry of a large set to stop the server for 20 ms; kvorum frees it in"
@@ -45,6 +52,11 @@ LAZY_FREE = "counts the jobs of Redis's freeing thread; kvorum frees in slices o
 AFTER_EXPIRY = "reads the latency event of a large set's expiry; kvorum frees it in slices"
 
 OF_LATER_SUITES: Reasons = {
+    "unit/acl": {
+        "blocked command gets rejected when reprocessed after permission change": (
+            "expects no time in commandstats; kvorum counts that of the run before it blocked"
+        ),
+    },
     "unit/bitops": {"BITCOUNT with illegal arguments": START_ALONE},
     "unit/functions": {
         "FUNCTION - async function flush rebuilds Lua VM without causing race condition between"
@@ -104,13 +116,16 @@ OF_LATER_SUITES: Reasons = {
         "Non-interactive non-TTY CLI: Test command-line hinting - latest server": (
             "expects no hints for the options that later versions have added to SET"
         ),
-        "Non-interactive non-TTY CLI: Test command-line hinting - old server": "creates a user",
     },
 }
 
 WORDS = "expects Valkey's words for an error; kvorum has Redis's"
 
 OF_VALKEY: Reasons = {
+    "unit/auth": {
+        f"primaryauth test with binary password dualchannel = {value}": REPLICAOF
+        for value in ("yes", "no")
+    },
     "unit/functions": {
         "FUNCTION - wrong flags type named arguments": WORDS,
         **{
@@ -143,6 +158,7 @@ OF_VALKEY: Reasons = {
         "EVAL - redis.call variant raises a Lua error on Redis cmd error (1)": WORDS,
         "Scripts can handle commands with incorrect arity": WORDS,
         "LUA test pcall with non string/integer arg": WORDS,
+        "Script ACL check": WORDS,
     },
 }
 

@@ -47,6 +47,7 @@ SERVER = (
     " lolwut"
 )
 CONTAINERS = {
+    "acl": "cat deluser dryrun genpass getuser list load log save setuser users whoami",
     "object": "encoding freq idletime refcount help",
     "client": "id info list kill setname getname reply no-evict pause unpause unblock"
     " tracking trackinginfo caching getredir",
