@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <vector>
 
 #include "base/text.h"
 #include "server/commands/access/handlers.h"
@@ -41,6 +42,37 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
   access.users().put(name, user.stored_text());
   access.refresh(&context.session);
   return true;
+}
+
+// The format of the file has no quotes: in a selector, a pattern that ends with ")" is read as the
+// selector's end. With such a file the node would not start, or ACL LOAD would give other rights.
+absl::Status check_file_reads_back(Node& node, std::string_view text) {
+  const Options& options = node.options().values();
+  if (text.size() > kMaxUserFileBytes) {
+    return absl::InvalidArgumentError(
+        base::concat("the file would be longer than ", kMaxUserFileBytes >> 20, " MiB"));
+  }
+  const Users& users = node.access().users();
+  const absl::StatusOr<UserRules> read = parse_user_file(text, options, users.rule_context());
+  const auto selectors = [](std::string_view rules) {
+    const User user = User::from_stored(rules);
+    std::vector<std::string> texts;
+    for (const Selector& each : user.selectors()) texts.push_back(each.text());
+    return texts;
+  };
+  constexpr std::string_view kHint = "in a selector, no pattern may end with ')'";
+  if (!read.ok()) {
+    return absl::InvalidArgumentError(base::concat("the file could not be loaded again (", kHint,
+                                                   "): ", read.status().message()));
+  }
+  base::LongLoop loop;
+  for (const auto& [name, rules] : users.all()) {
+    loop.step_over(rules.size());
+    if (selectors(rules) == selectors(read->at(name))) continue;
+    return absl::InvalidArgumentError(
+        base::concat("the file would give user ", name, " other rights (", kHint, ")"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -96,7 +128,8 @@ void acl_save_command(CommandContext& context) {
   }
   std::string text;
   for (const std::string& line : user_lines(context)) text += base::concat(line, "\n");
-  const absl::Status status = write_user_file(context.node.host().file_system(), path, text);
+  absl::Status status = check_file_reads_back(context.node, text);
+  if (status.ok()) status = write_user_file(context.node.host().file_system(), path, text);
   if (status.ok()) return context.reply.ok();
   context.reply.error(
       base::concat("ERR There was an error trying to save the ACLs: ", status.message()));

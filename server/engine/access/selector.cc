@@ -98,7 +98,7 @@ std::string_view Selector::add_command_rule(std::string_view rule, const RuleCon
 }
 
 std::string_view Selector::add_key_pattern(std::string_view rule, const RuleContext& context) {
-  if (all_keys_) return kKeyAfterAll;
+  if (all_keys_ && keys_.empty()) return kKeyAfterAll;
   const size_t tilde = rule.find('~');
   if (tilde == std::string_view::npos) return kRuleSyntaxError;
   uint8_t uses = tilde == 0 ? kReadsAndWritesKey : kUsesKey;
@@ -113,11 +113,9 @@ std::string_view Selector::add_key_pattern(std::string_view rule, const RuleCont
       context.stored ? keys_.end() : std::ranges::find(keys_, pattern, &KeyPattern::pattern);
   if (known == keys_.end()) known = keys_.insert(known, {std::string(pattern), kUsesKey});
   known->uses |= uses;
-  // It would be written as `~*`, after which no other pattern can be read.
-  if (pattern == "*" && known->uses == kReadsAndWritesKey) {
-    all_keys_ = true;
-    keys_.clear();
-  }
+  // Redis takes more patterns after `%RW~*`. It is written as `~*`, after which none can be read,
+  // so keys_text() leaves the others out.
+  all_keys_ |= pattern == "*" && known->uses == kReadsAndWritesKey;
   return {};
 }
 
@@ -180,7 +178,8 @@ std::string Selector::commands_text() const {
 }
 
 std::string Selector::keys_text() const {
-  std::string text = all_keys_ ? "~*" : "";
+  if (all_keys_) return "~*";
+  std::string text;
   for (const KeyPattern& each : keys_) {
     const std::string_view prefix = each.uses == kReadsKey    ? "%R~"
                                     : each.uses == kWritesKey ? "%W~"
