@@ -61,6 +61,7 @@ bool has_blank_or_zero(std::string_view text) {
 
 std::string_view Selector::apply(std::string_view rule, const RuleContext& context) {
   const auto is = [rule](std::string_view word) { return base::equal_ignoring_case(rule, word); };
+  if (has_blank_or_zero(rule)) return kRuleSyntaxError;
   if (is("allkeys") || is("~*") || is("resetkeys")) {
     all_keys_ = !is("resetkeys");
     keys_.clear();
@@ -70,8 +71,6 @@ std::string_view Selector::apply(std::string_view rule, const RuleContext& conte
   } else if (is("allcommands") || is("+@all") || is("nocommands") || is("-@all")) {
     all_commands_ = is("allcommands") || is("+@all");
     commands_.clear();
-  } else if (has_blank_or_zero(rule)) {
-    return kRuleSyntaxError;
   } else if (rule.starts_with('~') || rule.starts_with('%')) {
     return add_key_pattern(rule, context);
   } else if (rule.starts_with('&')) {
