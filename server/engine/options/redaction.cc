@@ -1,5 +1,7 @@
 #include "server/engine/options/redaction.h"
 
+#include <span>
+
 #include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "server/engine/options/options.h"
@@ -9,7 +11,7 @@ namespace {
 
 constexpr std::string_view kRedacted = "(redacted)";
 
-void redact_hello(std::vector<std::string_view>& shown) {
+void redact_hello(std::span<std::string_view> shown) {
   for (size_t i = 2; i < shown.size(); ++i) {
     if (!base::equal_ignoring_case(shown[i], "auth")) continue;
     for (size_t secret = i + 1; secret < shown.size() && secret <= i + 2; ++secret) {
@@ -19,7 +21,7 @@ void redact_hello(std::vector<std::string_view>& shown) {
   }
 }
 
-void redact_config_set(std::vector<std::string_view>& shown) {
+void redact_config_set(std::span<std::string_view> shown) {
   for (size_t i = 2; i + 1 < shown.size(); i += 2) {
     const Option* option = OptionTable::find(shown[i]);
     const std::string name = base::lower(shown[i]);
@@ -29,11 +31,24 @@ void redact_config_set(std::vector<std::string_view>& shown) {
   }
 }
 
+// MIGRATE host port key database timeout [options]. AUTH and AUTH2 have another server's password.
+void redact_migrate(std::span<std::string_view> shown) {
+  bool after_auth = false;
+  for (size_t i = 6; i < shown.size(); ++i) {
+    if (after_auth) shown[i] = kRedacted;
+    after_auth |=
+        base::equal_ignoring_case(shown[i], "auth") || base::equal_ignoring_case(shown[i], "auth2");
+  }
+}
+
 }  // namespace
 
 std::vector<std::string_view> redact(resp::Arguments arguments) {
-  std::vector<std::string_view> shown(arguments.begin(), arguments.end());
-  if (shown.empty()) return shown;
+  std::vector<std::string_view> all(arguments.begin(), arguments.end());
+  std::span<std::string_view> shown = all;
+  // ONCE refuses the commands below, but is logged with them.
+  while (shown.size() > 2 && base::equal_ignoring_case(shown[0], "once")) shown = shown.subspan(2);
+  if (shown.empty()) return all;
   if (base::equal_ignoring_case(shown[0], "auth")) {
     for (size_t i = 1; i < shown.size(); ++i) shown[i] = kRedacted;
   } else if (base::equal_ignoring_case(shown[0], "hello")) {
@@ -49,8 +64,10 @@ std::vector<std::string_view> redact(resp::Arguments arguments) {
   } else if (base::equal_ignoring_case(shown[0], "config") && shown.size() > 3 &&
              base::equal_ignoring_case(shown[1], "set")) {
     redact_config_set(shown);
+  } else if (base::equal_ignoring_case(shown[0], "migrate")) {
+    redact_migrate(shown);
   }
-  return shown;
+  return all;
 }
 
 void append_quoted(std::string& out, std::string_view bytes) {
