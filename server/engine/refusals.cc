@@ -44,7 +44,7 @@ bool follower_checks_maxmemory(Node& node, const Session& session, const Command
          node.shared_options().has_clusters_value("maxmemory");
 }
 
-bool runs_script(const Attempt& a) {
+[[gnu::noinline]] bool runs_script(Attempt a) {
   const Invocation inner =
       without_request_id(a.node.commands(), a.session, {a.command, a.arguments});
   return has_flag(a.session, inner.command, kScript);
