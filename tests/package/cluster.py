@@ -1,24 +1,53 @@
 """What an operator does with three nodes: writes their files, starts them, and asks them."""
 
+import functools
 import re
 import shlex
+import shutil
 import socket
 
-from common import run, wait_for
+from common import SOURCE, run, wait_for, work
 
 CONFIGURATION = "/etc/kvorum/kvorum.toml"
+SOCKET = "/run/kvorum/kvorum.sock"
 PORT = 6379
-PASSWORD = "for clients"
+SECRET = "replace-cluster-secret"
 
 
-def configure(system, node_id, systems):
-    """The one edit on each system. It changes the package's file, as a person would."""
-    peers = ", ".join(f'"{number}={each.address}:{PORT}"' for number, each in enumerate(systems, 1))
-    settings = {
-        "node": {"id": node_id, "bind": '["*"]', "requirepass": f'"{PASSWORD}"'},
-        "cluster": {"id": '"main"', "secret": '"for nodes"', "peers": f"[{peers}]"},
-    }
-    edit(system.path(CONFIGURATION), settings)
+def password_of(user):
+    return f"replace-{user}-password"
+
+
+@functools.cache
+def certificates():
+    """The directory with the authority, and the files for nodes and for clients."""
+    run(SOURCE / "scripts/certificates", "--dir", work() / "tls", "10.0.0.1", "10.0.0.2",
+        "10.0.0.3")
+    return work() / "tls"
+
+
+def production_file():
+    """The manual's, word for word."""
+    section = (SOURCE / "docs/installation.md").read_text().partition("# A production node")[2]
+    return re.search("```toml\n(.*?)```", section, re.DOTALL)[1]
+
+
+def configure(system, node_id):
+    """All that a system gets besides the package: one edited file, and the certificates."""
+    system.path(CONFIGURATION).write_text(production_file())
+    edit(system.path(CONFIGURATION), {"node": {"id": node_id}})
+    shutil.copytree(certificates(), system.path("/root/tls"), dirs_exist_ok=True)
+    system.run("install", "-m", "640", "/root/tls/ca.crt", "/root/tls/node.crt",
+               "/root/tls/node.key", "/etc/kvorum/tls/")
+
+
+def tls_flags(directory):
+    return ["--tls", "--cacert", f"{directory}/ca.crt", "--cert", f"{directory}/client.crt",
+            "--key", f"{directory}/client.key"]
+
+
+def login_flags(user):
+    return ["--user", user, "--pass", password_of(user), "--no-auth-warning"]
 
 
 def edit(path, settings):
@@ -56,13 +85,13 @@ def start_as_the_unit_does(system):
 
 
 class Operator:
-    """Asks the nodes with redis-cli, from the switch."""
+    """Asks the nodes with redis-cli and these flags, from the switch."""
 
-    def __init__(self, switch, systems):
-        self._switch, self._systems = switch, systems
+    def __init__(self, switch, systems, flags):
+        self._switch, self._systems, self._flags = switch, systems, flags
 
     def ask(self, system, *command):
-        options = ["-h", system.address, "-p", PORT, "--pass", PASSWORD, "--no-auth-warning"]
+        options = ["-h", system.address, "-p", PORT, *self._flags]
         return run(*self._switch.enter, "redis-cli", *options, *command, check=False, timeout=60)
 
     def info(self, system):

@@ -14,7 +14,8 @@ from packages import packages
 from systems import Switch, System
 
 EXAMPLES = SOURCE / "packaging/container"
-SECRETS = f'node.requirepass = "{cluster.PASSWORD}"\ncluster.secret = "for nodes"\n'
+PASSWORD = "for clients"
+SECRETS = f'node.requirepass = "{PASSWORD}"\ncluster.secret = "for nodes"\n'
 
 
 @functools.cache
@@ -39,7 +40,8 @@ class Containers(unittest.TestCase):
     def make(self, names, secrets_path):
         self.switch, self.names, self.processes = Switch(), names, {}
         self.systems = [System(lower=image().root) for _ in names]
-        self.operator = cluster.Operator(self.switch, self.systems)
+        self.operator = cluster.Operator(self.switch, self.systems,
+                                         ["--pass", PASSWORD, "--no-auth-warning"])
         self.addCleanup(self.kill_all)
         for number, system in enumerate(self.systems, 1):
             self.switch.connect(system, f"10.0.0.{number}")

@@ -19,7 +19,7 @@ class SystemdTest(unittest.TestCase):
     def setUpClass(cls):
         cls.installed = System()
         cls.installed.install(packages()[0], "--no-install-recommends", "systemd", "logrotate",
-                              "redis-tools")
+                              "redis-tools", "openssl")
 
     def setUp(self):
         self.system = System(lower=self.installed.root)
@@ -60,13 +60,11 @@ class SystemdTest(unittest.TestCase):
     def test_the_server_works_in_its_sandbox(self):
         self.assertEqual(self.inside("systemd-analyze", "verify", "--man=no", "kvorum.service"), "")
         self.inside("systemd-analyze", "security", "--threshold=20", "kvorum.service")
-        socket = "/run/kvorum/kvorum.sock"
         cluster.edit(self.system.path(cluster.CONFIGURATION),
-                     {"node": {"bind": '["localhost"]', "unix-socket": f'"{socket}"',
-                               "unix-socket-group": '"kvorum"'}})
+                     {"node": {"bind": '["localhost"]', "unix-socket-group": '"kvorum"'}})
         self.system.path("/etc/hosts").write_text("127.0.0.1 localhost\n")
         self.inside("systemctl", "enable", "--now", "kvorum")
-        self.assertEqual(self.ask("-s", socket, "SET", "k", "v"), "OK")
+        self.assertEqual(self.ask("-s", cluster.SOCKET, "SET", "k", "v"), "OK")
         status = self.inside("cat", f"/proc/{self.service('MainPID')}/status")
         self.assertRegex(status, r"(?s)CapBnd:\s+0+\n.*NoNewPrivs:\s+1\n")
 
@@ -101,6 +99,60 @@ class SystemdTest(unittest.TestCase):
             error = self.inside("runuser", "-u", "nobody", "cat", path, check=False)
             self.assertIn("Permission denied", error)
 
+    def test_users_are_saved_and_loaded_and_the_socket_lets_an_operator_back_in(self):
+        users = "/etc/kvorum/users.acl"
+        self.inside("sh", "-c", f"umask 027; echo 'user default off' > {users}; "
+                    f"echo 'user admin on >{cluster.password_of('admin')} ~* +@all' >> {users}")
+        cluster.edit(self.system.path(cluster.CONFIGURATION), {"users": {"aclfile": f'"{users}"'}})
+        self.inside("systemctl", "start", "kvorum")
+        admin = cluster.login_flags("admin")
+        self.assertIn("NOAUTH", self.ask("GET", "k"))
+        self.assertEqual(self.ask(*admin, "ACL", "SETUSER", "saved", "on", ">in-clear"), "OK")
+        self.assertEqual(self.ask(*admin, "ACL", "SAVE"), "OK")
+        self.assertRegex(self.system.path(users).read_text(), "user saved on .*#[0-9a-f]{64} ")
+        self.assertEqual(self.inside("stat", "--format=%U:%G %a", users), "kvorum:kvorum 640")
+        with self.system.path(users).open("a") as file:
+            file.write("user loaded on nopass\n")
+        self.assertEqual(self.ask(*admin, "ACL", "LOAD"), "OK")
+        self.assertEqual(self.ask(*admin, "ACL", "USERS").split(),
+                         ["admin", "default", "loaded", "saved"])
+
+        self.assertEqual(self.ask(*admin, "ACL", "SETUSER", "admin", "off"), "OK")
+        cluster.edit(self.system.path(cluster.CONFIGURATION), {"users": {"rescue-access": "true"}})
+        self.inside("systemctl", "restart", "kvorum")
+        self.assertIn("NOAUTH", self.ask(*admin, "ACL", "USERS"))
+        self.assertIn("Permission denied", self.inside(
+            "runuser", "-u", "nobody", "--", "redis-cli", "-s", cluster.SOCKET, "PING",
+            check=False))
+        self.assertEqual(self.ask("-s", cluster.SOCKET, "ACL", "SETUSER", "admin", "on"), "OK")
+        self.assertEqual(self.ask(*admin, "ACL", "WHOAMI"), "admin")
+
+    def test_a_reload_takes_a_new_certificate(self):
+        def install_new_certificate():
+            self.inside("/usr/share/kvorum/certificates", "--dir", "/root/tls")
+            self.inside("install", "-m", "640", "/root/tls/ca.crt", "/root/tls/node.crt",
+                        "/root/tls/node.key", "/etc/kvorum/tls/")
+            return self.inside("openssl", "x509", "-noout", "-serial", "-in", "/root/tls/node.crt")
+
+        def served():
+            connect = ("openssl s_client -connect 127.0.0.1:6379 -cert /root/tls/client.crt "
+                       "-key /root/tls/client.key 2>/dev/null | openssl x509 -noout -serial")
+            return self.inside("sh", "-c", connect)
+
+        first = install_new_certificate()
+        path = self.system.path(cluster.CONFIGURATION)
+        path.write_text(re.sub("^peers = .*", "", cluster.production_file(), flags=re.MULTILINE))
+        cluster.edit(path, {"tls": {"auto-reload-interval": 0}})
+        self.inside("systemctl", "start", "kvorum")
+        second = install_new_certificate()
+        self.assertEqual(served(), first)
+        process = self.service("MainPID")
+        self.inside("systemctl", "reload", "kvorum")
+        wait_for("the new certificate", lambda: served() == second)
+        flags = [*cluster.tls_flags("/root/tls"), *cluster.login_flags("shop")]
+        self.assertEqual(self.ask(*flags, "SET", "shop:k", "v"), "OK")
+        self.assertEqual(self.service("MainPID"), process)
+
     def test_it_is_restarted_after_a_crash_and_an_upgrade_and_stopped_by_a_removal(self):
         self.inside("systemctl", "enable", "--now", "kvorum")
         self.assertEqual(self.ask("SET", "k", "v"), "OK")
@@ -116,6 +168,7 @@ class SystemdTest(unittest.TestCase):
         self.inside("apt", "purge", "--yes", "kvorum")
         self.assertIn("refused", self.ask("PING"))
         self.assertEqual(list(self.system.path("/etc/systemd").rglob("kvorum*")), [])
+        self.assertFalse(self.system.path("/etc/kvorum").exists())
         self.assertTrue(self.system.path("/var/lib/kvorum/identity").exists())
 
     def test_neither_installation_nor_upgrade_starts_it(self):

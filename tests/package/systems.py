@@ -1,5 +1,7 @@
 """Bare Debian 12 systems, each a directory and a network namespace, and the switch between them."""
 
+import contextlib
+import ctypes
 import functools
 import os
 import shutil
@@ -10,6 +12,7 @@ from pathlib import Path
 from common import run, work
 
 ENVIRONMENT = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND=noninteractive"]
+CLONE_NEWNET = 0x40000000
 
 
 @functools.cache
@@ -29,6 +32,21 @@ def new_network():
     os.close(descriptor)
     run("unshare", f"--net={path}", "ip", "link", "set", "lo", "up")
     return ["nsenter", f"--net={path}"]
+
+
+@contextlib.contextmanager
+def within(network):
+    """Sockets and processes that this thread makes meanwhile stay in that network."""
+    def enter(file):
+        if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), "setns")
+
+    with open("/proc/thread-self/ns/net") as own, open(network[1].partition("=")[2]) as other:
+        enter(other)
+        try:
+            yield
+        finally:
+            enter(own)
 
 
 class Switch:
