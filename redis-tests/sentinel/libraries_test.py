@@ -3,11 +3,12 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
 import tempfile
 from functools import partial
 from pathlib import Path
-from typing import Callable, Dict, Iterator, Sequence, Set
+from typing import Callable, Dict, Iterator, Optional, Sequence, Set
 
 from clients.client_programs import install_node_packages
 from cluster.probes import PATIENCE_S, Wrong, call, expect, on_new_cluster, text
@@ -16,6 +17,7 @@ from harness.report import Test
 from harness.servers import ServerFailure
 
 PROGRAMS = Path(__file__).resolve().parent / "programs"
+MANUAL = Path(__file__).resolve().parents[2] / "docs/sentinel.md"
 LIBRARIES = {
     "redis-py": "/usr/bin/python3 -B python_redis.py",
     "ioredis": "node ioredis.mjs",
@@ -29,13 +31,17 @@ NAME = "mymaster"
 # No election but those that the test causes, even on a busy machine.
 OPTIONS = f" --sentinel-name {NAME} --election-timeout-ms 1000"
 PROGRESS = 10
+DATA_RIGHTS = "~* +@read +@write +@transaction +@scripting".split()
 
 
 class Libraries:
     """The programs of programs/, and a worker for Sidekiq."""
 
-    def __init__(self, cluster: StartedCluster, cleanup: contextlib.ExitStack) -> None:
+    def __init__(
+        self, cluster: StartedCluster, cleanup: contextlib.ExitStack, login: Dict[str, str]
+    ) -> None:
         self._cluster = cluster
+        self._login = login
         self._cleanup = cleanup
         self._log = cleanup.enter_context(tempfile.TemporaryFile("a+"))
         # The leader comes first, so that each library also loses the Sentinel that it uses.
@@ -53,6 +59,7 @@ class Libraries:
                 "SENTINELS": self._sentinels,
                 "SENTINEL_NAME": NAME,
                 "KEY": key,
+                **self._login,
             },
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -111,11 +118,13 @@ class Libraries:
 
 
 @contextlib.contextmanager
-def at_work(cluster: StartedCluster, kills: int) -> Iterator[Libraries]:
+def at_work(
+    cluster: StartedCluster, kills: int, login: Optional[Dict[str, str]] = None
+) -> Iterator[Libraries]:
     if problem := install_node_packages():
         raise ServerFailure(problem)
     with contextlib.ExitStack() as cleanup:
-        libraries = Libraries(cluster, cleanup)
+        libraries = Libraries(cluster, cleanup, login or {})
         libraries.wait_for_progress()
         yield libraries
         libraries.finish(kills)
@@ -149,6 +158,21 @@ def failover_at_each_node(cluster: StartedCluster) -> None:
             libraries.wait_for_progress()
 
 
+def with_the_manuals_rights(cluster: StartedCluster) -> None:
+    """Libraries hide some denials, so the nodes are asked for them."""
+    rights = re.findall(r"### Rights\n.*?```\n(.*?)```", MANUAL.read_text(), re.DOTALL)[0].split()
+    call(cluster, cluster.leader(), "ACL", "SETUSER", "app", "on", ">pw", *DATA_RIGHTS, *rights)
+    with at_work(cluster, 0, {"REDIS_USER": "app", "REDIS_PASSWORD": "pw"}) as libraries:
+        before = cluster.leader()
+        call(cluster, before, "SENTINEL", "FAILOVER", NAME)
+        eventually(lambda: cluster.leader() != before, "no new leader", PATIENCE_S)
+        libraries.wait_for_listeners()
+        libraries.wait_for_progress()
+    for node in range(NODES):
+        denials = call(cluster, node, "ACL", "LOG").children()
+        expect("denials", [denial.show() for denial in denials], [])
+
+
 def tests(server_command: str) -> Dict[str, Test]:
     command = server_command + OPTIONS
     ways = ["kill", "stop"] * 2
@@ -158,6 +182,7 @@ def tests(server_command: str) -> Dict[str, Test]:
             command, partial(each_leader_ends, ways=ways)
         ),
         "sentinel/libraries/failover": on_new_cluster(command, failover_at_each_node),
+        "sentinel/libraries/rights": on_new_cluster(command, with_the_manuals_rights),
         "sentinel/libraries/appear-as-master": on_new_cluster(
             command + " --appear-as-master yes", partial(each_leader_ends, ways=ways[:2])
         ),
