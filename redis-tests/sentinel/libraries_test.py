@@ -153,7 +153,7 @@ def failover_at_each_node(cluster: StartedCluster) -> None:
             before = cluster.leader()
             asked = (before + steps_from_leader) % NODES
             expect("FAILOVER", text(call(cluster, asked, "SENTINEL", "FAILOVER", NAME)), "OK")
-            eventually(lambda old=before: cluster.leader() != old, "no new leader", PATIENCE_S)
+            eventually(lambda: cluster.leader() != before, "no new leader", PATIENCE_S)
             libraries.wait_for_listeners()
             libraries.wait_for_progress()
 

@@ -3,7 +3,6 @@
 import functools
 import re
 import shlex
-import shutil
 import socket
 
 from common import SOURCE, run, wait_for, work
@@ -36,9 +35,8 @@ def configure(system, node_id):
     """All that a system gets besides the package: one edited file, and the certificates."""
     system.path(CONFIGURATION).write_text(production_file())
     edit(system.path(CONFIGURATION), {"node": {"id": node_id}})
-    shutil.copytree(certificates(), system.path("/root/tls"), dirs_exist_ok=True)
-    system.run("install", "-m", "640", "/root/tls/ca.crt", "/root/tls/node.crt",
-               "/root/tls/node.key", "/etc/kvorum/tls/")
+    for name in ("ca.crt", "node.crt", "node.key"):
+        run("install", "-m", "640", certificates() / name, system.path("/etc/kvorum/tls"))
 
 
 def tls_flags(directory):

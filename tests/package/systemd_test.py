@@ -129,14 +129,14 @@ class SystemdTest(unittest.TestCase):
 
     def test_a_reload_takes_a_new_certificate(self):
         def install_new_certificate():
-            self.inside("/usr/share/kvorum/certificates", "--dir", "/root/tls")
-            self.inside("install", "-m", "640", "/root/tls/ca.crt", "/root/tls/node.crt",
-                        "/root/tls/node.key", "/etc/kvorum/tls/")
-            return self.inside("openssl", "x509", "-noout", "-serial", "-in", "/root/tls/node.crt")
+            self.inside("/usr/share/kvorum/certificates", "--dir", "/srv/tls")
+            self.inside("install", "-m", "640", "/srv/tls/ca.crt", "/srv/tls/node.crt",
+                        "/srv/tls/node.key", "/etc/kvorum/tls/")
+            return self.inside("openssl", "x509", "-noout", "-serial", "-in", "/srv/tls/node.crt")
 
         def served():
-            connect = ("openssl s_client -connect 127.0.0.1:6379 -cert /root/tls/client.crt "
-                       "-key /root/tls/client.key 2>/dev/null | openssl x509 -noout -serial")
+            connect = ("openssl s_client -connect 127.0.0.1:6379 -cert /srv/tls/client.crt "
+                       "-key /srv/tls/client.key 2>/dev/null | openssl x509 -noout -serial")
             return self.inside("sh", "-c", connect)
 
         first = install_new_certificate()
@@ -149,7 +149,7 @@ class SystemdTest(unittest.TestCase):
         process = self.service("MainPID")
         self.inside("systemctl", "reload", "kvorum")
         wait_for("the new certificate", lambda: served() == second)
-        flags = [*cluster.tls_flags("/root/tls"), *cluster.login_flags("shop")]
+        flags = [*cluster.tls_flags("/srv/tls"), *cluster.login_flags("shop")]
         self.assertEqual(self.ask(*flags, "SET", "shop:k", "v"), "OK")
         self.assertEqual(self.service("MainPID"), process)
 
