@@ -203,6 +203,9 @@ Placement ClusterAdapter::catch_up(Session& session) {
   using Kind = Placement::Kind;
   switch (route_to_catch_up(node_, session)) {
     case Route::kHere:
+      // A busy leader was not asked; and what a leader knows says nothing of another node's login.
+      if (session.proxy.client == nullptr && !cluster_.busy_nodes().leader_is_busy())
+        Logins::settle(session);
       return {Kind::kHere};
     case Route::kLater:
       return {Kind::kRetryLater};

@@ -34,6 +34,9 @@ constexpr std::string_view kExpiredUnlogged =
     "TRYAGAIN An expired key was met, the disk is full, and leadership is being handed over. Ask "
     "again.";
 
+constexpr uint64_t kMayNeedNewestUsers =
+    command_flag::kShowsUsers | command_flag::kSetsUsers | command_flag::kNoAuth;
+
 // A key whose waiter could not be served stays among the unserved ones.
 bool may_write_at_timeout(Node& node, const Blocked& wait) {
   if (wait.command->flags & command_flag::kGivesRequestId) return true;  // nil is stored, too
@@ -62,18 +65,36 @@ bool meets_pile(Node& node, const Session& session, const Invocation& invocation
   return node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
-// At a follower: the command shows users, or is a login that the users here would refuse. Or it
-// changes users, and the change might end its own session if that login is not settled.
+// The command shows users, or is a login that the users here would refuse. Or it changes users,
+// and the change might end its own session if that login is not settled.
 bool needs_newest_users(Node& node, const Session& session, const Command& command,
                         resp::Arguments arguments) {
   using namespace command_flag;
-  if (!(command.flags & (kShowsUsers | kSetsUsers | kNoAuth))) return false;
   Logins& logins = node.access().logins();
+  if (session.proxy.client != nullptr) return false;  // its own node has seen to that
   if (command.flags & kSetsUsers) return !logins.is_settled(session.login);
   if (command.flags & kShowsUsers) return true;
   const std::optional<GivenPassword> given = password_in(command, arguments);
   return given.has_value() &&
          !logins.accepts(given->user, {Evidence::kPassword, hash_password(given->password)});
+}
+
+// Lets a node catch up before it goes by its users. One that cannot must not say that a password is
+// wrong or a right missing: clients give up on that, and it may have been granted elsewhere.
+[[gnu::noinline]] Placement place_by_newest_users(Node& node, Session& session) {
+  using Kind = Placement::Kind;
+  const ClusterStatus& cluster = node.cluster_status();
+  if (!cluster.started || cluster.version < storage::kUsersVersion) return {Kind::kHere};
+  const Users& users = node.access().users();
+  const bool has_to_know = (users.in_log() || users.in_files()) &&
+                           !node.options().values().trust_stale_users &&
+                           !session.connection.unix_socket;
+  // A transaction of another node's client is queued in one go.
+  const bool may_wait = session.proxy.client == nullptr || !session.multi.open;
+  if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};
+  if (session.forwarding.commands != 0) return {Kind::kRetryLater};
+  const Placement placement = node.cluster_interface().catch_up(session);
+  return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
 }
 
 void reply_discarded(Session& session, std::string_view error) {
@@ -153,6 +174,11 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
     return Execution::kDone;
   }
   if (is_held(node_, session, *command, arguments)) return come_again(session);
+  if ((command->flags & kMayNeedNewestUsers) &&
+      needs_newest_users(node_, session, *command, arguments)) {
+    if (const auto waits = follow(place_by_newest_users(node_, session), session, *command))
+      return *waits;
+  }
   if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
     const auto elsewhere = send_elsewhere(session, *command, arguments);
     if (elsewhere.has_value()) return *elsewhere;
@@ -340,9 +366,6 @@ Execution Dispatch::come_again(Session& session) {
 std::optional<Execution> Dispatch::send_elsewhere(Session& session, const Command& command,
                                                   resp::Arguments arguments) {
   if (!node_.cluster_status().started) return std::nullopt;
-  if (needs_newest_users(node_, session, command, arguments)) {
-    if (const auto waits = wait_for_newest_users(session)) return waits;
-  }
   return follow(node_.cluster_interface().place(session, command, arguments), session, command);
 }
 
@@ -375,30 +398,11 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
   // The forwarded commands before it may grant the right.
   if (session.forwarding.commands != 0) return come_again(session);
   if (denial.reason != Denial::Reason::kNoLogin) {
-    if (const auto waits = wait_for_newest_users(session)) return waits;
+    if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
+      return waits;
   }
   refuse(session, &command, deny(node_, session, command, denial));
   return Execution::kDone;
-}
-
-// If this node cannot catch up, the command goes on with the users that it has.
-[[gnu::noinline]] std::optional<Execution> Dispatch::wait_for_newest_users(Session& session) {
-  if (node_.log().leading() || node_.cluster_status().version < storage::kUsersVersion) {
-    return std::nullopt;
-  }
-  if (session.forwarding.commands != 0) return come_again(session);
-  switch (node_.cluster_interface().catch_up(session).kind) {
-    case Placement::Kind::kRetryLater:
-      return come_again(session);
-    case Placement::Kind::kRetryWhenWoken:
-      session.postpone();
-      return Execution::kComeAgain;
-    case Placement::Kind::kHere:
-      Logins::settle(session);
-      return std::nullopt;
-    default:
-      return std::nullopt;
-  }
 }
 
 [[gnu::noinline]] std::optional<Execution> Dispatch::wait_until_users_are_trusted(

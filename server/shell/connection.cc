@@ -264,6 +264,7 @@ void Connection::look_after_input() {
 void Connection::execute_buffered() {
   Node& node = server_.node();
   served_by_loop_ = true;
+  update_limits();  // it may have been logged in since, when the users were loaded
   while (session_->open()) {
     if (!std::exchange(command_waits_, false)) {
       const resp::Parser::Result result = parser_.next();

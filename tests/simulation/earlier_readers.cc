@@ -145,6 +145,10 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
       bytes.substr(2).starts_with("\7options")) {
     version = std::max(version, 8u);
   }
+  if (database == kDatabases && (kind == kSetEffect || kind == kChange) && bytes.size() > 2 &&
+      bytes.substr(2).starts_with("\5users")) {
+    version = std::max(version, 10u);
+  }
   uint8_t type = 0;
   std::string_view value;  // the last string
   bool expiry_follows = false;

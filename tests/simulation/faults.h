@@ -70,6 +70,9 @@ enum class Fault : uint8_t {
   kReplyFromLog,
   kMessageHeard,  // of a script or transaction
   kPlannedChanges,
+  kUserChanged,
+  kRightUsed,
+  kRightDenied,
   kCount,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
@@ -135,6 +138,9 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "reply from the log",
     "message of a script or transaction heard",
     "planned changes judged",
+    "user changed",
+    "right used",
+    "right denied",
 };
 
 struct FaultCounters {

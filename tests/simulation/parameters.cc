@@ -68,6 +68,11 @@ void draw_deliveries(Parameters& p) {
   if (p.spares > 0 && random.one_in(2)) p.planned_changes.push_back(Fault::kMemberChange);
 }
 
+void draw_users(Parameters& p) {
+  Random random(p.seed ^ 0x7573657273u);
+  p.users = p.nodes > 1 && !p.begins_old() && random.one_in(3);
+}
+
 }  // namespace
 
 Parameters Parameters::draw(uint64_t seed) {
@@ -135,6 +140,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_collections(p);
   draw_request_clients(p);
   draw_deliveries(p);
+  draw_users(p);
   return p;
 }
 

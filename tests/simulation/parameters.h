@@ -67,6 +67,7 @@ struct Parameters {
   bool caching_client = false;    // caching_client.h
   bool other_databases = false;   // other_databases.h
   bool delivery_clients = false;  // delivery_clients.h
+  bool users = false;             // user_clients.h
   // The kinds of keys that they use besides strings. Few, so that their commands meet.
   std::vector<const KindModel*> collections;
 

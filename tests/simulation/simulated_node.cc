@@ -58,6 +58,8 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   options.maxmemory_policy = parameters.maxmemory_policy;
   options.write_timeout_ms = parameters.write_timeout_ms;
   options.slowlog_log_slower_than_us = -1;
+  // From the start: a node that is cut off cannot know of the very first change of users.
+  if (parameters.users) options.user_lines.push_back({{"founder", "off"}, "simulation"});
   if (configure) configure(options);
   if (parameters.nodes == 1) return;
   options.cluster_id = "simulation";

@@ -66,6 +66,7 @@ void Simulation::start_clients() {
   for (const auto& client : request_clients_) client->start();
   for (const auto& subscriber : subscribers_) subscriber->connect();
   if (world_.parameters.caching_client) caching_client_.connect();
+  if (world_.parameters.users) user_clients_.start();
   for (const auto& client : clients_) {
     world_.queue.after(world_.random.between(0, 1'000'000), [&client] { client->start(); });
   }
@@ -255,6 +256,7 @@ void Simulation::demand_progress() {
   for (const auto& client : clients_) client->stop();
   for (const auto& client : request_clients_) client->stop();
   delivery_clients_.pause(true);
+  user_clients_.stop();
   const bool agree =
       run_until([this] { return all_serve() && all_agree(); }, world_.parameters.heal_us);
   if (!agree && !world_.verdict.failed()) {
@@ -378,6 +380,7 @@ void Simulation::judge_contents() {
     world_.fail("node ", each->id(), " does not hold what the log up to lsn ", logs().committed(),
                 " says");
   }
+  user_clients_.judge(logs().committed());
   std::string error = records_.collections.judge(logs().model());
   if (error.empty()) error = judge_requests(records_.requests, logs().model());
   if (!error.empty()) world_.fail(error);

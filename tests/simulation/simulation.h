@@ -18,6 +18,7 @@
 #include "tests/simulation/request_subscriber.h"
 #include "tests/simulation/simulated_client.h"
 #include "tests/simulation/simulated_node.h"
+#include "tests/simulation/user_clients.h"
 #include "tests/simulation/version_checker.h"
 #include "tests/simulation/world.h"
 #include "tests/support/linearizability.h"
@@ -109,6 +110,7 @@ class Simulation final : public Observer {
   std::vector<std::unique_ptr<RequestSubscriber>> subscribers_;
   CachingClient caching_client_{world_, observer_.logs().model()};
   DeliveryClients delivery_clients_{world_};
+  UserClients user_clients_{world_, nodes_};
   PlannedChanges planned_changes_{*this};
   std::vector<LeavingReply> leaving_;
   std::set<std::pair<Endpoint, std::string>> judged_files_;

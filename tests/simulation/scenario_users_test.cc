@@ -1,0 +1,130 @@
+// Rights that are granted and withdrawn while nodes lag, are cut off or fail.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::AnyOf;
+using testing::StartsWith;
+
+class ScenarioUsersTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    story.elect();
+    leader = story.leader();
+    follower = story.follower();
+    change({"ACL", "SETUSER", "bob", "on", ">old", "~k", "&c", "+@all"});
+    story.run_ms(200);
+  }
+  void change(std::initializer_list<std::string_view> words) {
+    EXPECT_THAT(story.client(story.leader()).ask(words), AnyOf("OK", "1"));
+  }
+  ScenarioClient bob_at(Endpoint node) {
+    ScenarioClient client = story.client(node);
+    EXPECT_EQ(client.ask({"AUTH", "bob", "old"}), "OK");
+    EXPECT_EQ(client.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");
+    return client;
+  }
+  ScenarioClient listening_bob() {
+    ScenarioClient bob = bob_at(follower);
+    bob.ask({"HELLO", "3"});
+    EXPECT_EQ(bob.ask({"SUBSCRIBE", "c"}), "[subscribe c 1]");
+    return bob;
+  }
+  static auto cannot_tell() { return AnyOf(StartsWith("-CLUSTERDOWN"), StartsWith("-TRYAGAIN")); }
+
+  Scenario story{3};
+  Endpoint leader = 0, follower = 0;
+};
+
+TEST_F(ScenarioUsersTest, LeaderChecksWhatAFollowerHasLetThrough) {
+  ScenarioClient bob = bob_at(follower), admin = story.client(leader);
+  admin.send({"ACL", "SETUSER", "bob", "resetkeys"});
+  const auto before = log_of(story, leader).last();
+  ASSERT_TRUE(step_until(
+      story, [&] { return log_of(story, leader).last() != before; }, kSecondUs));
+  EXPECT_THAT(bob.ask({"SET", "k", "v"}), StartsWith("-NOPERM"));
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, CutOffNodeDoesNotGoByItsUsers) {
+  ScenarioClient bob = bob_at(follower);
+  story.cut_off(follower);
+  change({"ACL", "SETUSER", "bob", "resetkeys"});
+  story.run_ms(105);
+  EXPECT_THAT(bob.ask({"GET", "k"}), cannot_tell());
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, CutOffNodeDeniesNoGrant) {
+  ScenarioClient bob = bob_at(follower);
+  story.cut_off(follower);
+  change({"ACL", "SETUSER", "bob", "~more", ">new"});
+  EXPECT_THAT(bob.ask({"GET", "more"}), cannot_tell());
+  EXPECT_THAT(story.client(follower).ask({"AUTH", "bob", "new"}), cannot_tell());
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, LoginAtACutOffNodeIsCheckedAgain) {
+  story.cut_off(follower);
+  change({"ACL", "SETUSER", "bob", "resetpass", ">new"});
+  story.run_ms(200);
+  ScenarioClient bob = bob_at(follower);
+  story.reconnect();
+  story.run_ms(3000);
+  EXPECT_EQ(bob.ask({"GET", "k"}), "closed");
+  story.expect_recovery();
+}
+
+// The follower applies both changes at once, and never sees the user missing.
+TEST_F(ScenarioUsersTest, UserOfTheSameNameDoesNotInheritSessions) {
+  ScenarioClient bob = bob_at(follower), admin = story.client(leader);
+  admin.ask({"MULTI"});
+  admin.ask({"ACL", "DELUSER", "bob"});
+  admin.ask({"ACL", "SETUSER", "bob", "on", ">new", "~*", "+@all"});
+  EXPECT_EQ(admin.ask({"EXEC"}), "[1 OK]");
+  story.run_ms(105);
+  EXPECT_EQ(bob.ask({"GET", "k"}), "closed");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, NodeThatCatchesUpPassesNoLaterMessageOn) {
+  ScenarioClient bob = listening_bob();
+  story.cut_off(follower);
+  change({"ACL", "SETUSER", "bob", "resetchannels"});
+  story.run_ms(105);
+  change({"EVAL", "redis.call('set', 'k', 1) redis.call('publish', 'c', 'secret') return 1", "0"});
+  story.reconnect();
+  EXPECT_EQ(bob.answer(), "closed");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, NodeThatCatchesUpTellsOfNoLaterEvent) {
+  EXPECT_EQ(story.client(follower).ask({"CONFIG", "SET", "notify-keyspace-events", "EA"}), "OK");
+  change({"ACL", "SETUSER", "bob", "&__keyevent@0__:set"});
+  ScenarioClient bob = listening_bob();
+  EXPECT_THAT(bob.ask({"SUBSCRIBE", "__keyevent@0__:set"}), StartsWith("[subscribe"));
+  story.cut_off(follower);
+  change({"ACL", "SETUSER", "bob", "resetchannels"});
+  story.run_ms(105);
+  change({"SET", "secret", "v"});
+  story.reconnect();
+  EXPECT_EQ(bob.answer(), "closed");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, NodeWithAStuckDiskPassesNoLaterMessageOn) {
+  ScenarioClient bob = listening_bob();
+  story.node(follower).stick_disk(story.simulation().world().now_us() + 3 * kSecondUs);
+  change({"ACL", "SETUSER", "bob", "resetchannels"});
+  story.run_ms(105);
+  story.client(leader).ask({"PUBLISH", "c", "secret"});
+  EXPECT_EQ(bob.answer(), "closed");
+  story.expect_recovery();
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
