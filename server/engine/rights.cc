@@ -44,6 +44,11 @@ std::string_view transaction_reason(Reason reason) {
              : "no permission to touch the specified keys";
 }
 
+bool shapes_later_commands(const Command& command) {
+  return command.name == "select" || command.name == "multi" || command.name == "watch" ||
+         command.name.starts_with("client|");
+}
+
 bool tells_of_connection_or_node(const Command& command) {
   constexpr std::string_view kNames[] = {"acl|cat", "acl|whoami",  "discard",
                                          "info",    "member|list", "multi",
@@ -95,8 +100,11 @@ std::string denial_text(std::string_view user, const Denial& denial, bool names_
 std::string deny(Node& node, Session& session, const Command& command, const Denial& denial) {
   using Place = DeniedAttempt::Place;
   if (denial.reason == Reason::kNoLogin) {
-    return std::string(node.access().users().known() ? "NOAUTH Authentication required."
-                                                     : kUsersNotLoaded);
+    if (node.access().users().known()) return "NOAUTH Authentication required.";
+    // It may be logged in a moment later. What it sends next must not run in another database, or
+    // outside its transaction.
+    if (shapes_later_commands(command)) session.close_when_sent();
+    return std::string(kUsersNotLoaded);
   }
   const Place place = session.inside.script                              ? Place::kScript
                       : session.inside.transaction || session.multi.open ? Place::kTransaction

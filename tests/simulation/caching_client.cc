@@ -82,6 +82,8 @@ void CachingClient::arrived(const resp::Reply& reply) {
     }
     return;
   }
+  const bool sets_up = unanswered_.front() == "HELLO" || unanswered_.front() == "CLIENT";
+  if (sets_up && reply.type == Type::kError) return connection_lost();
   if (unanswered_.front() == "GET" && reply.type != Type::kError) {
     world_.print("  the cache at node ", node_, " keeps ", key_, ": ", reply.text.substr(0, 60));
     cache_[key_] = {reply.text};

@@ -285,6 +285,18 @@ TEST_F(ClusterUsersTest, RightIsWithdrawnWhileAWriteQuorumOfAllIsMissing) {
   EXPECT_THAT(ask(bob_at(*asked), {"GET", "k"}), StartsWith("-NOPERM"));
 }
 
+TEST_F(ClusterUsersTest, NothingRunsBehindASelectThatCameBeforeTheUsersWereLoaded) {
+  start_with_bob();
+  kill(*asked);
+  open(*asked);
+  TestClient& client = send(*asked, {{"SELECT", "1"}});
+  EXPECT_THAT(client.take(), StartsWith("-LOADING"));
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  client.send({"SET", "k", "v"});
+  EXPECT_EQ(say(*third, {"GET", "k"}), kNothing);
+  EXPECT_TRUE(client.closed());
+}
+
 TEST_F(ClusterUsersTest, ProtectedModeJudgesWhoCameWhileTheUsersWereLoaded) {
   start_with_bob({{"protected-mode", "yes"}});
   kill(*asked);
