@@ -192,6 +192,8 @@ void ClusterAdapter::tick_tracking() {
 
 int64_t ClusterAdapter::users_sure_until_us() {
   if (!cluster_.started() || cluster_.keyspace_check().reads_refused()) return INT64_MIN;
+  // The end of its log, which may close a door, is applied only when it begins to lead.
+  if (cluster_.only_voter() && !node_.log().leading()) return INT64_MIN;
   cluster_.read_index().update_current();
   const int64_t current_us =
       cluster_.only_voter() ? node_.clock().monotonic_us() : cluster_.read_index().current_us();

@@ -407,11 +407,16 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
 
 [[gnu::noinline]] std::optional<Execution> Dispatch::wait_until_users_are_trusted(
     Session& session, const Command& command) {
-  if (runs_with_stale_users(session, command)) return std::nullopt;
+  // The only voter leads a moment after its start, and has all its users then: that is waited for.
+  const bool may_run = runs_with_stale_users(session, command);
+  if (may_run && (!node_.cluster_status().only_voter || (command.flags & command_flag::kFromPeers)))
+    return std::nullopt;
   node_.access().update_trust();
   if (node_.access().trusts_users_at(node_.clock().monotonic_us())) return std::nullopt;
   if (session.forwarding.commands != 0) return come_again(session);
-  return follow(node_.cluster_interface().catch_up(session), session, command);
+  const Placement placement = node_.cluster_interface().catch_up(session);
+  if (may_run && placement.kind == Placement::Kind::kRefused) return std::nullopt;
+  return follow(placement, session, command);
 }
 
 void Dispatch::refuse(Session& session, const Command* command, std::string_view error) {

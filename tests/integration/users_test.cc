@@ -57,8 +57,10 @@ TEST_F(UsersTest, NobodyGetsInWhileTheUsersAreLoadedAfterACrash) {
        {Arguments{"INFO"}, {"CONFIG", "GET", "dir"}, {"AUTH", "bob", "pw"}, {"HELLO", "2"}}) {
     EXPECT_THAT(early->ask(command), StartsWith("-LOADING")) << command[0];
   }
-  ASSERT_TRUE(server_.logs("loaded: "));
-  EXPECT_THAT(early->ask({"INFO"}), StartsWith("-NOAUTH"));
+  std::string answer;
+  ASSERT_TRUE(eventually([&] { return !(answer = early->ask({"INFO"})).starts_with("-LOADING"); }));
+  // It is closed if the log has shown an open door up to its last record.
+  EXPECT_THAT(answer, testing::AnyOf(StartsWith("-NOAUTH"), "(closed)"));
   expect_only_bob(server_);
 }
 
@@ -66,7 +68,7 @@ TEST_F(UsersTest, WhoIsLoggedInLateMayBeginWithALongCommand) {
   ASSERT_TRUE(server_.start()) << server_.error();
   ASSERT_EQ(server_.ask({"ACL", "SETUSER", "bob"}), "OK");
   const auto early = connect_while_loading();
-  ASSERT_TRUE(server_.logs("loaded: "));
+  ASSERT_TRUE(eventually([&] { return server_.ask({"PING"}) == "PONG"; }));
   EXPECT_EQ(early->ask({"SET", "k", std::string(100'000, 'v')}), "OK");
 }
 

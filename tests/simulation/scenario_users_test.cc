@@ -107,11 +107,11 @@ TEST_F(ScenarioUsersTest, NodeThatCatchesUpTellsOfNoLaterEvent) {
   change({"ACL", "SETUSER", "bob", "&__keyevent@0__:set"});
   ScenarioClient bob = listening_bob();
   EXPECT_THAT(bob.ask({"SUBSCRIBE", "__keyevent@0__:set"}), StartsWith("[subscribe"));
-  story.cut_off(follower);
+  story.node(follower).stick_disk(story.simulation().world().now_us() + kSecondUs);
+  change({"SADD", "k", "m"});  // the next two then reach the disk together
   change({"ACL", "SETUSER", "bob", "resetchannels"});
   story.run_ms(105);
   change({"SET", "secret", "v"});
-  story.reconnect();
   EXPECT_EQ(bob.answer(), "closed");
   story.expect_recovery();
 }

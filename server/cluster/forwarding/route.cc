@@ -259,18 +259,20 @@ Route route_to_catch_up(Node& node, Session& session) {
   Cluster& cluster = cluster_of(node);
   if (!cluster.started()) return Route::kLeaderless;
   // While the leader runs a script nothing changes, and a client may have to kill that script.
-  if (cluster.only_voter() || cluster.busy_nodes().leader_is_busy()) return Route::kHere;
+  if (cluster.busy_nodes().leader_is_busy()) return Route::kHere;
+  if (cluster.only_voter() && cluster.leads()) return Route::kHere;
   if (cluster.outage() || cluster.removed()) return Route::kLeaderless;
   if (cluster.keyspace_check().reads_refused()) return Route::kBehind;
   ReadIndex& index = cluster.read_index();
   const int64_t waited_us = read_waited_us(node, session);
+  const bool too_long = waited_us >= int64_t{1000} * node.options().values().write_timeout_ms;
+  if (cluster.only_voter()) return too_long ? Route::kLeaderless : Route::kLater;
   const bool indexed = cluster.leads() ? cluster.replica().reads_until_us() >=
                                              node.clock().monotonic_us() - waited_us
                                        : index.ready(session);
   if (indexed && (cluster.leads() || session.reads.seen <= node.log().applied()))
     return Route::kHere;
-  if (!index.started() || node.log().disk_full() || index.behind() ||
-      waited_us >= int64_t{1000} * node.options().values().write_timeout_ms) {
+  if (!index.started() || node.log().disk_full() || index.behind() || too_long) {
     return Route::kBehind;
   }
   if (indexed || cluster.leads()) return Route::kLater;

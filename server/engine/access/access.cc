@@ -31,7 +31,8 @@ void Access::refresh(Session* running) {
 
 void Access::update_trust() {
   const int64_t sure_until_us = logins_.update_sure_until();
-  const bool may_be_stale = cluster_.status.started && !cluster_.status.only_voter &&
+  const bool may_be_stale = cluster_.status.started &&
+                            !(cluster_.status.only_voter && log_.leading()) &&
                             (users_.in_log() || !users_.known());
   trusted_until_us_ = may_be_stale && !options_.trust_stale_users ? sure_until_us : INT64_MAX;
   monitors_.show_until(trusted_until_us_);

@@ -303,6 +303,7 @@ TEST_F(ClusterUsersTest, ProtectedModeJudgesWhoCameWhileTheUsersWereLoaded) {
   open(*asked);
   TestClient &near = connect(*asked), &far = connect(*asked);
   near.session().connection.loopback = true;
+  far.session().connection.loopback = false;
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   EXPECT_TRUE(far.closed());
   EXPECT_EQ(ask(near, {"GET", "k"}), kNothing);
