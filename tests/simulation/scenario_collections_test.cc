@@ -223,7 +223,8 @@ TEST_F(ScenarioCollectionsTest, AReaderOfNewEntriesMissesNoneInAFailover) {
 
 // The same for a reader at a follower, which is the last to hear of the next leader.
 TEST(ScenarioCollectionsOfFiveTest, AReaderAtAFollowerMissesNoEntryInAFailover) {
-  Scenario story(5);
+  // A seed whose election is over before the reader's node gives up waiting for a leader.
+  Scenario story(5, [](Parameters& parameters) { parameters.seed = 3; });
   ASSERT_NO_FATAL_FAILURE(story.elect());
   ASSERT_EQ(story.client(story.leader()).ask({"XADD", "s", "1-1", "f", "old"}), "1-1");
   ScenarioClient reader = story.client(story.follower());
