@@ -61,7 +61,6 @@ class Dispatch {
                                   const Command& command);
   std::optional<Execution> deny_without_right(Session& session, const Command& command,
                                               resp::Arguments arguments);
-  std::optional<Execution> wait_for_newest_users(Session& session);
   std::optional<Execution> wait_until_users_are_trusted(Session& session, const Command& command);
   void run(Session& session, const Command& command, resp::Arguments arguments);
   KeyWaiters::Again run_again(Session& session);

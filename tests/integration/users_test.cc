@@ -143,7 +143,7 @@ bool enter_network_with(const char* host) {
 TEST_F(UsersTest, ProtectedModeGoesByTheDefaultUser) {
   std::thread([] {
     constexpr char kHost[] = "192.0.2.1";
-    if (!enter_network_with(kHost)) GTEST_SKIP() << "no right to make a network namespace";
+    ASSERT_TRUE(enter_network_with(kHost)) << "no right to make a network namespace";
     ServerProcess server({"--requirepass", "pw", "--protected-mode", "yes"});
     server.place({kHost, {}, {}});
     ASSERT_TRUE(server.start()) << server.error();
