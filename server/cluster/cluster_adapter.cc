@@ -192,6 +192,8 @@ void ClusterAdapter::tick_tracking() {
 
 int64_t ClusterAdapter::users_sure_until_us() {
   if (!cluster_.started() || cluster_.keyspace_check().reads_refused()) return INT64_MIN;
+  // The end of its log, which may close a door, is applied only when it begins to lead.
+  if (cluster_.only_voter() && !node_.log().leading()) return INT64_MIN;
   cluster_.read_index().update_current();
   const int64_t current_us =
       cluster_.only_voter() ? node_.clock().monotonic_us() : cluster_.read_index().current_us();
@@ -203,7 +205,9 @@ Placement ClusterAdapter::catch_up(Session& session) {
   using Kind = Placement::Kind;
   switch (route_to_catch_up(node_, session)) {
     case Route::kHere:
-      if (!cluster_.busy_nodes().leader_is_busy()) Logins::settle(session);
+      // A busy leader was not asked; and what a leader knows says nothing of another node's login.
+      if (session.proxy.client == nullptr && !cluster_.busy_nodes().leader_is_busy())
+        Logins::settle(session);
       return {Kind::kHere};
     case Route::kLater:
       return {Kind::kRetryLater};

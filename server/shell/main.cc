@@ -68,6 +68,7 @@ std::string absolute_path(const char* path) {
 Server::Settings settings_for(const CommandLine& command_line,
                               const kvorum::server::ConfigFiles& files) {
   Server::Settings settings;
+  settings.commit = kvorum::base::built_commit();
   settings.executable = absolute_path("/proc/self/exe");
   settings.options_changed = [](const Options& changed) {
     kvorum::server::set_log_level(changed.log_level);

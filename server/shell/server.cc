@@ -532,6 +532,7 @@ NetworkBytes Server::network_bytes() const {
 ProcessFigures Server::process_figures() {
   ProcessFigures figures = read_process_figures();
   figures.log_lines_dropped = dropped_log_lines();
+  figures.commit = settings_.commit;
   figures.executable = settings_.executable;
   figures.config_file = settings_.config_file;
   figures.supervised = settings_.service->manager();

@@ -37,7 +37,7 @@ namespace kvorum::server {
 class Server : public SystemHost {
  public:
   struct Settings {
-    std::string executable;
+    std::string commit, executable;
     std::string config_file;  // empty: none was given
     std::function<absl::Status(const OptionTable&)> rewrite_configuration;
     std::function<void(const Options&)> options_changed;

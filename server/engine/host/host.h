@@ -58,7 +58,8 @@ struct ProcessFigures {
   int64_t process_id = 0;
   uint64_t client_room = UINT64_MAX;  // clients that the limit of open files leaves room for
   uint64_t log_lines_dropped = 0;     // of the process' log
-  std::string executable, config_file, operating_system, multiplexing_api, allocator, compiler;
+  std::string commit, executable, config_file, operating_system, multiplexing_api, allocator,
+      compiler;
   std::string supervised = "no";  // or the service manager: "systemd", "upstart"
   TlsFigures tls;
 };

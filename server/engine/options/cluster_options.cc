@@ -178,9 +178,11 @@ std::vector<std::string> cluster_warnings(const Options& options) {
     const HostAndPort where = *split_address(peer.address);
     all_loopback = all_loopback && is_loopback(where.host);
     if (static_cast<int64_t>(peer.id.value()) == options.id && !listens_on(options, where.port)) {
-      warnings.push_back(base::concat("this node listens on port ", main_port(options),
-                                      ", its peers reach it on port ", where.port,
-                                      ": this only works with port forwarding"));
+      const bool closed = main_port(options) == 0;
+      warnings.push_back(base::concat(
+          "this node listens on port ", main_port(options), ", its peers reach it on port ",
+          where.port,
+          closed ? ": set port or tls-port" : ": this only works with port forwarding"));
     }
   }
   const auto quorum = replication::WriteQuorum::parse(options.write_quorum);

@@ -63,6 +63,7 @@ struct Sample {
   int64_t unix_ms = 0;
   std::string cluster_id, data_dir;
   std::string_view version, role;
+  std::string commit;
   std::string_view not_ready;  // why; empty: it is ready
   std::vector<Figure> figures;
   std::vector<CommandSample> commands;

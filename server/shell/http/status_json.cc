@@ -58,6 +58,7 @@ std::string status_json(const Sample& sample, const History& history, std::strin
   out["cluster_id"] = readable_name(sample.cluster_id);
   out["data_dir"] = readable_name(sample.data_dir);
   out["version"] = std::string(sample.version);
+  out["commit"] = sample.commit;
   out["role"] = std::string(sample.role);
   out["figures"] = out["errors"] = nlohmann::json::object();
   out["members"] = out["alarms"] = out["history"] = nlohmann::json::array();

@@ -241,7 +241,9 @@ void sample_disk(Node& node, Sample& out) {
 
 void sample_process(Node& node, const ProcessFigures& process, Sample& out) {
   out.add("kvorum_build_info", 1, "The release and the cluster's id.",
-          {{"version", std::string(out.version)}, {"cluster_id", out.cluster_id}});
+          {{"version", std::string(out.version)},
+           {"commit", out.commit},
+           {"cluster_id", out.cluster_id}});
   out.add("kvorum_memory_used_bytes",
           process.allocated_bytes != 0 ? process.allocated_bytes : node.used_bytes(),
           "All allocated memory.");
@@ -275,6 +277,7 @@ Sample take_sample(Node& node, const NodeWatch& watch) {
   out.cluster_id = node.options().values().cluster_id;
   out.data_dir = node.options().values().data_dir;
   out.version = kVersion;
+  out.commit = process.commit;
   out.role = sampled_role(cluster_of(node));
   out.not_ready = why_not_ready(node);
   out.commits = watch.commits();

@@ -41,13 +41,13 @@ function showState(text, kind) {
   document.title = `${nodeId === undefined ? "kvorum" : `node ${nodeId}`}: ${text}`;
 }
 
-function showHeader({ figures, cluster_id, role, version, not_ready, time }) {
+function showHeader({ figures, cluster_id, role, version, commit, not_ready, time }) {
   if (nodeId !== undefined) {
     setText("name", `${cluster_id || "kvorum"} · node ${nodeId}`);
     const facts = [
       role,
       figures.kvorum_term !== undefined && `term ${figures.kvorum_term}`,
-      `kvorum ${version}`,
+      `kvorum ${version} (${commit})`,
       `up ${age(time / 1000 - figures.process_start_time_seconds)}`,
     ];
     setText("summary", facts.filter(Boolean).join(" · "));
