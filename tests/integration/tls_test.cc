@@ -269,6 +269,26 @@ TEST_F(Tls, ResumedSessionEndsWithItsCertificate) {
   EXPECT_TRUE(resumed);
 }
 
+TEST_F(Tls, BegunHandshakesInEveryPlaceKeepNobodyOut) {
+  ASSERT_NO_FATAL_FAILURE(start({"--maxclients", "2"}));
+  const auto watcher = server_.connect();
+  const TlsContext context = authority_.client("client");
+  const std::unique_ptr<SSL, decltype(&SSL_free)> greeter(SSL_new(context.get()), SSL_free);
+  BIO* output = BIO_new(BIO_s_mem());
+  SSL_set_bio(greeter.get(), BIO_new(BIO_s_mem()), output);
+  SSL_connect(greeter.get());
+  std::string hello(BIO_ctrl_pending(output), ' ');
+  ASSERT_GT(BIO_read(output, hello.data(), static_cast<int>(hello.size())), 0);
+  std::vector<std::unique_ptr<RawConnection>> stalled;
+  for (int i = 0; i < 140; ++i) {
+    stalled.push_back(std::make_unique<RawConnection>(server_.port()));
+    stalled.back()->send(hello);
+    ASSERT_EQ(stalled.back()->read(1), "\x16") << i;
+  }
+  EXPECT_EQ(info_field(watcher->ask({"INFO", "tls"}), "tls_handshakes_pending"), "129");
+  EXPECT_TRUE(is_served("client"));
+}
+
 TEST_F(Tls, StalledHandshakesAreLimitedAndEnded) {
   ASSERT_NO_FATAL_FAILURE(start({"--maxclients", "10"}));
   std::vector<std::unique_ptr<RawConnection>> stalled;

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -188,11 +189,14 @@ void TlsHandshakes::send_output(Pending& pending) {
 
 void TlsHandshakes::keep_at_most(size_t connections) {
   while (all_.size() > connections) {
-    // The oldest of those in which no work has been invested, if there are any.
-    auto victim = std::ranges::find_if(
-        all_, [](const Pending* each) { return each->stream == nullptr && !each->node; });
-    if (victim == all_.end()) victim = std::ranges::find(all_, false, &Pending::node);
-    fail(victim == all_.end() ? *all_.front() : **victim, "too many handshakes are pending");
+    // The oldest of those in which no work has been invested, if there are any. Never the newest:
+    // stalled handshakes would then keep everybody out, other nodes too.
+    const auto newest = std::prev(all_.end());
+    auto victim = std::find_if(all_.begin(), newest, [](const Pending* each) {
+      return each->stream == nullptr && !each->node;
+    });
+    if (victim == newest) victim = std::ranges::find(all_.begin(), newest, false, &Pending::node);
+    fail(victim == newest ? *all_.front() : **victim, "too many handshakes are pending");
   }
 }
 

@@ -34,7 +34,7 @@ class TlsHandshakes {
 
   // Takes over an accepted socket from which nothing has been read.
   void begin(int socket);
-  // Closes connections until no more than this many are left; other nodes last.
+  // Closes connections until no more than this many are left; other nodes and the newest last.
   void keep_at_most(size_t connections);
   // Every few milliseconds: closes those that have taken too long.
   void tick();
