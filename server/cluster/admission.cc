@@ -81,13 +81,11 @@ void Admission::born(const peer::Birth& birth, bool learner) {
   load_();
 }
 
-// Only a cluster that has grown from a standalone node has a single founder. That node's old
-// options would leave it without a secret, open to anybody and refused by the other members.
+// The options that the first node had while it was standalone would leave it without a secret, open
+// to anybody and refused by the other members.
 absl::Status Admission::check_grown() const {
-  if (!birth_.has_value()) return absl::OkStatus();
-  const auto founding = founding_membership(*birth_);
   const std::string missing = missing_for_growth(options_);
-  if (!founding.ok() || founding->members.size() > 1 || missing.empty()) return absl::OkStatus();
+  if (!birth_.has_value() || !has_grown(*birth_) || missing.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       base::concat(directory_->path,
                    ": MEMBER ADD has made this node a member of a cluster, and its configuration "

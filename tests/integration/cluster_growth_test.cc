@@ -72,5 +72,39 @@ TEST(ClusterGrowthTest, AStandaloneNodeGrowsWithoutAStopAndStaysAMember) {
   EXPECT_EQ(second.ask({"GET", "k"}), "v");
 }
 
+// A standalone node, and a second one that is started on a backup of it.
+class GrowthWithABackupTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(first_.start());
+    ASSERT_EQ(first_.ask({"SET", "k", "old"}), "OK");
+    ASSERT_EQ(first_.ask({"BACKUP", directory_.file("backup")}), "OK");
+    ASSERT_EQ(first_.ask({"SET", "k", "first"}), "OK");
+  }
+  std::string address(int id) const { return base::concat("127.0.0.1:", ports_[id - 1]); }
+  std::string peers() const { return base::concat("1=", address(1), ",2=", address(2)); }
+  void add(const ServerProcess& node, int other) const {
+    ASSERT_EQ(
+        node.ask({"CONFIG", "SET", "cluster-id", "c", "cluster-secret", "s", "peers", peers()}),
+        "OK");
+    ASSERT_EQ(node.ask({"MEMBER", "ADD", std::to_string(other), address(other)}), "OK");
+  }
+
+  const std::vector<int> ports_ = lasting_ports(2);
+  const TemporaryDirectory directory_;
+  ServerProcess first_{{}, ports_[0]};
+  ServerProcess second_{{"--id", "2", "--data-dir", directory_.file("backup")}, ports_[1]};
+};
+
+TEST_F(GrowthWithABackupTest, TheBackupIsToBeEmptiedAndNotTheFirstNode) {
+  ASSERT_NO_FATAL_FAILURE(add(first_, 2));
+  second_.launch({"--cluster-id", "c", "--cluster-secret", "s", "--peers", peers()});
+  EXPECT_TRUE(second_.logs("start with an empty one to join that cluster")) << second_.log();
+  EXPECT_TRUE(eventually([&] {
+    return second_.ask({"GET", "k"}).find("an empty data directory here") != std::string::npos;
+  }));
+  EXPECT_EQ(first_.ask({"GET", "k"}), "first");
+}
+
 }  // namespace
 }  // namespace kvorum::integration

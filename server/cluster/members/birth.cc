@@ -82,6 +82,11 @@ absl::StatusOr<replication::Membership> founding_membership(const peer::Birth& b
                    peer::hex(birth.incarnation), ", got ", birth.record.size(), " other bytes"));
 }
 
+bool has_grown(const peer::Birth& birth) {
+  const absl::StatusOr<replication::Membership> founding = founding_membership(birth);
+  return founding.ok() && founding->members.size() == 1;
+}
+
 Birth::Birth(Host& host, Settings settings, Events events)
     : host_(host), settings_(std::move(settings)), events_(std::move(events)) {
   CHECK(settings_.seed.find(settings_.node) != nullptr);
@@ -163,12 +168,18 @@ absl::Status Birth::received(const peer::Birth& birth) {
   const absl::StatusOr<replication::Membership> founding = founding_membership(birth);
   if (!founding.ok()) return founding.status();
   if (state_ != State::kUnborn) {
-    if (birth.incarnation == birth_->incarnation) return absl::OkStatus();
+    if (birth.incarnation == birth_->incarnation) {
+      if (birth.record == birth_->record) return absl::OkStatus();
+      return absl::AlreadyExistsError(
+          "its cluster and this one have grown from two copies of one data directory, and cannot "
+          "be joined");
+    }
     return absl::FailedPreconditionError(base::concat("cluster incarnation ",
                                                       peer::hex(birth_->incarnation), " here, ",
                                                       peer::hex(birth.incarnation), " offered"));
   }
   if (restored()) {
+    outdated_ |= birth.incarnation == settings_.incarnation && has_grown(birth);
     return absl::FailedPreconditionError(base::concat(
         "cluster incarnation ", peer::hex(birth.incarnation),
         " offered, but this data directory was restored to found ",
@@ -214,8 +225,11 @@ void Birth::durable() {
 }
 
 void Birth::offer(NodeId node, const Peer& peer) {
-  if (state_ != State::kMember || !peer.linked || !unborn(*peer.hello)) return;
-  if (peer.member_instance == peer.hello->instance) {
+  if (state_ != State::kMember || !peer.linked) return;
+  // A standalone node and its backup have one incarnation, and each may have grown. Only the
+  // founding record tells their clusters apart, so it goes before all else to members too.
+  if (!unborn(*peer.hello) && !has_grown(*birth_)) return;
+  if (unborn(*peer.hello) && peer.member_instance == peer.hello->instance) {
     host_.log(LogLevel::kWarning,
               base::concat("node ", node.value(), ", instance ", peer::hex(peer.hello->instance),
                            ", was a member and says it never was: its data directory was restored "
@@ -228,6 +242,7 @@ void Birth::offer(NodeId node, const Peer& peer) {
 std::string Birth::waiting_for() const {
   if (state_ == State::kMember) return {};
   if (state_ == State::kSaving) return "the disk";
+  if (outdated_) return "an empty data directory here: this backup is older than its cluster";
   std::string down;
   NodeId lowest = settings_.node;
   for (const replication::Member& member : settings_.seed.members) {

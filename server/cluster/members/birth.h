@@ -55,6 +55,8 @@ namespace kvorum::server {
 
 // The membership in a founding record. kInvalidArgument: it is not a founding record.
 [[nodiscard]] absl::StatusOr<replication::Membership> founding_membership(const peer::Birth& birth);
+// The cluster began as a standalone node: only then has it a single founder.
+[[nodiscard]] bool has_grown(const peer::Birth& birth);
 
 class Birth {
  public:
@@ -90,7 +92,7 @@ class Birth {
   void heard(const peer::Hello& theirs);
   // A peer has offered its founding record. OK: accepted, or known already. kInvalidArgument:
   // damaged. kFailedPrecondition: it must not be accepted; the message says why, for the log, as an
-  // operator has to look.
+  // operator has to look. kAlreadyExists: the same, and this peer has to be shut out.
   [[nodiscard]] absl::Status received(const peer::Birth& birth);
   // What `born` reported is on disk.
   void durable();
@@ -125,6 +127,7 @@ class Birth {
   Events events_;
   State state_ = State::kUnborn;
   std::optional<peer::Birth> birth_;  // unless kUnborn
+  bool outdated_ = false;             // a backup of a standalone node that has grown since
   std::map<storage::NodeId, Peer> peers_;
 };
 

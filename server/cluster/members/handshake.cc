@@ -45,6 +45,11 @@ std::optional<peer::Hello> Handshake::receive(Session& session, resp::Arguments 
     session.writer().error("NOAUTH messages between nodes begin with REPLCONF HELLO");
     return std::nullopt;
   }
+  // The rest of the transaction would run as a peer's before the host has checked the connection.
+  if (session.inside.any()) {
+    session.writer().error("ERR REPLCONF HELLO is not allowed inside a transaction");
+    return std::nullopt;
+  }
   // A standalone node has no secret to ask for, and one that is still loading does not know which
   // cluster it belongs to.
   if (!founded && links_.all().empty()) {
@@ -123,6 +128,7 @@ void Handshake::session_closed(const Session& session) {
 }
 
 absl::Status Handshake::check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const {
+  if (const auto out = shut_out_.find(theirs.instance); out != shut_out_.end()) return out->second;
   std::vector<NodeId> known;
   for (const auto& [peer, link] : links_.all()) {
     if (!member_links_.closing(peer)) known.push_back(peer);
@@ -161,6 +167,12 @@ void Handshake::refuse(Session& session, const peer::Hello& theirs, const absl::
   const std::string error = peer::refusal(status);
   session.writer().error(proof.has_value() ? proof->refusal(error) : error);
   session.close_when_sent();
+}
+
+// Closing alone would not do: each connection makes the other node dial again at once.
+void Handshake::shut_out(Session& session, absl::Status reason) {
+  shut_out_[session.peer_instance] = std::move(reason);
+  session.close_now();
 }
 
 void Handshake::refuse_malformed(Session& session, const absl::Status& status) {

@@ -46,6 +46,8 @@ class Handshake {
   void session_closed(const Session& session);
   // The peer has sent the secret itself, on a connection that is still open.
   bool showed_secret(storage::NodeId peer) const { return showing_.contains(peer); }
+  // Closes a peer's session, and refuses its data directory with this error from now on.
+  void shut_out(Session& session, absl::Status reason);
   // Closes a session whose message could not be decoded.
   void refuse_malformed(Session& session, const absl::Status& status);
 
@@ -70,6 +72,7 @@ class Handshake {
   const uint64_t start_number_ = host_.random() >> 16;
   std::map<uint64_t, std::string> challenges_;   // by session: the nonce that it has to answer
   std::map<storage::NodeId, uint64_t> showing_;  // older builds, and the sessions they have dialled
+  std::map<storage::InstanceId, absl::Status> shut_out_;
   std::map<storage::NodeId, std::string> refusals_;  // logged, by node id
   int64_t next_unauthenticated_log_us_ = 0;
 };

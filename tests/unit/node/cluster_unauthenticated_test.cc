@@ -80,6 +80,13 @@ TEST_F(UnauthenticatedPeerTest, AConnectionGetsOneChallengeAndOneTry) {
   }
 }
 
+TEST_F(UnauthenticatedPeerTest, NoHandshakeBeginsInATransaction) {
+  TestClient& client = connect(*leader());
+  EXPECT_EQ(ask(client, {"MULTI"}), "+OK\r\n");
+  EXPECT_EQ(ask(client, hello("10", "2", "")), "+QUEUED\r\n");
+  EXPECT_THAT(ask(client, {"EXEC"}), HasSubstr("not allowed inside a transaction"));
+}
+
 TEST_F(UnauthenticatedPeerTest, RefusalsAreLoggedOnceASecondAndRepeatedOnesNotAtAll) {
   const TestHost& host = leader()->host;
   const auto guess = [&](int i) {
