@@ -191,6 +191,10 @@ std::vector<std::string> cluster_warnings(const Options& options) {
         "divergence is merge, and every write is answered by a majority: nothing that was answered "
         "is ever dropped, and nothing is merged");
   }
+  if (peers->size() > 1 && options.port == 0 && options.tls_port != 0 && !dials_with_tls(options)) {
+    warnings.push_back(
+        "this node takes only TLS, but connects to its peers without: set tls-replication");
+  }
   if (!all_loopback && options.cluster_secret.empty()) {
     warnings.push_back(
         "the cluster has no secret: anybody who reaches this port can pose as one of its nodes");
