@@ -65,8 +65,9 @@ class UserLines {
     }
     const auto place = std::find(words.begin() + 1, words.end(), error.rule);
     if (place == words.end()) return base::concat("in a selector: ", error.reason);
-    return base::concat("rule ", place - words.begin(), ": ", error.reason,
-                        error.reason == kRuleSyntaxError ? " (a password begins with >, and has no blank)" : "");
+    return base::concat(
+        "rule ", place - words.begin(), ": ", error.reason,
+        error.reason == kRuleSyntaxError ? " (a password begins with >, and has no blank)" : "");
   }
 
   const std::string_view requirepass_;
