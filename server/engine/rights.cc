@@ -97,6 +97,12 @@ std::string denial_text(std::string_view user, const Denial& denial, bool names_
                       what);
 }
 
+// A restored node loads its data only when its new cluster has formed.
+std::string why_users_unknown(Node& node) {
+  return node.loaded() ? "LOADING This node is getting its users from the leader"
+                       : node.cluster_interface().why_not_started();
+}
+
 std::string deny(Node& node, Session& session, const Command& command, const Denial& denial) {
   using Place = DeniedAttempt::Place;
   if (denial.reason == Reason::kNoLogin) {
@@ -104,7 +110,7 @@ std::string deny(Node& node, Session& session, const Command& command, const Den
     // It may be logged in a moment later. What it sends next must not run in another database, or
     // outside its transaction.
     if (shapes_later_commands(command)) session.close_when_sent();
-    return std::string(kUsersNotLoaded);
+    return why_users_unknown(node);
   }
   const Place place = session.inside.script                              ? Place::kScript
                       : session.inside.transaction || session.multi.open ? Place::kTransaction

@@ -46,6 +46,9 @@ inline bool is_peer_hello(const Command& command, resp::Arguments arguments) {
   return denial ? deny(node, session, command, denial) : std::string();
 }
 
+// The error for every command while Users::known() is false.
+[[nodiscard]] std::string why_users_unknown(Node& node);
+
 // For the statistics and ACL LOG of this node, or of the client's own.
 void note_denied_attempt(Node& node, const Session& session, DeniedAttempt attempt);
 // "User bob has no permissions to run the 'get' command". `names_object`: the key or channel too.

@@ -101,7 +101,7 @@ void Connection::update_limits() {
   const bool trusted = session_->authenticated && standing_ != Standing::kUnproven;
   if (peer ? standing_ == Standing::kPeer : trusted == trusted_limits_) return;
   if (peer) {
-    admit_as_peer();  // once more: HELLO may have come in a transaction, or by another name
+    admit_as_peer();  // once more: HELLO may have come by another name
     set_standing(Standing::kPeer);
     transport_.end_when_machine_is_silent();
   }

@@ -106,5 +106,18 @@ TEST_F(GrowthWithABackupTest, TheBackupIsToBeEmptiedAndNotTheFirstNode) {
   EXPECT_EQ(first_.ask({"GET", "k"}), "first");
 }
 
+TEST_F(GrowthWithABackupTest, TwoThatAreAddedToEachOtherKeepTheirOwnWrites) {
+  ASSERT_TRUE(second_.start());
+  ASSERT_EQ(second_.ask({"SET", "k", "second"}), "OK");
+  ASSERT_NO_FATAL_FAILURE(add(first_, 2));
+  ASSERT_NO_FATAL_FAILURE(add(second_, 1));
+  for (ServerProcess* node : {&first_, &second_}) {
+    EXPECT_TRUE(node->logs("two copies of one data directory")) << node->log();
+    EXPECT_TRUE(node->logs("it refuses: \"ERR its cluster and this one")) << node->log();
+  }
+  EXPECT_EQ(first_.ask({"APPEND", "k", "!"}), "6");
+  EXPECT_EQ(second_.ask({"APPEND", "k", "!"}), "7");
+}
+
 }  // namespace
 }  // namespace kvorum::integration

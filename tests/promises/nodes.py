@@ -70,7 +70,9 @@ class Node:
                 return False
             if self.password:
                 self.do("AUTH", self.password)
-        return "loading:0" in text(self.ask("INFO", "persistence")).split()
+        answer = text(self.ask("INFO", "persistence"))
+        # A restored node with users tells nothing else until the other nodes are started.
+        return "loading:0" in answer.split() or "The cluster is forming" in answer
 
     def stop(self) -> None:
         assert self._process is not None

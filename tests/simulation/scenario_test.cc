@@ -6,7 +6,6 @@
 namespace kvorum::simulation {
 namespace {
 
-using testing::AnyOf;
 using testing::Not;
 using testing::StartsWith;
 
@@ -129,7 +128,7 @@ TEST(ScenarioTest, ALeaderThatHasSteppedDownIsReplacedThoughCommandsAreSentToIt)
   ScenarioClient client = story.client(story.follower());
   story.node(old).stick_disk(story.simulation().world().now_us() + 6'000'000);  // it cannot win
   story.node(old).post([&] { cluster_of(*story.node(old).node()).step_down(); });
-  EXPECT_THAT(client.ask({"SET", "k", "v"}), AnyOf("OK", StartsWith("-")));
+  EXPECT_EQ(client.ask({"SET", "k", "v"}), "OK");  // the election does not wait for its timeout
   ASSERT_TRUE(story.simulation().run_until(
       [&] { return story.leader() != 0 && story.leader() != old; }, 5'000'000));
   EXPECT_EQ(client.ask({"SET", "k", "w"}), "OK");

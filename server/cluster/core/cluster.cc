@@ -453,6 +453,7 @@ void Cluster::handle(Session& session, const peer::Birth& birth) {
   if (absl::Status status = birth_->received(birth); !status.ok()) {
     node_.host().log(LogLevel::kWarning,
                      base::concat("node ", session.peer.value(), ": ", status.message()));
+    if (absl::IsAlreadyExists(status)) handshake_.shut_out(session, status);
   }
 }
 

@@ -41,7 +41,7 @@ void log_denial(CommandContext& context, std::string_view user) {
 // False if it has replied with an error.
 bool authenticate(CommandContext& context, std::string_view user, std::string_view password) {
   Access& access = context.node.access();
-  if (!access.users().known()) return fail_with(context, kUsersNotLoaded);
+  if (!access.users().known()) return fail_with(context, why_users_unknown(context.node));
   const Credential credential{Evidence::kPassword, hash_password(password)};
   if (access.logins().log_in(context.session, user, credential)) return true;
   log_denial(context, user);
@@ -124,7 +124,7 @@ void hello_command(CommandContext& context) {
   if (request.has_password && !authenticate(context, request.user, request.password)) return;
   Session& session = context.session;
   if (!session.authenticated && !context.node.access().users().known()) {
-    return context.reply.error(kUsersNotLoaded);
+    return context.reply.error(why_users_unknown(context.node));
   }
   if (!session.authenticated) {
     context.reply.error(

@@ -22,9 +22,6 @@
 
 namespace kvorum::server {
 
-inline constexpr std::string_view kUsersNotLoaded =
-    "LOADING kvorum is loading the dataset in memory, and its users with it";
-
 class Users {
  public:
   Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command);
