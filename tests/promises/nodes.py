@@ -132,6 +132,9 @@ def settle(nodes: Sequence[Node]) -> Node:
     leaders: List[Node] = []
 
     def settled() -> bool:
+        # Data with users is loaded before INFO is answered.
+        if any(text(node.ask("PING")).startswith(("LOADING", "CLUSTERDOWN")) for node in nodes):
+            return False
         states = {node: node.info() for node in nodes}
         leaders[:] = [node for node in nodes if states[node].get("node_role") == "leader"]
         if len(leaders) != 1 or not all("leader_id" in state for state in states.values()):

@@ -54,8 +54,8 @@ TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
 // Seed 621012 has none yet: a leader restarts, and a node that follows it does not know it as a
 // member. In seed 615 an empty node fills its small disk while it catches up.
 TEST(SeedTest, SeedsThatFailedOncePass) {
-  for (const uint64_t seed :
-       {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 1225001411, 1232003571}) {
+  for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
+                              1225001411, 1232003571}) {
     EXPECT_EQ(simulate(seed, /*print=*/false).failure, "") << seed;
   }
 }

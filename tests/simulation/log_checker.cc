@@ -297,7 +297,7 @@ void LogChecker::commit_record(uint32_t node, uint64_t lsn, Term term) {
          std::popcount(known->synced_on), " nodes have on disk");
   }
   committed_.push_back(term);
-  if (known->merges.has_value()) merges_.membership(known->stamp, *known->merges);
+  if (known->merges.has_value()) merges_.membership(known->stamp, *known->merges, known->voters);
   for (const std::string& error :
        {model_.apply(known->payload, known->stamp), merges_.commit(known->stamp, known->payload)}) {
     if (!error.empty()) fail("lsn ", lsn, ": ", error);

@@ -69,6 +69,11 @@ std::string MergeChecker::commit(Stamp stamp, std::string_view payload) {
       if (!merged_.insert(stamp).second) return "an orphan is merged twice: " + text(stamp);
       continue;
     }
+    for (size_t node = 0; node < forgotten_without_.size(); ++node) {
+      if (effect.kind != EffectKind::kForgetTombstones) break;
+      if ((voters_ >> node & 1) != 0) continue;
+      forgotten_without_[node] = std::max(forgotten_without_[node], effect.stamp.hlc);
+    }
     if (merge && effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete) {
       return "a merge of what cannot be merged: " + text(stamp);
     }
@@ -87,23 +92,24 @@ std::string MergeChecker::commit(Stamp stamp, std::string_view payload) {
   return {};
 }
 
-void MergeChecker::membership(Stamp stamp, bool merges) {
+void MergeChecker::membership(Stamp stamp, bool merges, uint64_t voters) {
+  voters_ = voters;
   if (merges && !merging_) since_ = stamp;
   merging_ = merges;
 }
 
-std::string MergeChecker::judged(std::string_view orphans) const {
+std::string MergeChecker::judged(storage::NodeId node, std::string_view orphans) const {
   std::vector<storage::RecordView> records;
   while (!orphans.empty()) records.push_back(storage::take_record(orphans));
   std::set<Key> left_in_file;
   for (auto orphan = records.rbegin(); orphan != records.rend(); ++orphan) {
-    std::string error = judged(*orphan, left_in_file);
+    std::string error = judged(node, *orphan, left_in_file);
     if (!error.empty()) return error;
   }
   return {};
 }
 
-std::string MergeChecker::judged(const storage::RecordView& orphan,
+std::string MergeChecker::judged(storage::NodeId node, const storage::RecordView& orphan,
                                  std::set<Key>& left_in_file) const {
   if (orphan.header.kind != storage::RecordKind::kEffects) return {};
   Stamp stamp = orphan.header.stamp;
@@ -131,6 +137,7 @@ std::string MergeChecker::judged(const storage::RecordView& orphan,
                 // merged
   }
   if (changed.empty() || beaten || merged_.contains(stamp) || stamp <= since_) return {};
+  if (stamp.hlc <= forgotten_without_[node.value()]) return {};
   return base::concat(
       "the orphan of ", text(stamp), " at lsn ", orphan.header.lsn.value(),
       " was judged and not merged, though nothing is newer: ", changed.begin()->second);

@@ -22,11 +22,12 @@ class MergeChecker {
  public:
   // Applies the next committed record of effects. Returns what is wrong with it, or empty.
   std::string commit(storage::Stamp stamp, std::string_view payload);
-  // The next committed membership: whether clusters with it merge (Membership::merges()).
-  void membership(storage::Stamp stamp, bool merges);
+  // The next committed membership: whether clusters with it merge (Membership::merges()), and a bit
+  // for each voter.
+  void membership(storage::Stamp stamp, bool merges, uint64_t voters);
   // Checks records that a node had to drop and that the leader has just judged, in log order: each
   // is merged by now, or must not be. Returns what is wrong, or empty.
-  std::string judged(std::string_view orphans) const;
+  std::string judged(storage::NodeId node, std::string_view orphans) const;
 
   uint64_t merges() const { return merged_.size(); }
   // Keys of the clients that a merge has changed: no history of commands explains their values.
@@ -36,7 +37,8 @@ class MergeChecker {
   using Key = std::pair<uint8_t, std::string>;  // database, key
   storage::Stamp last_change(const Key& key) const;
   // `left_in_file`: keys that later orphans change which cannot be merged.
-  std::string judged(const storage::RecordView& orphan, std::set<Key>& left_in_file) const;
+  std::string judged(storage::NodeId node, const storage::RecordView& orphan,
+                     std::set<Key>& left_in_file) const;
   // What the effect changes, besides whole databases.
   static std::vector<Key> keys_of(const storage::Effect& effect);
   static std::vector<uint8_t> databases_of(const storage::Effect& effect);
@@ -49,6 +51,9 @@ class MergeChecker {
   // older is merged.
   storage::Stamp since_;
   bool merging_ = false;
+  uint64_t voters_ = 0;
+  // By node: how far tombstones were forgotten while it was no voter, and nobody waited for it.
+  std::array<storage::Hlc, 64> forgotten_without_{};
 };
 
 }  // namespace kvorum::simulation

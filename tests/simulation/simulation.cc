@@ -332,7 +332,7 @@ void Simulation::judge_orphan_file(SimulatedNode& machine, const std::string& pa
   const auto records = storage::read_orphan_file(machine.disk(), path, identity);
   if (!records.ok()) return;  // its disk was damaged
   world_.faults.count(Fault::kOrphansJudged);
-  const std::string error = logs().merges().judged(*records);
+  const std::string error = logs().merges().judged(identity.node, *records);
   if (!error.empty()) world_.fail("node ", machine.id(), ": ", error);
 }
 
