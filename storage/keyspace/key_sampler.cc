@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/long_work.h"
+#include "base/prefetch.h"
 #include "storage/keyspace/table.h"
 
 namespace kvorum::storage {
@@ -58,7 +59,7 @@ void KeySampler::walk_table(const Keyspace& keyspace, int database, bool expirin
   HashPrefix& cursor = cursors_[static_cast<size_t>(database)];
   for (HashPrefix from = cursor; sample.size() < size; from = 0) {
     table->visit_from(from, [&](HashPrefix prefix, const Entry& entry) {
-      __builtin_prefetch(&entry);
+      base::prefetch(&entry);
       if (!expiring || entry.expiry_ms() != 0) sample.push_back({database, &entry});
       cursor = prefix + 1;
       return sample.size() < size;

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::storage {
@@ -41,7 +42,7 @@ class Partition {
     return slot == nullptr ? nullptr : entry_of(*slot);
   }
   // Prefetches for find(): first the slot, then, when that has arrived, the entry.
-  void prefetch_slot(uint32_t tag) const { __builtin_prefetch(slots_ + home(tag)); }
+  void prefetch_slot(uint32_t tag) const { base::prefetch(slots_ + home(tag)); }
   void prefetch_entry(uint32_t tag) const {
     const Slot* slot = slots_ + home(tag);
     while (*slot < Slot{tag} << kTagShift) ++slot;
@@ -121,8 +122,8 @@ class Partition {
   static void prefetch_entry_of(Slot slot) {
     if (slot == kEmpty) return;
     const char* entry = reinterpret_cast<const char*>(entry_of(slot));
-    __builtin_prefetch(entry);
-    __builtin_prefetch(entry + 64);
+    base::prefetch(entry);
+    base::prefetch(entry + 64);
   }
   // Slots at the end that are no entry's home.
   static size_t spare_slots(size_t slot_count);

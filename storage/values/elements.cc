@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "storage/values/digest.h"
 #include "storage/values/tree_node.h"
 
@@ -34,7 +35,7 @@ void prefetch_node(const TreeNode* node) {
   constexpr size_t kLineBytes = 64;
   constexpr size_t kUsualNodeBytes = 768;
   for (size_t at = 0; at < kUsualNodeBytes; at += kLineBytes) {
-    __builtin_prefetch(reinterpret_cast<const char*>(node) + at);
+    base::prefetch(reinterpret_cast<const char*>(node) + at);
   }
 }
 

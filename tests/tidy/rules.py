@@ -174,6 +174,7 @@ BANNED_CODE = [
     ("", r"\bassert\s*\(", "CHECK (base/check.h) stays on in release"),
     ("", r"(?<![\w.>])(rand|srand|drand48)\s*\(", "the C library's generator"),
     ("", r"^\s*#\s*if\s+0\b", "dead code"),
+    *((each, "__builtin_prefetch", "use base/prefetch.h") for each in LIBRARIES - {"base/"}),
     *((folder, r"\bthrow\b", "no exceptions of ours") for folder in LIBRARIES),
     *((folder, PRINTING, "a library does not print") for folder in LIBRARIES - PRINTERS),
     ("replication/", r"\brandom_device\b", "random numbers are seeded"),
