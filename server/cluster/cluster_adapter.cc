@@ -138,7 +138,7 @@ class ClusterAdapter final : public ClusterOwner {
     return cluster_.read_clocks(monotonic_us, wall_us);
   }
   void tick() override {
-    cluster_.read_index().keep_current(node_.access().needs_to_be_sure());
+    cluster_.read_index().keep_current(node_.access().needs_read_index_each_heartbeat());
     cluster_.tick();
     forwarding_.tick();
     if (node_.tracking().anyone()) tick_tracking();
@@ -192,7 +192,7 @@ void ClusterAdapter::tick_tracking() {
 
 int64_t ClusterAdapter::users_sure_until_us() {
   if (!cluster_.started() || cluster_.keyspace_check().reads_refused()) return INT64_MIN;
-  // The end of its log, which may close a door, is applied only when it begins to lead.
+  // The end of its log may withdraw a right, and is applied only when it begins to lead.
   if (cluster_.only_voter() && !node_.log().leading()) return INT64_MIN;
   cluster_.read_index().update_current();
   const int64_t current_us =
@@ -207,7 +207,7 @@ Placement ClusterAdapter::catch_up(Session& session) {
     case Route::kHere:
       // A busy leader was not asked; and what a leader knows says nothing of another node's login.
       if (session.proxy.client == nullptr && !cluster_.busy_nodes().leader_is_busy())
-        Logins::settle(session);
+        Logins::mark_verified(session);
       return {Kind::kHere};
     case Route::kLater:
       return {Kind::kRetryLater};

@@ -66,13 +66,13 @@ bool meets_pile(Node& node, const Session& session, const Invocation& invocation
 }
 
 // The command shows users, or is a login that the users here would refuse. Or it changes users,
-// and the change might end its own session if that login is not settled.
+// and the change might end its own session if that login is not verified.
 bool needs_newest_users(Node& node, const Session& session, const Command& command,
                         resp::Arguments arguments) {
   using namespace command_flag;
   Logins& logins = node.access().logins();
   if (session.proxy.client != nullptr) return false;  // its own node has seen to that
-  if (command.flags & kSetsUsers) return !logins.is_settled(session.login);
+  if (command.flags & kSetsUsers) return !logins.is_verified(session.login);
   if (command.flags & kShowsUsers) return true;
   const std::optional<GivenPassword> given = password_in(command, arguments);
   return given.has_value() &&

@@ -30,7 +30,8 @@ bool lacks_voters(Node& node, const Session& session) {
 }
 
 // Request ids have a limit of their own, so ONCE id DEL key can make room.
-bool needs_memory(Node& node, const Session& session, const Invocation& invocation) {
+[[gnu::noinline]] bool needs_memory(Node& node, const Session& session,
+                                    const Invocation& invocation) {
   const Command& command = without_request_id(node.commands(), session, invocation).command;
   return has_flag(session, command, command_flag::kDenyOom) &&
          !is_retry(node.keyspace(), session, invocation);
@@ -38,7 +39,8 @@ bool needs_memory(Node& node, const Session& session, const Invocation& invocati
 
 // The leader sees a transaction only at EXEC. So a follower itself refuses to queue with -OOM, if
 // maxmemory is the cluster's and the client's writes are applied here.
-bool follower_checks_maxmemory(Node& node, const Session& session, const Command& command) {
+[[gnu::noinline]] bool follower_checks_maxmemory(Node& node, const Session& session,
+                                                 const Command& command) {
   return session.multi.open && !(command.flags & command_flag::kExec) &&
          session.reads.seen <= node.log().applied() &&
          node.shared_options().has_clusters_value("maxmemory");
@@ -155,8 +157,8 @@ constexpr Refusal kRefusals[] = {
 
 }  // namespace
 
-void find_refusal(Node& node, const Session& session, const Command& command,
-                  resp::Arguments arguments, std::string& error) {
+[[gnu::flatten]] void find_refusal(Node& node, const Session& session, const Command& command,
+                                   resp::Arguments arguments, std::string& error) {
   const Attempt attempt{node, session, command, arguments};
   if (const Refusal* refusal = first_rule<kRefusals>(attempt)) set_error(*refusal, attempt, error);
 }

@@ -20,8 +20,8 @@ std::string missing_for_growth(const Options& options) {
 }
 
 absl::StatusOr<replication::Membership> first_membership(const Options& options,
-                                                         replication::Membership lone) {
-  CHECK(lone.members.size() == 1);
+                                                         replication::Membership standalone) {
+  CHECK(standalone.members.size() == 1);
   if (const std::string missing = missing_for_growth(options); !missing.empty()) {
     return absl::FailedPreconditionError(base::concat(
         "this is a standalone node; before it can grow, CONFIG SET has to give it ", missing));
@@ -32,9 +32,9 @@ absl::StatusOr<replication::Membership> first_membership(const Options& options,
         base::concat("write-quorum is ", options.write_quorum,
                      ", which this node cannot reach while the others catch up"));
   }
-  lone.write_quorum = configured.write_quorum;
-  lone.members.front().address = configured.find(lone.members.front().id)->address;
-  return lone;
+  standalone.write_quorum = configured.write_quorum;
+  standalone.members.front().address = configured.find(standalone.members.front().id)->address;
+  return standalone;
 }
 
 }  // namespace kvorum::server

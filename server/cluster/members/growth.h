@@ -11,12 +11,12 @@
 namespace kvorum::server {
 
 // The options that are not set, and that a node needs to find the others and to tell them from
-// strangers: "cluster-id, peers (…)". Empty: it has all.
+// unauthenticated peers: "cluster-id, peers (…)". Empty: it has all.
 [[nodiscard]] std::string missing_for_growth(const Options& options);
 
-// The membership of a standalone node, `lone`, with the address and the write quorum of its
+// The membership of a standalone node, `standalone`, with the address and the write quorum of its
 // options. kFailedPrecondition says what is missing.
 [[nodiscard]] absl::StatusOr<replication::Membership> first_membership(
-    const Options& options, replication::Membership lone);
+    const Options& options, replication::Membership standalone);
 
 }  // namespace kvorum::server

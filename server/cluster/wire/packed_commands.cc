@@ -60,22 +60,22 @@ void append_login(const RemoteLogin& login, std::string& out) {
   const Credential& credential = login.credential;
   append_sized(login.user, out);
   append_varint(login.user_id, out);
-  append_varint(login.settled ? 1 : 0, out);
+  append_varint(login.verified ? 1 : 0, out);
   append_varint(static_cast<uint64_t>(credential.evidence), out);
   if (credential.evidence == Evidence::kPassword)
     append_sized(base::view(credential.password), out);
 }
 
 bool take_login(std::string_view& bytes, RemoteLogin& login) {
-  uint64_t settled = 0, evidence = 0;
+  uint64_t verified = 0, evidence = 0;
   std::string_view user, password;
   if (!take_sized(bytes, user) || !take_varint(bytes, login.user_id) ||
-      !take_varint(bytes, settled) || settled > 1 || !take_varint(bytes, evidence) ||
+      !take_varint(bytes, verified) || verified > 1 || !take_varint(bytes, evidence) ||
       evidence > static_cast<uint64_t>(Evidence::kRescue)) {
     return false;
   }
   login.user = user;
-  login.settled = settled == 1;
+  login.verified = verified == 1;
   login.credential.evidence = static_cast<Evidence>(evidence);
   if (login.credential.evidence != Evidence::kPassword) return true;
   if (!take_sized(bytes, password) || password.size() != sizeof(PasswordHash)) return false;

@@ -20,7 +20,7 @@ namespace {
 constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
-void log_denial(CommandContext& context, std::string_view user) {
+void note_failed_login(CommandContext& context, std::string_view user) {
   constexpr int64_t kSecond = 1'000'000;
   using Place = DeniedAttempt::Place;
   note_denied_attempt(
@@ -44,7 +44,7 @@ bool authenticate(CommandContext& context, std::string_view user, std::string_vi
   if (!access.users().known()) return fail_with(context, why_users_unknown(context.node));
   const Credential credential{Evidence::kPassword, hash_password(password)};
   if (access.logins().log_in(context.session, user, credential)) return true;
-  log_denial(context, user);
+  note_failed_login(context, user);
   return fail_with(context, kWrongPassword);
 }
 

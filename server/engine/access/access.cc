@@ -48,9 +48,9 @@ void Access::drop_subscribers() {
                          dropped, " subscribers are disconnected"));
 }
 
-bool Access::needs_to_be_sure() const {
+bool Access::needs_read_index_each_heartbeat() const {
   return cluster_.status.version >= storage::kUsersVersion &&
-         (has_users() || logins_.any_unsettled());
+         (has_users() || logins_.any_unverified());
 }
 
 void Access::tick(bool may_write) {

@@ -38,12 +38,13 @@ class Access {
   void tick(bool may_write);
 
   // False: a right may have been withdrawn before this time (monotonic) without this node knowing.
-  // Always true for a node without users or other voters, and with the option trust-stale-users.
+  // Always true without users, below version 10, for the only voter once it leads, and with the
+  // option trust-stale-users.
   [[nodiscard]] bool trusts_users_at(int64_t time_us) const { return time_us <= trusted_until_us_; }
   // Asks the cluster again.
   void update_trust();
   // True if the node should ask the leader at each heartbeat whether it is up to date.
-  [[nodiscard]] bool needs_to_be_sure() const;
+  [[nodiscard]] bool needs_read_index_each_heartbeat() const;
   // Closes the connections of all subscribers, unless this node turns out to trust its users.
   void drop_subscribers();
   // The newest record in which a command has changed users at this node.

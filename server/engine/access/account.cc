@@ -73,8 +73,8 @@ Account::Plan Account::make_plan(const Command& command) const {
     plan.always |= selector.allows_all_keys(uses);
     for (const Selector::KeyPattern& each : selector.key_patterns()) {
       const std::string_view pattern = each.pattern;
-      const bool is_prefix =
-          pattern.ends_with('*') && pattern.find_first_of("*?[\\") == pattern.size() - 1;
+      const bool is_prefix = pattern.size() > 1 && pattern.ends_with('*') &&
+                             pattern.find_first_of("*?[\\") == pattern.size() - 1;
       if (is_prefix && (each.uses & uses) == uses && plan.prefixes.size() < kMaxPrefixes) {
         plan.prefixes.push_back(pattern.substr(0, pattern.size() - 1));
       }

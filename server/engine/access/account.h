@@ -56,7 +56,10 @@ class Account {
   [[nodiscard]] bool plainly_allows(const Command& command, resp::Arguments arguments) const {
     if (&command != last_command_) return false;
     for (const std::string_view prefix : last_plan_->prefixes) {
-      if (arguments[1].starts_with(prefix)) return true;
+      // Most differ in the first byte, which saves a call.
+      const std::string_view key = arguments[1];
+      if (key.size() >= prefix.size() && key[0] == prefix[0] && key.starts_with(prefix))
+        return true;
     }
     return last_plan_->always;
   }
@@ -70,7 +73,8 @@ class Account {
     CommandReach reach;
     std::vector<Choice> choices = {};  // the selectors that may allow the command
     bool always = false;               // one does, whatever the arguments
-    // One does if argument 1 begins with one of these. Most patterns are like `app:*`.
+    // One does if argument 1 begins with one of these, of which none is empty. Most patterns are
+    // like `app:*`.
     std::vector<std::string_view> prefixes = {};
   };
 

@@ -9,8 +9,8 @@ namespace kvorum::server {
 
 namespace {
 
-// No time makes it settled: only the client's own node can tell.
-constexpr int64_t kUnsettledElsewhere = INT64_MAX;
+// No time makes it verified: only the client's own node can tell.
+constexpr int64_t kUnverifiedElsewhere = INT64_MAX;
 
 void set_account(Login& login, std::shared_ptr<Account> account) {
   login.restricted = account != nullptr && account->restricted();
@@ -22,7 +22,7 @@ uint64_t user_id_of(const Session& session) {
 }
 
 // Keeps the name and id of a user that this node does not have, and every right.
-std::shared_ptr<Account> stand_in(std::string_view user, uint64_t id) {
+std::shared_ptr<Account> placeholder_account(std::string_view user, uint64_t id) {
   if (user == kDefaultUser) return nullptr;
   return std::make_shared<Account>(std::string(user), id, User::unchanged_default().stored_text());
 }
@@ -79,8 +79,8 @@ void Logins::assign(Session& session, std::shared_ptr<Account> account,
   session.login.credential = credential;
   const int64_t now_us = clock_.monotonic_us();
   const bool sure = now_us <= sure_until_us_ || now_us <= update_sure_until();
-  session.login.unsettled_us = sure ? 0 : std::max<int64_t>(now_us, 1);
-  if (!sure) newest_unsettled_us_ = session.login.unsettled_us;
+  session.login.unverified_us = sure ? 0 : std::max<int64_t>(now_us, 1);
+  if (!sure) newest_unverified_us_ = session.login.unverified_us;
 }
 
 int64_t Logins::update_sure_until() {
@@ -91,15 +91,15 @@ int64_t Logins::update_sure_until() {
 
 RemoteLogin Logins::describe(const Session& session) const {
   const Login& login = session.login;
-  const bool settled = !login.revoked && is_settled(login);
-  const bool told = !settled || login.credential.evidence == Evidence::kRescue;
-  return {std::string(user_name_of(session)), user_id_of(session), settled,
+  const bool verified = !login.revoked && is_verified(login);
+  const bool told = !verified || login.credential.evidence == Evidence::kRescue;
+  return {std::string(user_name_of(session)), user_id_of(session), verified,
           told ? login.credential : Credential()};
 }
 
 void Logins::log_in_remote(Session& session, const RemoteLogin& login) {
   session.login.credential = login.credential;
-  session.login.unsettled_us = login.settled ? 0 : kUnsettledElsewhere;
+  session.login.unverified_us = login.verified ? 0 : kUnverifiedElsewhere;
   review_remote(session, login.user, login.user_id);
 }
 
@@ -110,9 +110,11 @@ void Logins::review_remote(Session& session, std::string_view user, uint64_t id)
   std::shared_ptr<Account> account = trusted ? nullptr : users_.find(user);
   // The password of requirepass is that of the client's node, which has checked it.
   const bool accepted = account != nullptr && account->id() == id &&
-                        (is_settled(login) || account->user().accepts(login.credential, ""));
+                        (is_verified(login) || account->user().accepts(login.credential, ""));
   session.authenticated = trusted || accepted;
-  set_account(login, accepted ? std::move(account) : stand_in(user, id));
+  // A rejected login keeps its name for the next review. It is not authenticated, so it runs
+  // nothing.
+  set_account(login, accepted ? std::move(account) : placeholder_account(user, id));
 }
 
 // --- Changes.
@@ -146,7 +148,7 @@ void Logins::begin_late(Session& session) {
 bool Logins::keeps_login(Session& session) {
   std::shared_ptr<Account> account = users_.find(user_name_of(session));
   if (account == nullptr || account->id() != user_id_of(session)) return false;
-  if (!is_settled(session.login) &&
+  if (!is_verified(session.login) &&
       !account->user().accepts(session.login.credential, options_.requirepass)) {
     return false;
   }

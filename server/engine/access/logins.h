@@ -50,13 +50,13 @@ class Logins {
   // Asks the cluster, and returns until when (monotonic).
   int64_t update_sure_until();
   [[nodiscard]] int64_t sure_until_us() const { return sure_until_us_; }
-  // See Login::unsettled_us.
-  [[nodiscard]] bool is_settled(const Login& login) const {
-    return login.unsettled_us == 0 || login.unsettled_us <= sure_until_us_;
+  // See Login::unverified_us.
+  [[nodiscard]] bool is_verified(const Login& login) const {
+    return login.unverified_us == 0 || login.unverified_us <= sure_until_us_;
   }
   // The node has caught up since the session logged in.
-  static void settle(Session& session) { session.login.unsettled_us = 0; }
-  [[nodiscard]] bool any_unsettled() const { return newest_unsettled_us_ > sure_until_us_; }
+  static void mark_verified(Session& session) { session.login.unverified_us = 0; }
+  [[nodiscard]] bool any_unverified() const { return newest_unverified_us_ > sure_until_us_; }
 
  private:
   void assign(Session& session, std::shared_ptr<Account> account, const Credential& credential);
@@ -75,7 +75,7 @@ class Logins {
   Monitors& monitors_;
   const ClusterHandle& cluster_;
   int64_t sure_until_us_ = INT64_MIN;
-  int64_t newest_unsettled_us_ = INT64_MIN;
+  int64_t newest_unverified_us_ = INT64_MIN;
   bool any_revoked_ = false;
 };
 

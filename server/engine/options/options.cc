@@ -24,8 +24,8 @@ std::vector<Row> node_rows() {
         "Addresses to listen on; one that begins with - may be missing, * and ::* mean all."},
        &Options::bind},
       {{"node", "port", "", kInteger, true, false, 0, 65535, "",
-        "TCP port of clients and nodes; 0 listens on no TCP port. Only a node alone can change it "
-        "while running."},
+        "TCP port of clients and nodes; 0 listens on no TCP port. A member has to keep the port of "
+        "its address open, as port or tls-port."},
        &Options::port},
       {{"node", "unix-socket", "unixsocket", kString, false, false, 0, 0, "",
         "Path of a Unix socket to listen on; empty: none."},

@@ -35,16 +35,16 @@ struct Login {
   Credential credential;
   // When it logged in (monotonic), if the node was not sure then that its users were the cluster's.
   // The credential is checked again at each change of users, until the node is sure of that time.
-  // 0: it is settled.
-  int64_t unsettled_us = 0;
+  // 0: it is verified.
+  int64_t unverified_us = 0;
 };
 
 // What a node tells the leader of a client whose commands it forwards.
 struct RemoteLogin {
   std::string user = "default";
   uint64_t user_id = 0;
-  bool settled = true;
-  Credential credential;  // of a settled login, only Evidence::kRescue is told
+  bool verified = true;
+  Credential credential;  // of a verified login, only Evidence::kRescue is told
 
   bool operator==(const RemoteLogin&) const = default;
 };

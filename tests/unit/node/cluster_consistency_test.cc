@@ -29,9 +29,9 @@ class ConsistencyTest : public ClusterFixture {
   TestClient& connect_with(Member& member, const std::string& level) {
     TestClient& client = connect(member);
     EXPECT_EQ(ask(client, {"CLIENT", "CONSISTENCY", level}), "+OK\r\n");
-    // A follower asks for an index to settle a new login, too. That is not counted here.
-    EXPECT_TRUE(
-        wait_for([&] { return !held.empty() || !member.node->access().logins().any_unsettled(); }));
+    // A follower asks for an index to verify a new login, too. That is not counted here.
+    EXPECT_TRUE(wait_for(
+        [&] { return !held.empty() || !member.node->access().logins().any_unverified(); }));
     requests_before_ = cluster_of(*asked_->node).read_index().requests();
     return client;
   }
