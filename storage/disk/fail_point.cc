@@ -186,6 +186,8 @@ class FailPointFile final : public File {
   absl::Status sync() override {
     return points_.run(kind_, "sync", path_, [&] { return file_->sync(); });
   }
+  void expect_syncs(bool after_each_write) override { file_->expect_syncs(after_each_write); }
+  void write_back(uint64_t offset, uint64_t size) override { file_->write_back(offset, size); }
   void forget_cached(uint64_t offset, uint64_t size) override {
     file_->forget_cached(offset, size);
   }

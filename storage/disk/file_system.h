@@ -30,6 +30,12 @@ class File {
   // fdatasync: everything written before is durable when it returns OK. After an error nobody knows
   // what reached the disk, and a second sync may wrongly succeed: never retry it.
   virtual absl::Status sync() = 0;
+  // Tells whether each write from now on is synced at once, and unlikely to be read soon. If so, a
+  // write may put zeros over less than 4 KiB of what the file has behind it.
+  virtual void expect_syncs(bool /*after_each_write*/) {}
+  // Begins to write these bytes to the disk, so that the next sync() has less to do. Promises
+  // nothing; an error is reported by that sync().
+  virtual void write_back(uint64_t /*offset*/, uint64_t /*size*/) {}
   virtual absl::Status truncate(uint64_t size) = 0;
   // Makes the file at least `size` long and reserves its blocks, so that later writes there do not
   // find the disk full. After an error it may have become longer.

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "storage/disk/posix_direct_writes.h"
 
 namespace kvorum::storage {
 namespace {
@@ -88,6 +89,12 @@ class PosixFile final : public File {
       : descriptor_(std::move(descriptor)), path_(std::move(path)) {}
 
   absl::Status write_at(uint64_t offset, std::span<const std::string_view> pieces) override {
+    if (direct_ != nullptr) {
+      const DirectWrites::Result result = direct_->write_at(offset, pieces);
+      if (result.written) return absl::OkStatus();
+      if (result.error != 0) return error_status(result.error, "write", path_);
+      direct_->use_cache();
+    }
     size_t next = 0;      // first piece not wholly written
     size_t progress = 0;  // bytes of it that are
     while (true) {
@@ -104,6 +111,7 @@ class PosixFile final : public File {
   }
 
   absl::StatusOr<size_t> read_at(uint64_t offset, char* buffer, size_t size) const override {
+    if (direct_ != nullptr) direct_->use_cache();
     size_t done = 0;
     while (done < size) {
       ssize_t got =
@@ -127,6 +135,19 @@ class PosixFile final : public File {
     return absl::OkStatus();
   }
 
+  void expect_syncs(bool after_each_write) override {
+    if (after_each_write == std::exchange(expects_syncs_, after_each_write)) return;
+    if (direct_ != nullptr) direct_->use_cache();
+    const bool direct = after_each_write && DirectWrites::possible(descriptor_.get());
+    direct_ = direct ? std::make_unique<DirectWrites>(descriptor_.get()) : nullptr;
+  }
+
+  // Without the flags that wait: those would take a write error away from the next fdatasync.
+  void write_back(uint64_t offset, uint64_t size) override {
+    ::sync_file_range(descriptor_.get(), static_cast<off_t>(offset), static_cast<off_t>(size),
+                      SYNC_FILE_RANGE_WRITE);
+  }
+
   void forget_cached(uint64_t offset, uint64_t size) override {
     // Rounded out to whole pages: the kernel keeps a page that is only partly in the range.
     constexpr uint64_t kPageBytes = 4096;
@@ -138,6 +159,7 @@ class PosixFile final : public File {
   }
 
   absl::Status truncate(uint64_t size) override {
+    if (direct_ != nullptr) direct_->use_cache();
     int result = 0;
     do {
       result = ::ftruncate(descriptor_.get(), static_cast<off_t>(size));
@@ -146,6 +168,7 @@ class PosixFile final : public File {
   }
 
   absl::Status allocate(uint64_t size) override {
+    if (direct_ != nullptr) direct_->use_cache();
     int error = 0;
     do {
       error = ::posix_fallocate(descriptor_.get(), 0, static_cast<off_t>(size));
@@ -207,6 +230,8 @@ class PosixFile final : public File {
   Descriptor descriptor_;
   std::string path_;
   mutable uint64_t piped_bytes_ = 0;  // read so far, if it is a pipe
+  bool expects_syncs_ = false;
+  std::unique_ptr<DirectWrites> direct_;  // null: all writes go through the cache
 };
 
 // flock, not fcntl: it also keeps out a second holder in this process.

@@ -7,8 +7,14 @@
 
 namespace kvorum::storage {
 
+bool WriteJob::is_short() const {
+  constexpr size_t kShortBytes = size_t{16} << 10;
+  return !sync_ && !writes_back_ && !begin_segment_ && record_bytes_ <= kShortBytes;
+}
+
 void WriteJob::run() {
   writer_->set_sizes(segment_bytes_, grow_bytes_);
+  writer_->expect_syncs(always_syncs_);
   if (opening_ != nullptr) status_ = opening_->before();
   if (!status_.ok()) return;
   status_ = begin_and_write();
@@ -37,6 +43,7 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
   }
   absl::Status status = write_frames();
   if (status.ok() && sync_ && writer_->synced() < writer_->end()) status = writer_->sync();
+  if (status.ok() && writes_back_) writer_->write_back();
   return status;
 }
 

@@ -11,6 +11,8 @@
 namespace kvorum::storage {
 namespace {
 
+constexpr uint64_t kWriteBackBytes = uint64_t{1} << 20;
+
 // A failure after which the process ends, even if its reason was a full disk.
 absl::Status fatal(const absl::Status& status) {
   if (!absl::IsResourceExhausted(status)) return status;
@@ -27,13 +29,30 @@ absl::Status WalWriter::sync() {
   if (absl::Status status = file_->sync(); !status.ok()) return fatal(status);
   if (options_.monotonic_us != nullptr) last_sync_us_ = options_.monotonic_us() - begin_us;
   ++syncs_;
-  synced_ = end_;
+  synced_ = written_back_ = end_;
   return absl::OkStatus();
+}
+
+bool WalWriter::write_back_is_due() const {
+  return end_ / kWriteBackBytes > written_back_ / kWriteBackBytes;
+}
+
+// Only whole pieces: a write to a page that is on its way may have to wait.
+void WalWriter::write_back() {
+  if (!write_back_is_due()) return;
+  const uint64_t end = end_ - end_ % kWriteBackBytes;
+  file_->write_back(written_back_, end - written_back_);
+  written_back_ = end;
 }
 
 void WalWriter::set_sizes(uint64_t segment_bytes, uint64_t grow_bytes) {
   options_.segment_bytes = segment_bytes;
   options_.grow_bytes = grow_bytes;
+}
+
+void WalWriter::expect_syncs(bool after_each_write) {
+  expects_syncs_ = after_each_write;
+  if (file_ != nullptr) file_->expect_syncs(after_each_write);
 }
 
 absl::Status WalWriter::begin_segment(const LogState& state, std::optional<uint64_t>& spare,
@@ -79,6 +98,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
     return fatal(status);
   }
   file_ = *std::move(file);
+  file_->expect_syncs(expects_syncs_);
   file_bytes_ = *size;
   may_grow_ = true;
   return absl::OkStatus();
@@ -87,7 +107,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
 absl::Status WalWriter::write_start(const LogState& state) {
   segment_ = options_.next_segment;
   end_ = 0;
-  synced_ = 0;
+  synced_ = written_back_ = 0;
   std::array<char, frame_bytes(kSegmentStartBytes)> frame{};
   SegmentStart start;
   start.node = options_.identity.node;
@@ -118,7 +138,7 @@ absl::Status WalWriter::write_start(const LogState& state) {
     return status;
   }
   end_ = frame.size();
-  if (absl::Status status = grow_ahead(); !status.ok()) return status;
+  if (absl::Status status = grow_ahead(end_); !status.ok()) return status;
   if (absl::Status status = sync(); !status.ok()) return status;
   ++options_.next_segment;
   options_.next_segment_exists = false;
@@ -143,7 +163,7 @@ absl::Status WalWriter::write(std::span<const std::string_view> frames) {
   absl::Status status = file_->write_at(end_, frames);
   if (status.ok()) {
     end_ += size;
-    return grow_ahead();
+    return grow_ahead(size);
   }
   if (!absl::IsResourceExhausted(status)) return status;
   note_full();
@@ -182,12 +202,16 @@ absl::Status WalWriter::write_zeros(uint64_t begin, uint64_t end) {
 
 // When a file has grown, its sync must also write the new size, through the file system's journal:
 // twice the work. So the file grows by many frames at a time, and most syncs find its size
-// unchanged.
-absl::Status WalWriter::grow_ahead() {
+// unchanged. The zeros take their time too, so short frames get few of them.
+absl::Status WalWriter::grow_ahead(uint64_t written) {
+  constexpr uint64_t kLeastGrowthBytes = 128 << 10;
+  constexpr uint64_t kWritesPerGrowth = 32;
   if (end_ <= file_bytes_) return absl::OkStatus();
   file_bytes_ = end_;
-  const uint64_t target = std::min(end_ + options_.grow_bytes, options_.segment_bytes);
-  if (!may_grow_ || target <= end_) return absl::OkStatus();
+  const uint64_t growth =
+      std::min(std::max(kLeastGrowthBytes, kWritesPerGrowth * written), options_.grow_bytes);
+  const uint64_t target = std::min(end_ + growth, options_.segment_bytes);
+  if (!expects_syncs_ || !may_grow_ || target <= end_) return absl::OkStatus();
   const absl::Status status = write_zeros(end_, target);
   if (status.ok()) file_bytes_ = target;
   // Growing ahead only saves time. On a full disk the room that is left is for frames.

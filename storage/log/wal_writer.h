@@ -43,7 +43,7 @@ class WalWriter {
     std::array<uint8_t, 16> kernel_boot{};
     uint64_t (*monotonic_us)() = nullptr;  // null: syncs are not timed
     uint64_t segment_bytes = 0;            // how large a segment is meant to become
-    uint64_t grow_bytes = 0;               // how far a file grows ahead of the frames; 0: not
+    uint64_t grow_bytes = 0;               // how far a file may grow ahead of the frames
     uint64_t next_segment = 1;
     bool next_segment_exists = false;  // as a file without a valid start
     uint64_t previous_segment = 0;     // of the log; 0: there is none
@@ -55,6 +55,8 @@ class WalWriter {
 
   // For the segments to come, and how far the current one's file grows.
   void set_sizes(uint64_t segment_bytes, uint64_t grow_bytes);
+  // Whether the policy is to sync each write. Only then does a file grow ahead.
+  void expect_syncs(bool after_each_write);
 
   // Syncs and closes the current segment, then begins the next one, durably: in the spare file of
   // that number where given, else in a new file. `restart`: it continues no other. `spare` is reset
@@ -71,6 +73,10 @@ class WalWriter {
   // synced; the file keeps the blocks that it had.
   absl::Status write(std::span<const std::string_view> frames);
   absl::Status sync();
+  // Replies wait for a sync under every policy, if only at the end of a segment. So what is not
+  // synced goes to the disk in pieces, and little is left for the sync.
+  bool write_back_is_due() const;
+  void write_back();
 
   const Identity& identity() const { return options_.identity; }  // also while a job is out
   uint64_t segment() const { return segment_; }
@@ -90,16 +96,18 @@ class WalWriter {
   absl::Status write_zeros(uint64_t begin, uint64_t end);
   absl::Status take_back(uint64_t size);
   void note_full();
-  // The end has moved: where that grew the file, grows it further at once.
-  absl::Status grow_ahead();
+  // The end has moved by `written` bytes: where that grew the file, grows it further at once.
+  absl::Status grow_ahead(uint64_t written);
 
   FileSystem& files_;
   Options options_;
   std::unique_ptr<File> file_;
   uint64_t segment_ = 0;
-  uint64_t end_ = 0;     // of the frames written
-  uint64_t synced_ = 0;  // ≤ end_
+  uint64_t end_ = 0;           // of the frames written
+  uint64_t synced_ = 0;        // ≤ end_
+  uint64_t written_back_ = 0;  // synced, or on its way to the disk
   uint64_t file_bytes_ = 0;
+  bool expects_syncs_ = false;
   bool may_grow_ = true;  // ahead, in this segment: the disk has room
   uint64_t batch_ = 0;
   uint64_t syncs_ = 0;

@@ -45,7 +45,9 @@ struct Coverage {
 class Campaign {
  public:
   Campaign(uint64_t seed, Coverage& coverage)
-      : random_(seed), coverage_(coverage), log_(disk_, draw_options()) {}
+      : random_(seed), coverage_(coverage), log_(disk_, draw_options()) {
+    disk_.set_zeros_behind_writes(seed % 2 == 1);
+  }
 
   void run() {
     const uint64_t boots = 2 + below(6);

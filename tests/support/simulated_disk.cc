@@ -53,7 +53,24 @@ class SimulatedFile final : public File {
   absl::Status write_at(uint64_t offset, std::span<const std::string_view> pieces) override {
     const std::lock_guard<std::mutex> guard(disk_.mutex_);
     if (absl::Status status = check_alive(); !status.ok()) return status;
-    return disk_.write(*inode_, path_, offset, pieces);
+    if (!expects_syncs_ || !disk_.zeros_behind_writes_) {
+      return disk_.write(*inode_, path_, offset, pieces);
+    }
+    constexpr uint64_t kPageBytes = 4096;
+    uint64_t end = offset;
+    for (const std::string_view piece : pieces) end += piece.size();
+    const uint64_t end_of_page = (end + kPageBytes - 1) / kPageBytes * kPageBytes;
+    const std::string zeros(std::clamp(inode_->data.size(), end, end_of_page) - end, '\0');
+    std::vector<std::string_view> all(pieces.begin(), pieces.end());
+    all.emplace_back(zeros);
+    return disk_.write(*inode_, path_, offset, all);
+  }
+
+  void expect_syncs(bool after_each_write) override { expects_syncs_ = after_each_write; }
+
+  void write_back(uint64_t offset, uint64_t size) override {
+    const std::lock_guard<std::mutex> guard(disk_.mutex_);
+    disk_.written_back_.emplace_back(offset, offset + size);
   }
 
   absl::StatusOr<size_t> read_at(uint64_t offset, char* buffer, size_t size) const override {
@@ -120,6 +137,7 @@ class SimulatedFile final : public File {
   std::shared_ptr<SimulatedDisk::Inode> inode_;
   std::string path_;
   uint64_t generation_;
+  bool expects_syncs_ = false;
 };
 
 class SimulatedLock final : public FileLock {

@@ -13,6 +13,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "storage/disk/file_system.h"
@@ -70,6 +71,10 @@ class SimulatedDisk final : public FileSystem {
   // Bytes that all files together may have; a write beyond ends in kResourceExhausted with as much
   // written as fits.
   void set_capacity(uint64_t bytes);
+  // Whether a write puts zeros behind it where File::expect_syncs allows that.
+  void set_zeros_behind_writes(bool zeros) { zeros_behind_writes_ = zeros; }
+  // Begin and end of each File::write_back. They make nothing durable.
+  const std::vector<std::pair<uint64_t, uint64_t>>& written_back() const { return written_back_; }
   uint64_t used_bytes() const;
   uint64_t calls(DiskOperation operation) const;
 
@@ -121,6 +126,8 @@ class SimulatedDisk final : public FileSystem {
   std::set<std::string> locked_;
   std::function<absl::Status(DiskOperation, const std::string&)> fault_;
   uint64_t capacity_ = UINT64_MAX;
+  bool zeros_behind_writes_ = false;
+  std::vector<std::pair<uint64_t, uint64_t>> written_back_;
   mutable std::array<uint64_t, kDiskOperationCount> calls_{};
 };
 

@@ -16,7 +16,7 @@ constexpr int64_t kForbiddenUs = 60'000'000;
 // The free space if the file system does not tell it: more than any disk has.
 constexpr uint64_t kPlenty = uint64_t{1} << 60;
 constexpr uint64_t kMinSegmentBytes = 4096;
-constexpr uint64_t kGrowBytes = 128 << 10;
+constexpr uint64_t kGrowBytes = 1 << 20;
 constexpr uint64_t kGrowthsPerSegment = 16;
 
 }  // namespace

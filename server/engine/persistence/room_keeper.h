@@ -15,8 +15,8 @@
 
 namespace kvorum::server {
 
-// By how much a file of the log grows ahead of what is written. Each growth costs a transaction of
-// the file system's journal, and each byte of it has to be written.
+// By how much a file of the log may grow ahead of what is written. Each growth costs a transaction
+// of the file system's journal, and each byte of it has to be written.
 [[nodiscard]] uint64_t growth_of_segments(uint64_t segment_bytes);
 
 class RoomKeeper {

@@ -23,11 +23,13 @@ constexpr char kSecondSegment[] = "data/segment-0000000002.wal";
 
 class WalGrowthTest : public ::testing::Test {
  protected:
-  void start() {
+  void start(FsyncPolicy fsync = FsyncPolicy::kAlways, uint64_t segment_bytes = kGrownBytes,
+             uint64_t grow_bytes = kGrowBytes) {
     WalOptions options;
     options.directory = "data";
-    options.segment_bytes = kGrownBytes;
-    options.grow_bytes = kGrowBytes;
+    options.fsync = fsync;
+    options.segment_bytes = segment_bytes;
+    options.grow_bytes = grow_bytes;
     log_ = std::make_unique<LogDriver>(disk_, options);
     ASSERT_TRUE(log_->start().ok());
   }
@@ -49,6 +51,28 @@ TEST_F(WalGrowthTest, AFileGrowsByManyFramesAtATime) {
   EXPECT_EQ(file_bytes(kFirstSegment), 512 + kGrowBytes) << "there was room";
   ASSERT_TRUE(write("a").ok());
   EXPECT_EQ(file_bytes(kFirstSegment), 10 * 512 + kGrowBytes);
+}
+
+TEST_F(WalGrowthTest, LongerFramesMakeItGrowFurther) {
+  start(FsyncPolicy::kAlways, 64 << 20, 1 << 20);
+  const auto ahead = [&] { return file_bytes(kFirstSegment) - log_->wal().stats().current_bytes; };
+  EXPECT_EQ(ahead(), 128u << 10);
+  for (int i = 0; i < 9; ++i) ASSERT_TRUE(write(std::string(16'000, 'a')).ok());
+  EXPECT_EQ(ahead(), 32u * 16'384);
+  ASSERT_TRUE(write(std::string(600'000, 'a')).ok());
+  EXPECT_EQ(ahead(), 1u << 20);
+  EXPECT_THAT(disk_.written_back(), IsEmpty()) << "all is synced";
+}
+
+TEST_F(WalGrowthTest, WithoutSyncsWholePiecesAreWrittenBackAndNoZeros) {
+  start(FsyncPolicy::kNever, 64 << 20, 1 << 20);
+  const uint64_t syncs = disk_.calls(DiskOperation::kSync);
+  for (int i = 0; i < 25; ++i) ASSERT_TRUE(write(std::string(100'000, 'a')).ok());
+  EXPECT_EQ(file_bytes(kFirstSegment), log_->wal().stats().current_bytes);
+  EXPECT_THAT(disk_.written_back(),
+              ElementsAre(::testing::Pair(512, 1 << 20), ::testing::Pair(1 << 20, 2 << 20)));
+  EXPECT_EQ(disk_.calls(DiskOperation::kSync), syncs);
+  EXPECT_EQ(log_->wal().synced().lsn, Lsn{0}) << "that promises nothing";
 }
 
 TEST_F(WalGrowthTest, GrowthIsSyncedWithTheFrameThatCausedIt) {
