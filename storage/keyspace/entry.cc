@@ -14,7 +14,7 @@ namespace kvorum::storage {
 void EntryDeleter::operator()(Entry* entry) const {
   const size_t size = entry->allocated_bytes();
   if (entry->is_large()) EntryAccess::drop_large(*entry);
-  ::operator delete(entry, size);
+  ::operator delete(entry, EntryPool::block_bytes(size));
 }
 
 const Stream& Entry::stream() const { return *static_cast<const Stream*>(large()); }
@@ -42,7 +42,9 @@ EntryPtr EntryAccess::allocate(const Fields& fields, bool large, size_t inline_b
   const size_t size = Entry::kHeaderBytes + (fields.expiry_ms != 0 ? sizeof(ExpiryMs) : 0) +
                       (large ? Entry::kPointerBytes : 0) + (long_key ? sizeof(uint32_t) : 0) +
                       key_size + inline_bytes;
-  EntryPtr entry(new (::operator new(size)) Entry);
+  void* block = fields.pool != nullptr ? fields.pool->allocate(size)
+                                       : ::operator new(EntryPool::block_bytes(size));
+  EntryPtr entry(new (block) Entry);
   entry->hlc_ = fields.stamp.hlc.value();
   entry->origin_ = fields.stamp.origin.value();
   entry->flags_ = static_cast<uint8_t>(fields.type) | (fields.raw ? Entry::kRaw : 0) |
@@ -135,8 +137,8 @@ EntryPtr EntryAccess::make_spliced(const Fields& fields, const Splice& splice) {
 }
 
 EntryPtr EntryAccess::make_sharing(const Entry& from, std::string_view key, ExpiryMs expiry_ms,
-                                   Stamp stamp) {
-  const Fields fields{key, from.type(), from.raw(), expiry_ms, stamp};
+                                   Stamp stamp, EntryPool* pool) {
+  const Fields fields{key, from.type(), from.raw(), expiry_ms, stamp, pool};
   EntryPtr entry = from.is_large() ? make_large(fields, from.large()->share())
                                    : make(fields, from.inline_value());
   set_fields_expire(*entry, from.fields_expire());

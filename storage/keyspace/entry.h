@@ -110,6 +110,7 @@ class Entry {
  private:
   friend class EntryAccess;
   friend struct EntryDeleter;
+  friend class Inverse;
 
   // Layout: header, expiry if set, pointer to the LargeValue if large, key length if it does not
   // fit the header, key, value if inline.

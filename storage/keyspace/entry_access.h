@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "storage/keyspace/entry.h"
+#include "storage/keyspace/entry_pool.h"
 #include "storage/values/digest.h"
 #include "storage/values/large_string.h"
 
@@ -20,6 +21,7 @@ class EntryAccess {
     bool raw = false;
     ExpiryMs expiry_ms = 0;
     Stamp stamp;
+    EntryPool* pool = nullptr;  // where the memory comes from; null: the allocator
   };
 
   // A string, or the rows of an inline collection. A string is inline or large by its length alone,
@@ -45,7 +47,7 @@ class EntryAccess {
 
   // The value of `from` (shared, if large) under another key, expiry or stamp.
   static EntryPtr make_sharing(const Entry& from, std::string_view key, ExpiryMs expiry_ms,
-                               Stamp stamp);
+                               Stamp stamp, EntryPool* pool = nullptr);
 
   // True if two entries of one key surely take the same memory; false if not, or if that is slow to
   // find out.

@@ -1,6 +1,6 @@
 // How to take back what one record did: it owns what the record moved aside (old entries, old
-// tables, overwritten bytes) and never a copy of what still lives. Movable; dropping it (commit)
-// frees what it holds. Must be undone in reverse order of apply.
+// tables, overwritten bytes) and never a copy of what still lives. Movable; dropping it frees
+// what it holds. Must be undone in reverse order of apply.
 // Belongs to the node's loop.
 #pragma once
 
@@ -12,6 +12,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "storage/keyspace/entry.h"
+#include "storage/keyspace/entry_pool.h"
 #include "storage/values/large_string.h"
 #include "storage/values/placement.h"
 
@@ -55,6 +56,9 @@ class Inverse {
     Step(StepKind kind, uint8_t database, HashPrefix prefix, EntryPtr old_entry, Entry* entry)
         : kind(kind),
           database(database),
+          old_class(old_entry == nullptr || old_entry->is_large()
+                        ? 0
+                        : EntryPool::class_of(old_entry->allocated_bytes())),
           prefix(prefix),
           old_entry(std::move(old_entry)),
           entry(entry) {}
@@ -62,6 +66,8 @@ class Inverse {
     StepKind kind;
     uint8_t database;
     uint8_t other_database = 0;  // of kSwap
+    // Noted while old_entry is in the processor's cache, so that the commit need not read it.
+    EntryPool::SizeClass old_class;
     HashPrefix prefix;
     // Without its large value if `entry` has taken that over; undo gives it back.
     EntryPtr old_entry;

@@ -55,7 +55,10 @@ void Keyspace::prefetch(int database, std::span<const std::string_view> keys) co
   CHECK(keys.size() <= kMaxPrefetched);
   const Table& table = database_table(database);
   std::array<HashPrefix, kMaxPrefetched> prefixes;
-  for (size_t i = 0; i < keys.size(); ++i) table.prefetch_slot(prefixes[i] = hash_prefix(keys[i]));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    table.prefetch_partition(prefixes[i] = hash_prefix(keys[i]));
+  }
+  for (size_t i = 0; i < keys.size(); ++i) table.prefetch_slot(prefixes[i]);
   for (size_t i = 0; i < keys.size(); ++i) table.prefetch_entry(prefixes[i]);
 }
 
@@ -133,9 +136,9 @@ bool Keyspace::apply(const Effect& effect, Stamp stamp, Inverse& inverse) {
   if (tombstones_ != nullptr) inverse.marks_ += tombstones_->note(effect, stamp);
   switch (effect.kind) {
     case EffectKind::kSet: {
-      EntryPtr entry =
-          EntryAccess::make_of_type({effect.key, effect.type, effect.raw, effect.expiry_ms, stamp},
-                                    effect.value, hash_seed_, dropped_);
+      EntryPtr entry = EntryAccess::make_of_type(
+          {effect.key, effect.type, effect.raw, effect.expiry_ms, stamp, &pool_}, effect.value,
+          hash_seed_, dropped_);
       put(effect.database, hash_prefix(effect.key), std::move(entry), false, inverse);
       return false;
     }
@@ -197,7 +200,7 @@ void Keyspace::apply_splice(const Effect& effect, Stamp stamp, Inverse& inverse)
   const std::string_view old = known ? entry->string() : std::string_view();
   const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
   EntryPtr spliced =
-      EntryAccess::make_spliced({effect.key, ValueType::kString, true, expiry_ms, stamp},
+      EntryAccess::make_spliced({effect.key, ValueType::kString, true, expiry_ms, stamp, &pool_},
                                 {old, effect.offset, effect.value, effect.length});
   put(effect.database, prefix, std::move(spliced), false, inverse);
 }
@@ -238,7 +241,7 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   const bool raw = effect.raw || (known && entry->raw());
   const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
   EntryPtr changed =
-      EntryAccess::make_changed({effect.key, effect.type, raw, expiry_ms, stamp},
+      EntryAccess::make_changed({effect.key, effect.type, raw, expiry_ms, stamp, &pool_},
                                 known ? entry : nullptr, effect.value, hash_seed_, dropped_);
   if (changed == nullptr) {
     if (known) take(effect.database, prefix, effect.key, nullptr, inverse);
@@ -288,7 +291,8 @@ void Keyspace::apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inve
   const HashPrefix prefix = hash_prefix(effect.key);
   const Entry* entry = database_table(effect.database).find(prefix, effect.key);
   if (entry == nullptr) return;
-  EntryPtr changed = EntryAccess::make_sharing(*entry, entry->key(), effect.expiry_ms, stamp);
+  EntryPtr changed =
+      EntryAccess::make_sharing(*entry, entry->key(), effect.expiry_ms, stamp, &pool_);
   put(effect.database, prefix, std::move(changed), true, inverse);
 }
 
@@ -339,6 +343,12 @@ void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inve
   for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
     CHECK(decode_effect(payload, effect)) << "a record that does not decode reached the keyspace";
     apply(effect, stamp, inverse);
+  }
+}
+
+void Keyspace::commit(Inverse& inverse) {
+  for (Inverse::Step& step : inverse.steps_) {
+    if (step.old_class != 0) pool_.free(step.old_entry.release(), std::exchange(step.old_class, 0));
   }
 }
 

@@ -16,6 +16,7 @@
 #include "storage/keyspace/access_clock.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/entry.h"
+#include "storage/keyspace/entry_pool.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/log/record.h"
 #include "storage/values/placement.h"
@@ -68,6 +69,10 @@ class Keyspace {
   const AccessClock& access_clock() const { return access_clock_; }
   // Applies all effects of a record's payload. REQUIRES: the payload decodes (CHECKed).
   void apply_record(std::string_view payload, Stamp stamp, Inverse& inverse);
+  // The changes stay. Call it before dropping the inverse: later entries then reuse its memory.
+  void commit(Inverse& inverse);
+  // Gives the memory that commit() has kept back to the allocator.
+  void release_pool() { pool_.clear(); }
   // Restores exactly what was there, digest included.
   void undo(Inverse&& inverse);
   // Like undo(), but a running snapshot stays valid. REQUIRES: no snapshot has begun or made a step
@@ -174,6 +179,7 @@ class Keyspace {
   std::unique_ptr<Tombstones> tombstones_;
   KeyspaceObserver* observer_ = nullptr;
   AccessClock access_clock_;
+  EntryPool pool_;
 };
 
 }  // namespace kvorum::storage

@@ -42,7 +42,11 @@ class Partition {
     return slot == nullptr ? nullptr : entry_of(*slot);
   }
   // Prefetches for find(): first the slot, then, when that has arrived, the entry.
-  void prefetch_slot(uint32_t tag) const { base::prefetch(slots_ + home(tag)); }
+  void prefetch_slot(uint32_t tag) const {
+    const Slot* slot = slots_ + home(tag);
+    base::prefetch(slot);
+    base::prefetch(slot + kUsualRunSlots);
+  }
   void prefetch_entry(uint32_t tag) const {
     const Slot* slot = slots_ + home(tag);
     while (*slot < Slot{tag} << kTagShift) ++slot;
@@ -118,6 +122,8 @@ class Partition {
     CHECK((address & 0xffff80000000000f) == 0) << "address out of range";
     return Slot{tag} << kTagShift | address >> kAddressAlignmentBits;
   }
+  // Most entries lie no further behind their home, which may be in the next cache line.
+  static constexpr size_t kUsualRunSlots = 7;
   static constexpr size_t kPrefetchDistance = 12;
   static void prefetch_entry_of(Slot slot) {
     if (slot == kEmpty) return;

@@ -27,7 +27,10 @@ class Table {
   [[nodiscard]] Entry* find(HashPrefix prefix, std::string_view key) const {
     return partitions_ == nullptr ? nullptr : partition(prefix).find(tag_of(prefix), key);
   }
-  // See Partition.
+  // The three steps of a lookup, in their order: each needs what the one before has loaded.
+  void prefetch_partition(HashPrefix prefix) const {
+    if (partitions_ != nullptr) base::prefetch(&partition(prefix));
+  }
   void prefetch_slot(HashPrefix prefix) const {
     if (partitions_ != nullptr) partition(prefix).prefetch_slot(tag_of(prefix));
   }

@@ -5,6 +5,7 @@
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
+#include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -73,8 +74,11 @@ void del_command(CommandContext& context) {
   const int database = context.session.database;
   int64_t deleted = 0;
   base::LongLoop loop;
+  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database,
+                       context.arguments.subspan(1));
   for (std::string_view key : context.arguments.subspan(1)) {
     loop.step();
+    prefetch.step();
     if (context.keys.lookup(key, Lookup::kWrite) == nullptr) continue;
     context.keys.change(Effect{
         .kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
@@ -88,8 +92,11 @@ void del_command(CommandContext& context) {
 void exists_command(CommandContext& context) {
   int64_t count = 0;  // a key named twice counts twice
   base::LongLoop loop;
+  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database,
+                       context.arguments.subspan(1));
   for (std::string_view key : context.arguments.subspan(1)) {
     loop.step();
+    prefetch.step();
     if (observe(context, key) != nullptr) ++count;
   }
   context.reply.integer(count);
@@ -99,8 +106,11 @@ void exists_command(CommandContext& context) {
 void touch_command(CommandContext& context) {
   int64_t count = 0;
   base::LongLoop loop;
+  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database,
+                       context.arguments.subspan(1));
   for (std::string_view key : context.arguments.subspan(1)) {
     loop.step();
+    prefetch.step();
     if (context.keys.lookup(key, Lookup::kRead) != nullptr) ++count;
   }
   context.reply.integer(count);

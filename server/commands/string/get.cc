@@ -4,6 +4,7 @@
 #include "server/commands/string/options.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
+#include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -66,7 +67,9 @@ void mget_command(CommandContext& context) {
   const resp::Arguments keys = context.arguments.subspan(1);
   context.reply.array(keys.size());
   LongReply reply(context);
+  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database, keys);
   for (std::string_view key : keys) {
+    prefetch.step();
     if (!reply.make_room()) return;
     const Entry* entry = context.keys.lookup(key, Lookup::kRead);
     if (entry == nullptr || entry->type() != ValueType::kString) {

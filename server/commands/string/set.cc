@@ -9,6 +9,7 @@
 #include "server/commands/string/options.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
+#include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -162,7 +163,11 @@ void getset_command(CommandContext& context) {
 void mset_command(CommandContext& context) {
   const resp::Arguments arguments = context.arguments;
   if (arguments.size() % 2 == 0) return reply_wrong_arity(context);
-  for (size_t i = 1; i < arguments.size(); i += 2) replace(context, arguments[i], arguments[i + 1]);
+  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database, arguments.subspan(1), 2);
+  for (size_t i = 1; i < arguments.size(); i += 2) {
+    prefetch.step();
+    replace(context, arguments[i], arguments[i + 1]);
+  }
   context.reply.ok();
 }
 

@@ -240,6 +240,7 @@ void Loader::apply(const storage::RecordView& record) {
   if (record.header.kind == storage::RecordKind::kEffects) {
     storage::Inverse inverse;
     keyspace_->apply_record(record.payload, record.header.stamp, inverse);
+    keyspace_->commit(inverse);
   }
   result_.applied = storage::Position{record.header.term, record.header.lsn};
   result_.applied_hlc = record.header.stamp.hlc;

@@ -299,7 +299,9 @@ TEST_F(KeyspaceTest, UndoneRecordsLeaveNoTrace) {
         keyspace.apply(effect.view(), stamp_at(hlc), uncommitted.back().inverse);
         apply_to_model(effect.view(), stamp_at(hlc), model);
       }
-      while (uncommitted.size() > 8) uncommitted.pop_front();
+      for (; uncommitted.size() > 8; uncommitted.pop_front()) {
+        keyspace.commit(uncommitted.front().inverse);
+      }
       if (random.below(10) != 0) continue;
       for (uint64_t count = random.below(uncommitted.size() + 1); count > 0; --count) {
         keyspace.undo(std::move(uncommitted.back().inverse));
