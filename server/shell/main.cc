@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "server/shell/command_line.h"
 #include "server/shell/config_rewrite.h"
+#include "server/shell/huge_pages.h"
 #include "server/shell/logging.h"
 #include "server/shell/server.h"
 #include "server/shell/service.h"
@@ -124,6 +125,10 @@ int main(int count, char** values) {
     failing_files = *std::move(made);
   }
 
+  // A sanitizer maps terabytes.
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+  const kvorum::server::HugePages huge_pages;
+#endif
   settings.service = &service;
   Server server(options, failing_files ? *failing_files : *files, std::move(settings));
   absl::Status status;

@@ -1,5 +1,7 @@
 // How much memory the server has from the system's view.
 #include <gtest/gtest.h>
+#include <linux/mman.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cstdint>
@@ -40,6 +42,32 @@ TEST_F(MemoryTest, FlushedMemoryIsReturnedToTheSystemWhileTheServerIsIdle) {
   EXPECT_EQ(client->ask({"FLUSHALL"}), "OK");
   EXPECT_TRUE(eventually([&] { return resident_bytes() < empty_bytes + 20 * kMegabyte; }))
       << resident_bytes() / kMegabyte << " MB, " << empty_bytes / kMegabyte << " when empty";
+}
+
+TEST_F(MemoryTest, ALargeDataSetMovesIntoHugePagesAndTakesNoMoreMemory) {
+  const std::string mode = read_file("/sys/kernel/mm/transparent_hugepage/enabled");
+  const bool system_has_them =
+      mode.find("[always]") != std::string::npos ||
+      (mode.find("[madvise]") != std::string::npos && ::madvise(nullptr, 0, MADV_COLLAPSE) == 0);
+  ASSERT_TRUE(server_.start()) << server_.error();
+  const std::unique_ptr<Client> client = server_.connect();
+  constexpr int kKeys = 400'000;
+  const std::string value(200, 'x');
+  for (int i = 0; i < kKeys; ++i) client->append({"SET", std::to_string(i), value});
+  for (int i = 0; i < kKeys; ++i) ASSERT_TRUE(client->read().has_value());
+  const uint64_t before_bytes = resident_bytes();
+  const auto huge_bytes = [&] {
+    const std::string text =
+        read_file("/proc/" + std::to_string(server_.process().pid()) + "/smaps_rollup");
+    constexpr std::string_view kName = "AnonHugePages:";
+    return std::stoull(text.substr(text.find(kName) + kName.size())) * 1024;
+  };
+  EXPECT_TRUE(eventually([&] { return (huge_bytes() > 40 * kMegabyte) == system_has_them; }))
+      << huge_bytes();
+  EXPECT_LT(resident_bytes(), before_bytes + 4 * kMegabyte);
+  EXPECT_EQ(client->ask({"GET", "200000"}), value);
+  EXPECT_EQ(client->ask({"FLUSHALL"}), "OK");
+  EXPECT_TRUE(eventually([&] { return huge_bytes() < 10 * kMegabyte; })) << huge_bytes();
 }
 #endif
 
