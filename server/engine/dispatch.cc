@@ -341,7 +341,7 @@ void Dispatch::call(CommandContext& context) {
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
-  node_.clock().command_ended(node_.host().monotonic_us());
+  node_.clock().command_ended(node_.host().rough_monotonic_us());
   if (node_.monitors().anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
   if (node_.tracking().anyone()) node_.tracking().command_ran(context);
   account_for_call(context, node_.clock().monotonic_us() - begin_us,

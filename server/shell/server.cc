@@ -207,7 +207,7 @@ void Server::end_turn() {
   do {
     serve_ready();
     node_->end_turn();
-  } while (!ready_.empty());
+  } while (wal_lane_->finish_short() || !ready_.empty());
   peers_.end_turn();
   metrics_port_->end_turn();
   ++node_->statistics().loop_turns;

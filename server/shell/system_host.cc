@@ -18,6 +18,12 @@ namespace kvorum::server {
 
 namespace {
 
+int64_t read_clock_ns(clockid_t clock) {
+  timespec now;
+  clock_gettime(clock, &now);
+  return int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
+}
+
 int64_t read_clock_us(clockid_t clock) {
   timespec now;
   clock_gettime(clock, &now);
@@ -29,6 +35,10 @@ int64_t read_clock_us(clockid_t clock) {
 int64_t SystemHost::wall_us() { return read_clock_us(CLOCK_REALTIME); }
 
 int64_t SystemHost::monotonic_us() { return read_clock_us(CLOCK_BOOTTIME); }
+
+int64_t SystemHost::rough_monotonic_us() {
+  return cycle_clock_.now_ns(read_cycles(), [] { return read_clock_ns(CLOCK_BOOTTIME); }) / 1000;
+}
 
 int64_t SystemHost::stopwatch_us() { return read_clock_us(CLOCK_MONOTONIC); }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "server/engine/host/host.h"
+#include "server/shell/cycle_clock.h"
 
 namespace kvorum::server {
 
@@ -14,6 +15,7 @@ class SystemHost : public Host {
  public:
   int64_t wall_us() final;
   int64_t monotonic_us() final;
+  int64_t rough_monotonic_us() final;
   int64_t stopwatch_us() final;
   uint64_t random() final;
   std::array<uint8_t, 16> kernel_boot() final;
@@ -21,6 +23,9 @@ class SystemHost : public Host {
   void log(LogLevel level, std::string_view message) final;
   void release_free_memory() final;
   std::string allocator_report() final;
+
+ private:
+  CycleClock cycle_clock_;
 };
 
 // One of the standard files is a terminal that has been closed.

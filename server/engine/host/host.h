@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "server/engine/host/loading_progress.h"
 #include "server/engine/host/session_owner.h"
@@ -69,6 +70,8 @@ class Host : public SessionOwner {
   virtual ~Host() = default;
   virtual int64_t wall_us() = 0;       // Unix time
   virtual int64_t monotonic_us() = 0;  // CLOCK_BOOTTIME
+  // The same, cheaper, and some microseconds off: to time commands.
+  virtual int64_t rough_monotonic_us() { return monotonic_us(); }
   // Measures how long the loop works on something. Simulated, it advances with each call, while the
   // other clocks stand still until the loop has done its work.
   virtual int64_t stopwatch_us() = 0;
@@ -86,6 +89,11 @@ class Host : public SessionOwner {
   virtual storage::FileSystem& file_system() = 0;
   // Runs `work` on that background thread, then `done` on the loop.
   virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
+  // The same for Lane::kWal, if `work` is expected to take less time than waking a thread. It may
+  // run inside this call; `done` never does.
+  virtual void run_short_write(std::function<void()> work, std::function<void()> done) {
+    run(Lane::kWal, std::move(work), std::move(done));
+  }
   // Begins to connect to a peer's client port ("host:port"). In a later turn of the loop the node's
   // peer_connected or peer_closed is called. REQUIRES: no connection to it is open or being opened.
   virtual void dial(storage::NodeId peer, const std::string& address) = 0;

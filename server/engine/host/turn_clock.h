@@ -2,6 +2,7 @@
 // command or transaction sees one time throughout. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -30,7 +31,11 @@ class TurnClock {
     offset_us_ = time_of_day_us - monotonic_us;
   }
   void command_begins() { command_time_us_ = monotonic_us_ + offset_us_; }
-  void command_ended(int64_t monotonic_us) { monotonic_us_ = monotonic_us; }
+  // The time may be a rough one, but never goes back behind a reading: a read relies on having
+  // begun after its request arrived.
+  void command_ended(int64_t monotonic_us) {
+    monotonic_us_ = std::max(monotonic_us_, monotonic_us);
+  }
   // Returns when the clocks were first read in this turn of the loop; 0: they were not.
   int64_t end_turn() { return std::exchange(turn_begin_us_, 0); }
 

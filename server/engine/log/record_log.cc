@@ -24,6 +24,8 @@ namespace {
 constexpr size_t kKeptScratchBytes = 1 << 20;
 // What a record costs in memory until it is committed, besides its bytes and its inverse.
 constexpr size_t kRecordOverheadBytes = 128;
+// Room for more uncommitted records than this is given back when all are committed.
+constexpr size_t kKeptUncommitted = 1 << 14;
 
 bool removes(EffectKind kind) {
   switch (kind) {
@@ -182,16 +184,17 @@ void RecordLog::release_idle_buffers() {
   if (!started() || open_ || std::exchange(idle_at_, last_.lsn) != last_.lsn) return;
   record_.shrink_to_fit();
   wal_->release_buffers();
+  uncommitted_.release_above(0);
+  keyspace_->release_pool();
 }
 
 Lsn RecordLog::lsn_of(Hlc hlc) const {
   // A busy key, such as a queue, was mostly changed by the newest record.
   if (!uncommitted_.empty() && uncommitted_.back().hlc == hlc) return uncommitted_.back().lsn;
-  const auto record =
-      std::lower_bound(uncommitted_.begin(), uncommitted_.end(), hlc,
-                       [](const Uncommitted& each, Hlc wanted) { return each.hlc < wanted; });
-  CHECK(record != uncommitted_.end() && record->hlc == hlc);
-  return record->lsn;
+  const size_t index =
+      uncommitted_.partition_point([hlc](const Uncommitted& each) { return each.hlc < hlc; });
+  CHECK(index < uncommitted_.size() && uncommitted_[index].hlc == hlc);
+  return uncommitted_[index].lsn;
 }
 
 void RecordLog::stop_leading() {
@@ -378,8 +381,10 @@ void RecordLog::forget_committed() {
   while (!uncommitted_.empty() && uncommitted_.front().lsn <= commit_.lsn) {
     discount(uncommitted_.front());
     commit_hlc_ = uncommitted_.front().hlc;
+    keyspace_->commit(uncommitted_.front().inverse);
     uncommitted_.pop_front();
   }
+  uncommitted_.release_above(kKeptUncommitted);
 }
 
 bool RecordLog::apply_some(size_t budget) {
@@ -433,6 +438,7 @@ void RecordLog::apply(const RecordView& record) {
   if (record.header.kind == RecordKind::kEffects) {
     storage::Inverse inverse;
     apply_effects(record, inverse);
+    keyspace_->commit(inverse);
   }
   applied_ = Position{record.header.term, record.header.lsn};
   applied_hlc_ = record.header.stamp.hlc;
@@ -457,8 +463,11 @@ void RecordLog::run_job(std::unique_ptr<storage::WriteJob> job) {
   job_ = std::move(job);
   job_hard_state_ = hard_state_;
   job_started_us_ = host_.monotonic_us();
-  host_.run(
-      Lane::kWal, [job = job_.get()] { job->run(); }, [this] { write_finished(); });
+  const auto work = [job = job_.get()] { job->run(); };
+  const auto done = [this] { write_finished(); };
+  // A node with peers never risks its heartbeats on a disk that hangs.
+  if (job_->is_short() && leading_ && !keep_recent_) return host_.run_short_write(work, done);
+  host_.run(Lane::kWal, work, done);
 }
 
 void RecordLog::write_finished() {

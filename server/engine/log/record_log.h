@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -18,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/long_work.h"
+#include "base/ring.h"
 #include "server/engine/host/host.h"
 #include "server/engine/log/recent_records.h"
 #include "storage/disk/hlc.h"
@@ -272,7 +272,7 @@ class RecordLog {
   std::string record_;  // the open one; kept for its capacity
   base::LongLoop changes_;
 
-  std::deque<Uncommitted> uncommitted_;  // leading: oldest first; the open record is the last
+  base::Ring<Uncommitted> uncommitted_;  // leading: oldest first; the open record is the last
   size_t uncommitted_bytes_ = 0, uncommitted_record_bytes_ = 0;
   uint64_t undone_records_ = 0, orphaned_records_ = 0;
   std::unique_ptr<storage::WriteJob> job_;  // the one that is out

@@ -1,6 +1,5 @@
 #include "server/engine/session/output_queue.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +9,7 @@ namespace kvorum::server {
 namespace {
 // A buffer that grew beyond this is given back once everything in it has left.
 constexpr size_t kKeptBytes = 64 * 1024;
+constexpr size_t kKeptMarks = 64;
 // Sent bytes are cut off the front once they are this many and the larger half.
 constexpr size_t kCompactBytes = 64 * 1024;
 constexpr std::string_view kPublishedError =
@@ -36,14 +36,14 @@ void OutputQueue::seal(const std::optional<Gate>& gate, OutputKind kind) {
   if (marks_.empty() && !gate.has_value()) {
     open_ = sealed_;
   } else {
-    marks_.push_back({gate, sealed_, kind});
+    marks_.emplace_back(gate, sealed_, kind);
   }
 }
 
 // An empty push: whatever follows waits behind it, and dropping it loses nothing.
 void OutputQueue::wait_for_message(uint64_t message) {
   if (marks_.empty() || !marks_.back().gate || marks_.back().gate->message == 0) {
-    marks_.push_back({Gate(), sealed_, OutputKind::kPush});
+    marks_.emplace_back(Gate(), sealed_, OutputKind::kPush);
   }
   marks_.back().gate->message = message;
 }
@@ -54,6 +54,7 @@ bool OutputQueue::open(const GateView& view) {
     open_ = marks_.front().end;
     marks_.pop_front();
   }
+  marks_.release_above(kKeptMarks);
   return open_ > before;
 }
 
@@ -62,8 +63,8 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
   CHECK(sealed_ == buffer_.size());
   std::string rebuilt = buffer_.substr(0, open_);
   size_t begin = open_;
-  std::deque<Mark> marks = std::exchange(marks_, {});
-  for (Mark& mark : marks) {
+  for (size_t i = 0; i < marks_.size(); ++i) {
+    Mark& mark = marks_[i];
     const std::string_view bytes = std::string_view(buffer_).substr(begin, mark.end - begin);
     begin = mark.end;
     if (!mark.gate || !hopeless(*mark.gate, mark.kind)) {
@@ -79,7 +80,6 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
       mark.gate.reset();
     }
     mark.end = rebuilt.size();
-    marks_.push_back(mark);
   }
   buffer_ = std::move(rebuilt);
   sealed_ = buffer_.size();
@@ -122,7 +122,10 @@ void OutputQueue::expire(int64_t patience_us, const Errors& errors) {
 }
 
 bool OutputQueue::has_revocable() const {
-  return std::any_of(marks_.begin(), marks_.end(), [](const Mark& mark) { return mark.revocable; });
+  for (size_t i = 0; i < marks_.size(); ++i) {
+    if (marks_[i].revocable) return true;
+  }
+  return false;
 }
 
 void OutputQueue::sent(size_t bytes) {
@@ -130,7 +133,7 @@ void OutputQueue::sent(size_t bytes) {
   sent_ += bytes;
   if (sent_ == buffer_.size()) {
     sent_ = open_ = sealed_ = 0;
-    for (Mark& mark : marks_) mark.end = 0;  // empty ones
+    for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end = 0;  // empty ones
     buffer_.clear();
     if (buffer_.capacity() > kKeptBytes) buffer_.shrink_to_fit();
     return;
@@ -139,7 +142,7 @@ void OutputQueue::sent(size_t bytes) {
   buffer_.erase(0, sent_);
   open_ -= sent_;
   sealed_ -= sent_;
-  for (Mark& mark : marks_) mark.end -= sent_;
+  for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end -= sent_;
   sent_ = 0;
 }
 

@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <optional>
 #include <span>
@@ -13,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/ring.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -128,7 +128,7 @@ class OutputQueue {
   size_t sent_ = 0;  // bytes before it have left
   size_t open_ = 0;  // bytes before it may leave
   size_t sealed_ = 0;
-  std::deque<Mark> marks_;
+  base::Ring<Mark> marks_;
   bool revoked_ = false;
 };
 
