@@ -35,6 +35,7 @@ if(KVORUM_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
 endif()
 
 include(cmake/KvorumTargets.cmake)
+include(cmake/KvorumProfile.cmake)
 include(cmake/KvorumCompileOptions.cmake)
 include(cmake/KvorumDependencies.cmake)
 
