@@ -1,28 +1,36 @@
-"""Draws the rows that have a goal, and those marked, as far as they compare: an SVG with one bar
-for each row, the reference is the line at 1."""
+"""Draws rows as an SVG with a bar for each: its ratio to the best peer, which is the line at 1."""
 
 import math
 from html import escape
 
-from report import number, ratio_text
+from load import Spread
+from report import number
 
-WIDTH, LEFT, RIGHT = 980, 300, 320
-ROW, BAR, TOP = 30, 16, 78
+WIDTH, LEFT, RIGHT = 1000, 340, 350
+ROW, BAR, TOP = 24, 14, 78
 PLOT = WIDTH - LEFT - RIGHT
 COLOURS = {True: "#2f9e6e", False: "#c9743c", None: "#7a8794"}
 
 
-def scale_top(rows):
-    most = max(max(row.ratio.high, goal_ratio(row) or 0) for row in rows)
-    return min(6.0, max(1.25, math.ceil(most * 4 + 0.5) / 4))
+def length(row):
+    """A row that is compared with nothing is drawn by its own figure."""
+    return row.ratio or Spread(row.ours, row.ours, row.ours)
 
 
-def goal_ratio(row):
-    """The goal on the axis of ratios, also when it is about our own value."""
+def axis(rows):
+    """Its end, and the distance between its ticks."""
+    most = max(max(length(row).high, goal_on_axis(row) or 0) for row in rows)
+    if rows[0].ratio is None:
+        step = 10 ** math.floor(math.log10(most))
+        return math.ceil(most * 1.05 / step) * step, step
+    return min(6.0, max(1.25, math.ceil(most * 4 + 0.5) / 4)), 1 if most > 2 else 0.5
+
+
+def goal_on_axis(row):
     if row.goal is None:
         return None
     limit = row.goal.at_most if row.goal.at_least is None else row.goal.at_least
-    return limit if row.goal.of == "ratio" else limit / row.theirs
+    return limit if row.goal.of == "ratio" or row.ratio is None else limit / row.theirs
 
 
 def text(x, y, content, size=13, anchor="start", fill="#24292f", weight="normal"):
@@ -37,54 +45,62 @@ def line(x1, y1, x2, y2, stroke, width=1.0, dash=""):
 
 
 def bar(row, y, top):
-    def at(ratio):
-        return LEFT + PLOT * min(ratio, top) / top
+    def at(value):
+        return LEFT + PLOT * min(value, top) / top
 
-    middle = y + BAR / 2
-    out = [text(LEFT - 10, y + 13, f"{row.section}: {row.label}", 12, "end"),
-           f'<rect x="{LEFT}" y="{y}" width="{at(row.ratio.median) - LEFT:.1f}" height="{BAR}" '
+    middle, base, size = y + BAR / 2, y + BAR - 3, length(row)
+    out = [text(LEFT - 10, base, row.headline or f"{row.section}: {row.label}", 12, "end"),
+           f'<rect x="{LEFT}" y="{y}" width="{at(size.median) - LEFT:.1f}" height="{BAR}" '
            f'rx="2" fill="{COLOURS[row.reached]}"/>']
-    if row.ratio.low != row.ratio.high:
-        out.append(line(at(row.ratio.low), middle, at(row.ratio.high), middle, "#24292f", 1.5))
+    if size.low != size.high:
+        out.append(line(at(size.low), middle, at(size.high), middle, "#24292f", 1.5))
         out += [line(at(x), middle - 4, at(x), middle + 4, "#24292f", 1.5)
-                for x in (row.ratio.low, row.ratio.high)]
-    goal = goal_ratio(row)
+                for x in (size.low, size.high)]
+    goal = goal_on_axis(row)
     if goal is not None:
-        out.append(line(at(goal), y - 4, at(goal), y + BAR + 4, "#1f4fbf", 2, "3 2"))
-    out.append(text(LEFT + PLOT + 12, y + 13, ratio_text(row.ratio), 12))
-    values = f"{number(row.ours)} : {number(row.theirs)} {row.unit}"
-    out.append(text(WIDTH - 16, y + 13, values, 12, "end", "#57606a"))
+        out.append(line(at(goal), y - 3, at(goal), y + BAR + 3, "#1f4fbf", 2, "3 2"))
+    values = f"{number(row.ours)} {row.unit}"
+    if row.ratio is not None:
+        out.append(text(LEFT + PLOT + 52, base, f"{size.median:.2f}×", 12, "end", weight="bold"))
+        out.append(text(LEFT + PLOT + 62, base, row.peer, 12))
+        values = f"{number(row.ours)} : {number(row.theirs)} {row.unit}"
+    out.append(text(WIDTH - 16, base, values, 11, "end", "#57606a"))
     return out
 
 
 def panel(title, rows, y):
     """Returns the elements and the y below them."""
-    top = scale_top(rows)
+    top, step = axis(rows)
+    unit = "×" if rows[0].ratio else ""
     out = [text(16, y + 14, title, 14, weight="bold")]
     y += 30
     bottom = y + ROW * len(rows)
-    one = LEFT + PLOT / top
-    for tick in range(int(top) + 1):
-        x = LEFT + PLOT * tick / top
+    for tick in range(int(top / step) + 1):
+        x = LEFT + PLOT * tick * step / top
         out.append(line(x, y - 6, x, bottom - 4, "#d0d7de"))
-        out.append(text(x, bottom + 10, f"{tick}×", 11, "middle", "#57606a"))
+        out.append(text(x, bottom + 10, f"{tick * step:g}{unit}", 11, "middle", "#57606a"))
     for index, row in enumerate(rows):
         out += bar(row, y + ROW * index, top)
-    out.append(line(one, y - 6, one, bottom - 4, "#24292f", 1.5))
-    return out, bottom + 30
+    if rows[0].ratio:
+        one = LEFT + PLOT / top
+        out.append(line(one, y - 6, one, bottom - 4, "#24292f", 1.5))
+    return out, bottom + 18
 
 
-def draw(rows, names, subtitle):
-    body = [text(16, 28, f"{names[0]} / {names[1]}", 18, weight="bold"),
+def draw(rows, subject, peers, subtitle):
+    """Of the rows that are in the main table, or compare and have a goal or are marked."""
+    title = f"{subject} beside {'the best of ' if len(peers) > 1 else ''}{', '.join(peers)}"
+    body = [text(16, 28, title, 18, weight="bold"),
             text(16, 48, subtitle, 12, fill="#57606a"),
-            text(16, 65, "Bar: median ratio, whisker: quartiles, black line: "
-                 f"{names[1]}, dashed blue: goal. Green: reached. Grey: no goal.", 12,
-                 fill="#57606a")]
+            text(16, 65, "Bar: median. Whisker: quartiles. Dashed: our goal (green: reached, "
+                 "orange: missed, grey: none). P16: a pipeline of 16.", 12, fill="#57606a")]
     y = TOP
-    shown = [row for row in rows
-             if row.ratio is not None and (row.goal is not None or row.drawn)]
-    for title, higher in (("More is better", True), ("Less is better", False)):
-        part = [row for row in shown if row.higher_is_better == higher]
+    ratios = [row for row in rows if row.ratio and (row.goal or row.drawn or row.headline)]
+    for title, part in (
+            ("More is better", [row for row in ratios if row.higher_is_better]),
+            ("Less is better", [row for row in ratios if not row.higher_is_better]),
+            ("Milliseconds without writes",
+             [row for row in rows if row.headline and row.goal and row.goal.of == "ours"])):
         if part:
             elements, y = panel(title, part, y)
             body += elements

@@ -4,8 +4,9 @@ import contextlib
 import time
 
 from clusters import Cluster
+from comparison import compare, latency_row, of_rounds, rate_row
 from failover_clients import FailoverClients
-from load import Spread, percentile_us, slice_ratios, windows
+from load import Spread, percentile_us, windows
 from report import Goal, Row
 from sections import rotated
 from servers import BenchError
@@ -16,6 +17,7 @@ QUORUM_LOADS = ((1, 1, 0), (1, 16, 0), (50, 1, 0), (50, 16, 0), (200, 1, 0), (20
 # Of the rate, by connections and pipeline; the p99 of those with 50 connections is to be no worse.
 RATE_GOALS = {(1, 1): 1.3, (50, 1): 2, (50, 16): 2}
 FAILOVER_CLIENTS = 50
+MAIN_FAILOVERS = 5
 COMPACTION_CLIENTS = 200
 COMPACTION_BYTES = 64 << 20  # where redis does it unless it is told otherwise
 COMPACTION_LIMIT_S = 600
@@ -37,8 +39,7 @@ def running(clusters):
 def quorum(bench):
     """SET, answered when two of three have it on disk: kvorum's answer, or redis' to the WAIT 1
     that is sent behind each SET, or behind each pipeline of them."""
-    clusters = [Cluster(bench.workspace, name, template, bench.build_dir)
-                for name, template in zip(bench.names, bench.templates)]
+    clusters = bench.clusters()
     rows = []
     with running(clusters):
         for connections, pipeline, rate in QUORUM_LOADS:
@@ -51,23 +52,15 @@ def quorum(bench):
             bench.details[f"quorum: {label}"] = targets
             least = None if rate else RATE_GOALS.get((connections, pipeline))
             if not rate:
-                rows.append(rate_row(label, targets, least and Goal("ratio", at_least=least)))
+                rows.append(rate_row("quorum", label, targets, drawn=True,
+                                     goal=least and Goal("ratio", at_least=least)))
             rows += latency_rows(label, targets, connections == 50 and least is not None)
     return rows
 
 
-def rate_row(label, targets, goal):
-    rates = [Spread.of([s["rate"] for s in target["slices"]]).median for target in targets]
-    return Row("quorum", label, "/s", *rates, slice_ratios(targets, lambda s: s["rate"]),
-               higher_is_better=True, drawn=True, goal=goal)
-
-
 def latency_rows(label, targets, has_goal):
-    return [Row("quorum", f"{label} {name}", "ms",
-                *(target["latency_us"][name] / 1000 for target in targets),
-                slice_ratios(targets, lambda s, name=name: s["latency_us"][name]),
-                drawn=name == "p99",
-                goal=Goal("ratio", at_most=1) if has_goal and name == "p99" else None)
+    return [latency_row("quorum", label, targets, name, drawn=name == "p99",
+                        goal=Goal("ratio", at_most=1) if has_goal and name == "p99" else None)
             for name in ("p50", "p99", "p99.9")]
 
 
@@ -80,8 +73,7 @@ def compaction(bench):
 
 
 def compaction_rows(bench, how_often, kvorum_flags, tail_goal):
-    clusters = [Cluster(bench.workspace, name, template, bench.build_dir)
-                for name, template in zip(bench.names, bench.templates)]
+    clusters = bench.clusters()
     for cluster in clusters:
         flags = (["--auto-aof-rewrite-percentage", "100", "--auto-aof-rewrite-min-size",
                   str(COMPACTION_BYTES)]
@@ -96,10 +88,9 @@ def compaction_rows(bench, how_often, kvorum_flags, tail_goal):
     bench.details[f"compaction: {how_often}"] = rounds
 
     def row(name, unit, **more):
-        ours, theirs = ([one[name] for one in each] for each in rounds.values())
-        return Row("compaction", f"SET c={COMPACTION_CLIENTS} P=1, logs kept short {how_often}, "
-                   f"{name}", unit, Spread.of(ours).median, Spread.of(theirs).median,
-                   Spread.of([a / b for a, b in zip(ours, theirs)]), **more)
+        return compare("compaction", f"SET c={COMPACTION_CLIENTS} P=1, logs kept short "
+                       f"{how_often}, {name}", unit, of_rounds(rounds, lambda one: one[name]),
+                       **more)
 
     return [row("rate", "/s", higher_is_better=True), row("p50", "ms"), row("p99", "ms"),
             row("p99.9", "ms", goal=tail_goal), row("max", "ms")]
@@ -143,7 +134,7 @@ def failover(bench):
     with running([cluster]):
         clients = FailoverClients([server.port for server in cluster.servers], FAILOVER_CLIENTS)
         with contextlib.closing(clients):
-            for _ in range(bench.scale.failovers):
+            for _ in range(MAIN_FAILOVERS if bench.main_only else bench.scale.failovers):
                 rounds.append(failover_round(cluster, clients))
             cluster.wait_until_complete()
             lost = clients.lost_writes()
@@ -159,9 +150,10 @@ def failover(bench):
             f"{clients.acknowledged:,} acknowledged writes were looked for: none is lost")
     return [Row("failover", f"no write acknowledged after kill -9 of the leader, "
                 f"{FAILOVER_CLIENTS} clients, median", "ms", gaps.median, None, None, note=note,
-                goal=Goal("ours", at_most=500)),
+                goal=Goal("ours", at_most=350), headline="kill -9 of the leader, median"),
             Row("failover", "the same, longest", "ms", longest, None, None,
-                goal=Goal("ours", at_most=1000))]
+                goal=Goal("ours", at_most=500),
+                headline=f"kill -9 of the leader, worst of {len(rounds)}")]
 
 
 def failover_round(cluster, clients):

@@ -3,7 +3,7 @@
 import contextlib
 import time
 
-from servers import BenchError, ReplyError, Server, READY_LIMIT_S
+from servers import BenchError, ReplyError, Server, READY_LIMIT_S, redis_program
 
 NODES = 3
 POLL_S = 0.01
@@ -14,7 +14,7 @@ class Cluster:
 
     def __init__(self, workspace, name, template, build_dir):
         self.name = name
-        self.replicas_are_told_of_primary = template == "redis-server"
+        self.replicas_are_told_of_primary = redis_program(template) is not None
         self.servers = [Server(workspace, name, template, build_dir) for _ in range(NODES)]
         if self.replicas_are_told_of_primary:
             self._make_redis_replicas()
@@ -24,6 +24,8 @@ class Cluster:
     def _make_redis_replicas(self):
         primary, *replicas = self.servers
         primary.wait_replicas = 1  # a majority: the primary and one more
+        # Otherwise it waits five seconds for more replicas to come.
+        primary.more_flags = ["--repl-diskless-sync-delay", "0"]
         for replica in replicas:
             replica.more_flags = ["--replicaof", "127.0.0.1", str(primary.port)]
 

@@ -3,8 +3,9 @@
 import contextlib
 import time
 
+from comparison import compare, compare_once, of_rounds
 from load import Spread, percentile_us, windows
-from report import Goal, Row, plain_row
+from report import Goal
 from sections import CONNECTIONS, rotated
 from servers import BenchError, ReplyError
 
@@ -15,30 +16,32 @@ PAUSE_US = 2000
 GENERATOR_LAG_MS = 1.0  # more than that and the latencies are about the machine
 
 
-def ratio_of(pairs):
-    return Spread.of([ours / theirs for ours, theirs in pairs])
-
-
-def settled_rss_bytes(server):
+def settled_rss_bytes(servers):
     """Once freed pages have gone back: two looks a second apart that differ by less than 0.1 %."""
-    before = server.rss_bytes()
+    before = [server.rss_bytes() for server in servers]
     for _ in range(SETTLE_LIMIT_S):
         time.sleep(1)
-        after = server.rss_bytes()
-        if abs(after - before) < after / 1000:
+        after = [server.rss_bytes() for server in servers]
+        if all(abs(a - b) < a / 1000 for a, b in zip(after, before)):
             return after
         before = after
     return before
 
 
+def bytes_each(servers, fill, count):
+    """By name: how much fill() makes each server grow, for each of `count` things."""
+    empty = settled_rss_bytes(servers)
+    fill()
+    return {server.name: (after - before) / count
+            for server, before, after in zip(servers, empty, settled_rss_bytes(servers))}
+
+
 def memory(bench):
     keys = bench.scale.dataset_keys
     with bench.running("none") as servers:
-        empty = [settled_rss_bytes(server) for server in servers]
-        bench.fill(servers, keys)
-        per_key = [(settled_rss_bytes(s) - before) / keys for s, before in zip(servers, empty)]
-    return [plain_row("memory", f"{keys / 1e6:g} M keys of 16 bytes, values of 64", "B/key",
-                      *per_key, goal=Goal("ratio", at_most=0.65))]
+        per_key = bytes_each(servers, lambda: bench.fill(servers, keys), keys)
+    return [compare_once("memory", f"{keys / 1e6:g} M keys of 16 bytes, values of 64", "B/key",
+                         per_key, goal=Goal("ratio", at_most=0.9), headline="memory for a key")]
 
 
 def startup(bench):
@@ -63,10 +66,8 @@ def startup_row(bench, durability, label):
                 if present != keys:
                     raise BenchError(f"{server.name} came back with {present} of {keys} keys")
                 server.stop()
-    ours, theirs = seconds.values()
-    return Row("start-up", f"{keys / 1e6:g} M keys {label}", "s", Spread.of(ours).median,
-               Spread.of(theirs).median, ratio_of(zip(ours, theirs)),
-               goal=Goal("ratio", at_most=0.5))
+    return compare("start-up", f"{keys / 1e6:g} M keys {label}", "s", seconds,
+                   goal=Goal("ratio", at_most=0.5))
 
 
 def snapshot_running(client):
@@ -181,9 +182,7 @@ def stall_rows(bench, section, load, rounds):
     bench.details[section] = rounds
 
     def row(label, unit, value, goal=None):
-        ours, theirs = ([value(one) for one in each] for each in rounds.values())
-        return Row(section, label, unit, Spread.of(ours).median, Spread.of(theirs).median,
-                   ratio_of(zip(ours, theirs)), goal=goal)
+        return compare(section, label, unit, of_rounds(rounds, value), goal=goal)
 
     rows = [row(f"{load}, p99.9, no snapshot", "ms", lambda r: r["calm_ms"]),
             row(f"{load}, p99.9, snapshot of {bench.scale.dataset_keys / 1e6:g} M keys", "ms",
@@ -212,11 +211,12 @@ def growth(bench):
     for label, targets, goal in ((f"0 → {keys / 1e6:g} M keys", growing,
                                   Goal("ours", at_most=PAUSE_US / 1000)),
                                  ("the same without growing", steady, None)):
-        longest = [max(w["max"] for w in windows(target)) / 1000 for target in targets]
-        pauses = [sum(w["max"] > PAUSE_US for w in windows(target)) for target in targets]
-        rows.append(plain_row("growth", f"longest pause, {label}", "ms", *longest, goal=goal))
-        rows.append(Row("growth", f"10 ms windows with a pause over 2 ms, {label}", "", *pauses,
-                        ratio=None))
-        p9999 = [percentile_us(windows(target), 0.9999) / 1000 for target in targets]
-        rows.append(plain_row("growth", f"p99.99, {label}", "ms", *p9999))
+        seen = {target["name"]: windows(target) for target in targets}
+        longest = {name: max(w["max"] for w in each) / 1000 for name, each in seen.items()}
+        pauses = {name: sum(w["max"] > PAUSE_US for w in each) for name, each in seen.items()}
+        p9999 = {name: percentile_us(each, 0.9999) / 1000 for name, each in seen.items()}
+        rows += [compare_once("growth", f"longest pause, {label}", "ms", longest, goal=goal),
+                 compare_once("growth", f"10 ms windows with a pause over 2 ms, {label}", "",
+                              pauses),
+                 compare_once("growth", f"p99.99, {label}", "ms", p9999)]
     return rows

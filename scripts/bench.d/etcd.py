@@ -28,6 +28,8 @@ class EtcdNode:
 
     wait_replicas = 0
     consistency = ""
+    tls_port = 0
+    timed = False
 
     def __init__(self, workspace, number):
         self.name = f"etcd-{number}"
@@ -129,12 +131,12 @@ def etcd_rows(label, pairs, has_goal):
     ratios = Spread.of([pair[0]["slices"][0]["rate"] / pair[1]["slices"][0]["rate"]
                         for pair in pairs])
     rows = [Row("etcd", label, "/s", *rates, ratios, higher_is_better=True, drawn=True,
-                goal=Goal("ratio", at_least=10) if has_goal else None,
-                note="the second column is etcd")]
+                goal=Goal("ratio", at_least=10) if has_goal else None, peer="etcd")]
     for name in ("p50", "p99"):
         values = [Spread.of([pair[i]["slices"][0]["latency_us"][name] / 1000
                              for pair in pairs]).median for i in (0, 1)]
         rows.append(Row("etcd", f"{label} {name}", "ms", *values,
                         Spread.of([pair[0]["slices"][0]["latency_us"][name] /
-                                   pair[1]["slices"][0]["latency_us"][name] for pair in pairs])))
+                                   pair[1]["slices"][0]["latency_us"][name] for pair in pairs]),
+                        peer="etcd"))
     return rows

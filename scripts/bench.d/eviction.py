@@ -5,7 +5,9 @@ import itertools
 import random
 import time
 
-from report import Goal, plain_row
+from comparison import compare_once
+from report import Goal
+from sections import cleaned_up
 from servers import BenchError
 from type_sections import rate
 
@@ -15,7 +17,7 @@ ZIPF_EXPONENT = 0.99
 HELD_KEYS = 20_000  # by the reference
 VALUE = "v" * 100
 BATCH = 50
-# Both servers know the last use of a key to the second, so hit rates depend on the pace. At this
+# All servers know the last use of a key to the second, so hit rates depend on the pace. At this
 # one an unused key stays for three seconds.
 REQUESTS_PER_S = 20_000
 
@@ -78,11 +80,22 @@ def limit_for_held_keys(client):
 
 
 def hit_rates(bench, policy):
+    """Each peer gets a run of its own. A row is that of the peer which we are least ahead of."""
+    runs = [hit_rates_beside(bench, policy, index) for index in range(1, len(bench.names))]
+    rows = []
+    for candidates in zip(*runs):
+        rows.append(min(candidates, key=lambda row: row.ratio.median))
+        rows[-1].peers = {row.peer: row.theirs for row in candidates}
+    return rows
+
+
+def hit_rates_beside(bench, policy, peer):
     """The subject runs twice: with as many keys as the reference, and with as much memory."""
-    with bench.running("none") as pair, bench.servers() as (third, _), \
+    with cleaned_up([bench.server(index) for index in (0, peer, 0)]) as servers, \
             contextlib.ExitStack() as stack:
-        third.start("none")
-        clients = [stack.enter_context(contextlib.closing(s.client())) for s in (*pair, third)]
+        for server in servers:
+            server.start("none")
+        clients = [stack.enter_context(contextlib.closing(s.client())) for s in servers]
         same_keys, reference, _ = clients
         for client in clients:
             client.command("CONFIG", "SET", "maxmemory-policy", policy)
@@ -101,9 +114,10 @@ def hit_rates(bench, policy):
         held = [client.command("DBSIZE") for client in clients]
         if reference.info("stats")["evicted_keys"] == "0":
             raise BenchError("the cache did not become full")
-    return [plain_row("eviction", f"hits {policy}, same {same}", "%", hits[index], hits[1],
-                      higher_is_better=True, goal=Goal("ratio", at_least=1.0),
-                      note=f"{held[index]:,} and {held[1]:,} keys held")
+    return [compare_once("eviction", f"hits {policy}, same {same}", "%",
+                         {bench.names[0]: hits[index], bench.names[peer]: hits[1]},
+                         higher_is_better=True, goal=Goal("ratio", at_least=1.0),
+                         note=f"{held[index]:,} and {held[1]:,} keys held")
             for index, same in ((0, "number of keys"), (2, "memory for keys"))]
 
 

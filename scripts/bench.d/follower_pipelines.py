@@ -79,7 +79,7 @@ def compare(bench: Bench, follower: Server, leader: Server, label: str) -> Row:
     return Row("pipeline: follower / leader", f"{steps:,} × {label}", "ms",
                Spread.of(ours).median, Spread.of(theirs).median,
                Spread.of([a / b for a, b in zip(ours, theirs)]),
-               goal=Goal("ratio", at_most=MOST_RATIO))
+               goal=Goal("ratio", at_most=MOST_RATIO), peer="the leader")
 
 
 def pipelines(bench: Bench) -> list[Row]:

@@ -2,13 +2,13 @@
 whether they stay loyal under load."""
 
 import contextlib
-import copy
 import time
 
 import sections
 from cluster_sections import running
 from clusters import POLL_S, Cluster
-from load import Spread, slice_ratios
+from comparison import compare
+from load import Spread
 from report import Goal, Row
 from sections import CONNECTIONS
 from servers import KVORUM_SNAPSHOTS, BenchError, ReplyError, Server
@@ -84,23 +84,11 @@ def get(bench):
 
 def reading(server, level):
     """The same server, whose clients read on this level."""
-    view = copy.copy(server)
-    view.consistency = level
-    view.name = f"{server.name}-{level}"
-    return view
+    return server.view(consistency=level, name=f"{server.name}-{level}")
 
 
 def compare_get(bench, section, servers, pipeline, goal, note):
-    targets = bench.load(servers, workload="get", keys=bench.scale.keys, connections=CONNECTIONS,
-                         pipeline=pipeline, slices=bench.scale.slices,
-                         slice_ms=bench.scale.slice_ms, warmup_slices=2).results()
-    if any(target["nils"] for target in targets):
-        raise BenchError("nil was answered to GETs of present keys")
-    label = f"GET c={CONNECTIONS} P={pipeline}"
-    bench.details[f"{section}: {label}"] = targets
-    rates = [Spread.of([s["rate"] for s in target["slices"]]).median for target in targets]
-    return Row(section, label, "/s", *rates, slice_ratios(targets, lambda s: s["rate"]),
-               higher_is_better=True, goal=Goal("ratio", at_least=goal), note=note)
+    return sections.throughput(bench, servers, section, "get", pipeline, goal, note=note)[0]
 
 
 def cost(bench):
@@ -152,12 +140,7 @@ def make_leader(cluster, wanted):
 def full_sync(bench):
     """An empty follower, or replica, from its start until it has everything."""
     keys = bench.scale.dataset_keys
-    clusters = [Cluster(bench.workspace, name, template, bench.build_dir)
-                for name, template in zip(bench.names, bench.templates)]
-    for cluster in clusters:
-        if cluster.replicas_are_told_of_primary:
-            for server in cluster.servers:  # it waits five seconds for more replicas to come
-                server.more_flags += ["--repl-diskless-sync-delay", "0"]
+    clusters = bench.clusters()
     seconds = {name: [] for name in bench.names}
     with running(clusters), contextlib.ExitStack() as cleanup:
         # A redis that writes its first log after a sync ignores SIGTERM.
@@ -170,10 +153,8 @@ def full_sync(bench):
             for cluster in sections.rotated(clusters, turn):
                 seconds[cluster.name].append(full_sync_round(cluster, keys))
     bench.details["full-sync"] = seconds
-    ours, theirs = seconds.values()
-    return [Row("full sync", f"{keys / 1e6:g} M keys, an empty follower joins", "s",
-                Spread.of(ours).median, Spread.of(theirs).median,
-                Spread.of([a / b for a, b in zip(ours, theirs)]), goal=Goal("ratio", at_most=0.5))]
+    return [compare("full sync", f"{keys / 1e6:g} M keys, an empty follower joins", "s", seconds,
+                    goal=Goal("ratio", at_most=0.5))]
 
 
 def kill_all(clusters):

@@ -38,7 +38,10 @@ class Load:
             if server.tls_port:
                 command += ["--transport", "tls"]
             if server.wait_replicas:
-                command += ["--wait-replicas", str(server.wait_replicas)]
+                command += ["--wait-replicas", str(server.wait_replicas),
+                            "--wait-with", server.wait_with]
+            if server.timed:
+                command += ["--pid", str(server.pid)]
             if server.consistency:
                 command += ["--consistency", server.consistency]
         for name, value in options.items():
@@ -67,12 +70,6 @@ class Load:
                 raise BenchError(f"{target['name']} answered with {target['errors']} errors: "
                                  f"{target['first_error']}")
         return targets
-
-
-def slice_ratios(targets, value):
-    """`value` of each slice of the first target over that of the slice of the second beside it."""
-    first, second = targets
-    return Spread.of([value(a) / value(b) for a, b in zip(first["slices"], second["slices"])])
 
 
 def windows(target, begin=0.0, end=float("inf")):

@@ -6,10 +6,11 @@ import time
 
 from cluster_sections import running
 from clusters import Cluster
-from load import Spread, windows
+from comparison import compare, of_rounds
+from load import windows
 from report import Goal, Row
-from sections import CONNECTIONS, rotated
-from servers import BenchError, Server
+from sections import CONNECTIONS, cleaned_up, rotated
+from servers import BenchError
 
 VALUE_BYTES = 512 << 20  # the most that Redis takes
 PIECE = b"kvorum's long value, 32 bytes..\n" * (1 << 15)
@@ -18,21 +19,19 @@ AROUND_S = 1  # others' waits are looked at from so long before until so long af
 
 
 def long_value(bench):
-    """Through a follower of a cluster of three, beside a redis-server that is alone."""
+    """Through a follower of a cluster of three, beside peers that have no replicas."""
     cluster = Cluster(bench.workspace, bench.names[0], bench.templates[0], bench.build_dir)
     if cluster.replicas_are_told_of_primary:
         raise BenchError("not supported: this section asks a follower to store")
-    alone = Server(bench.workspace, bench.names[1], bench.templates[1], bench.build_dir)
-    rounds = {server.name: [] for server in (cluster, alone)}
-    with running([cluster]), contextlib.ExitStack() as cleanup:
-        cleanup.callback(alone.remove_data)
-        cleanup.callback(alone.stop)
-        alone.start("always")
+    alone = [bench.server(index) for index in range(1, len(bench.names))]
+    rounds = {name: [] for name in bench.names}
+    with running([cluster]), cleaned_up(alone):
+        for server in alone:
+            server.start("always")
         for turn in range(bench.scale.repeats):
-            for server in rotated([cluster, alone], turn):
-                rounds[server.name].append(
-                    store_and_read(bench, alone, alone) if server is alone
-                    else cluster_round(bench, cluster))
+            for server in rotated([cluster, *alone], turn):
+                rounds[server.name].append(cluster_round(bench, cluster) if server is cluster
+                                           else store_and_read(bench, server, server))
     return rows_of(bench, rounds)
 
 
@@ -98,13 +97,11 @@ def peak_mb(server):
 
 def rows_of(bench, rounds):
     bench.details["long-value"] = rounds
-    ours, theirs = rounds.values()
+    ours = rounds[bench.names[0]]
 
     def row(label, name, goal=None, note=""):
-        pairs = [(a[name], b[name]) for a, b in zip(ours, theirs)]
-        return Row("long value", label, "s" if name.endswith("_s") else "ms",
-                   *(Spread.of([pair[i] for pair in pairs]).median for i in (0, 1)),
-                   Spread.of([a / b for a, b in pairs]), goal=goal, note=note)
+        return compare("long value", label, "s" if name.endswith("_s") else "ms",
+                       of_rounds(rounds, lambda one: one[name]), goal=goal, note=note)
 
     elections = sum(one["elections"] for one in ours)
     return [row(f"longest wait of {CONNECTIONS} others that write, while 512 MiB are stored and "

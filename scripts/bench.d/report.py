@@ -1,7 +1,7 @@
 """Rows of the result, their goals, the table and the JSON."""
 
 import json
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 
 from load import Spread
 
@@ -32,18 +32,19 @@ class Row:
     goal: Goal | None = None
     note: str = ""
     drawn: bool = False  # in the chart, though it has no goal
+    peer: str = ""  # whose figure `theirs` is: the best of `peers`
+    peers: dict[str, float] = field(default_factory=dict)
+    left_out: dict[str, str] = field(default_factory=dict)  # peers that cannot take part, and why
+    headline: str = ""  # what the main table and its plot call the row; empty: it is not there
+
+    def add_note(self, note):
+        self.note = "; ".join(filter(None, (self.note, note)))
 
     @property
     def reached(self):
-        if self.goal is None:
+        if self.goal is None or (self.goal.of == "ratio" and self.ratio is None):
             return None
         return self.goal.reached(self.ratio.median if self.goal.of == "ratio" else self.ours)
-
-
-def plain_row(section, label, unit, ours, theirs, **more):
-    """A row whose ratio has no spread: the values were measured once or are medians."""
-    ratio = ours / theirs
-    return Row(section, label, unit, ours, theirs, Spread(ratio, ratio, ratio), **more)
 
 
 def number(value):
@@ -60,11 +61,17 @@ def ratio_text(ratio):
     return f"{ratio.median:.2f}× ({ratio.low:.2f}–{ratio.high:.2f})"
 
 
-def table(rows, ours, theirs):
-    lines = [("", "", ours, theirs, "ratio (quartiles)", "goal", "reached")]
+def remarks(row):
+    others = [f"{name}: {number(figure)}" for name, figure in row.peers.items() if name != row.peer]
+    left_out = [f"{name}: left out ({why})" for name, why in row.left_out.items()]
+    return "; ".join(filter(None, (*others, *left_out, row.note)))
+
+
+def table(rows, ours):
+    lines = [("", "", ours, "beside", "", "ratio (quartiles)", "goal", "reached")]
     for row in rows:
         lines.append((
-            row.section, row.label, f"{number(row.ours)} {row.unit}".strip(),
+            row.section, row.label, f"{number(row.ours)} {row.unit}".strip(), row.peer,
             "" if row.theirs is None else f"{number(row.theirs)} {row.unit}".strip(),
             ratio_text(row.ratio),
             row.goal.text(row.unit) if row.goal else "",
@@ -77,8 +84,8 @@ def table(rows, ours, theirs):
         out.append("  ".join(cells).rstrip())
         if number_of_line == 0:
             out.append("-" * len(out[0]))
-        elif rows[number_of_line - 1].note:
-            out.append("    " + rows[number_of_line - 1].note)
+        elif remarks(rows[number_of_line - 1]):
+            out.append("    " + remarks(rows[number_of_line - 1]))
     return "\n".join(out)
 
 

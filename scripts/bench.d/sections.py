@@ -7,9 +7,11 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from load import Load, Spread, slice_ratios
-from report import Goal, Row, plain_row
-from servers import BenchError, Server, Workspace
+from clusters import Cluster
+from comparison import compare_once, latency_row, rate_row
+from load import Load
+from report import Goal
+from servers import BenchError, CannedServer, Server, Workspace
 
 CONNECTIONS = 50
 COUNTED_KEYS = 100_000  # for instructions: filling them takes a while under valgrind
@@ -18,8 +20,8 @@ COUNTED_KEYS = 100_000  # for instructions: filling them takes a while under val
 @dataclass
 class Scale:
     """How much is measured; the goals are about the whole, `--quick` shows that it runs."""
-    slices: int = 40
-    slice_ms: int = 450
+    slices: int = 24
+    slice_ms: int = 250
     type_slices: int = 12  # of each of some ninety rows
     keys: int = 1_000_000
     dataset_keys: int = 5_000_000
@@ -33,43 +35,46 @@ class Scale:
     missed_records: int = 1_000_000
     election_minutes: float = 10
     cache_seconds: float = 20
+    pause_rounds: int = 5
+    io_threads: int = 2  # in the section about them
 
     @staticmethod
     def quick():
-        return Scale(slices=8, slice_ms=250, keys=100_000, dataset_keys=500_000,
+        return Scale(slices=6, slice_ms=100, keys=100_000, dataset_keys=500_000,
                      growth_keys=1_000_000, repeats=2, snapshot_pairs=2, baseline_ms=2_000,
                      counted_requests=50_000, failovers=5, missed_records=100_000,
-                     election_minutes=0.25, type_slices=4, cache_seconds=6)
+                     election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1)
 
 
 @dataclass
 class Bench:
-    """What every section needs. Server A is the subject (kvorum), B the reference (redis)."""
+    """What every section needs. The first server is the subject (kvorum), the others are peers."""
     workspace: Workspace
     build_dir: Path
-    templates: tuple[str, str]
-    names: tuple[str, str]
+    templates: list
+    names: list[str]
     scale: Scale
+    main_only: bool = False  # sections leave out the loads that the main table does not need
     details: dict = field(default_factory=dict)
 
-    @contextlib.contextmanager
+    def server(self, index, name=None):
+        return Server(self.workspace, name or self.names[index], self.templates[index],
+                      self.build_dir)
+
     def servers(self):
-        """Both servers, not started; stopped and their data removed at the end."""
-        pair = [Server(self.workspace, name, template, self.build_dir)
+        """All servers, not started; stopped and their data removed at the end."""
+        return cleaned_up([self.server(index) for index in range(len(self.names))])
+
+    def clusters(self):
+        return [Cluster(self.workspace, name, template, self.build_dir)
                 for name, template in zip(self.names, self.templates)]
-        try:
-            yield pair
-        finally:
-            for server in pair:
-                server.stop()
-                server.remove_data()
 
     @contextlib.contextmanager
     def running(self, durability):
-        with self.servers() as pair:
-            for server in pair:
+        with self.servers() as servers:
+            for server in servers:
                 server.start(durability)
-            yield pair
+            yield servers
 
     def load(self, servers, **options):
         return Load(self.workspace, self.build_dir / "kvorum_load", servers, **options)
@@ -85,63 +90,101 @@ class Bench:
                 raise BenchError(f"{server.name} has {present} keys instead of {keys}")
 
 
+@contextlib.contextmanager
+def cleaned_up(servers):
+    """Stops the servers and removes their data at the end."""
+    with contextlib.ExitStack() as cleanup:
+        for server in servers:
+            cleanup.callback(server.remove_data)
+            cleanup.callback(server.stop)
+        yield servers
+
+
 def rotated(servers, turn):
-    return servers if turn % 2 == 0 else servers[::-1]
+    """As in kvorum_load: who is first changes with each turn, the direction with each cycle."""
+    step = -1 if turn // len(servers) % 2 else 1
+    return [servers[(turn + k * step) % len(servers)] for k in range(len(servers))]
 
 
-def throughput(bench, servers, section, workload, pipeline, goal_ratio):
-    """One Row and the targets: alternating slices in the closed loop."""
+def headline(what, pipeline):
+    return what if pipeline == 1 else f"{what}, P{pipeline}"
+
+
+def sliced(bench, servers, workload, pipeline, keys=None):
+    """The targets of alternating slices in the closed loop."""
     cpu_s = [server.cpu_s() for server in servers]
-    targets = bench.load(servers, workload=workload, keys=bench.scale.keys, pipeline=pipeline,
-                         connections=CONNECTIONS, slices=bench.scale.slices,
+    targets = bench.load(servers, workload=workload, keys=keys or bench.scale.keys,
+                         pipeline=pipeline, connections=CONNECTIONS, slices=bench.scale.slices,
                          slice_ms=bench.scale.slice_ms, warmup_slices=2).results()
     for server, target, before in zip(servers, targets, cpu_s):
         target["server_cpu_s"] = round(server.cpu_s() - before, 2)  # warm-up included
         if target["nils"]:
             raise BenchError(f"{server.name} answered nil to {target['nils']} GETs of present keys")
+    return targets
+
+
+def throughput(bench, servers, section, workload, pipeline, goal_ratio, keys=None, **more):
+    """One Row and the targets. `more` are fields of the row."""
+    targets = sliced(bench, servers, workload, pipeline, keys)
     label = f"{workload.upper()} c={CONNECTIONS} P={pipeline}"
     bench.details[f"{section}: {label}"] = targets
-    rates = [Spread.of([s["rate"] for s in target["slices"]]).median for target in targets]
-    busy = max(target["generator_busy"] for target in targets)
-    return Row(section, label, "/s", *rates, slice_ratios(targets, lambda s: s["rate"]),
-               higher_is_better=True, goal=Goal("ratio", at_least=goal_ratio),
-               note="the load generator was the limit" if busy > 0.95 else ""), targets
+    goal = goal_ratio and Goal("ratio", at_least=goal_ratio)
+    return rate_row(section, label, targets, goal=goal, **more), targets
 
 
 def get(bench):
-    with bench.running("none") as servers:
+    """The server of canned replies takes its turns too, and gets rows of its own."""
+    rows = []
+    built = (bench.build_dir / CannedServer.PROGRAM).exists()
+    with bench.running("none") as servers, \
+            cleaned_up([CannedServer(bench.workspace, bench.build_dir)] if built else []) as canned:
         bench.fill(servers, bench.scale.keys)
-        return [throughput(bench, servers, "get", "get", pipeline, goal)[0]
-                for pipeline, goal in ((1, 1.0), (16, 1.5), (64, 2.0))]
+        for server in canned:
+            server.start("none")
+        for pipeline, goal in ((1, 1.1), (16, 1.5), (64, 2.0))[:2 if bench.main_only else 3]:
+            label = f"GET c={CONNECTIONS} P={pipeline}"
+            targets = sliced(bench, servers + canned, "get", pipeline)
+            bench.details[f"get: {label}"] = targets
+            rows.append(rate_row("get", label, targets[:len(servers)],
+                                 goal=Goal("ratio", at_least=goal),
+                                 headline=headline("GET", pipeline) if pipeline < 64 else ""))
+            if canned:
+                rows.append(rate_row("limit", label, [targets[-1], *targets[1:-1]], drawn=True,
+                                     note=f"canned replies in place of {bench.names[0]}",
+                                     headline=rows[-1].headline
+                                     and headline("the limit: canned replies", pipeline)))
+            else:
+                rows[-1].add_note(f"no limit: {CannedServer.PROGRAM} is not built")
+    return rows
 
 
 def set_durable(bench):
     rows = []
     with bench.running("always") as servers:
         bench.fill(servers, bench.scale.keys)
-        for pipeline, goal in ((1, 1.3), (16, 1.8)):
-            row, targets = throughput(bench, servers, "set, fsync always", "set", pipeline, goal)
+        for pipeline, goal in ((1, 1.25), (16, 2.2)):
+            row, targets = throughput(bench, servers, "set, fsync always", "set", pipeline, goal,
+                                      headline=headline("SET, synced", pipeline))
             rows.append(row)
-            rows.append(Row(row.section, row.label + " p99.9", "ms",
-                            *(t["latency_us"]["p99.9"] / 1000 for t in targets),
-                            slice_ratios(targets, lambda s: s["latency_us"]["p99.9"]),
-                            goal=Goal("ratio", at_most=0.5)))
+            if not bench.main_only:
+                rows.append(latency_row(row.section, row.label, targets, "p99.9",
+                                        goal=Goal("ratio", at_most=0.5)))
     return rows
 
 
 def instructions(bench):
     counter = instruction_counter(bench)
     rows = []
-    # Redis's SET keeps no log here: the goal compares ours, log and fsync included, with that.
-    for workload, durability, goal in (("get", ("none", "none"), 1500),
-                                       ("set", ("always", "none"), 2500)):
+    # A peer's SET keeps no log here: the goal compares ours, log and fsync included, with that.
+    for workload, durability, goal in (("get", "none", 1500), ("set", "always", 2500)):
         with bench.servers() as servers:
-            counts = [counter(bench, server, mode, workload)
-                      for server, mode in zip(servers, durability)]
+            counts = {server.name: counter(bench, server,
+                                           durability if server is servers[0] else "none", workload)
+                      for server in servers}
         label = f"{workload.upper()} P=16, user space"
-        rows.append(plain_row("instructions", label, "", *counts,
-                              goal=Goal("ours", at_most=goal)))
-    rows[-1].note = (f"{bench.names[0]} with log and fsync, {bench.names[1]} without any log; "
+        rows.append(compare_once("instructions", label, "", counts,
+                                 goal=Goal("ours", at_most=goal)))
+    rows[-1].note = (f"{bench.names[0]} with log and fsync, the peers without any log; "
                      f"counted by {counter.__name__.removeprefix('count_with_')}")
     return rows
 

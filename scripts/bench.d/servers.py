@@ -1,5 +1,6 @@
-"""The two servers under test: their command lines, processes, memory and a minimal client."""
+"""The servers under test: their command lines, processes, memory and a minimal client."""
 
+import copy
 import ctypes
 import os
 import shlex
@@ -13,7 +14,7 @@ from pathlib import Path
 
 REDIS_SERVER = "/usr/bin/redis-server"
 KVORUM_COMMAND = ("{build_dir}/kvorum-server --port {port} --data-dir {data_dir} --fsync {fsync} "
-                  "{snapshots}")
+                  "--io-threads 1 {snapshots}")
 READY_LIMIT_S = 180
 STOP_LIMIT_S = 60
 
@@ -22,10 +23,12 @@ STOP_LIMIT_S = 60
 REDIS_FLAGS = {
     "none": ["--appendonly", "no"],
     "always": ["--appendonly", "yes", "--appendfsync", "always"],
+    "everysec": ["--appendonly", "yes", "--appendfsync", "everysec"],
     "log": ["--appendonly", "yes", "--appendfsync", "no", "--aof-use-rdb-preamble", "no"],
 }
-KVORUM_FSYNC = {"none": "never", "always": "always", "log": "never"}
-KVORUM_SNAPSHOTS = {"none": "", "always": "", "log": "--snapshot-wal-size 0 --snapshot-interval 0"}
+KVORUM_FSYNC = {"none": "never", "always": "always", "everysec": "everysec", "log": "never"}
+KVORUM_SNAPSHOTS = {"none": "", "always": "", "everysec": "",
+                    "log": "--snapshot-wal-size 0 --snapshot-interval 0"}
 
 
 class BenchError(Exception):
@@ -109,28 +112,47 @@ class Workspace:
         shutil.rmtree(self.path, ignore_errors=True)
 
 
+def redis_program(template):
+    """The program, if the template is one that takes Redis's flags; None for a command line."""
+    if template == "redis-server":
+        return Path(REDIS_SERVER)
+    return template if isinstance(template, Path) else None
+
+
 class Server:
-    """A server process on a data directory of its own; start() and stop() may alternate."""
+    """A server process on a data directory of its own; start() and stop() may alternate.
+    `template` is a command line, the word redis-server, or the Path of a peer's program."""
+
+    PING_REPLY = "PONG"
 
     def __init__(self, workspace, name, template, build_dir):
         self.name = name
         self._workspace = workspace
         self._template = template
         self._build_dir = build_dir
-        self.data_dir = Path(tempfile.mkdtemp(prefix=name + "-", dir=workspace.path))
+        self.data_dir = Path(tempfile.mkdtemp(prefix=name.split()[0] + "-", dir=workspace.path))
         self.port = free_port()
         self.wait_replicas = 0  # a load waits for so many after each request
+        self.wait_with = "WAIT"  # or WAITAOF
+        self.timed = False  # loads report its processor time
         self.consistency = ""  # what a load's connections ask for
         self.tls_port = 0  # if it has one, loads use it
         self.more_flags = []
         self._process = None
 
+    def view(self, **changes):
+        """The same running server, for a load that treats it differently."""
+        other = copy.copy(self)
+        vars(other).update(changes)
+        return other
+
     def _command(self, durability):
         return [*self._own_command(durability), *self.more_flags]
 
     def _own_command(self, durability):
-        if self._template == "redis-server":
-            return [REDIS_SERVER, "--port", str(self.port), "--bind", "127.0.0.1", "--dir",
+        program = redis_program(self._template)
+        if program:
+            return [str(program), "--port", str(self.port), "--bind", "127.0.0.1", "--dir",
                     str(self.data_dir), "--save", "", "--auto-aof-rewrite-percentage", "0",
                     "--daemonize", "no", *REDIS_FLAGS[durability]]
         return shlex.split(self._template.format(
@@ -162,7 +184,7 @@ class Server:
                                  f"{self._log_end()}")
             try:
                 client = client or Client(self.port)
-                if client.command("PING") == "PONG":
+                if client.command("PING") == self.PING_REPLY:
                     client.close()
                     return
             except ReplyError:  # -LOADING
@@ -217,6 +239,18 @@ class Server:
         """Memory that only forked children have: pages the parent changed since, and their own."""
         children = Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split()
         return sum(smaps_bytes(child, ("Private_Clean", "Private_Dirty")) for child in children)
+
+
+class CannedServer(Server):
+    """Answers everything with a value as long as those of the loads."""
+
+    PROGRAM = "kvorum_canned"
+    PING_REPLY = "v" * 64
+
+    def __init__(self, workspace, build_dir):
+        super().__init__(workspace, "canned replies",
+                         f"'{{build_dir}}/{self.PROGRAM}' {{port}} {len(self.PING_REPLY)}",
+                         build_dir)
 
 
 def smaps_bytes(pid, names):

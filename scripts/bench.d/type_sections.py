@@ -1,4 +1,4 @@
-"""Sections about hashes, lists, sets, sorted sets and streams. Both servers sync every write,
+"""Sections about hashes, lists, sets, sorted sets and streams. All servers sync every write,
 except where memory or the time of single commands is measured."""
 
 import contextlib
@@ -7,19 +7,20 @@ import hashlib
 import subprocess
 
 from cluster_sections import running
-from clusters import Cluster
-from data_sections import begin_snapshot, ratio_of, settled_rss_bytes, wait_for_snapshot
-from load import Spread, slice_ratios
-from report import Goal, Row, plain_row
+from comparison import compare, compare_once, of_rounds, rate_row
+from data_sections import begin_snapshot, bytes_each, wait_for_snapshot
+from report import Goal
 from sections import CONNECTIONS, rotated
 from servers import BenchError
 
 RATE_GOALS = {1: 1.0, 16: 1.5}  # by pipeline
+DEFAULT_TEST_GOALS = {1: 1.0, 16: 1.3}
 SLOW_US = 200
 
 # What redis-benchmark sends by default, with the elements of the longer replies. The
-# program itself is slower than either server at reading those, so kvorum_load sends them.
+# program itself is slower than the servers at reading those, so kvorum_load sends them.
 DEFAULT_TESTS = (
+    ("PING_INLINE", 1),
     ("PING", 1),
     ("SET key:__rand_int__ xxx", 1),
     ("GET key:__rand_int__", 1),
@@ -35,6 +36,7 @@ DEFAULT_TESTS = (
     ("ZADD myzset 0 element:__rand_int__", 1),
     ("ZPOPMIN myzset", 1),
     ("MSET" + " key:__rand_int__ xxx" * 10, 1),
+    ("XADD mystream * myfield xxx", 1),
 )
 
 # How element {0} is added to the key c: names of 14 bytes, values of 8.
@@ -54,7 +56,7 @@ USES = {
     "list": ("LINDEX c {0}",),
     "stream": ("XREAD COUNT 5 STREAMS c {0}", "XADD c MAXLEN ~ SIZE * field 12ab56cd"),
 }
-MEMORY_GOALS = {"hash": 0.5, "set": 0.5, "sorted set": 0.55, "list": 1.0, "stream": None}
+MEMORY_GOALS = {"hash": 0.5, "set": 0.5, "sorted set": 0.55, "list": 1.0, "stream": 1.0}
 SMALL_HASH = "HSET user:{0}" + "".join(f" field{i} 12ab56cd" for i in range(5))
 
 
@@ -67,25 +69,29 @@ def fill(bench, servers, command, count):
 def rate(bench, servers, section, label, goal, **load):
     targets = bench.load(servers, connections=CONNECTIONS, slices=bench.scale.type_slices,
                          warmup_slices=1, **load).results()
-    rates = [Spread.of([s["rate"] for s in target["slices"]]).median for target in targets]
-    busy = max(target["generator_busy"] for target in targets)
-    return Row(section, f"{label} P={load['pipeline']}", "/s", *rates,
-               slice_ratios(targets, lambda s: s["rate"]), higher_is_better=True,
-               goal=Goal("ratio", at_least=goal),
-               note="the load generator was the limit" if busy > 0.95 else ""), targets
+    label = f"{label} P={load['pipeline']}"
+    return rate_row(section, label, targets, goal=Goal("ratio", at_least=goal)), targets
 
 
 def default_tests(bench):
     """Slices have a number of requests, not a time: as much is popped as was pushed."""
+    rows = [] if bench.main_only else default_test_rows(bench, 1)
+    pipelined = default_test_rows(bench, 16)
+    ranked = sorted(pipelined, key=lambda row: row.ratio.median)
+    for which, row in (("worst", ranked[0]), ("median", ranked[(len(ranked) - 1) // 2])):
+        row.headline = f"redis-benchmark's tests, P16: {which} ({row.label.split()[0]})"
+    return rows + pipelined
+
+
+def default_test_rows(bench, pipeline):
     rows = []
-    for pipeline, goal in RATE_GOALS.items():
-        with bench.running("always") as servers:
-            for command, elements in DEFAULT_TESTS:
-                label = command.split()[0] + (f"_{elements}" if elements > 1 else "")
-                requests = 48_000 if pipeline > 1 and elements == 1 else 4_800
-                rows.append(rate(bench, servers, "default tests", label,
-                                 1.0 if elements >= 300 else goal, command=command,
-                                 pipeline=pipeline, requests=requests, slice_ms=0)[0])
+    with bench.running("always") as servers:
+        for command, elements in DEFAULT_TESTS:
+            label = command.split()[0] + (f"_{elements}" if elements > 1 else "")
+            requests = 48_000 if pipeline > 1 and elements == 1 else 4_800
+            request = {"inline": "PING"} if command == "PING_INLINE" else {"command": command}
+            rows.append(rate(bench, servers, "default tests", label, DEFAULT_TEST_GOALS[pipeline],
+                             pipeline=pipeline, requests=requests, slice_ms=0, **request)[0])
     return rows
 
 
@@ -126,17 +132,18 @@ def memory_row(bench, label, command, goal):
     with bench.running("none") as servers:
         # Buffers of the connection and the log reach their size here, so that they do not count.
         fill(bench, servers, "SET warm field:{0}", count)
-        empty = [settled_rss_bytes(server) for server in servers]
-        fill(bench, servers, command, count)
-        each = [(settled_rss_bytes(s) - before) / count for s, before in zip(servers, empty)]
-    return plain_row("memory", label.format(f"{count / 1e6:g} M"), "B each", *each,
-                     goal=goal and Goal("ratio", at_most=goal))
+        each = bytes_each(servers, lambda: fill(bench, servers, command, count), count)
+    return compare_once("memory", label.format(f"{count / 1e6:g} M"), "B each", each,
+                        goal=Goal("ratio", at_most=goal),
+                        headline="memory for a stream entry" if command == ADD["stream"] else "")
 
 
 def element_memory(bench):
     rows = [memory_row(bench, kind + " of {} elements", ADD[kind], goal)
-            for kind, goal in MEMORY_GOALS.items()]
-    return rows + [memory_row(bench, "{} hashes of five fields", SMALL_HASH, 0.75)]
+            for kind, goal in MEMORY_GOALS.items() if kind == "stream" or not bench.main_only]
+    if not bench.main_only:
+        rows.append(memory_row(bench, "{} hashes of five fields", SMALL_HASH, 0.75))
+    return rows
 
 
 def command_ms(client, *words):
@@ -177,13 +184,15 @@ def huge_collection(bench):
     size = bench.scale.growth_keys
     with bench.running("none") as servers:
         fill(bench, servers, ADD["sorted set"], size)
-        ours, theirs = (huge_figures(bench, server, size) for server in servers)
-    section = f"sorted set of {size / 1e6:g} M"
-    return [Row(section, name, "ms", ours[name], theirs[name], None, goal=Goal("ours", at_most=1))
-            if name in ("COPY", "DEL") else
-            Row(section, f"ZINCRBY of {SLOW_US} µs or more, {name}", "%", ours[name], theirs[name],
-                None, goal=Goal("ours", at_most=0.01))
-            for name in ours]
+        figures = {server.name: [huge_figures(bench, server, size)] for server in servers}
+
+    def row(name, label, unit, most):
+        return compare(f"sorted set of {size / 1e6:g} M", label, unit,
+                       of_rounds(figures, lambda one: one[name]), goal=Goal("ours", at_most=most))
+
+    return [row(name, name, "ms", 1) if name in ("COPY", "DEL") else
+            row(name, f"ZINCRBY of {SLOW_US} µs or more, {name}", "%", 0.01)
+            for name in figures[bench.names[0]][0]]
 
 
 def run_redis_benchmark(server):
@@ -196,17 +205,13 @@ def run_redis_benchmark(server):
 def redis_benchmark(bench):
     """The program itself, at the leader of three and at a primary with two replicas. It sends no
     WAIT: redis answers when one disk has a write, kvorum when two have."""
-    clusters = [Cluster(bench.workspace, name, template, bench.build_dir)
-                for name, template in zip(bench.names, bench.templates)]
-    runs = {cluster: [] for cluster in clusters}
+    clusters = bench.clusters()
+    runs = {cluster.name: [] for cluster in clusters}
     with running(clusters):
         for turn in range(bench.scale.type_slices // 2):
             for cluster in rotated(clusters, turn):
-                runs[cluster].append(run_redis_benchmark(cluster.wait_until_complete()))
-    rows = []
-    for test in runs[clusters[0]][0]:
-        rates = [[run[test] for run in runs[cluster]] for cluster in clusters]
-        rows.append(Row("redis-benchmark, three nodes", test, "/s",
-                        *(Spread.of(each).median for each in rates), ratio_of(zip(*rates)),
-                        higher_is_better=True, goal=Goal("ratio", at_least=1)))
-    return rows
+                runs[cluster.name].append(run_redis_benchmark(cluster.wait_until_complete()))
+    return [compare("redis-benchmark, three nodes", test, "/s",
+                    of_rounds(runs, lambda run, test=test: run[test]), higher_is_better=True,
+                    goal=Goal("ratio", at_least=1))
+            for test in runs[bench.names[0]][0]]

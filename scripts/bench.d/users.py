@@ -4,8 +4,7 @@ import contextlib
 from typing import List
 
 from report import Row
-from sections import Bench, throughput
-from servers import Server
+from sections import Bench, cleaned_up, throughput
 
 # The load's keys match the last pattern.
 RULES = ("resetkeys", "~session:*", "%R~config:*", "~key:*", "-@dangerous")
@@ -13,9 +12,7 @@ RULES = ("resetkeys", "~session:*", "%R~config:*", "~key:*", "-@dangerous")
 
 def users(bench: Bench) -> List[Row]:
     """The first column has the restricted user, the second one that may do everything."""
-    pair = [Server(bench.workspace, name, bench.templates[0], bench.build_dir)
-            for name in ("restricted", "unrestricted")]
-    try:
+    with cleaned_up([bench.server(0, name) for name in ("restricted", "unrestricted")]) as pair:
         for server in pair:
             server.start("none")
         bench.fill(pair, bench.scale.keys)
@@ -23,7 +20,3 @@ def users(bench: Bench) -> List[Row]:
             client.command("ACL", "SETUSER", "default", *RULES)
         section = "a user with key patterns, beside one without"
         return [throughput(bench, pair, section, "get", pipeline, 0.95)[0] for pipeline in (1, 16)]
-    finally:
-        for server in pair:
-            server.stop()
-            server.remove_data()

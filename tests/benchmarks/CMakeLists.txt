@@ -1,7 +1,7 @@
 # The load generator of scripts/bench. It shares no code with the server: it must not see it as it
 # sees itself.
 set(load_parts connection.cc latency_histogram.cc options.cc reply_scanner.cc request_writer.cc
-               result_json.cc target_load.cc tls_session.cc)
+               result_json.cc server_time.cc target_load.cc tls_session.cc)
 add_library(kvorum_load_parts STATIC ${load_parts})
 kvorum_build_together(kvorum_load_parts ${load_parts})
 target_include_directories(kvorum_load_parts PUBLIC ${CMAKE_SOURCE_DIR})
@@ -10,6 +10,11 @@ target_link_libraries(kvorum_load_parts PUBLIC OpenSSL::SSL)
 add_executable(kvorum_load main.cc)
 target_link_libraries(kvorum_load PRIVATE kvorum_load_parts)
 set_target_properties(kvorum_load PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
+# The limit beside which scripts/bench shows GET.
+add_executable(kvorum_canned canned_server.cc)
+target_link_libraries(kvorum_canned PRIVATE kvorum_load_parts)
+set_target_properties(kvorum_canned PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_subdirectory(unit)
 add_test(NAME load_truth_test

@@ -10,7 +10,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts" / "bench.d"))
 
-from load import Load, percentile_us, slice_ratios, windows  # noqa: E402
+from load import Load, percentile_us, windows  # noqa: E402
 from servers import BenchError, Server, Workspace  # noqa: E402
 
 STALL_S = 1.0
@@ -71,7 +71,7 @@ class LoadTruth(unittest.TestCase):
                              key_prefix="n:", slices=4, slice_ms=20).results()
         starts = [(a["start"] < b["start"]) for a, b in zip(first["slices"], second["slices"])]
         self.assertEqual(starts, [True, False, True, False])
-        self.assertGreater(slice_ratios((first, second), lambda s: s["rate"]).median, 0)
+        self.assertTrue(all(s["rate"] > 0 for s in first["slices"] + second["slices"]))
 
     def test_requests_before_a_wait_count_when_the_replica_has_them(self):
         # A replica writes what it is sent where it was started, and would load that another time.

@@ -16,10 +16,13 @@ namespace kvorum::load {
 namespace {
 
 // False when a target stopped answering: its connections are of no use any more.
-bool run_round(std::vector<std::unique_ptr<TargetLoad>>& loads, size_t first,
+bool run_round(std::vector<std::unique_ptr<TargetLoad>>& loads, uint64_t round,
                std::vector<TargetResult>* results) {
+  // The direction changes too. Otherwise the same target would always get the background work that
+  // its neighbour leaves behind.
+  const size_t step = round / loads.size() % 2 == 0 ? 1 : loads.size() - 1;
   for (size_t k = 0; k < loads.size(); ++k) {
-    const size_t i = (first + k) % loads.size();
+    const size_t i = (round + k * step) % loads.size();
     SliceResult slice = loads[i]->run_slice();
     const bool answered = slice.unanswered == 0;
     if (!answered) std::fprintf(stderr, "kvorum_load: %s is silent\n", loads[i]->name().c_str());
@@ -39,8 +42,7 @@ int run(const Options& options) {
   bool answered = true;
   const uint64_t rounds = options.warmup_slices + options.slices;
   for (uint64_t round = 0; round < rounds && answered && !TargetLoad::stop_requested(); ++round) {
-    answered =
-        run_round(loads, round % loads.size(), round < options.warmup_slices ? nullptr : &results);
+    answered = run_round(loads, round, round < options.warmup_slices ? nullptr : &results);
   }
   for (size_t i = 0; i < loads.size(); ++i) results[i].first_error = loads[i]->first_error();
   write_json(stdout, options, results);

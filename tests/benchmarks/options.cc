@@ -12,20 +12,22 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: kvorum_load --target NAME=HOST:PORT [--wait-replicas N] [--consistency LEVEL]\n"
-    "                   [--transport tcp|tls] [--target ...]\n"
-    "                   [--option value ...]\n"
+    "                   [--transport tcp|tls] [--wait-with WAIT|WAITAOF] [--pid PID]\n"
+    "                   [--target ...] [--option value ...]\n"
     "  --workload get|set|mset|incr   --order random|sequential   --seed N\n"
     "  --command 'WORD ...' instead of a workload. Each request draws a number below --keys; {N} "
     "in a\n"
     "      word stands for that number plus N, with eight digits unless the word begins with it\n"
+    "  --inline 'WORD ...' instead of a workload: this line, in the inline protocol\n"
     "  --keys N  --key-prefix TEXT  --key-size BYTES  --value-size BYTES  --mset-keys N\n"
     "  --connections N  --pipeline N  --rate REQUESTS_PER_SECOND (0: closed loop)\n"
     "  --slices N  --slice-ms N  --warmup-slices N  --requests N_PER_SLICE  --window-ms N\n"
     "--wait-replicas is for the target before it: each pipeline ends with WAIT N 0, and its "
     "requests\n"
     "count as answered when that is. --consistency is too: what its connections say with CLIENT\n"
-    "CONSISTENCY, and so is --transport. Slices alternate between the targets; who goes first\n"
-    "rotates.\n"
+    "CONSISTENCY. So are --transport, --wait-with (WAITAOF 1 N 0 in place of WAIT) and --pid\n"
+    "(report that process's processor time). Slices alternate between the targets; who goes\n"
+    "first rotates.\n"
     "SIGINT or SIGTERM ends the run early. The result is JSON on standard output; times are\n"
     "CLOCK_MONOTONIC.\n";
 
@@ -115,11 +117,18 @@ Options parse_options(int argc, char** argv) {
       if (options.targets.empty()) refuse(flag + " comes after a --target");
       if (value != "tcp" && value != "tls") refuse("unknown transport '" + value + "'");
       options.targets.back().tls = value == "tls";
+    } else if (flag == "--wait-with") {
+      if (options.targets.empty()) refuse(flag + " comes after a --target");
+      if (value != "WAIT" && value != "WAITAOF") refuse("cannot wait with '" + value + "'");
+      options.targets.back().wait_for_sync = value == "WAITAOF";
+    } else if (flag == "--pid") {
+      if (options.targets.empty()) refuse(flag + " comes after a --target");
+      options.targets.back().pid = parse_number(flag, value);
     } else if (flag == "--workload") {
       options.workload = parse_workload(value);
       options.workload_name = value;
-    } else if (flag == "--command") {
-      options.workload = Workload::kCommand;
+    } else if (flag == "--command" || flag == "--inline") {
+      options.workload = flag == "--inline" ? Workload::kInline : Workload::kCommand;
       options.workload_name = "command";
       options.command = value;
     } else if (flag == "--key-prefix") {

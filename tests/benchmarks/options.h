@@ -6,7 +6,7 @@
 
 namespace kvorum::load {
 
-enum class Workload { kGet, kSet, kMset, kIncr, kCommand };
+enum class Workload { kGet, kSet, kMset, kIncr, kCommand, kInline };
 
 struct Endpoint {
   std::string name;  // what the result calls it
@@ -17,13 +17,16 @@ struct Endpoint {
   // What each connection says CLIENT CONSISTENCY with before anything else; empty: nothing.
   std::string consistency;
   bool tls = false;  // shows no certificate, and verifies none
+  // WAITAOF takes the place of WAIT: the server and those replicas have synced the requests.
+  bool wait_for_sync = false;
+  uint64_t pid = 0;  // the process whose processor time each slice reports; 0: none
 };
 
 struct Options {
   std::vector<Endpoint> targets;
   Workload workload = Workload::kGet;
   std::string workload_name = "get";
-  std::string command;  // of Workload::kCommand
+  std::string command;  // of Workload::kCommand and kInline
   uint64_t connections = 50;
   uint64_t pipeline = 1;
   uint64_t rate = 0;  // requests per second on one schedule; 0: closed loop

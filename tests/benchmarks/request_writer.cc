@@ -52,6 +52,9 @@ RequestWriter::RequestWriter(const Options& options)
     case Workload::kCommand:
       parse_command(options.command);
       break;
+    case Workload::kInline:
+      shape_ = options.command + "\r\n";
+      break;
   }
 }
 

@@ -37,6 +37,10 @@ void write_counts(std::FILE* out, const SliceResult& result) {
                  static_cast<double>(result.requests) / elapsed_ns * 1e9,
                  static_cast<double>(result.generator_cpu_ns) / elapsed_ns);
   }
+  if (result.server.process_ns > 0) {
+    std::fprintf(out, ",\"main_thread_ns\":%" PRId64 ",\"process_ns\":%" PRId64,
+                 result.server.main_thread_ns, result.server.process_ns);
+  }
   std::fputs(",\"latency_us\":", out);
   write_latency(out, result.latency);
   std::fputs(",\"send_lag_us\":", out);
@@ -68,6 +72,8 @@ void add(SliceResult& total, const SliceResult& slice) {
   total.unanswered += slice.unanswered;
   total.elapsed_ns += slice.elapsed_ns;
   total.generator_cpu_ns += slice.generator_cpu_ns;
+  total.server.main_thread_ns += slice.server.main_thread_ns;
+  total.server.process_ns += slice.server.process_ns;
   total.latency.merge(slice.latency);
   total.send_lag.merge(slice.send_lag);
 }

@@ -29,11 +29,12 @@ int64_t thread_cpu_ns() {
 }
 
 // Waits for ever: what is never answered shows as a silent target.
-std::string wait_command(uint64_t replicas) {
-  if (replicas == 0) return "";
-  const std::string number = std::to_string(replicas);
-  return "*3\r\n$4\r\nWAIT\r\n$" + std::to_string(number.size()) + "\r\n" + number +
-         "\r\n$1\r\n0\r\n";
+std::string wait_command(const Endpoint& endpoint) {
+  if (endpoint.wait_replicas == 0) return "";
+  const std::string number = std::to_string(endpoint.wait_replicas);
+  const std::string head =
+      endpoint.wait_for_sync ? "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$" : "*3\r\n$4\r\nWAIT\r\n$";
+  return head + std::to_string(number.size()) + "\r\n" + number + "\r\n$1\r\n0\r\n";
 }
 
 }  // namespace
@@ -46,7 +47,7 @@ TargetLoad::TargetLoad(const Options& options, const Endpoint& endpoint)
       endpoint_(endpoint),
       epoll_fd_(epoll_create1(EPOLL_CLOEXEC)),
       writer_(options),
-      after_batch_(wait_command(endpoint.wait_replicas)) {
+      after_batch_(wait_command(endpoint)) {
   for (uint64_t i = 0; i < options.connections; ++i) {
     connections_.push_back(std::make_unique<Connection>(endpoint, epoll_fd_));
   }
@@ -66,6 +67,7 @@ std::string TargetLoad::first_error() const {
 
 SliceResult TargetLoad::run_slice() {
   SliceResult result;
+  const ServerTime before = endpoint_.pid == 0 ? ServerTime{} : server_time(endpoint_.pid);
   const int64_t cpu_ns = thread_cpu_ns();
   result.start_ns = now_ns();
   issued_ = 0;
@@ -80,6 +82,11 @@ SliceResult TargetLoad::run_slice() {
   }
   result.elapsed_ns = now_ns() - result.start_ns;
   result.generator_cpu_ns = thread_cpu_ns() - cpu_ns;
+  if (endpoint_.pid != 0) {
+    const ServerTime after = server_time(endpoint_.pid);
+    result.server = {after.main_thread_ns - before.main_thread_ns,
+                     after.process_ns - before.process_ns};
+  }
   give_up(result);
   return result;
 }

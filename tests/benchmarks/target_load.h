@@ -10,6 +10,7 @@
 #include "tests/benchmarks/latency_histogram.h"
 #include "tests/benchmarks/options.h"
 #include "tests/benchmarks/request_writer.h"
+#include "tests/benchmarks/server_time.h"
 
 namespace kvorum::load {
 
@@ -21,6 +22,7 @@ struct SliceResult {
   uint64_t nils = 0;
   uint64_t unanswered = 0;       // given up; their age is in `latency`, which so understates them
   int64_t generator_cpu_ns = 0;  // near elapsed_ns: the generator, not the server, was the limit
+  ServerTime server;             // used during the slice; zero without Endpoint::pid
   LatencyHistogram latency;
   LatencyHistogram send_lag;  // fixed rate only: how late the generator itself sent
   // By start time; empty unless asked for. They stay where they are as more are added: moving

@@ -1,0 +1,112 @@
+"""What io-threads leave to the thread that runs the commands. Its time for a request bounds the
+rate on a machine with cores to spare, and can be measured on one without."""
+
+import contextlib
+import os
+from typing import Callable
+
+import peers
+import tls
+from comparison import Target, compare, of_slices, rate_row
+from report import Goal, Row
+from sections import Bench, cleaned_up, sliced
+from servers import BenchError, ReplyError, Server
+
+WITHOUT_THREADS = "no threads"
+LEAST_THREADED_READS = 0.9  # of a peer's requests; with fewer its threads were not in use
+
+
+def default_count() -> int:
+    """One core is left to the load generator, where there is one to leave."""
+    return max(2, min(4, len(os.sched_getaffinity(0)) - 1))
+
+
+def keep_threads_active(valkey: Server) -> None:
+    """By itself Valkey 9.1 wakes its first thread when the main thread has been busy for 30 % of
+    about a second, which a slice never reaches. And a thread that it has woken spins for seconds,
+    through the slices of the others. These settings use all threads whenever there is a request."""
+    with contextlib.closing(valkey.client()) as client:
+        try:
+            client.command("CONFIG", "SET", "io-threads-always-active", "yes")
+        except ReplyError:  # an older version
+            client.command("CONFIG", "SET", "events-per-io-thread", 0)
+
+
+def counters(peer: Server) -> dict[str, float]:
+    with contextlib.closing(peer.client()) as client:
+        info = client.info("stats") | client.info("cpu")
+    seconds = float(info["used_cpu_sys_main_thread"]) + float(info["used_cpu_user_main_thread"])
+    return {"commands": float(info["total_commands_processed"]), "seconds": seconds,
+            "threaded_reads": float(info["io_threaded_reads_processed"]),
+            "active_seconds": float(info.get("used_active_time_main_thread", seconds))}
+
+
+def measured(bench: Bench, ours: list[Server], others: list[Server]) -> list[Target]:
+    """Valkey's main thread spins while it waits for the others. That bounds no rate, so only the
+    share that it reports as active counts."""
+    before = [counters(peer) for peer in others]
+    targets: list[Target] = sliced(bench, ours + others, "get", 1)
+    for peer, earlier, target in zip(others, before, targets[len(ours):]):
+        used = {name: value - earlier[name] for name, value in counters(peer).items()}
+        target["threaded_reads"] = used["threaded_reads"] / used["commands"]
+        target["active_share"] = min(1, used["active_seconds"] / used["seconds"])
+        for one in target["slices"]:
+            one["main_thread_ns"] *= target["active_share"]
+        if target["threaded_reads"] < LEAST_THREADED_READS:
+            raise BenchError(f"the threads of {peer.name} read only "
+                             f"{target['threaded_reads']:.0%} of the requests")
+    return targets
+
+
+def microseconds(name: str) -> Callable[[Target], float]:
+    return lambda one: float(one[name] / one["requests"] / 1000)
+
+
+def rows_of(bench: Bench, load: str, targets: list[Target], left_out: dict[str, str]) -> list[Row]:
+    ours, without, *others = targets
+    section = f"threads, --io-threads {bench.scale.io_threads}"
+    bench.details[f"{section}: {load}"] = targets
+    rows = []
+    for beside, most in ((WITHOUT_THREADS, 0.25), ("Valkey", 1), ("Redis", None)):
+        some = [ours, *(each for each in (without, *others) if each["name"].startswith(beside))]
+        absent = {name: why for name, why in left_out.items() if name.startswith(beside)}
+        if len(some) == 1 and most is None:
+            continue
+        name = f"main thread per {load}, io-threads {bench.scale.io_threads}"
+        rows.append(compare(section, f"{load}, main thread", "µs",
+                            of_slices(some, microseconds("main_thread_ns")), left_out=absent,
+                            goal=Goal("ratio", at_most=most) if most else None,
+                            headline=name if most else ""))
+        if len(some) == 1:
+            rows[-1].add_note(f"there is no {beside} 8 or later to compare with")
+            continue
+        rows.append(compare(section, f"{load}, whole process", "µs",
+                            of_slices(some, microseconds("process_ns"))))
+        rows.append(rate_row(section, load, some))
+    return rows
+
+
+def threads(bench: Bench) -> list[Row]:
+    """GET without a pipeline. Before version 8, the main thread of Redis and of Valkey does a
+    share of the I/O and waits for the rest, so those are left out."""
+    old = {name: "older than version 8" for name in bench.names[1:]
+           if peers.major_version(name) < 8}
+    ours = [bench.server(0), bench.server(0, WITHOUT_THREADS)]
+    others = [bench.server(index) for index, name in enumerate(bench.names)
+              if index and name not in old]
+    with cleaned_up(ours + others) as servers:
+        for server in servers:
+            count = 1 if server.name == WITHOUT_THREADS else bench.scale.io_threads
+            server.more_flags = ["--io-threads", str(count)]
+            server.timed = True
+        for server in ours:
+            tls.start_with_tls(bench, server, "none")
+        with_tls, without_tls = tls.start_peers(bench, others, "none")
+        for server in others:
+            if server.name.startswith("Valkey"):
+                keep_threads_active(server)
+        plain = [server.view(tls_port=0) for server in servers]
+        bench.fill(plain, bench.scale.keys)
+        return (rows_of(bench, "GET", measured(bench, plain[:2], plain[2:]), old)
+                + rows_of(bench, "GET over TLS", measured(bench, ours, with_tls),
+                          old | without_tls))
