@@ -40,6 +40,8 @@ class Load:
             if server.wait_replicas:
                 command += ["--wait-replicas", str(server.wait_replicas),
                             "--wait-with", server.wait_with]
+                for port in server.replica_ports:
+                    command += ["--replica-port", str(port)]
             if server.timed:
                 command += ["--pid", str(server.pid)]
             if server.consistency:

@@ -134,6 +134,7 @@ class Server:
         self.port = free_port()
         self.wait_replicas = 0  # a load waits for so many after each request
         self.wait_with = "WAIT"  # or WAITAOF
+        self.replica_ports = []  # for WAITAOF: a load asks them to report their syncs
         self.timed = False  # loads report its processor time
         self.consistency = ""  # what a load's connections ask for
         self.tls_port = 0  # if it has one, loads use it

@@ -3,7 +3,7 @@ rate on a machine with cores to spare, and can be measured on one without."""
 
 import contextlib
 import os
-from typing import Callable
+from typing import Callable, Iterator
 
 import peers
 import tls
@@ -23,13 +23,31 @@ def default_count() -> int:
 
 def keep_threads_active(valkey: Server) -> None:
     """By itself Valkey 9.1 wakes its first thread when the main thread has been busy for 30 % of
-    about a second, which a slice never reaches. And a thread that it has woken spins for seconds,
-    through the slices of the others. These settings use all threads whenever there is a request."""
+    about a second, and more as work piles up. They spin until it parks them, at least a second
+    later: in the slices of the others. These settings use all threads while there are requests."""
     with contextlib.closing(valkey.client()) as client:
         try:
             client.command("CONFIG", "SET", "io-threads-always-active", "yes")
         except ReplyError:  # an older version
             client.command("CONFIG", "SET", "events-per-io-thread", 0)
+
+
+@contextlib.contextmanager
+def main_threads_apart(servers: list[Server]) -> Iterator[None]:
+    """Main threads get one core; other threads and the load get the rest. Valkey counts its active
+    time by the clock, so it must not lose its core in the middle of a request."""
+    cores = os.sched_getaffinity(0)
+    own = {min(cores)}
+    rest = cores - own or own
+    for server in servers:
+        for thread in map(int, os.listdir(f"/proc/{server.pid}/task")):
+            with contextlib.suppress(ProcessLookupError):
+                os.sched_setaffinity(thread, own if thread == server.pid else rest)
+    os.sched_setaffinity(0, rest)  # loads inherit it
+    try:
+        yield
+    finally:
+        os.sched_setaffinity(0, cores)
 
 
 def counters(peer: Server) -> dict[str, float]:
@@ -89,7 +107,7 @@ def rows_of(bench: Bench, load: str, targets: list[Target], left_out: dict[str, 
 def threads(bench: Bench) -> list[Row]:
     """GET without a pipeline. Before version 8, the main thread of Redis and of Valkey does a
     share of the I/O and waits for the rest, so those are left out."""
-    old = {name: "older than version 8" for name in bench.names[1:]
+    old = {name: "needs version 8" for name in bench.names[1:]
            if peers.major_version(name) < 8}
     ours = [bench.server(0), bench.server(0, WITHOUT_THREADS)]
     others = [bench.server(index) for index, name in enumerate(bench.names)
@@ -107,6 +125,7 @@ def threads(bench: Bench) -> list[Row]:
                 keep_threads_active(server)
         plain = [server.view(tls_port=0) for server in servers]
         bench.fill(plain, bench.scale.keys)
-        return (rows_of(bench, "GET", measured(bench, plain[:2], plain[2:]), old)
-                + rows_of(bench, "GET over TLS", measured(bench, ours, with_tls),
-                          old | without_tls))
+        with main_threads_apart(servers):
+            return (rows_of(bench, "GET", measured(bench, plain[:2], plain[2:]), old)
+                    + rows_of(bench, "GET over TLS", measured(bench, ours, with_tls),
+                              old | without_tls))

@@ -67,8 +67,10 @@ def three_nodes(bench: Bench) -> list[Row]:
         ours, *others = [cluster.wait_until_complete() for cluster in clusters]
         primaries = [server for server in others if server.wait_replicas]
         lacking = [server.name for server in primaries if not knows_waitaof(server)]
-        waiting = [server.view(wait_with="WAITAOF") for server in others
-                   if server.name not in lacking]
+        replica_ports = {cluster.name: [server.port for server in cluster.servers[1:]]
+                         for cluster in clusters}
+        waiting = [server.view(wait_with="WAITAOF", replica_ports=replica_ports[server.name])
+                   for server in others if server.name not in lacking]
         not_waiting = [server.view(wait_replicas=0) for server in primaries]
         bench.fill([server.view(wait_replicas=0) for server in (ours, *others)], bench.scale.keys)
         for pipeline in TWO_DISKS_GOALS:

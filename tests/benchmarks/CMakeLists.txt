@@ -22,7 +22,11 @@ add_test(NAME load_truth_test
                  $<TARGET_FILE:kvorum_load>)
 add_test(NAME failover_truth_test
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/failover_truth_test.py)
-set_tests_properties(load_truth_test failover_truth_test PROPERTIES LABELS integration TIMEOUT 120)
+add_test(NAME bench_peers_test
+         COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/bench_peers_test.py
+                 $<TARGET_FILE:kvorum_load> $<TARGET_FILE:kvorum_canned>)
+set_tests_properties(load_truth_test failover_truth_test bench_peers_test
+                     PROPERTIES LABELS integration TIMEOUT 120)
 
 # No test runs it; `scripts/test --long` builds it.
 add_executable(keyspace_benchmark EXCLUDE_FROM_ALL keyspace_benchmark.cc)

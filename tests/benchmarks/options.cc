@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kUsage =
     "usage: kvorum_load --target NAME=HOST:PORT [--wait-replicas N] [--consistency LEVEL]\n"
     "                   [--transport tcp|tls] [--wait-with WAIT|WAITAOF] [--pid PID]\n"
-    "                   [--target ...] [--option value ...]\n"
+    "                   [--replica-port PORT ...] [--target ...] [--option value ...]\n"
     "  --workload get|set|mset|incr   --order random|sequential   --seed N\n"
     "  --command 'WORD ...' instead of a workload. Each request draws a number below --keys; {N} "
     "in a\n"
@@ -25,9 +25,9 @@ constexpr std::string_view kUsage =
     "--wait-replicas is for the target before it: each pipeline ends with WAIT N 0, and its "
     "requests\n"
     "count as answered when that is. --consistency is too: what its connections say with CLIENT\n"
-    "CONSISTENCY. So are --transport, --wait-with (WAITAOF 1 N 0 in place of WAIT) and --pid\n"
-    "(report that process's processor time). Slices alternate between the targets; who goes\n"
-    "first rotates.\n"
+    "CONSISTENCY. So are --transport, --wait-with (WAITAOF 1 N 0 in place of WAIT), --pid (report\n"
+    "that process's processor time) and --replica-port (send REPLCONF GETACK there while no\n"
+    "replies come). Slices alternate between the targets; who goes first rotates.\n"
     "SIGINT or SIGTERM ends the run early. The result is JSON on standard output; times are\n"
     "CLOCK_MONOTONIC.\n";
 
@@ -121,6 +121,9 @@ Options parse_options(int argc, char** argv) {
       if (options.targets.empty()) refuse(flag + " comes after a --target");
       if (value != "WAIT" && value != "WAITAOF") refuse("cannot wait with '" + value + "'");
       options.targets.back().wait_for_sync = value == "WAITAOF";
+    } else if (flag == "--replica-port") {
+      if (options.targets.empty()) refuse(flag + " comes after a --target");
+      options.targets.back().replica_ports.push_back(value);
     } else if (flag == "--pid") {
       if (options.targets.empty()) refuse(flag + " comes after a --target");
       options.targets.back().pid = parse_number(flag, value);

@@ -19,6 +19,11 @@ struct Endpoint {
   bool tls = false;  // shows no certificate, and verifies none
   // WAITAOF takes the place of WAIT: the server and those replicas have synced the requests.
   bool wait_for_sync = false;
+  // Ports of its replicas, on the same host. A replica of Redis answers its primary's GETACK before
+  // it syncs, and speaks again at the next GETACK or after a second. If all clients are in WAITAOF
+  // by then, as at the end of a slice, they would wait for that second. So a closed loop that gets
+  // no replies asks these replicas to report.
+  std::vector<std::string> replica_ports{};
   uint64_t pid = 0;  // the process whose processor time each slice reports; 0: none
 };
 

@@ -17,6 +17,7 @@ namespace {
 constexpr int64_t kSecondNs = 1'000'000'000;
 constexpr int64_t kSilenceLimitNs = 30 * kSecondNs;  // then the target counts as dead
 constexpr int64_t kForeverNs = std::numeric_limits<int64_t>::max();
+constexpr int64_t kAskReplicasAfterNs = 250'000;
 constexpr int kEvents = 512;
 constexpr uint64_t kMaxOutstanding = 4'000'000;  // a dead server must not eat the memory
 
@@ -51,10 +52,15 @@ TargetLoad::TargetLoad(const Options& options, const Endpoint& endpoint)
   for (uint64_t i = 0; i < options.connections; ++i) {
     connections_.push_back(std::make_unique<Connection>(endpoint, epoll_fd_));
   }
+  for (const std::string& port : endpoint.replica_ports) {
+    const Endpoint replica{"a replica of " + endpoint.name, endpoint.host, port, 0, ""};
+    replicas_.push_back(std::make_unique<Connection>(replica, epoll_fd_));
+  }
 }
 
 TargetLoad::~TargetLoad() {
   connections_.clear();
+  replicas_.clear();
   close(epoll_fd_);
 }
 
@@ -99,7 +105,22 @@ bool TargetLoad::target_is_dead() const { return now_ns() - last_reply_ns_ > kSi
 
 void TargetLoad::run_closed(SliceResult& result) {
   for (const auto& connection : connections_) issue_batch(*connection);
-  while (outstanding_ != 0 && !target_is_dead()) wait_and_receive(result, kSecondNs);
+  const int64_t patience_ns = replicas_.empty() ? kSecondNs : kAskReplicasAfterNs;
+  while (outstanding_ != 0 && !target_is_dead()) {
+    const uint64_t answered = result.requests;
+    wait_and_receive(result, patience_ns);
+    if (result.requests == answered) ask_replicas();
+  }
+}
+
+void TargetLoad::ask_replicas() {
+  const int64_t now = now_ns();
+  if (now - std::max(last_reply_ns_, last_asked_ns_) < kAskReplicasAfterNs) return;
+  last_asked_ns_ = now;
+  for (const auto& replica : replicas_) {
+    replica->output() += "REPLCONF GETACK *\r\n";  // has no reply
+    replica->flush();
+  }
 }
 
 void TargetLoad::issue_batch(Connection& connection) {

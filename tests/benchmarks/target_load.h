@@ -59,6 +59,7 @@ class TargetLoad {
   bool may_issue() const;
   bool target_is_dead() const;
   void issue(Connection& connection, uint64_t requests, int64_t start_ns);
+  void ask_replicas();
   void issue_batch(Connection& connection);
 
   // Waits at most `timeout_ns`, records the replies and, in the closed loop, sends the next
@@ -74,6 +75,8 @@ class TargetLoad {
   RequestWriter writer_;
   const std::string after_batch_;  // WAIT, or nothing
   std::vector<std::unique_ptr<Connection>> connections_;
+  std::vector<std::unique_ptr<Connection>> replicas_;  // of Endpoint::replica_ports
+  int64_t last_asked_ns_ = 0;
   // Of the current slice:
   uint64_t issued_ = 0;
   uint64_t outstanding_ = 0;
