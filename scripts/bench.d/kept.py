@@ -16,7 +16,10 @@ class Result(NamedTuple):
 
 def row_of(fields: dict[str, Any]) -> Row:
     ratio, goal = fields["ratio"], fields["goal"]
-    return Row(**{**fields, "ratio": ratio and Spread(**ratio), "goal": goal and Goal(**goal)})
+    row = Row(**fields)
+    row.ratio = Spread(**ratio) if ratio else None
+    row.goal = Goal(**goal) if goal else None
+    return row
 
 
 class KeptResults:

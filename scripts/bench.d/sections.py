@@ -22,7 +22,8 @@ class Scale:
     """How much is measured; the goals are about the whole, `--quick` shows that it runs."""
     slices: int = 24
     slice_ms: int = 250
-    type_slices: int = 12  # of each of some ninety rows
+    type_slices: int = 8  # of each of some ninety rows
+    type_requests: int = 48_000  # in a slice of a default test, a tenth without a pipeline
     keys: int = 1_000_000
     dataset_keys: int = 5_000_000
     growth_keys: int = 10_000_000
@@ -43,7 +44,8 @@ class Scale:
         return Scale(slices=6, slice_ms=100, keys=100_000, dataset_keys=500_000,
                      growth_keys=1_000_000, repeats=2, snapshot_pairs=2, baseline_ms=2_000,
                      counted_requests=50_000, failovers=5, missed_records=100_000,
-                     election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1)
+                     election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1,
+                     type_requests=9_600)
 
 
 @dataclass

@@ -14,6 +14,7 @@ from servers import BenchError, ReplyError, Server
 
 WITHOUT_THREADS = "no threads"
 LEAST_THREADED_READS = 0.9  # of a peer's requests; with fewer its threads were not in use
+MOST_ACTIVE_SHARE = 1.1  # active for longer than it ran: the main thread was waiting for its core
 
 
 def default_count() -> int:
@@ -67,9 +68,9 @@ def measured(bench: Bench, ours: list[Server], others: list[Server]) -> list[Tar
     for peer, earlier, target in zip(others, before, targets[len(ours):]):
         used = {name: value - earlier[name] for name, value in counters(peer).items()}
         target["threaded_reads"] = used["threaded_reads"] / used["commands"]
-        target["active_share"] = min(1, used["active_seconds"] / used["seconds"])
+        target["active_share"] = used["active_seconds"] / used["seconds"]
         for one in target["slices"]:
-            one["main_thread_ns"] *= target["active_share"]
+            one["main_thread_ns"] *= min(1, target["active_share"])
         if target["threaded_reads"] < LEAST_THREADED_READS:
             raise BenchError(f"the threads of {peer.name} read only "
                              f"{target['threaded_reads']:.0%} of the requests")
@@ -95,6 +96,9 @@ def rows_of(bench: Bench, load: str, targets: list[Target], left_out: dict[str, 
                             of_slices(some, microseconds("main_thread_ns")), left_out=absent,
                             goal=Goal("ratio", at_most=most) if most else None,
                             headline=name if most else ""))
+        if any(each.get("active_share", 0) > MOST_ACTIVE_SHARE for each in some):
+            rows[-1].ratio = None
+            rows[-1].add_note(f"no ratio: on this busy machine, {beside}'s time is mostly spinning")
         if len(some) == 1:
             rows[-1].add_note(f"there is no {beside} 8 or later to compare with")
             continue

@@ -88,7 +88,7 @@ def default_test_rows(bench, pipeline):
     with bench.running("always") as servers:
         for command, elements in DEFAULT_TESTS:
             label = command.split()[0] + (f"_{elements}" if elements > 1 else "")
-            requests = 48_000 if pipeline > 1 and elements == 1 else 4_800
+            requests = bench.scale.type_requests // (1 if pipeline > 1 and elements == 1 else 10)
             request = {"inline": "PING"} if command == "PING_INLINE" else {"command": command}
             rows.append(rate(bench, servers, "default tests", label, DEFAULT_TEST_GOALS[pipeline],
                              pipeline=pipeline, requests=requests, slice_ms=0, **request)[0])
