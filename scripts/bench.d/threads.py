@@ -3,6 +3,7 @@ rate on a machine with cores to spare, and can be measured on one without."""
 
 import contextlib
 import os
+from pathlib import Path
 from typing import Callable, Iterator
 
 import peers
@@ -14,7 +15,7 @@ from servers import BenchError, ReplyError, Server
 
 WITHOUT_THREADS = "no threads"
 LEAST_THREADED_READS = 0.9  # of a peer's requests; with fewer its threads were not in use
-MOST_ACTIVE_SHARE = 1.1  # active for longer than it ran: the main thread was waiting for its core
+MOST_WAITING = 0.2  # of its running time: how long Valkey's main thread may wait for its core
 
 
 def default_count() -> int:
@@ -54,9 +55,11 @@ def main_threads_apart(servers: list[Server]) -> Iterator[None]:
 def counters(peer: Server) -> dict[str, float]:
     with contextlib.closing(peer.client()) as client:
         info = client.info("stats") | client.info("cpu")
-    seconds = float(info["used_cpu_sys_main_thread"]) + float(info["used_cpu_user_main_thread"])
-    return {"commands": float(info["total_commands_processed"]), "seconds": seconds,
+    schedstat = Path(f"/proc/{peer.pid}/task/{peer.pid}/schedstat").read_text().split()
+    seconds, waiting_seconds = (int(ns) / 1e9 for ns in schedstat[:2])
+    return {"commands": float(info["total_commands_processed"]),
             "threaded_reads": float(info["io_threaded_reads_processed"]),
+            "seconds": seconds, "waiting_seconds": waiting_seconds,
             "active_seconds": float(info.get("used_active_time_main_thread", seconds))}
 
 
@@ -68,9 +71,10 @@ def measured(bench: Bench, ours: list[Server], others: list[Server]) -> list[Tar
     for peer, earlier, target in zip(others, before, targets[len(ours):]):
         used = {name: value - earlier[name] for name, value in counters(peer).items()}
         target["threaded_reads"] = used["threaded_reads"] / used["commands"]
-        target["active_share"] = used["active_seconds"] / used["seconds"]
+        target["active_share"] = min(1, used["active_seconds"] / used["seconds"])
+        target["waiting"] = used["waiting_seconds"] / used["seconds"]
         for one in target["slices"]:
-            one["main_thread_ns"] *= min(1, target["active_share"])
+            one["main_thread_ns"] *= target["active_share"]
         if target["threaded_reads"] < LEAST_THREADED_READS:
             raise BenchError(f"the threads of {peer.name} read only "
                              f"{target['threaded_reads']:.0%} of the requests")
@@ -96,9 +100,9 @@ def rows_of(bench: Bench, load: str, targets: list[Target], left_out: dict[str, 
                             of_slices(some, microseconds("main_thread_ns")), left_out=absent,
                             goal=Goal("ratio", at_most=most) if most else None,
                             headline=name if most else ""))
-        if any(each.get("active_share", 0) > MOST_ACTIVE_SHARE for each in some):
+        if beside == "Valkey" and any(each["waiting"] > MOST_WAITING for each in some[1:]):
             rows[-1].ratio = None
-            rows[-1].add_note(f"no ratio: on this busy machine, {beside}'s time is mostly spinning")
+            rows[-1].add_note("no ratio: Valkey's time is too long on so busy a machine")
         if len(some) == 1:
             rows[-1].add_note(f"there is no {beside} 8 or later to compare with")
             continue
