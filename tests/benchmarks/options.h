@@ -6,7 +6,7 @@
 
 namespace kvorum::load {
 
-enum class Workload { kGet, kSet, kMset, kIncr, kCommand };
+enum class Workload { kGet, kSet, kMset, kIncr, kCommand, kInline };
 
 struct Endpoint {
   std::string name;  // what the result calls it
@@ -17,13 +17,21 @@ struct Endpoint {
   // What each connection says CLIENT CONSISTENCY with before anything else; empty: nothing.
   std::string consistency;
   bool tls = false;  // shows no certificate, and verifies none
+  // WAITAOF takes the place of WAIT: the server and those replicas have synced the requests.
+  bool wait_for_sync = false;
+  // Ports of its replicas, on the same host. A replica of Redis answers its primary's GETACK before
+  // it syncs, and speaks again at the next GETACK or after a second. If all clients are in WAITAOF
+  // by then, as at the end of a slice, they would wait for that second. So a closed loop that gets
+  // no replies asks these replicas to report.
+  std::vector<std::string> replica_ports{};
+  uint64_t pid = 0;  // the process whose processor time each slice reports; 0: none
 };
 
 struct Options {
   std::vector<Endpoint> targets;
   Workload workload = Workload::kGet;
   std::string workload_name = "get";
-  std::string command;  // of Workload::kCommand
+  std::string command;  // of Workload::kCommand and kInline
   uint64_t connections = 50;
   uint64_t pipeline = 1;
   uint64_t rate = 0;  // requests per second on one schedule; 0: closed loop

@@ -17,6 +17,7 @@ namespace {
 constexpr int64_t kSecondNs = 1'000'000'000;
 constexpr int64_t kSilenceLimitNs = 30 * kSecondNs;  // then the target counts as dead
 constexpr int64_t kForeverNs = std::numeric_limits<int64_t>::max();
+constexpr int64_t kAskReplicasAfterNs = 250'000;
 constexpr int kEvents = 512;
 constexpr uint64_t kMaxOutstanding = 4'000'000;  // a dead server must not eat the memory
 
@@ -29,11 +30,12 @@ int64_t thread_cpu_ns() {
 }
 
 // Waits for ever: what is never answered shows as a silent target.
-std::string wait_command(uint64_t replicas) {
-  if (replicas == 0) return "";
-  const std::string number = std::to_string(replicas);
-  return "*3\r\n$4\r\nWAIT\r\n$" + std::to_string(number.size()) + "\r\n" + number +
-         "\r\n$1\r\n0\r\n";
+std::string wait_command(const Endpoint& endpoint) {
+  if (endpoint.wait_replicas == 0) return "";
+  const std::string number = std::to_string(endpoint.wait_replicas);
+  const std::string head =
+      endpoint.wait_for_sync ? "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$" : "*3\r\n$4\r\nWAIT\r\n$";
+  return head + std::to_string(number.size()) + "\r\n" + number + "\r\n$1\r\n0\r\n";
 }
 
 }  // namespace
@@ -46,14 +48,19 @@ TargetLoad::TargetLoad(const Options& options, const Endpoint& endpoint)
       endpoint_(endpoint),
       epoll_fd_(epoll_create1(EPOLL_CLOEXEC)),
       writer_(options),
-      after_batch_(wait_command(endpoint.wait_replicas)) {
+      after_batch_(wait_command(endpoint)) {
   for (uint64_t i = 0; i < options.connections; ++i) {
     connections_.push_back(std::make_unique<Connection>(endpoint, epoll_fd_));
+  }
+  for (const std::string& port : endpoint.replica_ports) {
+    const Endpoint replica{"a replica of " + endpoint.name, endpoint.host, port, 0, ""};
+    replicas_.push_back(std::make_unique<Connection>(replica, epoll_fd_));
   }
 }
 
 TargetLoad::~TargetLoad() {
   connections_.clear();
+  replicas_.clear();
   close(epoll_fd_);
 }
 
@@ -66,6 +73,7 @@ std::string TargetLoad::first_error() const {
 
 SliceResult TargetLoad::run_slice() {
   SliceResult result;
+  const ServerTime before = endpoint_.pid == 0 ? ServerTime{} : server_time(endpoint_.pid);
   const int64_t cpu_ns = thread_cpu_ns();
   result.start_ns = now_ns();
   issued_ = 0;
@@ -80,6 +88,11 @@ SliceResult TargetLoad::run_slice() {
   }
   result.elapsed_ns = now_ns() - result.start_ns;
   result.generator_cpu_ns = thread_cpu_ns() - cpu_ns;
+  if (endpoint_.pid != 0) {
+    const ServerTime after = server_time(endpoint_.pid);
+    result.server = {after.main_thread_ns - before.main_thread_ns,
+                     after.process_ns - before.process_ns};
+  }
   give_up(result);
   return result;
 }
@@ -92,7 +105,22 @@ bool TargetLoad::target_is_dead() const { return now_ns() - last_reply_ns_ > kSi
 
 void TargetLoad::run_closed(SliceResult& result) {
   for (const auto& connection : connections_) issue_batch(*connection);
-  while (outstanding_ != 0 && !target_is_dead()) wait_and_receive(result, kSecondNs);
+  const int64_t patience_ns = replicas_.empty() ? kSecondNs : kAskReplicasAfterNs;
+  while (outstanding_ != 0 && !target_is_dead()) {
+    const uint64_t answered = result.requests;
+    wait_and_receive(result, patience_ns);
+    if (result.requests == answered) ask_replicas();
+  }
+}
+
+void TargetLoad::ask_replicas() {
+  const int64_t now = now_ns();
+  if (now - std::max(last_reply_ns_, last_asked_ns_) < kAskReplicasAfterNs) return;
+  last_asked_ns_ = now;
+  for (const auto& replica : replicas_) {
+    replica->output() += "REPLCONF GETACK *\r\n";  // has no reply
+    replica->flush();
+  }
 }
 
 void TargetLoad::issue_batch(Connection& connection) {

@@ -10,6 +10,7 @@
 #include "tests/benchmarks/latency_histogram.h"
 #include "tests/benchmarks/options.h"
 #include "tests/benchmarks/request_writer.h"
+#include "tests/benchmarks/server_time.h"
 
 namespace kvorum::load {
 
@@ -21,6 +22,7 @@ struct SliceResult {
   uint64_t nils = 0;
   uint64_t unanswered = 0;       // given up; their age is in `latency`, which so understates them
   int64_t generator_cpu_ns = 0;  // near elapsed_ns: the generator, not the server, was the limit
+  ServerTime server;             // used during the slice; zero without Endpoint::pid
   LatencyHistogram latency;
   LatencyHistogram send_lag;  // fixed rate only: how late the generator itself sent
   // By start time; empty unless asked for. They stay where they are as more are added: moving
@@ -57,6 +59,7 @@ class TargetLoad {
   bool may_issue() const;
   bool target_is_dead() const;
   void issue(Connection& connection, uint64_t requests, int64_t start_ns);
+  void ask_replicas();
   void issue_batch(Connection& connection);
 
   // Waits at most `timeout_ns`, records the replies and, in the closed loop, sends the next
@@ -72,6 +75,8 @@ class TargetLoad {
   RequestWriter writer_;
   const std::string after_batch_;  // WAIT, or nothing
   std::vector<std::unique_ptr<Connection>> connections_;
+  std::vector<std::unique_ptr<Connection>> replicas_;  // of Endpoint::replica_ports
+  int64_t last_asked_ns_ = 0;
   // Of the current slice:
   uint64_t issued_ = 0;
   uint64_t outstanding_ = 0;
