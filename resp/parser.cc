@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "resp/inline_arguments.h"
+#include "resp/usual_command.h"
 
 namespace kvorum::resp {
 namespace {
@@ -21,49 +22,6 @@ constexpr size_t kSmallestLineLimit = 64;
 constexpr size_t kLargeBulkBytes = size_t{32} * 1024;
 // A list with room for more arguments than this is freed after the command that needed it.
 constexpr size_t kKeptArguments = 1024;
-
-constexpr ptrdiff_t kPlainCountBytes = 4;
-
-unsigned digit_at(const char* p) {
-  return static_cast<unsigned>(static_cast<unsigned char>(*p)) - unsigned{'0'};
-}
-
-// Continues read_plain_count() from the third digit on: `value` holds the two before `p`.
-bool read_long_count(const char* p, const char*& cursor, const char* end, size_t& value) {
-  const char* const last = std::min(end - 2, p + 8);
-  size_t number = value;
-  for (; p <= last; ++p) {
-    if (*p == '\r') {
-      value = number;
-      cursor = p + 2;
-      return true;
-    }
-    if (digit_at(p) > 9) return false;
-    number = number * 10 + digit_at(p);
-  }
-  return false;
-}
-
-// Reads "123\r\n" at `cursor` and moves past it. Returns false and does not move `cursor` for
-// anything else: the line may be incomplete, wrong, negative or just unusual. In a pipeline this is
-// most of the parser's work, so the first digits are handled without a loop.
-[[gnu::always_inline]] inline bool read_plain_count(const char*& cursor, const char* end,
-                                                    size_t& value) {
-  const char* const p = cursor;
-  const unsigned first = digit_at(p);
-  if (first > 9) return false;
-  if (p[1] == '\r') {
-    value = first;
-    cursor = p + 3;
-    return true;
-  }
-  const unsigned second = digit_at(p + 1);
-  if (first == 0 || second > 9) return false;
-  value = first * 10 + second;
-  if (p[2] != '\r') return read_long_count(p + 2, cursor, end, value);
-  cursor = p + 4;
-  return true;
-}
 
 // An integer as Redis reads one: no blanks, no '+', no superfluous zeros.
 std::optional<int64_t> read_strict_integer(std::string_view text) {
@@ -82,10 +40,7 @@ Parser::Parser(const Limits& limits) { set_limits(limits); }
 void Parser::set_limits(const Limits& limits) {
   limits_ = limits;
   limits_.max_query_bytes = std::max(limits_.max_query_bytes, kSmallestQueryLimit);
-}
-
-size_t Parser::held_bytes() const {
-  return buffer_.capacity() + arguments_.capacity() * sizeof(std::string_view);
+  ahead_.assign(0, {});
 }
 
 std::span<char> Parser::reserve(size_t at_least) {
@@ -109,6 +64,34 @@ std::span<char> Parser::reserve(size_t at_least) {
 
 void Parser::commit(size_t bytes) { buffer_.commit(bytes); }
 
+void Parser::commit(size_t bytes, const FoundCommands& found) {
+  const bool within_limits =
+      bytes <= limits_.max_bulk_bytes && kUsualArguments <= limits_.max_arguments;
+  if (within_limits && (ahead_.empty() || ahead_.position() < dropped_bytes_)) {
+    ahead_.assign(dropped_bytes_ + buffer_.size() + found.offset, found.marks);
+  }
+  buffer_.commit(bytes);
+}
+
+// Returns the number of arguments of the command with which the buffer begins. 0: it is not a usual
+// one, or not whole.
+[[gnu::always_inline]] inline size_t Parser::take_usual_command() {
+  static_assert(std::tuple_size_v<FewArguments> == kUsualArguments);
+  if (!ahead_.empty()) {
+    if (ahead_.position() == dropped_bytes_) {
+      return ahead_.take(buffer_.data(), few_arguments_.data(), position_);
+    }
+    if (ahead_.position() < dropped_bytes_) ahead_.assign(0, {});  // a wrong guess
+  }
+  const char* cursor = buffer_.data();
+  const size_t count = read_usual_command(cursor, cursor + buffer_.size(), limits_,
+                                          [this](size_t i, const char* data, size_t bytes) {
+                                            few_arguments_[i] = {data, bytes};
+                                          });
+  position_ = static_cast<size_t>(cursor - buffer_.data());
+  return count;
+}
+
 Parser::Result Parser::next() {
   if (!command_.empty()) {
     drop_command();
@@ -117,9 +100,7 @@ Parser::Result Parser::next() {
   }
   while (missing_arguments_ == 0) {
     if (buffer_.size() == 0) return Result::kNeedMore;
-    const char* end = buffer_.data();
-    if (const size_t count = read_usual_command(end, few_arguments_); count > 0) {
-      position_ = static_cast<size_t>(end - buffer_.data());
+    if (const size_t count = take_usual_command(); count > 0) {
       command_ = {few_arguments_.data(), count};
       return Result::kCommand;
     }
@@ -136,6 +117,7 @@ void Parser::release_memory() {
   if (!command_.empty()) drop_command();
   if (buffer_.size() > 0) return;
   buffer_.release();
+  ahead_ = {};
   std::vector<std::string_view>().swap(arguments_);
 }
 
@@ -148,6 +130,7 @@ void Parser::discard_input() {
 // Forgets the current command, which ends at position_.
 inline void Parser::drop_command() {
   buffer_.consume(position_);
+  dropped_bytes_ += position_;
   position_ = 0;
   command_ = {};
   if (arguments_.empty()) return;
@@ -155,41 +138,11 @@ inline void Parser::drop_command() {
   if (arguments_.capacity() > kKeptArguments) std::vector<std::string_view>().swap(arguments_);
 }
 
-// Parses the command that nearly every client sends nearly always: an array of few bulk strings,
-// all of it in the buffer. Returns the number of arguments and moves `cursor` past them. Returns 0
-// for anything else, which the slower functions below then parse.
-[[gnu::always_inline]] inline size_t Parser::read_usual_command(const char*& cursor,
-                                                                FewArguments& arguments) const {
-  const char* const end = buffer_.data() + buffer_.size();
-  if (end - cursor < 1 + kPlainCountBytes || *cursor != '*') return 0;
-  const char* at = cursor + 1;
-  size_t count = 0;
-  if (!read_plain_count(at, end, count)) return 0;
-  if (count - 1 >= arguments.size() || count > limits_.max_arguments) return 0;
-  const size_t max_bulk_bytes = limits_.max_bulk_bytes;
-  std::string_view* slot = arguments.data();
-  for (const std::string_view* const last = slot + count; slot != last; ++slot) {
-    size_t bytes = 0;
-    if (end - at < 1 + kPlainCountBytes || *at != '$') return 0;
-    if (!read_plain_count(++at, end, bytes)) return 0;
-    if (bytes > max_bulk_bytes || static_cast<size_t>(end - at) < bytes + 2) return 0;
-    *slot = {at, bytes};
-    at += bytes + 2;
-  }
-  cursor = at;
-  return count;
-}
-
-size_t Parser::look_ahead(std::span<std::string_view> keys) const {
-  const char* cursor = buffer_.data() + position_;
-  FewArguments arguments;
-  size_t found = 0;
-  for (; found < keys.size(); ++found) {
-    const size_t count = read_usual_command(cursor, arguments);
-    if (count == 0) break;
-    keys[found] = count > 1 ? arguments[1] : std::string_view();
-  }
-  return found;
+size_t Parser::look_ahead(std::span<std::string_view> keys) {
+  if (missing_arguments_ > 0 || !error_.empty()) return 0;
+  const uint64_t following = dropped_bytes_ + command_bytes();
+  if (ahead_.empty() || ahead_.position() < following) ahead_.assign(following, {});
+  return ahead_.show(buffered().substr(ahead_.position() - following), limits_, keys);
 }
 
 Parser::Result Parser::parse_inline() {

@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "resp/commands_ahead.h"
 #include "resp/limits.h"
 #include "resp/query_buffer.h"
 
@@ -50,6 +51,8 @@ class Parser {
   // `bytes` bytes were read into the beginning of what reserve() returned last.
   // REQUIRES: bytes <= the size of that span.
   void commit(size_t bytes);
+  // The same with what find_commands() has found in just these bytes: that is not parsed again.
+  void commit(size_t bytes, const FoundCommands& found);
 
   // Takes the next command off the buffer. On kCommand, arguments() is valid until the next call of
   // next(), reserve() or release_memory(). Empty commands ("*0", "*-1", empty lines) are skipped.
@@ -59,9 +62,19 @@ class Parser {
   Arguments arguments() const { return command_; }
 
   // The second argument, mostly the key, of each of the following commands ("" where there is
-  // none), as far as they are in the buffer and have the usual form. Returns how many. They stay
-  // valid as long as arguments(). REQUIRES: the last next() returned kCommand.
-  size_t look_ahead(std::span<std::string_view> keys) const;
+  // none), as far as they are in the buffer and have the usual form. Goes on behind those that it
+  // has shown before, and returns how many. They are valid until next(), reserve() or
+  // release_memory(). next() does not parse these commands again. After a wrong guess of
+  // find_commands() they may be other bytes of the input.
+  size_t look_ahead(std::span<std::string_view> keys);
+  // Commands that look_ahead() has shown, and next() has not returned yet.
+  size_t foreseen() const { return ahead_.shown(); }
+  // False if look_ahead() would certainly show nothing.
+  bool has_unforeseen() const {
+    return ahead_.shown() == 0 || ahead_.unshown_position() < dropped_bytes_ + buffer_.size();
+  }
+  // The next look_ahead() shows the foreseen commands once more.
+  void forget_foreseen() { ahead_.show_again(); }
 
   // After kError: Redis' text without its "ERR " prefix, such as "Protocol error: invalid bulk
   // length". It may contain a byte that the client sent: the reply writer makes it safe for an
@@ -75,7 +88,10 @@ class Parser {
   // Those bytes. They begin with a command.
   std::string_view buffered() const { return {buffer_.data() + command_bytes(), buffered_bytes()}; }
   // Bytes of memory held, for accounting.
-  size_t held_bytes() const;
+  size_t held_bytes() const {
+    return buffer_.capacity() + arguments_.capacity() * sizeof(std::string_view) +
+           ahead_.held_bytes();
+  }
 
   // Takes effect with the next command, or with the next argument of a command that is half read.
   // Input that is already in the buffer may exceed a lower max_query_bytes.
@@ -94,7 +110,7 @@ class Parser {
 
   // Described in parser.cc. Those that return a Result return kCommand for "done, go on".
   void drop_command();
-  size_t read_usual_command(const char*& cursor, FewArguments& arguments) const;
+  size_t take_usual_command();
   Result parse_inline();
   Result parse_count();
   Result parse_arguments();
@@ -114,6 +130,8 @@ class Parser {
   size_t position_ = 0;                      // parsed bytes of the current command
   size_t missing_arguments_ = 0;             // of an array; 0: its count has not been read
   size_t bulk_bytes_ = kLengthUnknown;       // of the argument at position_
+  uint64_t dropped_bytes_ = 0;               // all that came before buffer_
+  CommandsAhead ahead_;
 };
 
 }  // namespace kvorum::resp

@@ -8,6 +8,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/busy_dispatch.h"
+#include "server/shell/net/threads/thread_transport.h"
 #include "server/shell/net/tls/certificate_facts.h"
 #include "server/shell/net/tls/tls_transport.h"
 #include "server/shell/server.h"
@@ -16,16 +17,15 @@ namespace kvorum::server {
 
 namespace {
 
-// How much one read asks for. All of it is executed before the next connection's turn, so this also
-// decides how fairly clients share the server.
-constexpr size_t kReadBytes = 16 * 1024;
-// The same for another node, which sends its log.
+// How much one read asks for from another node, which sends its log.
 constexpr size_t kPeerReadBytes = 64 * 1024;
 // While a session waits, no more input than this is read from its client. The rest stays in the
 // socket.
 constexpr size_t kReadAheadBytes = 1 << 20;
 // At most this much is copied into one write request when the socket is full.
 constexpr size_t kWriteBytes = 1 << 20;
+// The next keys of a pipeline are prefetched when so few commands are left before them.
+constexpr size_t kPrefetchDistance = 3;
 
 // A client that has closed its half of the connection and waits for replies is probed after this
 // many idle seconds.
@@ -45,15 +45,15 @@ bool is_peer_hello(resp::Arguments arguments) {
 
 Connection::Connection(Server& server, SocketKind kind, std::unique_ptr<TlsStream> tls)
     : server_(server),
-      tls_(tls.get()),
-      transport_(tls_ != nullptr ? make_tls_transport(server.loop(), std::move(tls), *this)
-                                 : make_socket_transport(server.loop(), kind, *this)),
+      tls_(std::move(tls)),
+      transport_(tls_ != nullptr ? &make_tls_transport(server.loop(), tls_, *this)
+                                 : &make_socket_transport(server.loop(), kind, *this)),
       parser_(resp::kUnauthenticatedLimits),
       greeting_(tls_ != nullptr ? Greeting::kOther : Greeting::kNotYet) {}
 
 void Connection::open(Server& server, int socket, SocketKind kind, std::unique_ptr<TlsStream> tls) {
   auto* connection = new Connection(server, kind, std::move(tls));
-  if (connection->transport_.accept(socket).ok() && connection->open_session(kind)) {
+  if (connection->transport_->accept(socket).ok() && connection->open_session(kind)) {
     connection->start_reading();
   } else {
     connection->close();
@@ -61,16 +61,16 @@ void Connection::open(Server& server, int socket, SocketKind kind, std::unique_p
 }
 
 bool Connection::open_session(SocketKind kind) {
-  const SocketAddresses addresses = transport_.addresses();
+  const SocketAddresses addresses = transport_->addresses();
   refusal_ = server_.refusal(addresses.loopback);
   const bool only_client = tls_ != nullptr && !tls_->claims_to_be_node();
   if (!refusal_.empty() && (only_client || !server_.make_room_for_peer())) {
     ++server_.node().statistics().connections_rejected;
-    transport_.write_now(refusal_);  // best effort: the connection closes either way
+    transport_->write_now(refusal_);  // best effort: the connection closes either way
     return false;
   }
   const int64_t keepalive_s = server_.options().tcp_keepalive_s;
-  if (keepalive_s > 0) transport_.probe_when_idle(static_cast<int>(keepalive_s));
+  if (keepalive_s > 0) transport_->probe_when_idle(static_cast<int>(keepalive_s));
   session_ = &server_.node().connect();
   session_->connection.address = addresses.peer;
   session_->connection.local_address = addresses.local;
@@ -82,7 +82,7 @@ bool Connection::open_session(SocketKind kind) {
     session_->connection.certificate_user = common_name(*tls_->certificate());
   }
   session_->connection.host_tag = reinterpret_cast<uintptr_t>(this);
-  session_->connection.file_descriptor = transport_.descriptor();
+  session_->connection.file_descriptor = transport_->descriptor();
   server_.node().connection_known(*session_);
   set_standing(refusal_.empty() ? Standing::kClient : Standing::kUnproven);
   update_limits();
@@ -96,14 +96,18 @@ void Connection::set_standing(Standing standing) {
 
 // How much a connection may send depends on whether it has authenticated, and whether it is another
 // node.
-void Connection::update_limits() {
+inline void Connection::update_limits() {
   const bool peer = session_->peer != storage::NodeId{0};
   const bool trusted = session_->authenticated && standing_ != Standing::kUnproven;
-  if (peer ? standing_ == Standing::kPeer : trusted == trusted_limits_) return;
+  if (peer ? standing_ != Standing::kPeer : trusted != trusted_limits_)
+    change_limits(peer, trusted);
+}
+
+void Connection::change_limits(bool peer, bool trusted) {
   if (peer) {
     admit_as_peer();  // once more: HELLO may have come by another name
     set_standing(Standing::kPeer);
-    transport_.end_when_machine_is_silent();
+    transport_->end_when_machine_is_silent();
   }
   trusted_limits_ = trusted;
   parser_.set_limits(peer      ? server_.peer_limits()
@@ -113,10 +117,10 @@ void Connection::update_limits() {
 
 // False if it may not be another node; the next turn then closes the connection.
 bool Connection::admit_as_peer() {
-  const std::string_view reason = server_.refuse_as_peer(*session_, tls_);
+  const std::string_view reason = server_.refuse_as_peer(*session_, tls_.get());
   if (reason.empty()) return true;
   if (session_->output.sendable().empty() && writing_bytes_ == 0) {
-    transport_.write_now(base::concat("-ERR ", reason, "\r\n"));  // best effort
+    transport_->write_now(base::concat("-ERR ", reason, "\r\n"));  // best effort
   }
   session_->close_now();
   return false;
@@ -126,7 +130,7 @@ bool Connection::begins_with_tls() {
   if (greeting_ == Greeting::kOther) return false;
   // A read may have got the first bytes just after a peek that found none.
   greeting_ = session_->connection.inputs > 0 ? Greeting::kOther
-                                              : peek_at_greeting(transport_.descriptor());
+                                              : peek_at_greeting(transport_->descriptor());
   return greeting_ == Greeting::kTls;
 }
 
@@ -137,25 +141,58 @@ void Connection::leave_to_tls() {
 
 void Connection::refuse_unproven() {
   ++server_.node().statistics().connections_rejected;
-  transport_.write_now(refusal_);  // best effort: the connection closes either way
+  transport_->write_now(refusal_);  // best effort: the connection closes either way
   session_->close_now();
+}
+
+// Other nodes stay with the loop: a thread would add two wake-ups to each step of replication.
+void Connection::move_to_thread() {
+  if (standing_ != Standing::kClient || !trusted_limits_ || said_hello_ ||
+      session_->activity.last_command == nullptr || session_->closing() || input_ended_ || gone_ ||
+      (tls_ != nullptr && tls_->claims_to_be_node())) {
+    return;
+  }
+  const int socket = transport_->release();
+  if (socket < 0) return;
+  ConnectionFacts& facts = session_->connection;
+  facts.file_descriptor = socket;
+  transport_ = thread_ = new ThreadTransport(
+      server_.io_threads(), facts.unix_socket ? SocketKind::kUnix : SocketKind::kTcp, tls_,
+      {facts.address, facts.local_address, facts.loopback}, *this);
+  if (!transport_->accept(socket).ok()) return close();
+  if (std::exchange(reading_, false)) start_reading();
+  watch_for_hang_up();
+}
+
+// An element must not go to a client that left before it was pushed. A forwarded command may be
+// waiting for one at the leader.
+void Connection::watch_for_hang_up() {
+  if (input_ended_ || (!session_->awaits_key() && session_->forwarding.commands == 0)) return;
+  thread_->watch_for_hang_up();
+}
+
+void Connection::hung_up() {
+  if (session_->awaits_key()) end_wait_for_key();
 }
 
 void Connection::start_reading() {
   if (reading_ || closing_ || input_ended_ || held_input_ != nullptr) return;
   reading_ = true;
-  if (!transport_.start_reading().ok()) close();
+  if (!transport_->start_reading().ok()) close();
 }
 
 void Connection::stop_reading() {
   if (!reading_) return;
   reading_ = false;
-  transport_.stop_reading();
+  transport_->stop_reading();
 }
 
 std::span<char> Connection::input_room() {
   if (command_waits_ || begins_with_tls()) return {};
-  return parser_.reserve(standing_ == Standing::kPeer ? kPeerReadBytes : kReadBytes);
+  const std::span<char> room =
+      parser_.reserve(standing_ == Standing::kPeer ? kPeerReadBytes : kClientReadBytes);
+  room_bytes_ = room.size();
+  return room;
 }
 
 void Connection::received(Transfer transfer) {
@@ -183,17 +220,29 @@ void Connection::received(Transfer transfer) {
     close();
     return;
   }
-  server_.count_input(*session_, transfer.bytes);
-  parser_.commit(transfer.bytes);
-  ++session_->connection.inputs;
-  server_.node().refresh_clock();
-  session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
-  if (standing_ != Standing::kPeer && server_.turn_is_long()) {
-    deferred_ = true;
-    stop_reading();
-    server_.defer(*this);
-    return;
+  take_input(transfer.bytes);
+}
+
+void Connection::take_input(size_t bytes) {
+  server_.count_input(*session_, bytes);
+  if (thread_ != nullptr) {
+    parser_.commit(bytes, thread_->found_commands());
+  } else {
+    parser_.commit(bytes);
   }
+  ++session_->connection.inputs;
+  InputQueue& queue = server_.input_queue();
+  const bool peer = standing_ == Standing::kPeer;
+  if (!peer && !std::exchange(queued_, true)) queue.add(*this);
+  // Input waits for that of other clients, unless so much has come that the next read may follow at
+  // once: the buffer would grow.
+  queued_bytes_ += bytes;
+  if (standing_ == Standing::kClient && queued_bytes_ < kClientReadBytes && bytes < room_bytes_)
+    return;
+  queue.prepare();
+  if (!peer && queue.turn_is_long()) return stop_reading();
+  queued_bytes_ = 0;
+  session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
   execute_buffered();
   if (!closing_) flush();
 }
@@ -204,7 +253,7 @@ void Connection::received(Transfer transfer) {
 void Connection::end_input() {
   input_ended_ = true;
   stop_reading();
-  transport_.probe_when_idle(kHalfClosedProbeS);
+  transport_->probe_when_idle(kHalfClosedProbeS);
   close_when_answered();
 }
 
@@ -229,7 +278,7 @@ bool Connection::waits_without_end() const {
 void Connection::close_when_answered() {
   if (session_->awaits_key()) end_wait_for_key();
   // A ready session may have commands that waited and are executed only now.
-  if (closing_ || deferred_ || command_waits_ || session_->ready() || session_->waits() ||
+  if (closing_ || queued_ || command_waits_ || session_->ready() || session_->waits() ||
       session_->forwarding.commands != 0) {
     return;
   }
@@ -241,7 +290,7 @@ void Connection::close_when_answered() {
 // client that has left.
 void Connection::close_if_waiter_left() {
   if (reading_ || session_->closing() || !session_->awaits_key()) return;
-  const Readiness readiness = transport_.poll_now();
+  const Readiness readiness = transport_->poll_now();
   if (readiness.input_ended || readiness.broken) end_wait_for_key();
 }
 
@@ -257,7 +306,7 @@ void Connection::end_wait_for_key() {
 void Connection::look_after_input() {
   close_if_waiter_left();
   if (!input_ended_ && !gone_) return;
-  if (transport_.poll_now().broken) client_is_gone();
+  if (transport_->poll_now().broken) client_is_gone();
   session_->make_ready();
 }
 
@@ -281,22 +330,13 @@ void Connection::execute_buffered() {
         session_->close_now();
         break;
       }
-      if (foreseen_ > 0) --foreseen_;
-      if (foreseen_ == 0 && parser_.buffered_bytes() > 0) look_ahead();
-    } else if (foreseen_ > 0) {
-      look_ahead();  // other connections have used the caches since
+      if (parser_.foreseen() <= kPrefetchDistance && parser_.buffered_bytes() > 0) look_ahead();
+    } else if (parser_.foreseen() > 0) {
+      parser_.forget_foreseen();  // other connections have used the caches since
+      look_ahead();
     }
-    if (standing_ == Standing::kUnproven && !is_peer_hello(parser_.arguments())) {
-      refuse_unproven();
-      break;
-    }
-    if (standing_ != Standing::kPeer && is_peer_hello(parser_.arguments()) && !admit_as_peer()) {
-      break;
-    }
-    if (standing_ == Standing::kPeer && !is_between_nodes(parser_.arguments())) {
-      server_.log_client(LogLevel::kWarning, *session_,
-                         "closed: another node sent a client's command");
-      node.protocol_error(*session_, "Protocol error: a node says nothing but REPLCONF");
+    if ((standing_ != Standing::kClient || is_between_nodes(parser_.arguments())) &&
+        !may_execute(parser_.arguments())) {
       break;
     }
     update_figures();
@@ -309,17 +349,39 @@ void Connection::execute_buffered() {
   if (!session_->open() && parser_.buffered_bytes() > kReadAheadBytes) stop_reading();
 }
 
+// Keeps the commands of clients and those of nodes apart. False: the connection closes.
+bool Connection::may_execute(resp::Arguments arguments) {
+  if (standing_ == Standing::kPeer) {
+    if (is_between_nodes(arguments)) return true;
+    server_.log_client(LogLevel::kWarning, *session_,
+                       "closed: another node sent a client's command");
+    server_.node().protocol_error(*session_, "Protocol error: a node says nothing but REPLCONF");
+    return false;
+  }
+  if (is_peer_hello(arguments)) {
+    said_hello_ = true;
+    return admit_as_peer();
+  }
+  if (standing_ != Standing::kUnproven) return true;
+  refuse_unproven();
+  return false;
+}
+
 // With more data than fits the processor's caches, a command spends most of its time waiting for
 // memory. Prefetching the keys of a pipeline lets its commands wait at the same time, not one after
 // the other.
 void Connection::look_ahead() {
-  if (standing_ != Standing::kClient) return;
+  if (standing_ != Standing::kClient || !parser_.has_unforeseen()) return;
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  foreseen_ = parser_.look_ahead(keys);
-  server_.node().keyspace().prefetch(session_->database, {keys.data(), foreseen_});
+  const size_t count = parser_.look_ahead(keys);
+  if (count > 0) server_.node().keyspace().prefetch(session_->database, {keys.data(), count});
 }
 
-bool Connection::is_http(resp::Arguments arguments) {
+size_t Connection::next_keys(std::span<std::string_view> keys) {
+  return standing_ == Standing::kClient && session_->open() ? parser_.look_ahead(keys) : 0;
+}
+
+inline bool Connection::is_http(resp::Arguments arguments) {
   if (!base::equal_ignoring_case(arguments[0], "post") &&
       !base::equal_ignoring_case(arguments[0], "host:")) {
     return false;
@@ -331,26 +393,46 @@ bool Connection::is_http(resp::Arguments arguments) {
 void Connection::handle_ready() {
   session_->looked_at();
   if (closing_) return;
+  execute_waiting();
+  answer_and_go_on();
+}
+
+void Connection::execute_queued() {
+  queued_ = false;
+  queued_bytes_ = 0;
+  session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
+  execute_waiting();
+  // Before the next client in the queue pushes an element.
+  if (input_ended_ && session_->awaits_key()) end_wait_for_key();
+}
+
+void Connection::finish_queued(size_t clients_in_turn) {
+  answer_and_go_on();
+  if (closing_) return;
+  if (!session_->open() && parser_.buffered_bytes() > kReadAheadBytes) stop_reading();
+  if (thread_ == nullptr && server_.thread_choice().wants_to_move(clients_in_turn)) {
+    move_to_thread();
+  }
+}
+
+void Connection::execute_waiting() {
   if (held_input_ != nullptr) execute_held_input();
-  if (!deferred_ && session_->open() && (command_waits_ || parser_.buffered_bytes() > 0)) {
+  if (!queued_ && session_->open() && (command_waits_ || parser_.buffered_bytes() > 0)) {
     execute_buffered();
   }
+}
+
+void Connection::answer_and_go_on() {
   if (gone_ && waits_without_end()) session_->close_now();
   flush();
   if (closing_) return;
   if (input_ended_) {
     close_when_answered();
-  } else if (!deferred_ && !command_waits_ && !session_->closing()) {
+  } else if (!queued_ && !command_waits_ && !session_->closing()) {
     start_reading();
   } else {
     close_if_waiter_left();
   }
-}
-
-void Connection::handle_deferred() {
-  deferred_ = false;
-  server_.node().refresh_clock();
-  handle_ready();
 }
 
 void Connection::look_while_busy(Readiness readiness) {
@@ -367,7 +449,7 @@ void Connection::look_while_busy(Readiness readiness) {
   std::array<char, 64 * 1024> buffer;
   for (int i = 0; readiness.readable && i < kReadsAtOnce; ++i) {
     if (held_input_->size() >= HeldInput::kMaxBytes) return;
-    const Transfer input = transport_.read_now(buffer);
+    const Transfer input = transport_->read_now(buffer);
     if (!input.done()) return;
     server_.count_input(*session_, input.bytes);
     held_input_->add({buffer.data(), input.bytes});
@@ -390,13 +472,13 @@ void Connection::execute_held_input() {
 void Connection::serve_while_busy(Readiness readiness) {
   if (readiness.readable && begins_with_tls()) return leave_to_tls();
   // Nothing is read behind a command that waits, such as WATCH, so a read would not see the end.
-  if (command_waits_ && !served_by_loop_ && !deferred_ && readiness.input_ended) {
+  if (command_waits_ && !served_by_loop_ && !queued_ && readiness.input_ended) {
     command_waits_ = false;
     refuse_while_busy(server_.node(), *session_);
     session_->close_when_sent();
   }
   if (readiness.readable && session_->open() && !command_waits_ && parser_.error().empty()) {
-    const Transfer input = transport_.read_now(parser_.reserve(4096));
+    const Transfer input = transport_->read_now(parser_.reserve(4096));
     const bool left =
         input.outcome == Transfer::Outcome::kEnded || input.outcome == Transfer::Outcome::kReset;
     if (input.done()) {
@@ -405,7 +487,7 @@ void Connection::serve_while_busy(Readiness readiness) {
       ++session_->connection.inputs;
       session_->activity.last_interaction_us = server_.monotonic_us();
       session_->make_ready();
-    } else if (!served_by_loop_ && !deferred_ && left) {
+    } else if (!served_by_loop_ && !queued_ && left) {
       session_->close_when_sent();
     }
   }
@@ -422,7 +504,7 @@ void Connection::serve_while_busy(Readiness readiness) {
 
 // The session must outlive the script, but the client need not wait for that.
 void Connection::close_after_script() {
-  transport_.shut_down();
+  transport_->shut_down();
   session_->close_now();
 }
 
@@ -431,9 +513,10 @@ void Connection::flush() {
     close();
     return;
   }
+  if (thread_ != nullptr) watch_for_hang_up();
   OutputQueue& output = session_->output;
   while (!gone_ && writing_bytes_ == 0 && !output.sendable().empty()) {
-    const Transfer sent = transport_.write_now(output.sendable());
+    const Transfer sent = transport_->write_now(output.sendable());
     if (sent.outcome == Transfer::Outcome::kNotNow) {
       queue_write();
       return;
@@ -450,12 +533,14 @@ void Connection::flush() {
     if (tls_ != nullptr && !output.sendable().empty()) return queue_write();
   }
   if (gone_) output.sent(output.sendable().size());
-  if (session_->closing() && writing_bytes_ == 0 && (gone_ || output.size() == 0)) close();
+  if (!session_->closing() || writing_bytes_ > 0 || (!gone_ && output.size() > 0)) return;
+  if (thread_ != nullptr && !gone_ && !thread_->all_sent()) return thread_->wait_for_room();
+  close();
 }
 
 void Connection::queue_write() {
   const std::string_view bytes = session_->output.sendable().substr(0, kWriteBytes);
-  if (!transport_.write_later(bytes)) return client_is_gone();
+  if (!transport_->write_later(bytes)) return client_is_gone();
   writing_bytes_ = bytes.size();
   session_->output.sent(writing_bytes_);
 }
@@ -481,7 +566,7 @@ void Connection::close() {
     server_.node().disconnect(*session_);
     session_ = nullptr;
   }
-  transport_.close();
+  transport_->close();
 }
 
 bool Connection::idle_since(int64_t monotonic_us) const {
@@ -498,15 +583,7 @@ void Connection::release_memory() {
 
 size_t Connection::undelivered_bytes() const {
   if (gone_ || standing_ != Standing::kClient) return 0;
-  return session_->output.sendable().size() + transport_.unconfirmed_bytes();
-}
-
-void Connection::discard_socket_input() {
-  std::array<char, kReadBytes> ignored;
-  // A client that never stops sending must not keep the node from stopping.
-  for (int reads = 0; reads < 1024; ++reads) {
-    if (!transport_.read_now(ignored).done()) return;
-  }
+  return session_->output.sendable().size() + transport_->unconfirmed_bytes();
 }
 
 void Connection::update_figures() {

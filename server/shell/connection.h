@@ -18,6 +18,7 @@
 namespace kvorum::server {
 
 class Server;
+class ThreadTransport;
 
 // What a connection is to the server.
 enum class Standing : uint8_t {
@@ -36,8 +37,14 @@ class Connection final : private TransportEvents {
   // The node has made the session ready: sends replies that may leave, executes commands that
   // waited, or closes.
   void handle_ready();
-  // Executes input that was left over by an earlier turn, as that one had taken too long.
-  void handle_deferred();
+
+  // --- For the InputQueue, in this order.
+  // See resp::Parser::look_ahead().
+  size_t next_keys(std::span<std::string_view> keys);
+  void execute_queued();
+  // Sends the replies.
+  void finish_queued(size_t clients_in_turn);
+
   // See Host::serve_while_busy.
   void serve_while_busy(Readiness readiness);
   // The same for another node's connection: only its requests are answered.
@@ -45,7 +52,7 @@ class Connection final : private TransportEvents {
   void close();
 
   Session& session() { return *session_; }
-  const Transport& transport() const { return transport_; }
+  const Transport& transport() const { return *transport_; }
   Standing standing() const { return standing_; }
   bool idle_since(int64_t monotonic_us) const;
   // Sends the error that says why it is not served; the next turn closes the connection. REQUIRES:
@@ -59,9 +66,8 @@ class Connection final : private TransportEvents {
   void update_figures();
   // Bytes of replies that the client's machine has not confirmed yet, here or in the socket.
   size_t undelivered_bytes() const;
-  // Closing a socket with unread input resets the connection, which may cost the client replies
-  // that it has not read yet. For a node that stops.
-  void discard_socket_input();
+  // See Transport::discard_input(). For a node that stops.
+  void discard_socket_input() { transport_->discard_input(); }
 
  private:
   Connection(Server& server, SocketKind kind, std::unique_ptr<TlsStream> tls);
@@ -71,16 +77,22 @@ class Connection final : private TransportEvents {
   std::span<char> input_room() override;
   void received(Transfer transfer) override;
   void write_finished(bool succeeded) override;
+  void has_room() override { flush(); }
+  void hung_up() override;
   void closed() override { delete this; }
 
   bool open_session(SocketKind kind);
   void set_standing(Standing standing);
   void update_limits();
+  void change_limits(bool peer, bool trusted);
   bool begins_with_tls();
   void leave_to_tls();
   bool admit_as_peer();
+  void move_to_thread();
+  void watch_for_hang_up();
   void start_reading();
   void stop_reading();
+  void take_input(size_t bytes);
   void end_input();
   void client_is_gone();
   bool waits_without_end() const;
@@ -89,15 +101,20 @@ class Connection final : private TransportEvents {
   void execute_held_input();
   void close_if_waiter_left();
   void end_wait_for_key();
+  void execute_waiting();
+  void answer_and_go_on();
   void execute_buffered();
+  bool may_execute(resp::Arguments arguments);
   void look_ahead();
   bool is_http(resp::Arguments arguments);
   void flush();
   void queue_write();
 
   Server& server_;
-  const TlsStream* const tls_;  // the transport's; null: a plain connection
-  Transport& transport_;
+  // Null: a plain connection. With a thread, only claims_to_be_node() may be asked, which is false.
+  const std::shared_ptr<TlsStream> tls_;
+  Transport* transport_;
+  ThreadTransport* thread_ = nullptr;  // transport_, once an I/O thread serves the connection
   resp::Parser parser_;
   std::unique_ptr<HeldInput> held_input_;  // while there is some, the loop does not read
   Session* session_ = nullptr;
@@ -114,8 +131,10 @@ class Connection final : private TransportEvents {
   std::string_view refusal_;  // why it is not served as a client; empty: it is
   bool trusted_limits_ = false;
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
-  size_t foreseen_ = 0;         // following commands whose keys have been prefetched
-  bool deferred_ = false;       // its input waits for a later turn: handle_deferred()
+  bool said_hello_ = false;     // as another node does
+  bool queued_ = false;         // its input waits in the InputQueue
+  size_t queued_bytes_ = 0;     // received since its input was last executed
+  size_t room_bytes_ = 0;       // of the last input_room()
   size_t writing_bytes_ = 0;    // of the write_later() that is under way; 0: none is
 };
 

@@ -27,8 +27,6 @@ namespace kvorum::server {
 namespace {
 
 constexpr uint64_t kTickMs = 10;
-// How long one turn executes client input. A single command may take longer.
-constexpr int64_t kLongTurnUs = 10'000;
 constexpr uint64_t kSoonMs = 1;
 constexpr int64_t kIdleCheckIntervalUs = 1'000'000;
 constexpr int64_t kClientMemoryIntervalUs = 100'000;
@@ -67,7 +65,9 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
                     Connection::open(*this, socket, SocketKind::kTcp, std::move(stream));
                   }),
       peer_events_(node_),
-      peers_(&loop_, peer_events_) {
+      peers_(&loop_, peer_events_),
+      io_threads_(&loop_),
+      thread_choice_(options, *this, io_threads_) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
 }
 
@@ -84,10 +84,12 @@ int Server::run(absl::Status& status) {
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
   std::signal(SIGUSR2, SIG_IGN);
-  status = import_before_start(*this, options_, listeners_);
+  status = thread_choice_.find_default();
+  if (status.ok()) status = import_before_start(*this, options_, listeners_);
   wal_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-wal");
   background_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-snapshot");
   node_ = std::make_unique<Node>(options_, *this, whole_node());
+  input_queue_ = std::make_unique<InputQueue>(&loop_, *node_, io_threads_);
   metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_);
   const base::KeepAlive keep_alive([this] { cluster_of(*node_).keep_alive(); });
   start_loop_handles();
@@ -154,8 +156,10 @@ std::string_view Server::refuse_as_peer(const Session& session, const TlsStream*
 
 // Accepts fewer clients rather than lack files for the log, a snapshot, a peer or a backup.
 void Server::look_at_open_files() {
+  thread_choice_.follow_options(clients_);
   const auto wanted = static_cast<size_t>(options().maxclients);
-  const size_t room = clients_beside(own_files(options()), wanted);
+  const size_t room =
+      clients_beside(own_files(options()) + IoThreads::open_files(io_threads_.started()), wanted);
   if (room < wanted && room != client_room_) {
     log(LogLevel::kWarning, base::concat("the system's limit of open files leaves room for ", room,
                                          " clients, not for the ", wanted, " of maxclients"));
@@ -169,7 +173,6 @@ void Server::start_loop_handles() {
   uv_timer_init(&loop_, &timer_);
   uv_timer_init(&loop_, &soon_);
   uv_idle_init(&loop_, &busy_);
-  uv_idle_init(&loop_, &deferring_);
   uv_signal_init(&loop_, &terminate_);
   uv_signal_init(&loop_, &interrupt_);
   uv_signal_init(&loop_, &hang_up_);
@@ -180,6 +183,7 @@ void Server::start_loop_handles() {
   // After the poll, so that what clients have sent comes first.
   uv_check_start(&after_poll_, [](uv_check_t* handle) {
     auto* self = static_cast<Server*>(handle->data);
+    self->input_queue_->serve();
     if (uv_is_active(as_handle(&self->busy_))) self->tick();
   });
   uv_timer_start(
@@ -194,11 +198,10 @@ void Server::start_loop_handles() {
   uv_signal_start(&user_signal_, on_signal, SIGUSR1);
 }
 
-std::array<uv_handle_t*, 10> Server::own_handles() {
+std::array<uv_handle_t*, 9> Server::own_handles() {
   return {as_handle(&before_poll_), as_handle(&after_poll_), as_handle(&timer_),
-          as_handle(&soon_),        as_handle(&busy_),       as_handle(&deferring_),
-          as_handle(&terminate_),   as_handle(&interrupt_),  as_handle(&hang_up_),
-          as_handle(&user_signal_)};
+          as_handle(&soon_),        as_handle(&busy_),       as_handle(&terminate_),
+          as_handle(&interrupt_),   as_handle(&hang_up_),    as_handle(&user_signal_)};
 }
 
 void Server::end_turn() {
@@ -209,6 +212,7 @@ void Server::end_turn() {
     node_->end_turn();
   } while (!ready_.empty());
   peers_.end_turn();
+  io_threads_.post();
   metrics_port_->end_turn();
   ++node_->statistics().loop_turns;
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
@@ -220,49 +224,19 @@ void Server::end_turn() {
     uv_timer_start(
         &soon_, [](uv_timer_t* handle) { static_cast<Server*>(handle->data)->tick(); }, kSoonMs, 0);
   }
-  turn_input_us_ = 0;
-  serve_deferred();
-}
-
-bool Server::turn_is_long() {
-  const int64_t now_us = node_->clock().monotonic_us();
-  if (turn_input_us_ == 0) turn_input_us_ = now_us;
-  return now_us - turn_input_us_ >= kLongTurnUs;
-}
-
-void Server::defer(Connection& connection) {
-  deferred_.push_back(&connection);
-  if (!uv_is_active(as_handle(&deferring_))) uv_idle_start(&deferring_, [](uv_idle_t*) {});
-}
-
-// This input already belongs to the next turn, at whose end its replies leave. That turn begins at
-// once: the loop does not block while input is deferred.
-void Server::serve_deferred() {
-  if (deferred_.empty()) {
-    uv_idle_stop(&deferring_);
-    return;
-  }
-  node_->refresh_clock();
-  while (!deferred_.empty() && !turn_is_long()) {
-    Connection* connection = deferred_.front();
-    deferred_.pop_front();
-    connection->handle_deferred();
-  }
+  input_queue_->end_turn();
 }
 
 void Server::serve_ready() {
   // Serving a session may make others ready: repeat until none is left.
-  std::vector<Session*> ready;
   while (!ready_.empty()) {
-    ready.clear();
-    std::swap(ready, ready_);
+    std::swap(serving_, ready_);
     node_->refresh_clock();
-    serving_ = &ready;
-    for (Session* const& session : ready) {
+    for (Session* const& session : serving_) {
       if (session != nullptr)
         reinterpret_cast<Connection*>(session->connection.host_tag)->handle_ready();
     }
-    serving_ = nullptr;
+    serving_.clear();
   }
 }
 
@@ -273,6 +247,7 @@ void Server::serve_while_busy(const Session& running) {
   script_busy_ = true;
   listeners_.accept_now();
   handshakes_.serve_now();
+  io_threads_.collect_now();
   std::vector<Connection*> connections;
   std::vector<const Transport*> transports;
   for (const auto& [id, session] : node_->sessions()) {
@@ -291,10 +266,12 @@ void Server::serve_while_busy(const Session& running) {
       connections[i]->serve_while_busy(readiness[i]);
     }
   }
+  io_threads_.post();
   script_busy_ = false;
 }
 
 void Server::tick() {
+  io_threads_.post();  // replies do not wait for the work below
   listeners_.tick();
   certificates_.tick();
   handshakes_.tick();
@@ -395,6 +372,8 @@ void Server::close_everything() {
     peers_.flush_now();
   }
   peers_.close();
+  io_threads_.close();
+  input_queue_->close();
   metrics_port_->close();
   wal_lane_->close();
   background_lane_->close();
@@ -429,10 +408,8 @@ std::vector<std::pair<uint64_t, Session*>> Server::all_sessions() const {
 void Server::connection_closed(Connection& connection) {
   Session* session = &connection.session();
   std::erase(ready_, session);
-  std::erase(deferred_, &connection);
-  if (serving_ != nullptr) {
-    std::replace(serving_->begin(), serving_->end(), session, static_cast<Session*>(nullptr));
-  }
+  std::ranges::replace(serving_, session, static_cast<Session*>(nullptr));
+  input_queue_->forget(connection);
 }
 
 void Server::standing_changed(Connection& connection, Standing now) {
@@ -443,7 +420,8 @@ void Server::standing_changed(Connection& connection, Standing now) {
 }
 
 std::string_view Server::refusal(bool loopback) const {
-  if (clients_ >= std::min(static_cast<size_t>(options().maxclients), client_room_)) {
+  if (clients_ >= static_cast<size_t>(options().maxclients) ||
+      clients_ + io_threads_.excess_closing() >= client_room_) {
     return kTooManyClients;
   }
   if (options().protected_mode && !loopback && node_->access().logins().default_is_open()) {

@@ -1,5 +1,6 @@
 // Runs a node on a libuv loop: listens, owns the connections, and gives the node its clocks,
-// background threads (lanes) and turns of the loop. It uses one thread itself, besides those.
+// background threads (lanes) and turns of the loop. Besides those it has the loop's thread, and the
+// I/O threads.
 #pragma once
 
 #include <uv.h>
@@ -22,15 +23,18 @@
 #include "server/engine/options/options.h"
 #include "server/shell/connection.h"
 #include "server/shell/http/metrics_port.h"
+#include "server/shell/input_queue.h"
 #include "server/shell/lane.h"
 #include "server/shell/loading_report.h"
 #include "server/shell/net/listener.h"
 #include "server/shell/net/peer_connection.h"
+#include "server/shell/net/threads/io_threads.h"
 #include "server/shell/net/tls/certificate_watch.h"
 #include "server/shell/net/tls/handshakes.h"
 #include "server/shell/node_peer_events.h"
 #include "server/shell/service.h"
 #include "server/shell/system_host.h"
+#include "server/shell/thread_choice.h"
 
 namespace kvorum::server {
 
@@ -55,6 +59,9 @@ class Server : public SystemHost {
   // --- For connections.
   uv_loop_t* loop() { return &loop_; }
   Node& node() { return *node_; }
+  InputQueue& input_queue() { return *input_queue_; }
+  IoThreads& io_threads() { return io_threads_; }
+  const ThreadChoice& thread_choice() const { return thread_choice_; }
   const Options& options() const { return options_.values(); }
   resp::Limits client_limits() const;
   resp::Limits peer_limits() const;
@@ -75,11 +82,6 @@ class Server : public SystemHost {
   // True inside serve_while_busy().
   bool script_busy() const { return script_busy_; }
   void count_input(Session& session, size_t bytes);
-  // This turn has executed enough client input. The rest is left to the next turn, so that
-  // heartbeats and the log do not wait until everybody's input has been executed.
-  bool turn_is_long();
-  // Queues the connection: its handle_deferred() is called after those before it.
-  void defer(Connection& connection);
   void count_output(Session& session, size_t bytes);
   void log_client(LogLevel level, const Session& session, std::string_view what);
   // The client speaks HTTP: logged once a minute at most.
@@ -99,6 +101,8 @@ class Server : public SystemHost {
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
   NetworkBytes network_bytes() const override;
+  IoThreadFigures io_thread_figures() const override { return io_threads_.figures(); }
+  void reset_io_thread_figures() override { io_threads_.reset_figures(); }
   void options_changed() override;
   absl::Status change_sockets(const Options& wanted) override;
   absl::Status rewrite_configuration() override;
@@ -110,10 +114,9 @@ class Server : public SystemHost {
   void accepted(int socket, SocketKind kind, bool tls);
   void look_at_open_files();
   void start_loop_handles();
-  std::array<uv_handle_t*, 10> own_handles();
+  std::array<uv_handle_t*, 9> own_handles();
   void end_turn();
   void serve_ready();
-  void serve_deferred();
   void tick();
   void limit_client_memory();
   void look_at_idle_clients(int64_t now_us);
@@ -130,22 +133,22 @@ class Server : public SystemHost {
   uv_prepare_t before_poll_;
   uv_check_t after_poll_;
   uv_timer_t timer_;
-  uv_timer_t soon_;      // one tick, if the node wants it soon
-  uv_idle_t busy_;       // active while the node has more to do: the loop does not block
-  uv_idle_t deferring_;  // active while input is deferred: the loop does not block
+  uv_timer_t soon_;  // one tick, if the node wants it soon
+  uv_idle_t busy_;   // active while the node has more to do: the loop does not block
   uv_signal_t terminate_, interrupt_, hang_up_, user_signal_;
   std::unique_ptr<LaneThread> wal_lane_, background_lane_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<InputQueue> input_queue_;
   std::unique_ptr<MetricsPort> metrics_port_;
   Listeners listeners_;
   CertificateWatch certificates_;
   TlsHandshakes handshakes_;
   NodePeerEvents peer_events_;
   PeerConnections peers_;
+  IoThreads io_threads_;
+  ThreadChoice thread_choice_;
   std::vector<Session*> ready_;
-  std::vector<Session*>* serving_ = nullptr;  // the batch of ready_ being served
-  std::deque<Connection*> deferred_;
-  int64_t turn_input_us_ = 0;         // when the first input of this turn was executed; 0: not yet
+  std::vector<Session*> serving_;     // the batch of ready_ being served; null: closed since
   size_t clients_ = 0;                // connections that count in maxclients
   size_t client_room_ = 0;            // how many of them the limit of open files allows
   std::deque<Connection*> unproven_;  // oldest first

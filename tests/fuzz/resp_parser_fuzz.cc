@@ -39,7 +39,8 @@ Limits choose_limits(uint8_t choice) {
   }
 }
 
-void take(Parser& parser, Outcome& outcome) {
+// `knows_keys`: false if look_ahead() may show what an I/O thread has wrongly taken for commands.
+void take(Parser& parser, Outcome& outcome, bool knows_keys) {
   std::array<std::string_view, 3> keys;  // of the next commands
   size_t foreseen = 0, seen = 0;
   Parser::Result result = parser.next();
@@ -52,6 +53,7 @@ void take(Parser& parser, Outcome& outcome) {
       CHECK(keys[seen++] == (arguments.size() > 1 ? arguments[1] : ""));
     } else {
       foreseen = parser.look_ahead(keys);
+      if (!knows_keys) foreseen = 0;
       seen = 0;
     }
   }
@@ -71,9 +73,16 @@ Outcome run(std::string_view bytes, const Limits& limits, std::string_view sizes
     CHECK(!room.empty());
     piece = std::min({piece, bytes.size(), room.size()});
     std::memcpy(room.data(), bytes.data(), piece);
-    parser.commit(piece);
+    const bool by_thread = sizes.size() % 4 >= 2;
+    if (by_thread) {
+      std::vector<Mark> marks;
+      const size_t offset = find_commands(bytes.substr(0, piece), marks);
+      parser.commit(piece, {offset, marks});
+    } else {
+      parser.commit(piece);
+    }
     bytes.remove_prefix(piece);
-    take(parser, outcome);
+    take(parser, outcome, /*knows_keys=*/!by_thread);
     CHECK(parser.buffered_bytes() <= limits.max_query_bytes);
     if (sizes.size() % 2 == 1) parser.release_memory();
   }

@@ -8,6 +8,7 @@
 
 import itertools
 import json
+import os
 import re
 import shlex
 from collections import defaultdict
@@ -27,6 +28,7 @@ SAFE_VALUES = {
     "log-file": ["log"],
     "requirepass": ["secret"],
     "maxclients": ["100"],
+    "io-threads": ["1", "2"],
     "cluster-id": ["name"],
     "cluster-secret": ["secret"],
     "peers": ["1=127.0.0.1:{port}"],
@@ -34,6 +36,8 @@ SAFE_VALUES = {
     "heartbeat-ms": ["20"],
     "election-timeout-ms": ["400"],
 }
+# The default of io-threads follows the cores. The lists are those of a machine with two.
+TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
 # What the table in the manual describes only in words.
 MORE_VALUES = {
     "fsync": ["no"],
@@ -128,7 +132,7 @@ def ask_at_start(build: Build, work: Path, batch: List[List[str]], joined: bool)
 def answers(build: Build, work: Path, questions: List[str]) -> Dict[str, str]:
     result = {}
     asked = [shlex.split(question) for question in questions]
-    with running([Node(build.server, work / "data")]) as node:
+    with running([Node(build.server, work / "data", environment=TWO_CORES)]) as node:
         for words in asked:
             if words[0] in ("default", "set"):
                 result[shlex.join(words)] = ask_running(node, words)
@@ -145,7 +149,7 @@ def answers(build: Build, work: Path, questions: List[str]) -> Dict[str, str]:
 
 
 def record(build: Build, work: Path) -> Iterator[str]:
-    with running([Node(build.server, work / "defaults")]) as node:
+    with running([Node(build.server, work / "defaults", environment=TWO_CORES)]) as node:
         defaults = {name.decode(): text(value).replace(str(node.port), "{port}")
                     for name, value in node.do("CONFIG", "GET", "*").pairs().items()}
     questions = [["default", name] for name in defaults]

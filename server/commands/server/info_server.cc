@@ -104,7 +104,7 @@ void write_server_section(Node& node, InfoLines& lines) {
   lines.add("lru_clock", (node.clock().now_us() / 1'000'000) & 0xffffff);
   lines.add("executable", process.executable);
   lines.add("config_file", process.config_file);
-  lines.add("io_threads_active", 0);
+  lines.add("io_threads_active", node.host().io_thread_figures().active ? 1 : 0);
   write_listeners(node.options().values(), lines);
   lines.add("kvorum_version", kVersion);
 }

@@ -64,6 +64,17 @@ void write_own_statistics(Node& node, InfoLines& lines) {
   lines.add("request_id_refusals", statistics.request_id_refusals);
 }
 
+void write_io_thread_statistics(const IoThreadFigures& figures, InfoLines& lines) {
+  lines.add("io_threaded_reads_processed", figures.reads);
+  lines.add("io_threaded_writes_processed", figures.writes);
+  // The commands' thread frees, accepts and polls for itself.
+  lines.add("io_threaded_freed_objects", 0);
+  lines.add("io_threaded_accept_processed", 0);
+  lines.add("io_threaded_poll_processed", 0);
+  lines.add("io_threaded_total_prefetch_batches", figures.prefetch_batches);
+  lines.add("io_threaded_total_prefetch_entries", figures.prefetched_keys);
+}
+
 }  // namespace
 
 void write_stats_section(Node& node, InfoLines& lines) {
@@ -112,8 +123,7 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("dump_payload_sanitizations", 0);
   lines.add("total_reads_processed", statistics.reads_processed);
   lines.add("total_writes_processed", statistics.writes_processed);
-  lines.add("io_threaded_reads_processed", 0);
-  lines.add("io_threaded_writes_processed", 0);
+  write_io_thread_statistics(node.host().io_thread_figures(), lines);
   lines.add("client_query_buffer_limit_disconnections", statistics.query_limit_disconnections);
   lines.add("client_output_buffer_limit_disconnections", statistics.output_limit_disconnections);
   write_loop_statistics(statistics, lines);

@@ -30,6 +30,13 @@ struct NetworkBytes {
   uint64_t input = 0, output = 0;
 };
 
+// Of the threads that read and write for clients (`io-threads`).
+struct IoThreadFigures {
+  bool active = false;  // they serve a client
+  uint64_t reads = 0, writes = 0;
+  uint64_t prefetch_batches = 0, prefetched_keys = 0;  // across clients, while they are active
+};
+
 struct CertificateFigures {
   std::string serial;        // hexadecimal; empty: there is no such certificate
   int64_t expires_at_s = 0;  // Unix time; 0: there is no such certificate
@@ -109,6 +116,9 @@ class Host : public SessionOwner {
   // Slow: the allocator has to add up its figures.
   virtual ProcessFigures process_figures() = 0;
   [[nodiscard]] virtual NetworkBytes network_bytes() const { return {}; }
+  [[nodiscard]] virtual IoThreadFigures io_thread_figures() const { return {}; }
+  // CONFIG RESETSTAT.
+  virtual void reset_io_thread_figures() {}
   // Gives the allocator's free pages back to the system now.
   virtual void release_free_memory() {}
   // The allocator's statistics, in its own words.

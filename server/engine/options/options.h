@@ -48,6 +48,7 @@ struct Options {
   int64_t timeout_s = 0;
   int64_t tcp_keepalive_s = 300;
   int64_t tcp_backlog = 511;
+  int64_t io_threads = 0;  // 0: default_io_threads
   std::string redis_version = std::string(kRedisVersion);
   // [process]
   bool daemonize = false;
@@ -164,6 +165,9 @@ struct Options {
   std::vector<UserLine> user_lines;  // `user` directives
   CommandNames command_names;        // not shown by CONFIG GET: a new name may be a secret
   bool data_dir_is_shared = false;   // given as Redis's `dir`, which may hold anybody's files
+  int64_t default_io_threads = 1;    // what suits this machine
+
+  int64_t io_threads_in_force() const { return io_threads != 0 ? io_threads : default_io_threads; }
 };
 
 enum class OptionType : uint8_t {
@@ -214,6 +218,7 @@ class OptionTable {
   void set_command_names(CommandNames names) { values_.command_names = std::move(names); }
   void add_user_line(UserLine line) { values_.user_lines.push_back(std::move(line)); }
   void set_data_dir_shared(bool shared) { values_.data_dir_is_shared = shared; }
+  void set_default_io_threads(int64_t threads) { values_.default_io_threads = threads; }
 
   bool is_default(const Option& option) const;
 

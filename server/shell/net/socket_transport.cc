@@ -53,6 +53,7 @@ class SocketTransport final : public Transport {
   absl::Status connect(const sockaddr_storage& address) override;
   void shut_down() override { ::shutdown(descriptor_, SHUT_RDWR); }
   void close() override;
+  int release() override;
 
   absl::Status start_reading() override;
   void stop_reading() override { uv_read_stop(&socket_.stream); }
@@ -102,6 +103,7 @@ class SocketTransport final : public Transport {
   int descriptor_ = -1;
   int open_handles_ = 1;
   bool closing_ = false;
+  bool released_ = false;
   bool write_under_way_ = false;
   std::string writing_;  // the bytes of write_later()
   uv_write_t write_request_;
@@ -164,13 +166,22 @@ void SocketTransport::close() {
     SocketTransport& self = of(handle);
     if (--self.open_handles_ > 0) return;
     TransportEvents& events = self.events_;
+    const bool released = self.released_;
     delete &self;
-    events.closed();
+    if (!released) events.closed();
   };
   if (open_handles_ > 1) uv_close(reinterpret_cast<uv_handle_t*>(&dialled_->room), closed);
   if (dialled_ != nullptr && dialled_->room_descriptor >= 0) ::close(dialled_->room_descriptor);
   uv_close(&socket_.handle, closed);
   descriptor_ = -1;
+}
+
+// libuv cannot give up a descriptor without closing it.
+int SocketTransport::release() {
+  const int duplicate = write_under_way_ ? -1 : fcntl(descriptor_, F_DUPFD_CLOEXEC, 0);
+  released_ = duplicate >= 0;
+  if (released_) close();
+  return duplicate;
 }
 
 absl::Status SocketTransport::start_reading() {
@@ -244,10 +255,7 @@ void SocketTransport::wait_for_room() {
 }
 
 size_t SocketTransport::unconfirmed_bytes() const {
-  int in_socket = 0;
-  // A Unix socket keeps what was sent for its reader, whatever happens to this side.
-  if (kind_ == SocketKind::kTcp) ::ioctl(descriptor_, SIOCOUTQ, &in_socket);
-  return (write_under_way_ ? writing_.size() : 0) + static_cast<size_t>(in_socket);
+  return (write_under_way_ ? writing_.size() : 0) + unconfirmed_in_socket(descriptor_, kind_);
 }
 
 SocketAddresses SocketTransport::addresses() const {
@@ -258,6 +266,13 @@ SocketAddresses SocketTransport::addresses() const {
 
 Transport& make_socket_transport(uv_loop_t* loop, SocketKind kind, TransportEvents& events) {
   return *new SocketTransport(loop, kind, events);
+}
+
+size_t unconfirmed_in_socket(int descriptor, SocketKind kind) {
+  int bytes = 0;
+  // A Unix socket keeps what was sent for its reader, whatever happens to this side.
+  if (kind == SocketKind::kTcp) ::ioctl(descriptor, SIOCOUTQ, &bytes);
+  return static_cast<size_t>(bytes);
 }
 
 }  // namespace kvorum::server

@@ -2,6 +2,8 @@
 
 #include <poll.h>
 
+#include <array>
+
 namespace kvorum::server {
 
 namespace {
@@ -11,6 +13,14 @@ pollfd input_query(const Transport& transport) {
 }
 
 }  // namespace
+
+void Transport::discard_input() {
+  std::array<char, kClientReadBytes> ignored;
+  // A client that never stops sending must not keep the node from stopping.
+  for (int reads = 0; reads < 1024; ++reads) {
+    if (!read_now(ignored).done()) return;
+  }
+}
 
 Readiness Transport::poll_now() const {
   pollfd socket = input_query(*this);

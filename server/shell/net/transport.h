@@ -1,6 +1,6 @@
 // A connection's stream of bytes. Everything that the server reads from or writes to a client or
 // another node goes through this interface, so its users do not know what carries the bytes.
-// Nothing here blocks. Loop thread only.
+// Nothing here blocks. A transport belongs to the thread of one loop.
 #pragma once
 
 #include <sys/socket.h>
@@ -15,6 +15,10 @@
 #include "server/shell/net/address.h"
 
 namespace kvorum::server {
+
+// How much one read from a client asks for. All of it is executed before the next connection's
+// turn, so this also decides how fairly clients share the server.
+inline constexpr size_t kClientReadBytes = size_t{16} * 1024;
 
 // The result of one read or write.
 struct Transfer {
@@ -55,6 +59,8 @@ class TransportEvents {
   virtual void write_finished(bool /*succeeded*/) {}
   // The end of Transport::wait_for_room().
   virtual void has_room() {}
+  // See ThreadTransport::watch_for_hang_up(). Input may still follow.
+  virtual void hung_up() {}
   // The last event, and the only one after Transport::close(). The transport does not exist any
   // more.
   virtual void closed() = 0;
@@ -81,6 +87,10 @@ class Transport {
   virtual void shut_down() = 0;
   // Drops what is not written yet. The transport deletes itself in a later turn of the loop.
   virtual void close() = 0;
+  // In place of close(), to go on with another transport: returns a descriptor for its accept(). No
+  // event follows. -1: not now, as bytes are under way or no file can be opened; nothing has
+  // changed. REQUIRES: opened by accept(); not called from inside an event.
+  virtual int release() = 0;
 
   // --- Reading.
 
@@ -89,6 +99,9 @@ class Transport {
   virtual void stop_reading() = 0;
   // Reads without a turn of the loop. The loop will see the end of the input again.
   virtual Transfer read_now(std::span<char> room) = 0;
+  // Closing a socket with unread input resets the connection, which may cost the other side what it
+  // has not read yet. Call this just before.
+  virtual void discard_input();
   Readiness poll_now() const;
   // The same for many, with one system call.
   static std::vector<Readiness> poll_now(std::span<const Transport* const> transports);
@@ -105,7 +118,7 @@ class Transport {
   // way.
   virtual bool write_later(std::string_view bytes) = 0;
   // has_room() follows once. The caller keeps its bytes and may go on with write_now() at any time,
-  // without a turn of the loop. REQUIRES: opened by connect().
+  // without a turn of the loop. REQUIRES: opened by connect(), or a ThreadTransport.
   virtual void wait_for_room() = 0;
   // Bytes that were written, and would be lost if the connection were reset now.
   virtual size_t unconfirmed_bytes() const = 0;

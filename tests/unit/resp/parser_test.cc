@@ -172,6 +172,9 @@ TEST(Parser, LooksAheadAsFarAsCommandsAreWholeAndUsual) {
   };
   ASSERT_EQ(parser.next(), Parser::Result::kCommand);
   EXPECT_THAT(ahead(two), ElementsAre("a", ""));
+  EXPECT_THAT(ahead(many), ElementsAre("b"));
+  EXPECT_EQ(parser.foreseen(), 3U);
+  parser.forget_foreseen();
   EXPECT_THAT(ahead(many), ElementsAre("a", "", "b"));
   for (int i = 0; i < 4; ++i) ASSERT_EQ(parser.next(), Parser::Result::kCommand);
   EXPECT_THAT(ahead(many), ElementsAre("d"));

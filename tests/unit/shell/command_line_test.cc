@@ -117,7 +117,7 @@ TEST(CommandLineTest, FlagsAreTakenAsRedisTakesThem) {
                                   "--rename-command",
                                   "KEYS",
                                   "",
-                                  "--io-threads",
+                                  "--hz",
                                   "4"},
                                  options);
   ASSERT_TRUE(command_line.ok()) << command_line.status();
@@ -130,7 +130,7 @@ TEST(CommandLineTest, FlagsAreTakenAsRedisTakesThem) {
   EXPECT_EQ(values.port, 7000);
   EXPECT_EQ(values.requirepass, "a=b c");
   EXPECT_EQ(values.command_names, (CommandNames{{"keys", ""}}));
-  EXPECT_EQ(command_line->notes.without_meaning, std::vector<std::string>{"io-threads"});
+  EXPECT_EQ(command_line->notes.without_meaning, std::vector<std::string>{"hz"});
 }
 
 TEST(CommandLineTest, SaveWithoutRulesTurnsThemOff) {

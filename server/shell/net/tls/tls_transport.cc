@@ -18,8 +18,8 @@ constexpr size_t kTlsBatchBytes = 8 * TlsStream::kRecordBytes;
 // One write_now() ends after so much, so that a long reply to a fast client delays no heartbeat.
 constexpr size_t kTlsWriteBytes = 8 * kTlsBatchBytes;
 
-// Shared by all connections, which therefore hold no buffers while they keep up. Each is free again
-// before any event is called.
+// Shared by all connections of a thread, which therefore hold no buffers while they keep up. Each
+// is free again before any event is called.
 struct TlsBuffers {
   std::array<char, 64 * 1024> received;
   std::string record;   // short pieces, gathered
@@ -27,7 +27,7 @@ struct TlsBuffers {
 };
 
 TlsBuffers& tls_buffers() {
-  static auto* const kBuffers = new TlsBuffers();
+  thread_local const auto kBuffers = std::make_unique<TlsBuffers>();
   return *kBuffers;
 }
 
@@ -61,7 +61,7 @@ bool encrypt_pieces(TlsStream& stream, std::span<const std::string_view> pieces,
 
 class TlsTransport final : public Transport, private TransportEvents {
  public:
-  TlsTransport(uv_loop_t* loop, std::unique_ptr<TlsStream> stream, TransportEvents& events);
+  TlsTransport(uv_loop_t* loop, std::shared_ptr<TlsStream> stream, TransportEvents& events);
 
   absl::Status accept(int socket) override;
   absl::Status connect(const sockaddr_storage& address) override {
@@ -69,6 +69,7 @@ class TlsTransport final : public Transport, private TransportEvents {
   }
   void shut_down() override;
   void close() override;
+  int release() override;
 
   absl::Status start_reading() override;
   void stop_reading() override;
@@ -103,14 +104,16 @@ class TlsTransport final : public Transport, private TransportEvents {
   void send_own_records();
   bool give_unsent_to_socket();
   void say_goodbye();
+  void close_own_handle();
 
   TransportEvents& events_;
   Transport& socket_;
-  const std::unique_ptr<TlsStream> stream_;
+  const std::shared_ptr<TlsStream> stream_;
   uv_idle_t delivering_;  // active while there is input of which the socket would not tell
   int open_handles_ = 2;
   bool established_ = false;
   bool reading_ = false;
+  bool released_ = false;
   Transfer socket_end_;  // kDone until the socket has reported its end or an error
   // Ciphertext that the socket has not taken. What is encrypted cannot be taken back, but the
   // caller must not think it sent. So `owed_bytes_` of its plaintext count as not taken until all
@@ -121,7 +124,7 @@ class TlsTransport final : public Transport, private TransportEvents {
   bool caller_waits_ = false;   // for write_finished()
 };
 
-TlsTransport::TlsTransport(uv_loop_t* loop, std::unique_ptr<TlsStream> stream,
+TlsTransport::TlsTransport(uv_loop_t* loop, std::shared_ptr<TlsStream> stream,
                            TransportEvents& events)
     : events_(events),
       socket_(make_socket_transport(loop, SocketKind::kTcp, *this)),
@@ -167,17 +170,33 @@ void TlsTransport::shut_down() {
 
 void TlsTransport::close() {
   say_goodbye();
+  close_own_handle();
+  socket_.close();
+}
+
+// Input that has been read stays in the stream.
+int TlsTransport::release() {
+  if (!unsent_.empty() || owed_bytes_ > 0 || socket_writes_ || !socket_end_.done()) return -1;
+  const int descriptor = socket_.release();
+  if (descriptor < 0) return -1;
+  released_ = true;
+  --open_handles_;
+  close_own_handle();
+  return descriptor;
+}
+
+void TlsTransport::close_own_handle() {
   reading_ = false;
   uv_close(reinterpret_cast<uv_handle_t*>(&delivering_),
            [](uv_handle_t* handle) { static_cast<TlsTransport*>(handle->data)->closed(); });
-  socket_.close();
 }
 
 void TlsTransport::closed() {
   if (--open_handles_ > 0) return;
   TransportEvents& events = events_;
+  const bool released = released_;
   delete this;
-  events.closed();
+  if (!released) events.closed();
 }
 
 // --- Reading.
@@ -334,7 +353,7 @@ void TlsTransport::write_finished(bool succeeded) {
 
 }  // namespace
 
-Transport& make_tls_transport(uv_loop_t* loop, std::unique_ptr<TlsStream> stream,
+Transport& make_tls_transport(uv_loop_t* loop, std::shared_ptr<TlsStream> stream,
                               TransportEvents& events) {
   return *new TlsTransport(loop, std::move(stream), events);
 }

@@ -1,4 +1,4 @@
-// The transport of TLS over TCP. Loop thread only.
+// The transport of TLS over TCP, on a libuv loop.
 #pragma once
 
 #include <uv.h>
@@ -11,8 +11,9 @@
 namespace kvorum::server {
 
 // For accept(), the stream's handshake has ended (handshakes.h). With connect() it has not begun,
-// and connected() follows when it has ended. `events` and the stream live until closed() is called.
-Transport& make_tls_transport(uv_loop_t* loop, std::unique_ptr<TlsStream> stream,
+// and connected() follows when it has ended. `events` lives until closed() is called. After
+// release() the stream can be given to another transport.
+Transport& make_tls_transport(uv_loop_t* loop, std::shared_ptr<TlsStream> stream,
                               TransportEvents& events);
 
 }  // namespace kvorum::server

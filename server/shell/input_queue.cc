@@ -1,0 +1,87 @@
+#include "server/shell/input_queue.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "server/shell/connection.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// How long one turn executes client input. A single command may take longer.
+constexpr int64_t kLongTurnUs = 10'000;
+
+}  // namespace
+
+InputQueue::InputQueue(uv_loop_t* loop, Node& node, IoThreads& threads)
+    : node_(node), threads_(threads) {
+  uv_idle_init(loop, &turning_);
+}
+
+void InputQueue::close() { uv_close(reinterpret_cast<uv_handle_t*>(&turning_), nullptr); }
+
+void InputQueue::forget(Connection& connection) {
+  std::ranges::replace(queue_, &connection, static_cast<Connection*>(nullptr));
+}
+
+void InputQueue::prepare() {
+  node_.refresh_clock();
+  threads_.look_for_hang_ups();
+}
+
+bool InputQueue::turn_is_long() {
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (turn_input_us_ == 0) turn_input_us_ = now_us;
+  return now_us - turn_input_us_ >= kLongTurnUs;
+}
+
+void InputQueue::serve() {
+  if (queue_.empty()) return;
+  prepare();
+  const size_t clients = queue_.size();
+  size_t served = 0, prefetched = clients == 1 ? 1 : 0;
+  for (; served < clients && !turn_is_long(); ++served) {
+    // The keys of the next connection are on their way while this one's commands run.
+    while (prefetched < std::min(served + 2, clients)) prefetched = prefetch_from(prefetched);
+    if (queue_[served] != nullptr) queue_[served]->execute_queued();
+  }
+  for (size_t i = 0; i < served; ++i) {
+    if (queue_[i] != nullptr) queue_[i]->finish_queued(clients);
+  }
+  queue_.erase(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(served));
+}
+
+// Prefetches one batch of keys, and returns the first connection that has none in it.
+size_t InputQueue::prefetch_from(size_t first) {
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  size_t count = 0, next = first;
+  int database = 0;
+  for (; next < queue_.size() && count < keys.size(); ++next) {
+    Connection* connection = queue_[next];
+    if (connection == nullptr) continue;
+    if (count > 0 && connection->session().database != database) break;
+    database = connection->session().database;
+    count += connection->next_keys(std::span(keys).subspan(count));
+  }
+  node_.keyspace().prefetch(database, {keys.data(), count});
+  threads_.count_prefetch(count);
+  return next;
+}
+
+// This input already belongs to the next turn, at whose end its gated replies leave. So that turn
+// has to begin at once.
+void InputQueue::end_turn() {
+  turn_input_us_ = 0;
+  if (queue_.empty()) {
+    uv_idle_stop(&turning_);
+    return;
+  }
+  uv_idle_start(&turning_, [](uv_idle_t*) {});
+  serve();
+}
+
+}  // namespace kvorum::server

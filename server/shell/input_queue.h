@@ -1,0 +1,50 @@
+// The connections whose input waits to be executed. A turn of the loop first reads from all that
+// are ready, so that their keys can be prefetched together. It executes for about 10 ms, and leaves
+// the rest to the next turn: heartbeats and the log must not wait for everybody's input. Loop
+// thread only.
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "server/engine/node.h"
+#include "server/shell/net/threads/io_threads.h"
+
+namespace kvorum::server {
+
+class Connection;
+
+class InputQueue {
+ public:
+  // All of these outlive the queue.
+  InputQueue(uv_loop_t* loop, Node& node, IoThreads& threads);
+  // The loop must run once more before it is closed.
+  void close();
+
+  // Its execute_queued() is called after that of those before it, and then its finish_queued().
+  void add(Connection& connection) { queue_.push_back(&connection); }
+  void forget(Connection& connection);
+
+  // Call it before executing input that has arrived since the last call.
+  void prepare();
+  // This turn has executed enough.
+  bool turn_is_long();
+  // After the poll.
+  void serve();
+  // Begins the next turn with what is left.
+  void end_turn();
+
+ private:
+  size_t prefetch_from(size_t first);
+
+  Node& node_;
+  IoThreads& threads_;
+  uv_idle_t turning_;               // while it is active, the loop does not block
+  std::vector<Connection*> queue_;  // null: closed since
+  int64_t turn_input_us_ = 0;       // when the first input of this turn was executed; 0: not yet
+};
+
+}  // namespace kvorum::server

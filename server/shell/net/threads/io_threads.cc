@@ -1,0 +1,173 @@
+#include "server/shell/net/threads/io_threads.h"
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "base/check.h"
+#include "server/shell/net/threads/thread_transport.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// Sockets that no longer count as clients, and that their threads have not closed yet.
+constexpr size_t kClosingFiles = 16;
+
+}  // namespace
+
+absl::Status IoThreads::use(size_t threads) {
+  absl::Status status = threads > 0 && !open_ ? open() : absl::OkStatus();
+  while (status.ok() && workers_.size() < threads) {
+    absl::StatusOr<std::unique_ptr<IoThread>> thread =
+        IoThread::start(workers_.size() + 1, reports_);
+    status = thread.status();
+    if (status.ok()) workers_.emplace_back(std::make_unique<Worker>())->thread = *std::move(thread);
+  }
+  in_use_ = std::min(threads, workers_.size());
+  return status;
+}
+
+absl::Status IoThreads::open() {
+  hang_ups_ = ::epoll_create1(EPOLL_CLOEXEC);
+  if (hang_ups_ < 0) return absl::UnavailableError(uv_strerror(uv_translate_sys_error(errno)));
+  absl::Status status = reports_.bell().open(loop_, [this] { take_reports(/*at_once=*/true); });
+  if (!status.ok()) {
+    ::close(hang_ups_);
+    return status;
+  }
+  uv_idle_init(loop_, &calling_due_);
+  calling_due_.data = this;
+  open_ = true;
+  return status;
+}
+
+size_t IoThreads::open_files(size_t threads) {
+  constexpr size_t kOfTheLoop = 2;  // its doorbell, and hang_ups_
+  return threads == 0 ? 0 : kOfTheLoop + kClosingFiles + threads * IoThread::kOpenFiles;
+}
+
+size_t IoThreads::excess_closing() const { return closing_ - std::min(closing_, kClosingFiles); }
+
+void IoThreads::close() {
+  if (!open_) return;
+  CHECK_EQ(connections_, size_t{0});
+  post();
+  workers_.clear();
+  in_use_ = 0;
+  collect_now();  // the transports delete themselves
+  reports_.bell().close();
+  uv_close(reinterpret_cast<uv_handle_t*>(&calling_due_), nullptr);
+  ::close(hang_ups_);
+}
+
+IoThreadFigures IoThreads::figures() const {
+  IoThreadFigures figures = figures_;
+  figures.active = connections_ > 0;
+  return figures;
+}
+
+void IoThreads::count_prefetch(size_t keys) {
+  if (connections_ == 0) return;
+  ++figures_.prefetch_batches;
+  figures_.prefetched_keys += keys;
+}
+
+IoThreads::Worker& IoThreads::add_connection() {
+  Worker& worker = **std::ranges::min_element(std::span(workers_).first(in_use_), {},
+                                              [](const auto& each) { return each->connections; });
+  ++worker.connections;
+  ++connections_;
+  return worker;
+}
+
+void IoThreads::connection_closes(Worker& worker) {
+  --worker.connections;
+  --connections_;
+  ++closing_;
+}
+
+// --- Mail.
+
+void IoThreads::post() {
+  for (const std::unique_ptr<Worker>& worker : workers_) worker->post();
+}
+
+void IoThreads::take_reports(bool at_once) {
+  if (!open_) return;
+  read_reports(at_once);
+  reports_.take(taken_);
+  next_report_ = next_byte_ = next_mark_ = 0;
+  read_reports(at_once);
+}
+
+void IoThreads::read_reports(bool at_once) {
+  while (next_report_ < taken_.letters.size()) {
+    const Report report = taken_.letters[next_report_++];
+    if (report.kind == Report::Kind::kInput) {
+      const std::string_view bytes(taken_.bytes.data() + next_byte_, report.bytes);
+      const std::span marks(taken_.marks.data() + next_mark_, report.marks);
+      next_byte_ += report.bytes;
+      next_mark_ += report.marks;
+      ++figures_.reads;
+      report.transport->take_input(bytes, {report.first_command, marks}, at_once);
+    } else if (report.kind == Report::Kind::kClosed) {
+      --closing_;
+      report.transport->closed();
+    } else {
+      report.transport->take_report(report.kind, at_once);
+    }
+  }
+}
+
+void IoThreads::call_later(ThreadTransport& transport) {
+  due_.push_back(&transport);
+  uv_idle_start(&calling_due_,
+                [](uv_idle_t* handle) { static_cast<IoThreads*>(handle->data)->call_due(); });
+}
+
+void IoThreads::forget_due(ThreadTransport& transport) { std::erase(due_, &transport); }
+
+void IoThreads::call_due() {
+  // Those that become due meanwhile wait for the next turn.
+  for (size_t left = due_.size(); left > 0 && !due_.empty(); --left) {
+    ThreadTransport* transport = due_.front();
+    due_.pop_front();
+    transport->call_due_events();
+  }
+  if (due_.empty()) uv_idle_stop(&calling_due_);
+}
+
+// --- Hang-ups.
+
+bool IoThreads::watch(ThreadTransport& transport) {
+  epoll_event event{.events = EPOLLRDHUP, .data = {.ptr = &transport}};
+  if (::epoll_ctl(hang_ups_, EPOLL_CTL_ADD, transport.descriptor(), &event) != 0) return false;
+  ++watched_;
+  return true;
+}
+
+void IoThreads::unwatch(ThreadTransport& transport) {
+  CHECK_EQ(::epoll_ctl(hang_ups_, EPOLL_CTL_DEL, transport.descriptor(), nullptr), 0);
+  --watched_;
+}
+
+void IoThreads::poll_watched() {
+  constexpr int kAtOnce = 64;
+  std::array<epoll_event, kAtOnce> events;
+  for (int count = kAtOnce; count == kAtOnce;) {
+    count = ::epoll_wait(hang_ups_, events.data(), kAtOnce, 0);
+    for (const epoll_event& event :
+         std::span(events).first(static_cast<size_t>(std::max(count, 0)))) {
+      static_cast<ThreadTransport*>(event.data.ptr)->hung_up();
+    }
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,93 @@
+// The I/O threads of a server, as its loop sees them (docs/threads.md). A connection comes to one
+// by a ThreadTransport. Loop thread only.
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/engine/host/host.h"
+#include "server/shell/net/threads/io_thread.h"
+#include "server/shell/net/threads/mail.h"
+
+namespace kvorum::server {
+
+class IoThreads {
+ public:
+  struct Worker {
+    void post() { thread->orders().post(orders); }
+
+    std::unique_ptr<IoThread> thread;
+    Mail<Order> orders;  // not posted yet
+    size_t connections = 0;
+  };
+
+  // `loop` outlives this object.
+  explicit IoThreads(uv_loop_t* loop) : loop_(loop) {}
+
+  // New connections go to so many threads from now on; after an error, to those that there are.
+  // Threads beyond that number keep their connections.
+  absl::Status use(size_t threads);
+  size_t in_use() const { return in_use_; }
+  size_t started() const { return workers_.size(); }
+  // How many files so many threads need.
+  static size_t open_files(size_t threads);
+  // Sockets that close() has left to the threads, beyond those which open_files() allows for.
+  size_t excess_closing() const;
+  // REQUIRES: all transports have been closed. The loop must run once more before it is closed.
+  void close();
+
+  // Sends the threads all orders: at the end of a turn, and before something that takes long.
+  void post();
+  // Takes what the threads have reported, without a turn of the loop. It can then be read with
+  // read_now(); no event is called.
+  void collect_now() { take_reports(/*at_once=*/false); }
+  // Calls hung_up() for the watched connections that the other side has closed by now. Call it when
+  // input has arrived, before it is executed.
+  void look_for_hang_ups() {
+    if (watched_ > 0) poll_watched();
+  }
+
+  IoThreadFigures figures() const;
+  void reset_figures() { figures_ = {}; }
+  void count_prefetch(size_t keys);
+
+  // --- For ThreadTransport.
+  // Returns the thread with the fewest. REQUIRES: in_use() > 0.
+  Worker& add_connection();
+  void connection_closes(Worker& worker);
+  void call_later(ThreadTransport& transport);
+  void forget_due(ThreadTransport& transport);
+  // False if the system has no room for that.
+  bool watch(ThreadTransport& transport);
+  void unwatch(ThreadTransport& transport);
+  void count_write() { ++figures_.writes; }
+
+ private:
+  absl::Status open();
+  void take_reports(bool at_once);
+  void read_reports(bool at_once);
+  void call_due();
+  void poll_watched();
+
+  uv_loop_t* const loop_;
+  bool open_ = false;
+  Mailbox<Report> reports_;
+  std::vector<std::unique_ptr<Worker>> workers_;
+  size_t in_use_ = 0;  // the first ones
+  size_t connections_ = 0, closing_ = 0;
+  // An event may run a script, which calls collect_now(). That has to go on at the same place.
+  Mail<Report> taken_;
+  size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;
+  std::deque<ThreadTransport*> due_;
+  uv_idle_t calling_due_;  // active while there are some
+  int hang_ups_ = -1;      // an epoll descriptor
+  size_t watched_ = 0;
+  IoThreadFigures figures_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,138 @@
+// What the loop and the I/O threads tell each other. A side gathers the letters of one turn in a
+// Mail and posts them at once, so it takes one lock and at most one system call for all of them.
+#pragma once
+
+#include <uv.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "resp/commands_ahead.h"
+
+namespace kvorum::server {
+
+class ServedSocket;
+class ThreadTransport;
+
+// From the loop to a thread, about one connection. Most are calls of Transport.
+struct Order {
+  enum class Kind : uint8_t {
+    kAccept,        // `number` is the socket
+    kWrite,         // the next `number` bytes of the mail
+    kReadMore,      // the loop has used `number` bytes of the input
+    kTellIfSent,    // asks for Report::Kind::kSent
+    kProbeIfIdle,   // after `number` seconds
+    kEndIfSilent,   // see dead_peer.h
+    kDiscardInput,  // what is in the socket
+    kShutDown,      // both directions
+    kClose,         // the last one
+    kStopThread,    // about no connection
+  };
+
+  ServedSocket* socket;
+  Kind kind;
+  uint32_t number = 0;
+};
+
+// From a thread to the loop, about one connection.
+struct Report {
+  enum class Kind : uint8_t {
+    kInput,        // the next `bytes` and `marks` of the mail
+    kInputEnded,   // ServedSocket::input_end() says how
+    kSent,         // all that was to be written is in the socket
+    kWriteFailed,  // nothing more is written
+    kClosed,       // the last one: the thread will not touch the connection again
+  };
+
+  ThreadTransport* transport;
+  Kind kind;
+  uint32_t bytes = 0, marks = 0;
+  uint32_t first_command = 0;  // resp::FoundCommands::offset
+};
+
+template <class Letter>
+struct Mail {
+  bool empty() const { return letters.empty(); }
+  // Enough for the other side to begin with, while this one goes on.
+  bool is_full() const { return letters.size() >= 64 || bytes.size() >= size_t{256} * 1024; }
+  void clear() {
+    constexpr size_t kKeptBytes = size_t{2} << 20;
+    letters.clear();
+    bytes.clear();
+    marks.clear();
+    if (bytes.capacity() <= kKeptBytes) return;
+    bytes.shrink_to_fit();
+    marks.shrink_to_fit();
+  }
+
+  std::vector<Letter> letters;
+  std::string bytes;  // of the letters, in their order
+  std::vector<resp::Mark> marks;
+};
+
+// Wakes a loop from another thread. An eventfd, as uv_async_t makes the loop spin (lane.h).
+class Doorbell {
+ public:
+  Doorbell() = default;
+  // REQUIRES: after a successful open(), close() was called and the loop has run since.
+  ~Doorbell();
+  Doorbell(const Doorbell&) = delete;
+  Doorbell& operator=(const Doorbell&) = delete;
+
+  // `rang` is called on the loop.
+  absl::Status open(uv_loop_t* loop, std::function<void()> rang);
+  // Any thread.
+  void ring() const;
+  // On the loop.
+  void close();
+
+ private:
+  int descriptor_ = -1;
+  uv_poll_t readable_;
+  std::function<void()> rang_;
+};
+
+// Any threads post, one loop takes.
+template <class Letter>
+class Mailbox {
+ public:
+  // It rings when mail has come to an empty box.
+  Doorbell& bell() { return bell_; }
+
+  // Leaves `mail` empty.
+  void post(Mail<Letter>& mail) {
+    if (mail.empty()) return;
+    bool first = false;
+    {
+      const std::lock_guard lock(mutex_);
+      first = mail_.empty();
+      if (first) {
+        std::swap(mail_, mail);
+      } else {
+        mail_.letters.insert(mail_.letters.end(), mail.letters.begin(), mail.letters.end());
+        mail_.bytes.append(mail.bytes);
+        mail_.marks.insert(mail_.marks.end(), mail.marks.begin(), mail.marks.end());
+      }
+    }
+    mail.clear();
+    if (first) bell_.ring();
+  }
+  // Replaces `mail` by all that has been posted.
+  void take(Mail<Letter>& mail) {
+    mail.clear();
+    const std::lock_guard lock(mutex_);
+    std::swap(mail_, mail);
+  }
+
+ private:
+  Doorbell bell_;
+  std::mutex mutex_;
+  Mail<Letter> mail_;  // guarded by mutex_
+};
+
+}  // namespace kvorum::server
