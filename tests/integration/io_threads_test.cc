@@ -107,7 +107,9 @@ TEST_F(IoThreadsTest, TheOptionDecidesForClientsThatHaveNotMoved) {
 }
 
 TEST_F(IoThreadsTest, ClientsComeBeforeThreadsWhenFilesAreFew) {
-  server_.place({.launcher = {"/usr/bin/prlimit", "--nofile=128"}});
+  Surroundings few_files;
+  few_files.launcher = {"/usr/bin/prlimit", "--nofile=128"};
+  server_.place(few_files);
   ASSERT_TRUE(server_.start({"--io-threads", "200"})) << server_.error();
   EXPECT_TRUE(server_.logs("fewer threads than io-threads asks for: 2 of 200: too few open files"));
   EXPECT_EQ(info("maxclients"), "38");

@@ -68,6 +68,13 @@ std::vector<Row> node_rows() {
       {{"node", "lfu-decay-time", "", kInteger, true, false, 0, INT32_MAX, "",
         "Minutes in which a key's frequency falls by one; 0: it never falls."},
        &Options::lfu_decay_minutes},
+  };
+}
+
+// The rest of [node].
+std::vector<Row> connection_rows() {
+  using enum OptionType;
+  return {
       {{"node", "timeout", "", kSeconds, true, false, 0, kNoLimit, "",
         "Seconds after which an idle client is disconnected; 0: never."},
        &Options::timeout_s},
@@ -453,10 +460,10 @@ std::vector<Row> observe_rows() {
 const std::vector<OptionRow>& option_rows() {
   static const auto* const kRows = [] {
     auto* all = new std::vector<Row>();
-    std::array sections = {node_rows(),    process_rows(),  users_rows(),  tls_rows(),
-                           metrics_rows(), import_rows(),   peer_rows(),   cluster_rows(),
-                           wal_rows(),     snapshot_rows(), limits_rows(), script_rows(),
-                           log_rows(),     encoding_rows(), observe_rows()};
+    std::array sections = {node_rows(),    connection_rows(), process_rows(),  users_rows(),
+                           tls_rows(),     metrics_rows(),    import_rows(),   peer_rows(),
+                           cluster_rows(), wal_rows(),        snapshot_rows(), limits_rows(),
+                           script_rows(),  log_rows(),        encoding_rows(), observe_rows()};
     for (std::vector<Row>& section : sections) {
       for (Row& row : section) all->push_back(std::move(row));
     }

@@ -1,6 +1,7 @@
 #include "server/shell/net/threads/io_thread.h"
 
 #include <pthread.h>
+#include <sched.h>
 
 #include <string_view>
 #include <utility>
@@ -10,6 +11,18 @@
 #include "server/shell/net/threads/served_socket.h"
 
 namespace kvorum::server {
+
+namespace {
+
+// If no core is free, a thread that the loop wakes would take the loop's, before that has posted to
+// the other threads. SCHED_BATCH keeps the thread's share of the processor, and lets it wait for
+// its turn. A policy that the operator has chosen stays, and a failure only costs speed.
+void wake_without_preempting() {
+  const sched_param no_priority{};
+  if (sched_getscheduler(0) == SCHED_OTHER) sched_setscheduler(0, SCHED_BATCH, &no_priority);
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<IoThread>> IoThread::start(size_t number, Mailbox<Report>& reports) {
   std::unique_ptr<IoThread> thread(new IoThread(reports));
@@ -29,6 +42,7 @@ absl::Status IoThread::open(size_t number) {
   uv_idle_init(&loop_, &looking_again_);
   const auto run = [](void* thread) {
     auto* self = static_cast<IoThread*>(thread);
+    wake_without_preempting();
     uv_run(&self->loop_, UV_RUN_DEFAULT);
     self->reports_.post(self->outgoing_);
   };
