@@ -6,6 +6,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/long_work.h"
+
 namespace kvorum::base {
 
 template <class T>
@@ -83,7 +85,9 @@ class Ring {
     Ring larger;
     larger.capacity_ = capacity_ == 0 ? 4 : 2 * capacity_;
     larger.items_ = std::allocator<T>().allocate(larger.capacity_);
-    for (; !empty(); pop_front()) new (larger.items_ + larger.size_++) T(std::move(front()));
+    for (LongLoop loop; !empty(); pop_front(), loop.step()) {
+      new (larger.items_ + larger.size_++) T(std::move(front()));
+    }
     swap(larger);
   }
 

@@ -41,7 +41,7 @@ class CycleClock {
   void note(Reading reading);
 
   Reading last_;
-  Reading rate_since_;
+  Reading rate_since_;         // the rate is measured from this reading on
   uint64_t ns_per_cycle_ = 0;  // with kFractionBits
   uint64_t span_cycles_ = 0;   // 0: the rate is not known
 };

@@ -1,7 +1,6 @@
 #include "server/shell/huge_pages.h"
 
 #include <fcntl.h>
-#include <linux/mman.h>
 #include <pthread.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -11,24 +10,30 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <ctime>
 #include <fstream>
 #include <sstream>
 #include <string>
 
+#include "base/sanitizers.h"
+
 namespace kvorum::server {
 
 namespace {
 
+constexpr int kCollapse = 25;  // MADV_COLLAPSE, which the C library does not name yet
 constexpr uintptr_t kSmallPageBytes = 4096;
 constexpr size_t kPagesInHugePage = kHugePageBytes / kSmallPageBytes;
 // Pages that the process does not have are added by a collapse. So many may be.
 constexpr ptrdiff_t kMaxMissingPages = 4;
-// Between two passes. Each looks at all memory, so the time grows with that.
-constexpr int64_t kHugePageLookUs = 1'000'000;
-constexpr int64_t kHugePageLookUsPerPage = 200;
+// Each pass looks at all memory, so the time between two grows with that.
+constexpr int64_t kBetweenPassesUs = 1'000'000;
+constexpr int64_t kBetweenPassesUsPerPage = 200;
 // After the system had no huge page. Looking for one costs it time.
 constexpr int64_t kHugePageRetryUs = 60'000'000;
+// So many pages are looked at in one step. Each request to collapse disturbs all processors.
+constexpr uintptr_t kStepBytes = 32 * kHugePageBytes;
 // While a page is collapsed, the loop cannot use it, nor get new memory near it. So after this much
 // processor time the thread rests, and at least as long as it has worked.
 constexpr int64_t kHugePageWorkUs = 250;
@@ -44,7 +49,7 @@ bool system_has_huge_pages() {
   const std::string mode = text_of_file("/sys/kernel/mm/transparent_hugepage/enabled");
   // An empty range tells whether the kernel knows the advice: since Linux 6.1.
   return !mode.empty() && mode.find("[never]") == std::string::npos &&
-         sysconf(_SC_PAGESIZE) == kSmallPageBytes && madvise(nullptr, 0, MADV_COLLAPSE) == 0;
+         sysconf(_SC_PAGESIZE) == kSmallPageBytes && madvise(nullptr, 0, kCollapse) == 0;
 }
 
 void* as_pointer(uintptr_t address) {
@@ -68,7 +73,7 @@ bool is_nearly_all_used(int page_map, uintptr_t address) {
 // Touches a huge page and frees it, so that the next collapse gets that one. A virtual machine may
 // have to ask its host for the memory, which takes ten times as long as the collapse. Here the loop
 // does not wait for that.
-void warm_a_huge_page() {
+void touch_next_huge_page() {
   constexpr size_t kBytes = 2 * kHugePageBytes;
   void* mapping = mmap(nullptr, kBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (mapping == MAP_FAILED) return;
@@ -77,10 +82,24 @@ void warm_a_huge_page() {
   munmap(mapping, kBytes);
 }
 
-int64_t page_faults() {
+struct MemoryUse {
+  int64_t faults = 0;
+  int64_t resident_pages = 0;
+
+  // By so much that a huge page may have been filled or freed.
+  bool differs_from(const MemoryUse& before) const {
+    const int64_t pages = faults - before.faults + std::abs(resident_pages - before.resident_pages);
+    return pages >= static_cast<int64_t>(kPagesInHugePage);
+  }
+};
+
+MemoryUse memory_use() {
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
-  return usage.ru_minflt;
+  MemoryUse use = {.faults = usage.ru_minflt};
+  int64_t mapped_pages = 0;
+  std::ifstream("/proc/self/statm") >> mapped_pages >> use.resident_pages;
+  return use;
 }
 
 int64_t thread_time_us() {
@@ -109,8 +128,9 @@ std::vector<AddressRange> huge_page_candidates(std::string_view maps) {
   return ranges;
 }
 
-HugePages::HugePages() {
-  if (!system_has_huge_pages()) return;
+HugePages::HugePages(bool wanted) {
+  if (base::kAddressSanitizer || base::kThreadSanitizer) return;  // they map terabytes
+  if (!wanted || !system_has_huge_pages()) return;
   page_map_ = ::open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC);
   if (page_map_ < 0) return;
   thread_ = std::thread([this] { serve(); });
@@ -135,47 +155,65 @@ bool HugePages::rest(int64_t microseconds) {
 }
 
 void HugePages::serve() {
-  int64_t faults_seen = 0;
-  for (int64_t rest_us = kHugePageLookUs; rest(rest_us);) {
-    // Only a fault adds memory.
-    const int64_t faults = page_faults();
-    if (faults - faults_seen < static_cast<int64_t>(kPagesInHugePage)) continue;
-    const Pass pass = collapse_all();
+  MemoryUse seen;
+  int64_t retry_in_us = 0;
+  bool all_done = true;
+  for (int64_t rest_us = kBetweenPassesUs; rest(rest_us);) {
+    retry_in_us = std::max<int64_t>(retry_in_us - rest_us, 0);
+    const MemoryUse use = memory_use();
+    if (!use.differs_from(seen) && (all_done || retry_in_us > 0)) continue;
+    seen = use;
+    const Pass pass = look_at_all(/*may_collapse=*/retry_in_us == 0);
     if (pass == Pass::kEnd) return;
-    if (pass == Pass::kDone) faults_seen = faults;
-    rest_us = (pass == Pass::kDone ? kHugePageLookUs : kHugePageRetryUs) +
-              kHugePageLookUsPerPage * std::ssize(collapsed_);
+    if (pass == Pass::kNoMemory) retry_in_us = kHugePageRetryUs;
+    all_done = retry_in_us == 0;
+    rest_us = kBetweenPassesUs + kBetweenPassesUsPerPage * std::ssize(collapsed_);
   }
 }
 
-// Also for a page that was collapsed before: the allocator may have freed a part of it since. If
-// not, the call costs next to nothing.
-bool HugePages::collapse(uintptr_t address) {
-  if (collapsed_.insert(address).second) warm_a_huge_page();
-  if (madvise(as_pointer(address), kHugePageBytes, MADV_COLLAPSE) == 0) return true;
-  const bool no_memory = errno == ENOMEM || errno == EBUSY;  // in the system, or in the cgroup
-  if (no_memory) collapsed_.erase(address);
-  return !no_memory;
-}
-
-// Other threads map and free memory meanwhile. That is safe: a collapse changes no contents.
-HugePages::Pass HugePages::collapse_all() {
-  const std::vector<AddressRange> ranges = huge_page_candidates(text_of_file("/proc/self/maps"));
+// Other threads map and free memory meanwhile. That is safe: no advice here changes contents.
+HugePages::Pass HugePages::look_at_all(bool may_collapse) {
+  Pass pass = Pass::kDone;
   int64_t rested_us = thread_time_us();
-  for (const AddressRange& range : ranges) {
-    for (uintptr_t address = range.begin; address < range.end; address += kHugePageBytes) {
-      if (!is_nearly_all_used(page_map_, address)) {
-        collapsed_.erase(address);
-      } else if (!collapse(address)) {
-        return Pass::kNoMemory;
+  for (const AddressRange& range : huge_page_candidates(text_of_file("/proc/self/maps"))) {
+    for (uintptr_t address = range.begin; address < range.end;) {
+      // Pages that were collapsed before seldom need any work, so they go together.
+      AddressRange step = {address, address + kHugePageBytes};
+      while (collapsed_.contains(address) && collapsed_.contains(step.end) &&
+             step.end < std::min(range.end, address + kStepBytes)) {
+        step.end += kHugePageBytes;
       }
+      if (!look_at(step, may_collapse && pass == Pass::kDone)) pass = Pass::kNoMemory;
+      address = step.end;
       const int64_t worked_us = thread_time_us() - rested_us;
       if (worked_us < kHugePageWorkUs) continue;
       if (!rest(std::max(kHugePageRestUs, worked_us))) return Pass::kEnd;
       rested_us = thread_time_us();
     }
   }
-  return Pass::kDone;
+  return pass;
+}
+
+// When the allocator frees a part of a huge page, the system takes that part back only if memory
+// runs out, and counts it nowhere until then. So such a page is split, which MADV_COLD does. Or it
+// is collapsed anew, if the part is in use again.
+bool HugePages::look_at(AddressRange range, bool may_collapse) {
+  bool no_memory = false;
+  uintptr_t used_from = range.begin;
+  const auto collapse_up_to = [&](uintptr_t end) {
+    if (used_from == end || !may_collapse || no_memory) return;
+    if (collapsed_.insert(used_from).second) touch_next_huge_page();
+    no_memory = madvise(as_pointer(used_from), end - used_from, kCollapse) != 0 &&
+                (errno == ENOMEM || errno == EBUSY);  // in the system, or in the control group
+  };
+  for (uintptr_t page = range.begin; page < range.end; page += kHugePageBytes) {
+    if (is_nearly_all_used(page_map_, page)) continue;
+    if (collapsed_.erase(page) != 0) madvise(as_pointer(page), kHugePageBytes, MADV_COLD);
+    collapse_up_to(page);
+    used_from = page + kHugePageBytes;
+  }
+  collapse_up_to(range.end);
+  return !no_memory;
 }
 
 }  // namespace kvorum::server

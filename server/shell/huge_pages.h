@@ -28,8 +28,9 @@ std::vector<AddressRange> huge_page_candidates(std::string_view maps);
 
 class HugePages {
  public:
-  // Does nothing where the system has no huge pages, or they are set to `never`.
-  HugePages();
+  // Does nothing unless `wanted`, nor where the system has no huge pages or has set them to
+  // `never`.
+  explicit HugePages(bool wanted);
   ~HugePages();
   HugePages(const HugePages&) = delete;
   HugePages& operator=(const HugePages&) = delete;
@@ -38,9 +39,9 @@ class HugePages {
   enum class Pass : uint8_t { kDone, kNoMemory, kEnd };
 
   void serve();
-  Pass collapse_all();
+  Pass look_at_all(bool may_collapse);
   // False: the system has no huge page now.
-  bool collapse(uintptr_t address);
+  bool look_at(AddressRange range, bool may_collapse);
   // False: the thread has to end.
   bool rest(int64_t microseconds);
 

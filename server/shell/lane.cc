@@ -12,15 +12,6 @@
 
 namespace kvorum::server {
 
-namespace {
-
-// After a short job that took longer than this, all go to the thread for so many times as long. So
-// a slow disk holds the loop up for a hundredth of its time at most.
-constexpr uint64_t kSlowShortJobNs = 200'000;
-constexpr uint64_t kShortJobPenalty = 100;
-
-}  // namespace
-
 LaneThread::LaneThread(uv_loop_t* loop, const char* name) {
   finished_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   CHECK(finished_fd_ >= 0) << "no eventfd for a background thread";
@@ -49,29 +40,11 @@ void LaneThread::close() {
 }
 
 void LaneThread::run(std::function<void()> work, std::function<void()> done) {
-  ++jobs_out_;
   {
     const std::lock_guard lock(mutex_);
     waiting_.push_back({std::move(work), std::move(done)});
   }
   arrived_.notify_one();
-}
-
-void LaneThread::run_short(std::function<void()> work, std::function<void()> done) {
-  const uint64_t begin_ns = uv_hrtime();
-  if (jobs_out_ > 0 || begin_ns < no_short_until_ns_) return run(std::move(work), std::move(done));
-  ++jobs_out_;
-  work();
-  short_done_ = std::move(done);
-  const uint64_t took_ns = uv_hrtime() - begin_ns;
-  if (took_ns > kSlowShortJobNs) no_short_until_ns_ = begin_ns + kShortJobPenalty * took_ns;
-}
-
-bool LaneThread::finish_short() {
-  if (short_done_ == nullptr) return false;
-  --jobs_out_;
-  std::exchange(short_done_, nullptr)();
-  return true;
 }
 
 void LaneThread::serve() {
@@ -109,11 +82,7 @@ void LaneThread::deliver() {
     const std::lock_guard lock(mutex_);
     finished.swap(finished_);
   }
-  finish_short();  // it is older than these
-  for (const auto& done : finished) {
-    --jobs_out_;
-    done();
-  }
+  for (const auto& done : finished) done();
 }
 
 }  // namespace kvorum::server

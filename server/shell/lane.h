@@ -5,8 +5,6 @@
 #include <uv.h>
 
 #include <condition_variable>
-#include <cstddef>
-#include <cstdint>
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -26,11 +24,6 @@ class LaneThread {
 
   // `work` runs on the thread, then `done` on the loop.
   void run(std::function<void()> work, std::function<void()> done);
-  // The same, but `work` runs inside this call, unless the thread has jobs or such work has lately
-  // been slow. `done` is then called by finish_short().
-  void run_short(std::function<void()> work, std::function<void()> done);
-  // Call it before the loop waits. False if there was nothing to finish.
-  bool finish_short();
 
   // Finishes every job and stops the thread; `done` callbacks that have not run yet are dropped.
   // The loop must run once more before it is closed.
@@ -48,9 +41,6 @@ class LaneThread {
   // left its call. If the loop has just taken that thread's core, this takes long.
   int finished_fd_ = -1;
   uv_poll_t finished_event_;
-  size_t jobs_out_ = 0;  // until their `done` is called
-  std::function<void()> short_done_;
-  uint64_t no_short_until_ns_ = 0;
   std::mutex mutex_;
   std::condition_variable arrived_;
   std::deque<Job> waiting_;                      // guarded by mutex_

@@ -125,10 +125,7 @@ int main(int count, char** values) {
     failing_files = *std::move(made);
   }
 
-  // A sanitizer maps terabytes.
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-  const kvorum::server::HugePages huge_pages;
-#endif
+  const kvorum::server::HugePages huge_pages(options.values().huge_pages);
   settings.service = &service;
   Server server(options, failing_files ? *failing_files : *files, std::move(settings));
   absl::Status status;

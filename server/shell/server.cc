@@ -210,7 +210,7 @@ void Server::end_turn() {
   do {
     serve_ready();
     node_->end_turn();
-  } while (wal_lane_->finish_short() || !ready_.empty());
+  } while (!ready_.empty());
   peers_.end_turn();
   io_threads_.post();
   metrics_port_->end_turn();

@@ -91,9 +91,6 @@ class Server : public SystemHost {
   void show_loading(const LoadingProgress& progress) override;
   storage::FileSystem& file_system() override { return files_; }
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override;
-  void run_short_write(std::function<void()> work, std::function<void()> done) override {
-    wal_lane_->run_short(std::move(work), std::move(done));
-  }
   void session_ready(Session& session) override { ready_.push_back(&session); }
   void dial(storage::NodeId peer, const std::string& address) override;
   void send_to_peer(storage::NodeId peer, std::string head,

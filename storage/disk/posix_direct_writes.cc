@@ -12,11 +12,15 @@
 
 namespace kvorum::storage {
 
-bool DirectWrites::possible(int descriptor) {
+bool DirectWrites::possible([[maybe_unused]] int descriptor) {
+#ifdef STATX_DIOALIGN
   struct statx status {};
   return ::statx(descriptor, "", AT_EMPTY_PATH, STATX_DIOALIGN, &status) == 0 &&
          (status.stx_mask & STATX_DIOALIGN) != 0 && status.stx_dio_offset_align != 0 &&
          status.stx_dio_offset_align <= kPageBytes && status.stx_dio_mem_align <= kPageBytes;
+#else
+  return false;
+#endif
 }
 
 void DirectWrites::use_cache() {
@@ -31,7 +35,7 @@ bool DirectWrites::set_direct(bool direct) {
   return direct == direct_;
 }
 
-// Keeps the first page.
+// The first page of the buffer stays: the next write may begin with it.
 void DirectWrites::reserve(size_t bytes) {
   if (bytes <= buffer_bytes_) return;
   buffer_bytes_ = std::bit_ceil(std::max(bytes, kPageBytes));

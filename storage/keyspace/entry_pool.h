@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/prefetch.h"
+#include "base/sanitizers.h"
 #include "storage/values/allocation_size.h"
 
 namespace kvorum::storage {
@@ -21,11 +22,8 @@ class EntryPool {
  public:
   // Names the size of a block. 0: such blocks are not kept.
   using SizeClass = uint8_t;
-#ifdef __SANITIZE_ADDRESS__
-  static constexpr size_t kMaxBlockBytes = 0;  // a kept block would hide a use after free
-#else
-  static constexpr size_t kMaxBlockBytes = 512;
-#endif
+  // A kept block would hide a use after free.
+  static constexpr size_t kMaxBlockBytes = base::kAddressSanitizer ? 0 : 512;
   static constexpr size_t kMaxBytesOfClass = size_t{256} << 10;
 
   // What has to be allocated for an entry, so that its block fits all others of its class.

@@ -446,6 +446,12 @@ size_t Keyspace::memory_bytes() const {
   return bytes;
 }
 
+size_t Keyspace::snapshot_limit_bytes() const {
+  size_t bytes = memory_bytes();
+  for (const auto& table : databases_) bytes += table->unpacked_bytes();
+  return bytes;
+}
+
 Digest Keyspace::digest() const {
   Digest digest = 0;
   for (size_t database = 0; database < kTableCount; ++database) {

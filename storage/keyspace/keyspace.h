@@ -93,6 +93,8 @@ class Keyspace {
   size_t kept_bytes() const;
   // Only the tables of the clients' databases, with their entries.
   size_t live_bytes() const;
+  // A snapshot is not much longer than this.
+  size_t snapshot_limit_bytes() const;
   Digest digest() const;
   Digest partition_digest(int database, size_t partition) const;
   uint64_t entry_digest(const Entry& entry) const;

@@ -1,11 +1,20 @@
 #include "storage/keyspace/table.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "storage/keyspace/entry_access.h"
 
 namespace kvorum::storage {
+
+namespace {
+
+[[gnu::noinline]] size_t unpacked_bytes_of(const Entry& stream) {
+  return stream.value_bytes() - std::min<size_t>(stream.value_bytes(), stream.memory_bytes());
+}
+
+}  // namespace
 
 void Table::add_expiries(const Entry& entry) {
   if (entry.expiry_ms() != 0) expiries_.add(entry, entry.expiry_ms());
@@ -21,12 +30,14 @@ void Table::remove_expiries(const Entry& entry) {
 [[gnu::flatten]] uint64_t Table::count_in(const Entry& entry) {
   const auto [hash, size] = EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.add(entry.type(), size);
+  if (entry.type() == ValueType::kStream) unpacked_bytes_ += unpacked_bytes_of(entry);
   return hash;
 }
 
 [[gnu::flatten]] uint64_t Table::count_out(const Entry& entry) {
   const auto [hash, size] = EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.remove(entry.type(), size);
+  if (entry.type() == ValueType::kStream) unpacked_bytes_ -= unpacked_bytes_of(entry);
   return hash;
 }
 

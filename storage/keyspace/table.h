@@ -56,6 +56,8 @@ class Table {
     return sizeof(Table) + sizeof(Partitions) + slot_memory_bytes_ + entry_memory_bytes_ +
            expiries_.memory_bytes() + field_expiries_.memory_bytes();
   }
+  // By how much streams are longer in a snapshot than in memory, which has their field names once.
+  [[nodiscard]] size_t unpacked_bytes() const { return unpacked_bytes_; }
   // Sum of the hashes of all entries, or of one partition's.
   [[nodiscard]] uint64_t digest() const { return digest_; }
   [[nodiscard]] uint64_t partition_digest(size_t partition) const;
@@ -115,6 +117,7 @@ class Table {
   size_t size_ = 0;
   size_t entry_memory_bytes_ = 0;
   size_t slot_memory_bytes_ = 0;
+  size_t unpacked_bytes_ = 0;
   uint64_t digest_ = 0;
   size_t release_partition_ = 0;  // the first that may hold entries, once releasing
 };

@@ -301,7 +301,6 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   job->clean_stop_ = stop;
   job->sync_ = stop || job->hard_state_.has_value() || job->ends_segment_ || sync_is_due(now_ms);
   if (job->sync_) sync_requested_ = false;
-  job->writes_back_ = writer_.write_back_is_due();
   job->began_segment_ = false;
   job->left_empty_.reset();
   const uint64_t small_frames = (job->hard_state_.has_value() ? 1 : 0) + (stop ? 1 : 0);

@@ -7,11 +7,6 @@
 
 namespace kvorum::storage {
 
-bool WriteJob::is_short() const {
-  constexpr size_t kShortBytes = size_t{16} << 10;
-  return !sync_ && !writes_back_ && !begin_segment_ && record_bytes_ <= kShortBytes;
-}
-
 void WriteJob::run() {
   writer_->set_sizes(segment_bytes_, grow_bytes_);
   writer_->expect_syncs(always_syncs_);
@@ -43,7 +38,7 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
   }
   absl::Status status = write_frames();
   if (status.ok() && sync_ && writer_->synced() < writer_->end()) status = writer_->sync();
-  if (status.ok() && writes_back_) writer_->write_back();
+  if (status.ok()) writer_->write_back();
   return status;
 }
 

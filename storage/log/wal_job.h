@@ -30,8 +30,6 @@ class WriteJob {
  public:
   // Blocks on the disk. Call once.
   void run();
-  // It only copies a few pages to the system's cache, unless the disk is full or overloaded.
-  [[nodiscard]] bool is_short() const;
 
  private:
   friend class Wal;
@@ -67,7 +65,6 @@ class WriteJob {
   bool ends_segment_ = false;  // a membership is in `records_`
   bool sync_ = false;
   bool always_syncs_ = false;  // the policy
-  bool writes_back_ = false;
 
   std::string hard_state_frame_;
   std::string stop_frame_;

@@ -33,14 +33,10 @@ absl::Status WalWriter::sync() {
   return absl::OkStatus();
 }
 
-bool WalWriter::write_back_is_due() const {
-  return end_ / kWriteBackBytes > written_back_ / kWriteBackBytes;
-}
-
 // Only whole pieces: a write to a page that is on its way may have to wait.
 void WalWriter::write_back() {
-  if (!write_back_is_due()) return;
   const uint64_t end = end_ - end_ % kWriteBackBytes;
+  if (end <= written_back_) return;
   file_->write_back(written_back_, end - written_back_);
   written_back_ = end;
 }

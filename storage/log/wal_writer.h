@@ -73,9 +73,8 @@ class WalWriter {
   // synced; the file keeps the blocks that it had.
   absl::Status write(std::span<const std::string_view> frames);
   absl::Status sync();
-  // Replies wait for a sync under every policy, if only at the end of a segment. So what is not
-  // synced goes to the disk in pieces, and little is left for the sync.
-  bool write_back_is_due() const;
+  // Replies wait for a sync under every policy, if only at the end of a segment. So after each
+  // write this sends whole pieces that are not synced to the disk, and little is left for the sync.
   void write_back();
 
   const Identity& identity() const { return options_.identity; }  // also while a job is out

@@ -44,10 +44,6 @@ class TestHost : public Host {
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override {
     lanes_[static_cast<size_t>(lane)].push_back({std::move(work), std::move(done)});
   }
-  void run_short_write(std::function<void()> work, std::function<void()> done) override {
-    ++short_writes;
-    run(Lane::kWal, std::move(work), std::move(done));
-  }
   void session_ready(Session& session) override { ready.push_back(&session); }
   void dial(storage::NodeId peer, const std::string& address) override {
     ++dials;
@@ -105,7 +101,6 @@ class TestHost : public Host {
   std::function<void()> while_busy = [] {};
   int dials = 0;
   int writes = 0;
-  int short_writes = 0;
   ProcessFigures figures;
   NetworkBytes network;
   int option_changes = 0;

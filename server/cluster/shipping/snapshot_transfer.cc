@@ -210,7 +210,7 @@ void SnapshotTransfer::want_keyspace(Lsn at_least) {
 }
 
 size_t SnapshotTransfer::wanted_record_bytes() const {
-  return wanted_ == Lsn{0} ? 0 : keys_.keyspace().memory_bytes();
+  return wanted_ == Lsn{0} ? 0 : keys_.keyspace().snapshot_limit_bytes();
 }
 
 void SnapshotTransfer::tick() {

@@ -9,7 +9,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "server/engine/host/loading_progress.h"
 #include "server/engine/host/session_owner.h"
@@ -96,11 +95,6 @@ class Host : public SessionOwner {
   virtual storage::FileSystem& file_system() = 0;
   // Runs `work` on that background thread, then `done` on the loop.
   virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
-  // The same for Lane::kWal, if `work` is expected to take less time than waking a thread. It may
-  // run inside this call; `done` never does.
-  virtual void run_short_write(std::function<void()> work, std::function<void()> done) {
-    run(Lane::kWal, std::move(work), std::move(done));
-  }
   // Begins to connect to a peer's client port ("host:port"). In a later turn of the loop the node's
   // peer_connected or peer_closed is called. REQUIRES: no connection to it is open or being opened.
   virtual void dial(storage::NodeId peer, const std::string& address) = 0;

@@ -181,11 +181,13 @@ void RecordLog::queue_long(const storage::RecordHeader& header, std::string reco
 }
 
 void RecordLog::release_idle_buffers() {
-  if (!started() || open_ || std::exchange(idle_at_, last_.lsn) != last_.lsn) return;
+  if (!started()) return;
+  // Its blocks keep the allocator from giving back the pages that they lie in.
+  keyspace_->release_pool();
+  if (open_ || std::exchange(idle_at_, last_.lsn) != last_.lsn) return;
   record_.shrink_to_fit();
   wal_->release_buffers();
   uncommitted_.release_above(0);
-  keyspace_->release_pool();
 }
 
 Lsn RecordLog::lsn_of(Hlc hlc) const {
@@ -463,11 +465,8 @@ void RecordLog::run_job(std::unique_ptr<storage::WriteJob> job) {
   job_ = std::move(job);
   job_hard_state_ = hard_state_;
   job_started_us_ = host_.monotonic_us();
-  const auto work = [job = job_.get()] { job->run(); };
-  const auto done = [this] { write_finished(); };
-  // A node with peers never risks its heartbeats on a disk that hangs.
-  if (job_->is_short() && leading_ && !keep_recent_) return host_.run_short_write(work, done);
-  host_.run(Lane::kWal, work, done);
+  host_.run(
+      Lane::kWal, [job = job_.get()] { job->run(); }, [this] { write_finished(); });
 }
 
 void RecordLog::write_finished() {

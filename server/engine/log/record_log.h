@@ -180,8 +180,8 @@ class RecordLog {
   RecentRecords& recent() { return recent_; }
   const RecentRecords& recent() const { return recent_; }
 
-  // Call it now and then. If no record has come since the last call, frees the buffers, which are
-  // as large as the largest records were.
+  // Call it now and then. Empties the keyspace's pool. If no record has come since the last call,
+  // frees the buffers too, which are as large as the largest records were.
   void release_idle_buffers();
   // Starts the next WAL job if none is out and something is queued or due.
   void start_write();

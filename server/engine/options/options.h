@@ -52,6 +52,7 @@ struct Options {
   std::string redis_version = std::string(kRedisVersion);
   // [process]
   bool daemonize = false;
+  bool huge_pages = true;
   std::string pidfile;
   std::string supervised = "no";  // no, systemd, upstart, auto
   // [users]

@@ -47,7 +47,7 @@ uint64_t RoomKeeper::log_left() const {
 }
 
 uint64_t RoomKeeper::snapshot_bytes() const {
-  const uint64_t keyspace_bytes = changes_.keyspace().memory_bytes();
+  const uint64_t keyspace_bytes = changes_.keyspace().snapshot_limit_bytes();
   const PublishedSnapshot* last = retention_.newest();
   const storage::Lsn lsn = last == nullptr ? storage::Lsn{0} : last->lsn;
   // Longer than the last one by as much as the keyspace has grown since; where that is not known,
@@ -59,7 +59,7 @@ uint64_t RoomKeeper::snapshot_bytes() const {
 }
 
 void RoomKeeper::snapshot_begins(storage::Lsn cut) {
-  next_cut_ = {cut, changes_.keyspace().memory_bytes()};
+  next_cut_ = {cut, changes_.keyspace().snapshot_limit_bytes()};
 }
 
 uint64_t RoomKeeper::room_for_others() const {

@@ -10,7 +10,6 @@
 namespace kvorum::storage {
 namespace {
 
-#ifndef __SANITIZE_ADDRESS__  // the pool keeps nothing then
 TEST(EntryPoolTest, ABlockFitsEveryEntryOfItsClass) {
   for (size_t bytes = sizeof(Entry); bytes <= EntryPool::kMaxBlockBytes; ++bytes) {
     ASSERT_NE(EntryPool::class_of(bytes), 0);
@@ -37,11 +36,10 @@ TEST(EntryPoolTest, AReplacedEntryIsReusedAfterItsCommitAndNotBefore) {
   EXPECT_EQ(first->string(), "one");
   keyspace.commit(replacement);
   EXPECT_NE(set("c", std::string(100, 'x'), others), first) << "it would not fit";
-  EXPECT_EQ(set("d", "a bit longer", others), first);
+  EXPECT_EQ(set("d", "a bit longer", others) == first, !base::kAddressSanitizer);
   EXPECT_EQ(keyspace.find(0, "d")->string(), "a bit longer");
   EXPECT_EQ(keyspace.find(0, "a")->string(), "two");
 }
-#endif
 
 }  // namespace
 }  // namespace kvorum::storage
