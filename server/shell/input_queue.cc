@@ -14,6 +14,9 @@ namespace {
 
 // How long one turn executes client input. A single command may take longer.
 constexpr int64_t kLongTurnUs = 10'000;
+// Commands run faster without system calls between them, so replies leave in groups. But clients
+// and I/O threads have nothing to do until then, so a group ends after this time.
+constexpr int64_t kGroupUs = 100;
 
 }  // namespace
 
@@ -40,17 +43,22 @@ bool InputQueue::turn_is_long() {
 }
 
 void InputQueue::serve() {
-  if (queue_.empty()) return;
-  prepare();
   const size_t clients = queue_.size();
   size_t served = 0, prefetched = clients == 1 ? 1 : 0;
-  for (; served < clients && !turn_is_long(); ++served) {
-    // The keys of the next connection are on their way while this one's commands run.
-    while (prefetched < std::min(served + 2, clients)) prefetched = prefetch_from(prefetched);
-    if (queue_[served] != nullptr) queue_[served]->execute_queued();
-  }
-  for (size_t i = 0; i < served; ++i) {
-    if (queue_[i] != nullptr) queue_[i]->finish_queued(clients);
+  while (served < clients) {
+    prepare();
+    if (turn_is_long()) break;
+    const size_t first = served;
+    const int64_t end_us = node_.clock().monotonic_us() + kGroupUs;
+    for (; served < clients && node_.clock().monotonic_us() < end_us; ++served) {
+      // The keys of the next connection are on their way while this one's commands run.
+      while (prefetched < std::min(served + 2, clients)) prefetched = prefetch_from(prefetched);
+      if (queue_[served] != nullptr) queue_[served]->execute_queued();
+    }
+    for (size_t i = first; i < served; ++i) {
+      if (queue_[i] != nullptr) queue_[i]->finish_queued(clients);
+    }
+    if (served < clients) threads_.post();
   }
   queue_.erase(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(served));
 }
