@@ -152,8 +152,9 @@ void Connection::move_to_thread() {
       (tls_ != nullptr && tls_->claims_to_be_node())) {
     return;
   }
+  server_.io_threads().hang_ups().forget(*this);
   const int socket = transport_->release();
-  if (socket < 0) return;
+  if (socket < 0) return watch_for_hang_up();
   ConnectionFacts& facts = session_->connection;
   facts.file_descriptor = socket;
   transport_ = thread_ = new ThreadTransport(
@@ -168,12 +169,10 @@ void Connection::move_to_thread() {
 // waiting for one at the leader.
 void Connection::watch_for_hang_up() {
   if (input_ended_ || (!session_->awaits_key() && session_->forwarding.commands == 0)) return;
-  thread_->watch_for_hang_up();
+  server_.io_threads().hang_ups().watch(*this, transport_->descriptor());
 }
 
-void Connection::hung_up() {
-  if (session_->awaits_key()) end_wait_for_key();
-}
+void Connection::hung_up() { end_wait_for_key(); }
 
 void Connection::start_reading() {
   if (reading_ || closing_ || input_ended_ || held_input_ != nullptr) return;
@@ -276,7 +275,7 @@ bool Connection::waits_without_end() const {
 }
 
 void Connection::close_when_answered() {
-  if (session_->awaits_key()) end_wait_for_key();
+  end_wait_for_key();
   // A ready session may have commands that waited and are executed only now.
   if (closing_ || queued_ || command_waits_ || session_->ready() || session_->waits() ||
       session_->forwarding.commands != 0) {
@@ -286,16 +285,16 @@ void Connection::close_when_answered() {
   flush();
 }
 
-// While nothing is read, the end of the input is not seen either. An element must not go to a
-// client that has left.
+// An element must not go to a client that has left. The end of its input is not seen while nothing
+// is read, nor together with the command that begins the wait.
 void Connection::close_if_waiter_left() {
-  if (reading_ || session_->closing() || !session_->awaits_key()) return;
+  if (session_->closing() || !session_->awaits_key()) return;
   const Readiness readiness = transport_->poll_now();
   if (readiness.input_ended || readiness.broken) end_wait_for_key();
 }
 
 void Connection::end_wait_for_key() {
-  if (session_->closing()) return;
+  if (session_->closing() || !session_->awaits_key()) return;
   if (!session_->awaits_key_here()) {
     return forwarding_of(server_.node()).forwarder().input_ended(*session_);
   }
@@ -304,7 +303,8 @@ void Connection::end_wait_for_key() {
 }
 
 void Connection::look_after_input() {
-  close_if_waiter_left();
+  if (!reading_) close_if_waiter_left();
+  watch_for_hang_up();  // threads may have been started since its wait began
   if (!input_ended_ && !gone_) return;
   if (transport_->poll_now().broken) client_is_gone();
   session_->make_ready();
@@ -347,6 +347,7 @@ void Connection::execute_buffered() {
     update_limits();
   }
   if (!session_->open() && parser_.buffered_bytes() > kReadAheadBytes) stop_reading();
+  close_if_waiter_left();
 }
 
 // Keeps the commands of clients and those of nodes apart. False: the connection closes.
@@ -402,8 +403,7 @@ void Connection::execute_queued() {
   queued_bytes_ = 0;
   session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
   execute_waiting();
-  // Before the next client in the queue pushes an element.
-  if (input_ended_ && session_->awaits_key()) end_wait_for_key();
+  if (input_ended_) end_wait_for_key();  // before the next client in the queue pushes an element
 }
 
 void Connection::finish_queued(size_t clients_in_turn) {
@@ -430,7 +430,7 @@ void Connection::answer_and_go_on() {
     close_when_answered();
   } else if (!queued_ && !command_waits_ && !session_->closing()) {
     start_reading();
-  } else {
+  } else if (!reading_) {
     close_if_waiter_left();
   }
 }
@@ -513,7 +513,7 @@ void Connection::flush() {
     close();
     return;
   }
-  if (thread_ != nullptr) watch_for_hang_up();
+  watch_for_hang_up();
   OutputQueue& output = session_->output;
   while (!gone_ && writing_bytes_ == 0 && !output.sendable().empty()) {
     const Transfer sent = transport_->write_now(output.sendable());
@@ -566,6 +566,7 @@ void Connection::close() {
     server_.node().disconnect(*session_);
     session_ = nullptr;
   }
+  server_.io_threads().hang_ups().forget(*this);
   transport_->close();
 }
 

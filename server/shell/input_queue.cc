@@ -33,7 +33,7 @@ void InputQueue::forget(Connection& connection) {
 
 void InputQueue::prepare() {
   node_.refresh_clock();
-  threads_.look_for_hang_ups();
+  threads_.hang_ups().look();
 }
 
 bool InputQueue::turn_is_long() {

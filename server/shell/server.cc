@@ -293,6 +293,7 @@ void Server::tick() {
   if (now_us - last_idle_check_us_ >= kIdleCheckIntervalUs) {
     last_idle_check_us_ = now_us;
     look_at_idle_clients(now_us);
+    if (io_threads_.end_unused()) look_at_open_files();
     node_->log().release_idle_buffers();
   }
 }
@@ -419,11 +420,31 @@ void Server::standing_changed(Connection& connection, Standing now) {
   if (now == Standing::kUnproven) unproven_.push_back(&connection);
 }
 
-std::string_view Server::refusal(bool loopback) const {
-  if (clients_ >= static_cast<size_t>(options().maxclients) ||
-      clients_ + io_threads_.excess_closing() >= client_room_) {
-    return kTooManyClients;
+// A client may close and connect again before its thread has told of the first. Only a few count,
+// as one that has closed half of its connection may stay.
+size_t Server::leaving_clients() {
+  constexpr ptrdiff_t kMostLeaving = 8;
+  constexpr int64_t kLookForLeavingUsPerClient = 2;
+  const int64_t begin_us = monotonic_us();
+  if (io_threads_.started() == 0 || begin_us < no_look_for_leaving_until_us_) return 0;
+  std::vector<const Transport*> transports;
+  for (const auto& [id, session] : node_->sessions()) {
+    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
+    if (connection->standing() == Standing::kClient) transports.push_back(&connection->transport());
   }
+  const ptrdiff_t leaving =
+      std::ranges::count_if(Transport::poll_now(transports), &Readiness::input_ended);
+  // Many refusals in a row must not keep the loop busy with this.
+  no_look_for_leaving_until_us_ = begin_us + kLookForLeavingUsPerClient * std::ssize(transports);
+  return static_cast<size_t>(std::min(leaving, kMostLeaving));
+}
+
+std::string_view Server::refusal(bool loopback) {
+  const auto full_without = [this](size_t leaving) {
+    return clients_ - leaving >= static_cast<size_t>(options().maxclients) ||
+           clients_ - leaving + io_threads_.excess_closing(leaving) >= client_room_;
+  };
+  if (full_without(0) && full_without(leaving_clients())) return kTooManyClients;
   if (options().protected_mode && !loopback && node_->access().logins().default_is_open()) {
     return kProtectedModeError;
   }

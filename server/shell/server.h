@@ -66,7 +66,7 @@ class Server : public SystemHost {
   resp::Limits client_limits() const;
   resp::Limits peer_limits() const;
   // The error for a client that connects now and cannot be served; empty: it can.
-  std::string_view refusal(bool loopback) const;
+  std::string_view refusal(bool loopback);
   // A connection that would be refused as a client may still be another node: true if it may stay
   // and say so. If too many such connections are open, the oldest is closed, as it has had the most
   // time to do so. False if there are no peers.
@@ -113,6 +113,7 @@ class Server : public SystemHost {
   absl::Status open();
   void accepted(int socket, SocketKind kind, bool tls);
   void look_at_open_files();
+  size_t leaving_clients();
   void start_loop_handles();
   std::array<uv_handle_t*, 9> own_handles();
   void end_turn();
@@ -155,6 +156,7 @@ class Server : public SystemHost {
   uint64_t input_bytes_ = 0, output_bytes_ = 0;
   LoadingReport loading_report_;
   int64_t last_idle_check_us_ = 0, last_memory_check_us_ = 0, last_http_log_us_ = 0;
+  int64_t no_look_for_leaving_until_us_ = 0;
   bool signalled_ = false;  // a signal has asked it to stop
   bool script_busy_ = false;
   bool stopped_ = false;

@@ -113,6 +113,8 @@ TEST_F(IoThreadsTest, ClientsComeBeforeThreadsWhenFilesAreFew) {
   ASSERT_TRUE(server_.start({"--io-threads", "200"})) << server_.error();
   EXPECT_TRUE(server_.logs("fewer threads than io-threads asks for: 2 of 200: too few open files"));
   EXPECT_EQ(info("maxclients"), "38");
+  EXPECT_EQ(server_.ask({"CONFIG", "SET", "io-threads", "1"}), "OK");
+  EXPECT_TRUE(eventually([&] { return info("maxclients") == "64"; })) << "the thread has ended";
 }
 
 // Some of these replies are still with the thread when the loop is done with them, as the socket is
@@ -149,6 +151,45 @@ TEST_F(IoThreadsTest, AWaiterThatHasLeftGetsNoElement) {
     ASSERT_EQ(pusher->ask({"RPUSH", key, "element"}), "1");
     ASSERT_EQ(pusher->ask({"LLEN", key}), "1") << round;
   }
+}
+
+// The waiter's command, its close and the push all arrive while the server is stopped. If the push
+// is executed first, there is no wait, and the element is taken as by any command.
+TEST_F(IoThreadsTest, AWaiterThatLeavesAtOnceGetsNoElement) {
+  ASSERT_NO_FATAL_FAILURE(start());
+  std::unique_ptr<Client> pusher = moved_client();
+  int waits = 0;
+  for (int round = 0; round < 150; ++round) {
+    // First both are on threads, then only the pusher, then neither.
+    if (round == 50) {
+      ASSERT_EQ(pusher->ask({"CONFIG", "SET", "io-threads", "1"}), "OK");
+    }
+    if (round == 100) pusher = moved_client();
+    auto waiter = moved_connection();
+    const std::string key = base::concat("queue", round);
+    server_.send_signal(SIGSTOP);
+    waiter->send(base::concat("SADD waits ", key, "\r\nBLPOP ", key, " 0\r\n"));
+    waiter.reset();
+    pusher->append({"SISMEMBER", "waits", key});
+    pusher->append({"RPUSH", key, "element"});
+    pusher->send();
+    server_.send_signal(SIGCONT);
+    const bool waited = pusher->read().value().integer == 1;
+    ASSERT_EQ(pusher->read().value().integer, 1);
+    if (!waited) continue;
+    ++waits;
+    ASSERT_EQ(pusher->ask({"LLEN", key}), "1") << key;
+  }
+  EXPECT_GT(waits, 0);
+}
+
+TEST_F(IoThreadsTest, AClientThatConnectsAgainIsNotCountedTwice) {
+  ASSERT_NO_FATAL_FAILURE(start());
+  const auto first = moved_client();
+  ASSERT_EQ(first->ask({"CONFIG", "SET", "maxclients", "2"}), "OK");
+  for (int round = 0; round < 200 && !HasFailure(); ++round) moved_connection();
+  const auto second = moved_connection();
+  EXPECT_EQ(RawConnection(server_.port()).read_to_end(), "-ERR max number of clients reached\r\n");
 }
 
 TEST_F(IoThreadsTest, AThreadReadsOnlySoFarAheadOfAClientThatWaits) {

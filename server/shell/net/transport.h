@@ -59,7 +59,7 @@ class TransportEvents {
   virtual void write_finished(bool /*succeeded*/) {}
   // The end of Transport::wait_for_room().
   virtual void has_room() {}
-  // See ThreadTransport::watch_for_hang_up(). Input may still follow.
+  // From HangUps (threads/hang_ups.h), not from the transport. Input may still follow.
   virtual void hung_up() {}
   // The last event, and the only one after Transport::close(). The transport does not exist any
   // more.

@@ -1,11 +1,6 @@
 #include "server/shell/net/threads/io_threads.h"
 
-#include <sys/epoll.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -34,14 +29,18 @@ absl::Status IoThreads::use(size_t threads) {
   return status;
 }
 
-absl::Status IoThreads::open() {
-  hang_ups_ = ::epoll_create1(EPOLL_CLOEXEC);
-  if (hang_ups_ < 0) return absl::UnavailableError(uv_strerror(uv_translate_sys_error(errno)));
-  absl::Status status = reports_.bell().open(loop_, [this] { take_reports(/*at_once=*/true); });
-  if (!status.ok()) {
-    ::close(hang_ups_);
-    return status;
+bool IoThreads::end_unused() {
+  const size_t before = workers_.size();
+  while (closing_ == 0 && workers_.size() > in_use_ && workers_.back()->connections == 0) {
+    workers_.pop_back();
   }
+  return workers_.size() < before;
+}
+
+absl::Status IoThreads::open() {
+  absl::Status status = hang_ups_.open();
+  if (status.ok()) status = reports_.bell().open(loop_, [this] { take_reports(/*at_once=*/true); });
+  if (!status.ok()) return status;
   uv_idle_init(loop_, &calling_due_);
   calling_due_.data = this;
   open_ = true;
@@ -53,7 +52,9 @@ size_t IoThreads::open_files(size_t threads) {
   return threads == 0 ? 0 : kOfTheLoop + kClosingFiles + threads * IoThread::kOpenFiles;
 }
 
-size_t IoThreads::excess_closing() const { return closing_ - std::min(closing_, kClosingFiles); }
+size_t IoThreads::excess_closing(size_t leaving) const {
+  return closing_ + leaving - std::min(closing_ + leaving, kClosingFiles);
+}
 
 void IoThreads::close() {
   if (!open_) return;
@@ -64,7 +65,6 @@ void IoThreads::close() {
   collect_now();  // the transports delete themselves
   reports_.bell().close();
   uv_close(reinterpret_cast<uv_handle_t*>(&calling_due_), nullptr);
-  ::close(hang_ups_);
 }
 
 IoThreadFigures IoThreads::figures() const {
@@ -142,32 +142,6 @@ void IoThreads::call_due() {
     transport->call_due_events();
   }
   if (due_.empty()) uv_idle_stop(&calling_due_);
-}
-
-// --- Hang-ups.
-
-bool IoThreads::watch(ThreadTransport& transport) {
-  epoll_event event{.events = EPOLLRDHUP, .data = {.ptr = &transport}};
-  if (::epoll_ctl(hang_ups_, EPOLL_CTL_ADD, transport.descriptor(), &event) != 0) return false;
-  ++watched_;
-  return true;
-}
-
-void IoThreads::unwatch(ThreadTransport& transport) {
-  CHECK_EQ(::epoll_ctl(hang_ups_, EPOLL_CTL_DEL, transport.descriptor(), nullptr), 0);
-  --watched_;
-}
-
-void IoThreads::poll_watched() {
-  constexpr int kAtOnce = 64;
-  std::array<epoll_event, kAtOnce> events;
-  for (int count = kAtOnce; count == kAtOnce;) {
-    count = ::epoll_wait(hang_ups_, events.data(), kAtOnce, 0);
-    for (const epoll_event& event :
-         std::span(events).first(static_cast<size_t>(std::max(count, 0)))) {
-      static_cast<ThreadTransport*>(event.data.ptr)->hung_up();
-    }
-  }
 }
 
 }  // namespace kvorum::server

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "server/engine/host/host.h"
+#include "server/shell/net/threads/hang_ups.h"
 #include "server/shell/net/threads/io_thread.h"
 #include "server/shell/net/threads/mail.h"
 
@@ -32,25 +33,25 @@ class IoThreads {
   // New connections go to so many threads from now on; after an error, to those that there are.
   // Threads beyond that number keep their connections.
   absl::Status use(size_t threads);
+  // Ends those of them that have no connections any more. True if there were some.
+  bool end_unused();
   size_t in_use() const { return in_use_; }
   size_t started() const { return workers_.size(); }
   // How many files so many threads need.
   static size_t open_files(size_t threads);
   // Sockets that close() has left to the threads, beyond those which open_files() allows for.
-  size_t excess_closing() const;
+  // `leaving`: clients that are about to join them.
+  size_t excess_closing(size_t leaving) const;
   // REQUIRES: all transports have been closed. The loop must run once more before it is closed.
   void close();
 
   // Sends the threads all orders: at the end of a turn, and before something that takes long.
   void post();
   // Takes what the threads have reported, without a turn of the loop. It can then be read with
-  // read_now(); no event is called.
+  // read_now(); no event but closed() is called.
   void collect_now() { take_reports(/*at_once=*/false); }
-  // Calls hung_up() for the watched connections that the other side has closed by now. Call it when
-  // input has arrived, before it is executed.
-  void look_for_hang_ups() {
-    if (watched_ > 0) poll_watched();
-  }
+  // Watches nothing until there is a thread.
+  HangUps& hang_ups() { return hang_ups_; }
 
   IoThreadFigures figures() const;
   void reset_figures() { figures_ = {}; }
@@ -62,9 +63,6 @@ class IoThreads {
   void connection_closes(Worker& worker);
   void call_later(ThreadTransport& transport);
   void forget_due(ThreadTransport& transport);
-  // False if the system has no room for that.
-  bool watch(ThreadTransport& transport);
-  void unwatch(ThreadTransport& transport);
   void count_write() { ++figures_.writes; }
 
  private:
@@ -72,7 +70,6 @@ class IoThreads {
   void take_reports(bool at_once);
   void read_reports(bool at_once);
   void call_due();
-  void poll_watched();
 
   uv_loop_t* const loop_;
   bool open_ = false;
@@ -85,8 +82,7 @@ class IoThreads {
   size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;
   std::deque<ThreadTransport*> due_;
   uv_idle_t calling_due_;  // active while there are some
-  int hang_ups_ = -1;      // an epoll descriptor
-  size_t watched_ = 0;
+  HangUps hang_ups_;
   IoThreadFigures figures_;
 };
 

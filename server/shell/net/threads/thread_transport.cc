@@ -15,12 +15,12 @@ ThreadTransport::ThreadTransport(IoThreads& threads, SocketKind kind,
     : threads_(threads),
       worker_(threads.add_connection()),
       events_(events),
-      half_(std::make_unique<ServedSocket>(*worker_.thread, *this, kind, std::move(tls))),
+      served_(std::make_unique<ServedSocket>(*worker_.thread, *this, kind, std::move(tls))),
       kind_(kind),
       addresses_(std::move(addresses)) {}
 
 void ThreadTransport::order(Order::Kind kind, size_t number) {
-  worker_.orders.letters.push_back({half_.get(), kind, static_cast<uint32_t>(number)});
+  worker_.orders.letters.push_back({served_.get(), kind, static_cast<uint32_t>(number)});
   if (worker_.orders.is_full()) worker_.post();
 }
 
@@ -37,7 +37,6 @@ absl::Status ThreadTransport::connect(const sockaddr_storage&) {
 void ThreadTransport::close() {
   closing_ = true;
   reading_ = false;
-  end_watch();
   if (due_) threads_.forget_due(*this);
   descriptor_ = -1;
   threads_.connection_closes(worker_);
@@ -58,19 +57,6 @@ Readiness ThreadTransport::readiness(int events) const {
   return {.readable = has_input(),
           .input_ended = !input_end_.done() || (events & POLLRDHUP) != 0,
           .broken = (events & (POLLERR | POLLHUP | POLLNVAL)) != 0};
-}
-
-void ThreadTransport::watch_for_hang_up() {
-  if (!watched_) watched_ = threads_.watch(*this);
-}
-
-void ThreadTransport::end_watch() {
-  if (std::exchange(watched_, false)) threads_.unwatch(*this);
-}
-
-void ThreadTransport::hung_up() {
-  end_watch();
-  events_.hung_up();
 }
 
 // --- Events.
@@ -95,7 +81,7 @@ void ThreadTransport::take_input(std::string_view bytes, const resp::FoundComman
 
 void ThreadTransport::take_report(Report::Kind kind, bool at_once) {
   if (closing_) return;
-  if (kind == Report::Kind::kInputEnded) input_end_ = half_->input_end();
+  if (kind == Report::Kind::kInputEnded) input_end_ = served_->input_end();
   if (kind == Report::Kind::kSent) asked_if_sent_ = false;
   if (kind == Report::Kind::kWriteFailed) write_failed_ = true;
   at_once ? call_events() : call_events_later();
@@ -171,7 +157,7 @@ Transfer ThreadTransport::write_now(std::string_view bytes) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
   if (handed_bytes_ - known_sent_bytes_ + bytes.size() > kWriteAheadBytes) {
-    known_sent_bytes_ = half_->sent_bytes();
+    known_sent_bytes_ = served_->sent_bytes();
   }
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;
   if (writes_later_ || unsent >= kWriteAheadBytes) return {Transfer::Outcome::kNotNow, 0, ""};
@@ -205,7 +191,7 @@ void ThreadTransport::ask_if_sent() {
 
 size_t ThreadTransport::unconfirmed_bytes() const {
   // In this order: bytes that enter the socket in between must not be missed.
-  const size_t at_thread = write_failed_ ? 0 : handed_bytes_ - half_->sent_bytes();
+  const size_t at_thread = write_failed_ ? 0 : handed_bytes_ - served_->sent_bytes();
   return at_thread + unconfirmed_in_socket(descriptor_, kind_);
 }
 

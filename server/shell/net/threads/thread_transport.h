@@ -56,11 +56,7 @@ class ThreadTransport final : public Transport {
   // Inside TransportEvents::received(): the commands that the thread has found in those bytes.
   const resp::FoundCommands& found_commands() const { return found_; }
   // close() would drop nothing of what was written.
-  bool all_sent() const { return write_failed_ || half_->sent_bytes() == handed_bytes_; }
-  // Threads report in no common order. So the command of one client may be here before the news
-  // that another had closed its connection earlier. After this call it is not: see
-  // IoThreads::look_for_hang_ups().
-  void watch_for_hang_up();
+  bool all_sent() const { return write_failed_ || served_->sent_bytes() == handed_bytes_; }
 
   // --- For IoThreads.
   // `at_once`: events may be called. Otherwise they follow in a later turn of the loop.
@@ -68,7 +64,6 @@ class ThreadTransport final : public Transport {
   // Any kind but kInput and kClosed.
   void take_report(Report::Kind kind, bool at_once);
   void call_due_events();
-  void hung_up();
   // Deletes this object.
   void closed();
 
@@ -82,22 +77,20 @@ class ThreadTransport final : public Transport {
   void count_used(size_t bytes);
   void call_events_later();
   void call_events();
-  void end_watch();
 
   IoThreads& threads_;
   IoThreads::Worker& worker_;
   TransportEvents& events_;
-  const std::unique_ptr<ServedSocket> half_;
+  const std::unique_ptr<ServedSocket> served_;
   bool reading_ = false, closing_ = false;
-  bool due_ = false;      // IoThreads will call call_due_events()
-  bool watched_ = false;  // for a hang-up
+  bool due_ = false;  // IoThreads will call call_due_events()
   bool asked_if_sent_ = false;
   bool writes_later_ = false, wants_room_ = false;
   bool write_failed_ = false, failure_told_ = false;
   int descriptor_ = -1;    // the thread closes it, but only after close()
   size_t used_bytes_ = 0;  // of the input, since the thread was last told
   uint64_t handed_bytes_ = 0;
-  uint64_t known_sent_bytes_ = 0;  // half_->sent_bytes() when it was last looked at
+  uint64_t known_sent_bytes_ = 0;  // served_->sent_bytes() when it was last looked at
   resp::FoundCommands found_;
   std::string unread_;  // input that could not be delivered when it came
   Transfer input_end_;  // kDone until the thread has reported one

@@ -1,0 +1,35 @@
+// Tells at once of clients that have closed their connections. The loop and the I/O threads notice
+// input in no common order. So one client's push may be here before the news that another, which
+// waits for it, had left earlier. Loop thread only.
+#pragma once
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/status.h"
+#include "server/shell/net/transport.h"
+
+namespace kvorum::server {
+
+class HangUps {
+ public:
+  HangUps() = default;
+  ~HangUps();
+  HangUps(const HangUps&) = delete;
+  HangUps& operator=(const HangUps&) = delete;
+
+  // Until then nothing is watched. It may be called again.
+  absl::Status open();
+
+  // Does nothing if the client is watched already, or if the system has no room for that.
+  void watch(TransportEvents& client, int socket);
+  // Call it before the socket is closed.
+  void forget(TransportEvents& client);
+  // Calls hung_up() of those that have hung up by now, and forgets them. Call it when input has
+  // arrived, before that is executed.
+  void look();
+
+ private:
+  int epoll_ = -1;
+  absl::flat_hash_map<TransportEvents*, int> sockets_;
+};
+
+}  // namespace kvorum::server
