@@ -37,7 +37,6 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"aof-use-rdb-preamble", "yes"},
     {"appendonly", "yes"},
     {"hz", "10"},
-    {"io-threads", "1"},
     {kUnlistedOption, "0"},
     {"latency-tracking", "yes"},
     {"latency-tracking-info-percentiles", "50 99 99.9"},
@@ -50,13 +49,14 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"slaveof", ""},
 };
 
-// Redis' options that correspond to several options here.
+// Redis' options that correspond to several options here, or show what a default has come to.
 void add_derived(const Options& options, OptionValues& values) {
   values["auto-aof-rewrite-min-size"] = std::to_string(options.snapshot_wal_size);
   values["auto-aof-rewrite-percentage"] = options.snapshot_wal_size == 0 ? "0" : "100";
   values[std::string(kOutputLimits)] =
       base::concat("normal ", options.max_output_bytes, " 0 0 slave 0 0 0 pubsub ",
                    options.max_pubsub_output_bytes, " 0 0");
+  values["io-threads"] = std::to_string(options.io_threads_in_force());
   std::string& save = values["save"];
   if (options.snapshot_interval_s != 0) {
     save = base::concat(options.snapshot_interval_s, " ", options.snapshot_changes);

@@ -75,6 +75,7 @@ void config_get_command(CommandContext& context) {
 // CONFIG RESETSTAT
 void config_resetstat_command(CommandContext& context) {
   context.node.statistics().reset();
+  context.node.host().reset_io_thread_figures();
   context.reply.ok();
 }
 
