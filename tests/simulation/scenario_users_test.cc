@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/engine/access/access.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {
@@ -33,6 +34,10 @@ class ScenarioUsersTest : public testing::Test {
     bob.ask({"HELLO", "3"});
     EXPECT_EQ(bob.ask({"SUBSCRIBE", "c"}), "[subscribe c 1]");
     return bob;
+  }
+  // As when a message comes that is newer than the follower's log.
+  void drop_subscribers() {
+    story.node(follower).post([this] { story.node(follower).node()->access().drop_subscribers(); });
   }
   static auto cannot_tell() { return AnyOf(StartsWith("-CLUSTERDOWN"), StartsWith("-TRYAGAIN")); }
 
@@ -122,6 +127,42 @@ TEST_F(ScenarioUsersTest, NodeWithAStuckDiskPassesNoLaterMessageOn) {
   change({"ACL", "SETUSER", "bob", "resetchannels"});
   story.run_ms(105);
   story.client(leader).ask({"PUBLISH", "c", "secret"});
+  EXPECT_EQ(bob.answer(), "closed");
+  story.expect_recovery();
+}
+
+// The pause makes one turn of the loop handle both.
+TEST_F(ScenarioUsersTest, DroppedSubscriberIsNotToldToLogIn) {
+  ScenarioClient bob = listening_bob();
+  story.cut_off(follower);
+  story.run_ms(105);
+  story.node(follower).pause(5000);
+  drop_subscribers();
+  EXPECT_EQ(bob.ask({"SUBSCRIBE", "c"}), "closed");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, SubscriberThatLostItsChannelIsNotToldThatItsPasswordIsWrong) {
+  ScenarioClient bob = bob_at(leader), admin = story.client(leader);
+  bob.ask({"HELLO", "3"});
+  EXPECT_EQ(bob.ask({"SUBSCRIBE", "c"}), "[subscribe c 1]");
+  story.node(leader).pause(10'000);
+  admin.send({"ACL", "SETUSER", "bob", "resetchannels"});
+  story.run_ms(2);
+  EXPECT_EQ(bob.ask({"AUTH", "bob", "old"}), "closed");
+  story.expect_recovery();
+}
+
+// A session outlives its password, also for the write that waits for a leader.
+TEST_F(ScenarioUsersTest, WaitingWriteOfADroppedSubscriberKeepsItsLogin) {
+  ScenarioClient bob = listening_bob();
+  change({"ACL", "SETUSER", "bob", "resetpass", ">new"});
+  story.run_ms(20);
+  story.crash(leader);
+  story.run_ms(5);
+  EXPECT_EQ(bob.ask({"SET", "k", "v"}, 150), "silence");
+  drop_subscribers();
+  EXPECT_EQ(bob.answer(), "OK");
   EXPECT_EQ(bob.answer(), "closed");
   story.expect_recovery();
 }

@@ -9,8 +9,8 @@ namespace kvorum::server {
 
 namespace {
 
-// No time makes it verified: only the client's own node can tell.
-constexpr int64_t kUnverifiedElsewhere = INT64_MAX;
+// No time makes it verified: it is of another node's client, or is not reviewed any more.
+constexpr int64_t kNeverVerified = INT64_MAX;
 
 void set_account(Login& login, std::shared_ptr<Account> account) {
   login.restricted = account != nullptr && account->restricted();
@@ -91,7 +91,7 @@ int64_t Logins::update_sure_until() {
 
 RemoteLogin Logins::describe(const Session& session) const {
   const Login& login = session.login;
-  const bool verified = !login.revoked && is_verified(login);
+  const bool verified = is_verified(login);
   const bool told = !verified || login.credential.evidence == Evidence::kRescue;
   return {std::string(user_name_of(session)), user_id_of(session), verified,
           told ? login.credential : Credential()};
@@ -99,7 +99,7 @@ RemoteLogin Logins::describe(const Session& session) const {
 
 void Logins::log_in_remote(Session& session, const RemoteLogin& login) {
   session.login.credential = login.credential;
-  session.login.unverified_us = login.verified ? 0 : kUnverifiedElsewhere;
+  session.login.unverified_us = login.verified ? 0 : kNeverVerified;
   review_remote(session, login.user, login.user_id);
 }
 
@@ -184,33 +184,37 @@ size_t Logins::drop_subscribers() {
 }
 
 // The client still gets the replies of commands that have run, such as the OK of its own ACL
-// DELUSER.
+// DELUSER. No further command is read: its error would say that the login is wrong, and clients
+// give up on that.
 void Logins::revoke(Session& session, bool is_running) {
   session.authenticated = false;
   session.login.revoked = true;
+  if (!is_verified(session.login)) session.login.unverified_us = kNeverVerified;
   pubsub_.forget(session);
   monitors_.remove(session);
   if (is_running) {
     session.close_when_sent();
-  } else if (session.blocked_anywhere()) {
-    session.close_now();
   } else {
+    close_when_answered(session);
+  }
+}
+
+// While forwarded commands are under way, those behind them wait.
+void Logins::close_when_answered(Session& session) {
+  if (session.blocked_anywhere()) {
+    session.close_now();
+  } else if (session.forwarding.commands != 0) {
     any_revoked_ = true;
+  } else {
+    session.close_when_sent();
+    session.make_ready();
   }
 }
 
 void Logins::close_revoked() {
   any_revoked_ = false;
   for (const auto& [id, session] : sessions_) {
-    if (!session->login.revoked || session->closing()) continue;
-    if (session->blocked_anywhere()) {
-      session->close_now();
-    } else if (session->forwarding.commands != 0) {
-      any_revoked_ = true;
-    } else {
-      session->close_when_sent();
-      session->make_ready();
-    }
+    if (session->login.revoked && !session->closing()) close_when_answered(*session);
   }
 }
 

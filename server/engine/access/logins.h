@@ -65,6 +65,7 @@ class Logins {
   [[nodiscard]] bool keeps_login(Session& session);
   [[nodiscard]] bool may_go_on_listening(const Session& session) const;
   void revoke(Session& session, bool is_running);
+  void close_when_answered(Session& session);
   void close_revoked();
 
   const Options& options_;
