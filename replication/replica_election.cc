@@ -1,4 +1,4 @@
-// Elections: pre-vote, votes, stickiness, doubtful voters, the target of a transfer.
+// Elections: pre-vote, votes, stickiness, turns, doubtful voters, the target of a transfer.
 #include <algorithm>
 
 #include "replication/replica.h"
@@ -83,16 +83,52 @@ void Replica::tick_election() {
     begin_pre_vote();  // there is no other voter to disturb
     return;
   }
-  if (now_us_ - timer_us_ < timeout_us_) return;
+  if (now_us_ - timer_us_ < timeout_us_) return tick_turn();
   step_down();
   restart_election_timer();
   if (may_stand()) begin_pre_vote();
+}
+
+// The first turn begins when the promise to the leader ends: a candidate votes for itself, and the
+// lease may count on it. The random timer stays as the fallback, moved behind the turns.
+void Replica::connection_ended(NodeId from) {
+  if (from != leader_ || role_ != Role::kFollower || turn_us_.has_value() || !may_lead()) return;
+  const auto before = std::ranges::count_if(
+      membership().voters(), [this](NodeId voter) { return voter < id_ && voter != leader_; });
+  const int64_t first_turn_us = std::max(election_timeout_us(), now_us_ - timer_us_);
+  turn_us_ = first_turn_us + before * turn_length_us();
+  timeout_us_ += (2 * election_timeout_us() - timeout_us_) / 2;
+}
+
+// A voter that has heard the leader a little later ignores the request, so it is asked again. It
+// may have had one more heartbeat than this node.
+void Replica::tick_turn() {
+  if (turn_us_.has_value() && now_us_ - timer_us_ >= *turn_us_) {
+    turn_us_.reset();
+    if (!may_stand()) return;
+    begin_pre_vote();
+  } else {
+    const bool due = campaigns_in_turn() && now_us_ >= ask_again_us_;
+    if (!due || now_us_ - attempt_ > 2 * heartbeat_us()) return;
+    request_votes(true, false, false);
+  }
+  ask_again_us_ = now_us_ + turn_length_us() / 2;
+}
+
+// This node has granted the pre-vote. If both went on, they might split the vote, which costs a
+// whole timeout. Of two that ask each other, the one with the newer log goes on, or else the lower
+// id.
+void Replica::give_way_to(const Message& request) {
+  turn_us_.reset();
+  const bool comes_first = request.position > log_.last() || request.from < id_;
+  if (role_ == Role::kPreCandidate && comes_first) step_down();
 }
 
 void Replica::begin_pre_vote() {
   step_down();
   role_ = Role::kPreCandidate;
   attempt_ = std::max(now_us_, attempt_ + 1);
+  ask_again_us_ = 0;
   const bool doubt = in_doubt_about(log_.last());
   answers_[id_] = {.granted = !doubt, .doubt = doubt && may_waive_doubt(), .last = log_.last()};
   request_votes(true, false, false);
@@ -125,6 +161,7 @@ std::set<NodeId> Replica::possible_voters() const {
 void Replica::request_votes(bool pre_vote, bool transfer, bool everyone) {
   for (const NodeId voter : possible_voters()) {
     if (voter == id_ || (!pre_vote && !membership().is_voter(voter))) continue;
+    if (answers_.contains(voter)) continue;
     Message request;
     request.kind = MessageKind::kVoteRequest;
     request.to = voter;
@@ -165,6 +202,7 @@ void Replica::step_vote_request(const Message& message) {
     reply.claim = claim_unknown_ ? kUnknownClaim : claim_;
     if (message.pre_vote) doubted_attempt_ = attempt;
   }
+  if (reply.granted && message.pre_vote) give_way_to(message);
   if (reply.granted && !message.pre_vote) {
     hard_.voted_for = message.from;
     restart_election_timer();

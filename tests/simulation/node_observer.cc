@@ -1,6 +1,7 @@
 #include "tests/simulation/node_observer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/log/record_log.h"
@@ -75,12 +76,22 @@ void NodeObserver::turn_ended(SimulatedNode& machine) {
   if (replica.leading() && leaders_.leads(machine.id(), replica.term())) {
     world_.faults.count(Fault::kElection);
   }
+  follow_role(replica, seen);
   if (replica.leading()) follow_members(replica);
   follow_log(machine, seen);
   const uint64_t replies = machine.node()->statistics().replies_from_log;
   for (; seen.replies_from_log < replies; ++seen.replies_from_log) {
     world_.faults.count(Fault::kReplyFromLog);
   }
+}
+
+void NodeObserver::follow_role(const replication::Replica& replica, Seen& seen) {
+  seen.leads = replica.leading();
+  const bool was_in_turn = std::exchange(seen.in_turn, replica.campaigns_in_turn());
+  if (was_in_turn || !seen.in_turn) return;
+  world_.faults.count(Fault::kCampaignInTurn);
+  const auto leads = [](const Seen& other) { return other.generation != 0 && other.leads; };
+  if (std::ranges::any_of(seen_, leads)) world_.faults.count(Fault::kTurnBesideLeader);
 }
 
 void NodeObserver::follow_members(const replication::Replica& replica) {

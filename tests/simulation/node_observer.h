@@ -40,10 +40,12 @@ class NodeObserver {
     storage::Position voters_in;
     uint64_t replies_from_log = 0;
     bool may_have_lost = false;
+    bool leads = false, in_turn = false;
     bool keyspace_damaged = false, damage_found = false;
   };
 
   void recovered(SimulatedNode& machine, Seen& seen);
+  void follow_role(const replication::Replica& replica, Seen& seen);
   void follow_members(const replication::Replica& replica);
   void follow_log(SimulatedNode& machine, Seen& seen);
   void follow_voters(SimulatedNode& machine, Seen& seen);

@@ -396,4 +396,12 @@ bool SimulatedNetwork::break_one(Random& random) {
   return true;
 }
 
+void SimulatedNetwork::break_between(Endpoint one, Endpoint other) {
+  for (const auto& [id, connection] : connections_) {
+    if (std::minmax(connection->ends[0], connection->ends[1]) != std::minmax(one, other)) continue;
+    reset(*connection, Side::kDialler, "connection reset");
+    reset(*connection, Side::kAcceptor, "connection reset");
+  }
+}
+
 }  // namespace kvorum::simulation

@@ -75,6 +75,8 @@ class SimulatedNetwork {
   void slow_down(Endpoint endpoint, int64_t extra_us);
   // One connection between nodes is reset, if there is one.
   bool break_one(Random& random);
+  // The connections between these two are reset, whoever has dialled. Both notice, even if blocked.
+  void break_between(Endpoint one, Endpoint other);
   void set_message_faults(bool enabled) { message_faults_ = enabled; }
   // Bytes that this endpoint was asked to send since the beginning.
   uint64_t bytes_of(Endpoint from) const {

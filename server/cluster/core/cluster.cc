@@ -384,6 +384,7 @@ void Cluster::session_closed(Session& session) {
   driver_.forget_members(session);
   read_index_.session_closed(session);
   if (session.peer == NodeId{0}) return;
+  if (started()) driver_.replica().connection_ended(session.peer);
   listener_->peer_session_closed(session);
   read_index_.peer_session_closed(session);
   requests_.peer_session_closed(session);

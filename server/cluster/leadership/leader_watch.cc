@@ -43,7 +43,9 @@ void LeaderWatch::log_election() {
       line += base::concat("leading, log ends at lsn ", log_.last().lsn.value());
       break;
     case Role::kPreCandidate:
-      line += "no leader heard of, asking whether an election would be won";
+      line += cluster_.replica().campaigns_in_turn() ? "the leader's connection has ended"
+                                                     : "no leader heard of";
+      line += ", asking whether an election would be won";
       break;
     case Role::kCandidate:
       line += "campaigning";

@@ -24,7 +24,7 @@ using storage::Term;
 // How often things have happened.
 struct Counts {
   uint64_t terms = 0, commits = 0, leases = 0, cuts = 0, transfers = 0, restarts = 0;
-  uint64_t losses = 0, snapshots = 0;
+  uint64_t losses = 0, snapshots = 0, turns = 0;
 
   void add(const Counts& other) {
     terms += other.terms;
@@ -35,6 +35,7 @@ struct Counts {
     restarts += other.restarts;
     losses += other.losses;
     snapshots += other.snapshots;
+    turns += other.turns;
   }
 };
 
@@ -75,6 +76,7 @@ class RandomHistory {
     options.auto_persist = pick(3) == 0;
     options.instances = pick(2) == 0;
     options.shared_clock = true;
+    resets_ = seed % 2 == 0;
     chaos_ = pick(12);
     pace_us_ = 5000 + pick(20'000);
     deliveries_ = 1 + pick(5);
@@ -122,12 +124,15 @@ class RandomHistory {
     switch (pick(11)) {
       case 0:
         group_.crash(id);
+        end_connections_of(id);
         break;
       case 1:
         group_.isolate(group_.leader() == 0 ? id : group_.leader());
+        end_connections_of(group_.leader());
         break;
       case 2:
         group_.cut(id, any_node());
+        end_connections_of(id);
         break;
       case 3:
       case 4:
@@ -154,6 +159,13 @@ class RandomHistory {
       default:
         group_.pass(400'000);
         break;
+    }
+  }
+
+  // Whether or not the node is dead, and whatever is still on its way.
+  void end_connections_of(uint16_t id) {
+    for (auto& [each, node] : group_.nodes()) {
+      if (resets_ && id != 0 && node.replica != nullptr) node.replica->connection_ended(NodeId{id});
     }
   }
 
@@ -203,6 +215,7 @@ class RandomHistory {
   void look_at(ReplicaGroup::Node& node) {
     const Replica& replica = *node.replica;
     if (!replica.doubtful()) node.claim = {};
+    counts_.turns += replica.campaigns_in_turn();
     if (replica.leading()) {
       const auto [leader, first] = leaders_.try_emplace(replica.term(), node.id);
       ASSERT_EQ(leader->second, node.id) << "election safety, term " << replica.term();
@@ -294,6 +307,7 @@ class RandomHistory {
   std::mt19937_64 random_;
   const uint16_t nodes_;
   uint32_t chaos_ = 0, pace_us_ = 0, deliveries_ = 0;
+  bool resets_ = false;  // nodes notice a crash or a cut, as their connections end
   ReplicaGroup group_;
   uint64_t proposals_ = 0;
   Counts counts_;
@@ -323,6 +337,7 @@ TEST(ReplicaRandomTest, SafetyHoldsAtEveryStepAndProgressReturns) {
   EXPECT_GT(counts.restarts, histories);
   EXPECT_GT(counts.losses, histories / 20);
   EXPECT_GT(counts.snapshots, histories / 100);
+  EXPECT_GT(counts.turns, histories / 10);
 }
 
 }  // namespace
