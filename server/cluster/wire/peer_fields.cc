@@ -17,6 +17,35 @@ int digit(char c) {
   return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
+constexpr size_t kMostDigits = 20;  // of a 64-bit number, with its sign
+
+char* store_line_end(char* to) {
+  *to++ = '\r';
+  *to++ = '\n';
+  return to;
+}
+
+void append_count_line(char type, size_t count, std::string& out) {
+  char line[1 + kMostDigits + 2] = {type};
+  const char* end = store_line_end(std::to_chars(line + 1, line + 1 + kMostDigits, count).ptr);
+  out.append(line, static_cast<size_t>(end - line));
+}
+
+// The digits are written first, and then their count before them.
+template <class Integer>
+void append_number_field(Integer number, std::string& out) {
+  constexpr size_t kHeadBytes = 5;  // "$20\r\n"
+  char field[kHeadBytes + kMostDigits + 2];
+  char* begin = field + kHeadBytes;
+  char* const end = std::to_chars(begin, begin + kMostDigits, number).ptr;
+  const auto digits = static_cast<size_t>(end - begin);
+  store_line_end(begin -= 2);
+  *--begin = kDigits[digits % 10];
+  if (digits >= 10) *--begin = kDigits[digits / 10];
+  *--begin = '$';
+  out.append(begin, static_cast<size_t>(store_line_end(end) - begin));
+}
+
 }  // namespace
 
 std::string hex(const Id& id) {
@@ -63,14 +92,23 @@ std::string quoted(std::string_view bytes) {
   return text;
 }
 
-FieldWriter::FieldWriter(std::string_view word, size_t fields) {
-  out_ = base::concat("*", fields + 2, "\r\n$8\r\nREPLCONF\r\n");
+FieldWriter::FieldWriter(std::string_view word, size_t fields, size_t long_bytes) {
+  constexpr size_t kUsualBytes = 190;  // enough for a word and seven numbers
+  out_.reserve(kUsualBytes + std::min(long_bytes, base::kStretchBytes));
+  append_count_line('*', fields + 2, out_);
+  out_ += "$8\r\nREPLCONF\r\n";
   bytes(word);
 }
 
-FieldWriter& FieldWriter::number(uint64_t number) { return bytes(std::to_string(number)); }
+FieldWriter& FieldWriter::number(uint64_t number) {
+  append_number_field(number, out_);
+  return *this;
+}
 
-FieldWriter& FieldWriter::signed_number(int64_t number) { return bytes(std::to_string(number)); }
+FieldWriter& FieldWriter::signed_number(int64_t number) {
+  append_number_field(number, out_);
+  return *this;
+}
 
 FieldWriter& FieldWriter::position(storage::Position position) {
   return number(position.term.value()).number(position.lsn.value());
@@ -84,9 +122,7 @@ FieldWriter& FieldWriter::bytes(std::string_view bytes) {
 }
 
 FieldWriter& FieldWriter::length(size_t bytes) {
-  out_ += '$';
-  out_ += std::to_string(bytes);
-  out_ += "\r\n";
+  append_count_line('$', bytes, out_);
   return *this;
 }
 

@@ -34,8 +34,8 @@ using Id = std::array<uint8_t, 16>;  // of an instance, of an incarnation
 
 class FieldWriter {
  public:
-  // `fields`: how many follow the word.
-  FieldWriter(std::string_view word, size_t fields);
+  // `fields`: how many follow the word. `long_bytes`: room to make at once for long fields.
+  FieldWriter(std::string_view word, size_t fields, size_t long_bytes = 0);
 
   FieldWriter& number(uint64_t number);
   FieldWriter& signed_number(int64_t number);

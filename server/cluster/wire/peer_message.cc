@@ -63,9 +63,11 @@ std::string_view name(storage::RecordError error) {
 // Whole records, each verified; nothing where there are none or the field is wrong.
 std::vector<storage::RecordView> take_records(FieldReader& fields, std::string_view all,
                                               const storage::Incarnation& incarnation) {
+  constexpr size_t kUsualRecordBytes = 100, kMostExpected = 1024;
   std::vector<storage::RecordView> records;
+  records.reserve(std::min(all.size() / kUsualRecordBytes, kMostExpected));
+  storage::RecordView record;
   for (std::string_view bytes = all; !bytes.empty() && !fields.failed();) {
-    storage::RecordView record;
     const size_t at = all.size() - bytes.size();
     const storage::RecordError error = storage::decode_record(incarnation, bytes, record);
     if (error == storage::RecordError::kNone) {

@@ -143,7 +143,7 @@ struct Encode {
         .take();
   }
   std::string operator()(const SnapshotChunk& chunk) const {
-    return FieldWriter(kSnapshot, 7)
+    return FieldWriter(kSnapshot, 7, chunk.bytes.size())
         .number(chunk.term.value())
         .position(chunk.cut)
         .number(chunk.total_bytes)
@@ -164,7 +164,7 @@ struct Encode {
     return FieldWriter(kSnapshotWanted, 1).number(wanted.at_least.value()).take();
   }
   std::string operator()(const Commands& commands) const {
-    return FieldWriter(kCommands, 5)
+    return FieldWriter(kCommands, 5, commands.bytes.size())
         .number(commands.stream)
         .number(commands.sequence)
         .number(commands.term.value())
@@ -173,7 +173,7 @@ struct Encode {
         .take();
   }
   std::string operator()(const Replies& replies) const {
-    return FieldWriter(kReplies, 7)
+    return FieldWriter(kReplies, 7, replies.calls.size() + replies.bytes.size())
         .number(replies.stream)
         .number(replies.sequence)
         .position(replies.reflects)
@@ -183,7 +183,10 @@ struct Encode {
         .take();
   }
   std::string operator()(const Messages& messages) const {
-    return FieldWriter(kMessages, 2).number(messages.last).bytes(messages.bytes).take();
+    return FieldWriter(kMessages, 2, messages.bytes.size())
+        .number(messages.last)
+        .bytes(messages.bytes)
+        .take();
   }
   std::string operator()(const MessagesAck& ack) const {
     return FieldWriter(kMessagesAck, 1).number(ack.last).take();
@@ -306,7 +309,7 @@ EncodedAppend encode_append(const replication::Message& message, size_t records_
 std::string encode_hello_answer(const Hello& hello) { return encode_hello(hello, false); }
 
 std::string encode_part(std::string_view bytes, bool last) {
-  return FieldWriter(kPart, 2).flag(last).bytes(bytes).take();
+  return FieldWriter(kPart, 2, bytes.size()).flag(last).bytes(bytes).take();
 }
 
 }  // namespace kvorum::server::peer

@@ -28,7 +28,11 @@ void RecentRecords::reset(Position base) {
 void RecentRecords::append(const storage::RecordHeader& header, std::string_view bytes) {
   CHECK(header.lsn == last_.lsn.next());
   if (!open_ || blocks_.back().bytes->size() + bytes.size() > kBlockBytes) {
+    // A block tends to get as long as the one before it. Growing would copy it once more.
+    const size_t before = blocks_.empty() ? 0 : blocks_.back().bytes->size();
+    const size_t expected = open_ ? kBlockBytes : std::min(before, kBlockBytes);
     blocks_.push_back({last_, header.lsn, last_, std::make_shared<std::string>()});
+    if (bytes.size() < kBlockBytes / 2) blocks_.back().bytes->reserve(expected);
     open_ = true;
   }
   OwnBlock& block = blocks_.back();
@@ -113,10 +117,12 @@ void RecentRecords::for_each(Lsn after, Lsn last,
   for (; index < blocks_.size() && blocks_[index].first <= last; ++index) {
     const std::shared_ptr<const std::string> bytes = blocks_[index].bytes;
     std::string_view rest = *bytes;
-    while (!rest.empty()) {
-      const RecordView record = storage::take_record(rest);
-      if (record.header.lsn > last) return;
-      if (record.header.lsn > after && !visit(record)) return;
+    for (Lsn lsn = blocks_[index].first; !rest.empty() && lsn <= last; lsn = lsn.next()) {
+      if (lsn <= after) {
+        rest.remove_prefix(storage::record_bytes(rest));
+      } else if (!visit(storage::take_record(rest))) {
+        return;
+      }
     }
   }
 }
