@@ -1,6 +1,7 @@
 #include "server/cluster/forwarding/remote_client.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -151,12 +152,20 @@ bool RemoteClient::may_go_on() const {
   return session.output.size() + report_.bytes() + calls_.size() < room;
 }
 
+// Of the oldest message that has any. REQUIRES: there is one.
+std::string_view RemoteClient::unexecuted() const {
+  return std::string_view(waiting_.front().bytes).substr(waiting_offset_);
+}
+
 void RemoteClient::execute_some() {
   peer::PackedCommand command;
+  size_t foreseen = 0;  // commands whose keys have been prefetched
   // A command may end this node's leadership, and with it what waits here.
   for (size_t done = 0; done < kExecutedBytes && may_go_on() && node_.log().leading();) {
+    if (foreseen == 0) foreseen = prefetch_keys();
+    --foreseen;
     const peer::Commands& commands = waiting_.front();
-    std::string_view rest = std::string_view(commands.bytes).substr(waiting_offset_);
+    std::string_view rest = unexecuted();
     CHECK(peer::take_command(rest, command));
     if (execute(command, commands.oldest_unanswered) == Execution::kComeAgain) return;
     ++executed_;
@@ -168,6 +177,24 @@ void RemoteClient::execute_some() {
     waiting_.pop_front();
     waiting_offset_ = 0;
   }
+}
+
+// As for a pipeline of this node's own clients: the next commands then wait for memory at the same
+// time, not one after the other. Returns how many it has looked at, one at least.
+size_t RemoteClient::prefetch_keys() {
+  if (has_lone_command()) return 1;
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  const peer::CommandsAhead ahead = peer::look_ahead(unexecuted(), keys);
+  node_.keyspace().prefetch(std::min<int>(ahead.database, storage::kDatabaseCount - 1),
+                            {keys.data(), ahead.keys});
+  return ahead.commands;
+}
+
+std::string_view RemoteClient::lone_key(int database) const {
+  if (!has_lone_command()) return {};
+  std::string_view key;
+  const peer::CommandsAhead ahead = peer::look_ahead(unexecuted(), {&key, 1});
+  return ahead.database == database ? key : std::string_view();
 }
 
 Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t oldest_unanswered) {

@@ -63,12 +63,18 @@ class RemoteClient {
   };
   // Executes and relays a fair share.
   Next serve();
+  // Exactly one command waits to be executed. For a pipeline, serve() prefetches by itself.
+  bool has_lone_command() const { return !waiting_.empty() && received_ - executed_ == 1; }
+  // A guess at that command's key. Empty if there is none, or it is for another database.
+  std::string_view lone_key(int database) const;
   // It has passed a limit here, and its node has been told to close it: the stream is over.
   bool cut_off() const { return cut_off_; }
 
  private:
   bool may_go_on() const;
+  std::string_view unexecuted() const;
   void execute_some();
+  size_t prefetch_keys();
   Execution execute(const peer::PackedCommand& command, uint64_t oldest_unanswered);
   void describe(std::string_view bytes);
   Execution execute_transaction(std::string_view words);

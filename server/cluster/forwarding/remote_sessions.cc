@@ -1,6 +1,7 @@
 #include "server/cluster/forwarding/remote_sessions.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "server/engine/node.h"
@@ -95,6 +96,22 @@ void RemoteSessions::schedule(RemoteClient& client) {
   scheduled_.emplace_back(client.follower, client.stream);
 }
 
+// Clients without a pipeline come with one command each, so their keys are prefetched together.
+// Returns the index in scheduled_ after those that it has looked at.
+size_t RemoteSessions::prefetch_keys(size_t first, int database) {
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  const size_t end = std::min(first + keys.size(), scheduled_.size());
+  size_t found = 0;
+  for (size_t i = first; i < end; ++i) {
+    const auto row = clients_.find(scheduled_[i]);
+    if (row == clients_.end()) continue;
+    keys[found] = row->second->lone_key(database);
+    if (!keys[found].empty()) ++found;
+  }
+  if (found > 1) node_.keyspace().prefetch(database, {keys.data(), found});
+  return end;
+}
+
 void RemoteSessions::end_turn() {
   // As for this node's own clients: heartbeats and the log do not wait for everybody's pipeline.
   constexpr int64_t kLongTurnUs = 10'000;
@@ -102,7 +119,7 @@ void RemoteSessions::end_turn() {
   node_.refresh_clock();
   const int64_t end_us = node_.clock().monotonic_us() + kLongTurnUs;
   std::vector<Key> next_turn;
-  for (size_t i = 0; i < scheduled_.size(); ++i) {
+  for (size_t i = 0, foreseen = 0; i < scheduled_.size(); ++i) {
     const Key key = scheduled_[i];
     const auto row = clients_.find(key);
     if (row == clients_.end()) continue;
@@ -111,6 +128,8 @@ void RemoteSessions::end_turn() {
       next_turn.push_back(key);
       continue;
     }
+    if (i >= foreseen && client.has_lone_command())
+      foreseen = prefetch_keys(i, client.session.database);
     const RemoteClient::Next next = client.serve();
     client.session.looked_at();  // serve() has dealt with what its own commands have caused
     client.scheduled = next != RemoteClient::Next::kNothing;

@@ -1,5 +1,7 @@
 #include "server/cluster/wire/packed_commands.h"
 
+#include <algorithm>
+
 #include "base/long_work.h"
 #include "base/text.h"
 #include "storage/disk/sized_bytes.h"
@@ -9,8 +11,7 @@ namespace {
 
 using storage::append_sized;
 using storage::append_varint;
-using storage::take_sized;
-using storage::take_varint;
+using storage::store_varint;
 
 // A packed command's flags. Those with `Has` say which of the optional fields follow.
 enum CommandBit : uint64_t {
@@ -26,6 +27,7 @@ enum CommandBit : uint64_t {
   kHasScript = 1 << 9,
   kReportsKeys = 1 << 10,
   kHasAttachment = 1 << 11,
+  kOptionalFields = kHasSerial | kHasWaited | kHasDescription | kHasScript | kHasAttachment,
   kAllCommandBits = (1 << 12) - 1,
 };
 enum ClientBit : uint64_t {
@@ -36,13 +38,88 @@ enum ClientBit : uint64_t {
   kHasLogin = 1 << 4,
 };
 
+// Up to here it costs less to clear a string and write into it than to append piece by piece.
+constexpr size_t kShortWordsBytes = 4096;
+
 uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
+
+// Nearly all numbers here take one byte, and each command has eight or more of them.
+[[gnu::always_inline]] inline bool take_number(std::string_view& bytes, uint64_t& number) {
+  if (bytes.empty() || static_cast<uint8_t>(bytes.front()) >= 0x80) [[unlikely]] {
+    // With copies, so that the caller's variables can stay in registers.
+    std::string_view rest = bytes;
+    uint64_t longer = 0;
+    const bool taken = storage::take_varint(rest, longer);
+    bytes = rest;
+    number = longer;
+    return taken;
+  }
+  number = static_cast<uint8_t>(bytes.front());
+  bytes.remove_prefix(1);
+  return true;
+}
+
+[[gnu::always_inline]] inline bool take_text(std::string_view& bytes, std::string_view& text) {
+  uint64_t size = 0;
+  if (!take_number(bytes, size) || size > bytes.size()) return false;
+  text = {bytes.data(), size};
+  bytes.remove_prefix(size);
+  return true;
+}
+
+// Inlined, so that a caller which looks at few of the fields does not pay for storing the others.
+[[gnu::always_inline]] inline bool take_fields(std::string_view& bytes, PackedCommand& command) {
+  uint64_t bits = 0, database = 0, quorum = 0;
+  if (!take_number(bytes, bits) || !take_number(bytes, database) || !take_number(bytes, quorum)) {
+    return false;
+  }
+  if (bits > kAllCommandBits || database > UINT8_MAX || quorum > UINT16_MAX) return false;
+  command.settings = {static_cast<uint8_t>(database),
+                      bits & kUsesResp3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
+                      static_cast<uint16_t>(quorum), (bits & kRollsBack) != 0,
+                      (bits & kIsTransaction) != 0};
+  command.keeps_database = (bits & kKeepsDatabase) != 0;
+  command.records_reply = (bits & kRecordsReply) != 0;
+  command.counted = (bits & kWasCounted) != 0;
+  command.reports_keys = (bits & kReportsKeys) != 0;
+  command.serial = command.waited_us = 0;
+  command.description = command.script = command.attachment = {};
+  if (!(bits & kOptionalFields)) return take_text(bytes, command.words);
+  return (!(bits & kHasSerial) || take_number(bytes, command.serial)) &&
+         (!(bits & kHasWaited) || take_number(bytes, command.waited_us)) &&
+         (!(bits & kHasDescription) || take_text(bytes, command.description)) &&
+         (!(bits & kHasScript) || take_text(bytes, command.script)) &&
+         (!(bits & kHasAttachment) || take_text(bytes, command.attachment)) &&
+         take_text(bytes, command.words) && command.waited_us <= INT64_MAX / 2;
+}
+
+// Takes one command from the front of `words`, and keeps only the argument after its name.
+bool skip_words(std::string_view& words, std::string_view& second, base::LongLoop& loop) {
+  uint64_t count = 0;
+  if (!take_number(words, count) || count == 0) return false;
+  second = {};
+  std::string_view argument;
+  for (uint64_t i = 0; i < count; ++i) {
+    if (!take_text(words, argument)) return false;
+    if (i == 1) second = argument;
+    loop.step();
+  }
+  return true;
+}
 
 template <class Arguments>
 void append_arguments(const Arguments& arguments, std::string& out) {
   size_t bytes = 0;
   for (const auto& each : arguments) bytes += storage::varint_size(each.size()) + each.size();
   bytes += storage::varint_size(arguments.size());
+  if (out.empty() && bytes <= kShortWordsBytes) {
+    out.resize(bytes);
+    char* to = store_varint(out.data(), arguments.size());
+    for (const auto& each : arguments) {
+      to = std::copy(each.begin(), each.end(), store_varint(to, each.size()));
+    }
+    return;
+  }
   if (bytes > base::kStretchBytes) {
     base::reserve_long(out, bytes);
   } else if (out.empty()) {
@@ -69,8 +146,8 @@ void append_login(const RemoteLogin& login, std::string& out) {
 bool take_login(std::string_view& bytes, RemoteLogin& login) {
   uint64_t verified = 0, evidence = 0;
   std::string_view user, password;
-  if (!take_sized(bytes, user) || !take_varint(bytes, login.user_id) ||
-      !take_varint(bytes, verified) || verified > 1 || !take_varint(bytes, evidence) ||
+  if (!take_text(bytes, user) || !take_number(bytes, login.user_id) ||
+      !take_number(bytes, verified) || verified > 1 || !take_number(bytes, evidence) ||
       evidence > static_cast<uint64_t>(Evidence::kRescue)) {
     return false;
   }
@@ -78,7 +155,7 @@ bool take_login(std::string_view& bytes, RemoteLogin& login) {
   login.verified = verified == 1;
   login.credential.evidence = static_cast<Evidence>(evidence);
   if (login.credential.evidence != Evidence::kPassword) return true;
-  if (!take_sized(bytes, password) || password.size() != sizeof(PasswordHash)) return false;
+  if (!take_text(bytes, password) || password.size() != sizeof(PasswordHash)) return false;
   std::ranges::copy(password, login.credential.password.begin());
   return true;
 }
@@ -113,11 +190,11 @@ std::string pack_description(const ClientDescription& description) {
 bool unpack_description(std::string_view bytes, ClientDescription& description) {
   uint64_t bits = 0, slow = 0, request = 0, reply = 0;
   std::string_view address, name;
-  if (!take_varint(bytes, bits) || !take_varint(bytes, description.publisher) ||
-      !take_varint(bytes, slow) || !take_sized(bytes, address) || !take_sized(bytes, name)) {
+  if (!take_number(bytes, bits) || !take_number(bytes, description.publisher) ||
+      !take_number(bytes, slow) || !take_text(bytes, address) || !take_text(bytes, name)) {
     return false;
   }
-  if ((bits & kHasSizes) && !(take_varint(bytes, request) && take_varint(bytes, reply)))
+  if ((bits & kHasSizes) && !(take_number(bytes, request) && take_number(bytes, reply)))
     return false;
   description.login = {};
   if ((bits & kHasLogin) && !take_login(bytes, description.login)) return false;
@@ -129,7 +206,7 @@ bool unpack_description(std::string_view bytes, ClientDescription& description) 
   description.name = name;
   description.command_names.clear();
   for (std::string_view said, command; !bytes.empty();) {
-    if (!take_sized(bytes, said) || !take_sized(bytes, command)) return false;
+    if (!take_text(bytes, said) || !take_text(bytes, command)) return false;
     description.command_names.emplace(said, command);
   }
   // The address goes into lines of MONITOR.
@@ -147,9 +224,16 @@ void append_command(const PackedCommand& command, std::string& out) {
       bit_if(!command.description.empty(), kHasDescription) |
       bit_if(!command.script.empty(), kHasScript) | bit_if(command.reports_keys, kReportsKeys) |
       bit_if(!command.attachment.empty(), kHasAttachment);
-  append_varint(bits, out);
-  append_varint(settings.database, out);
-  append_varint(settings.write_quorum, out);
+  char head[4 * storage::kMaxVarintBytes];
+  char* end = store_varint(head, bits);
+  end = store_varint(end, settings.database);
+  end = store_varint(end, settings.write_quorum);
+  if (!(bits & kOptionalFields)) {
+    end = store_varint(end, command.words.size());
+    out.append(head, static_cast<size_t>(end - head));
+    return base::append_long(out, command.words);
+  }
+  out.append(head, static_cast<size_t>(end - head));
   if (bits & kHasSerial) append_varint(command.serial, out);
   if (bits & kHasWaited) append_varint(command.waited_us, out);
   if (bits & kHasDescription) append_sized(command.description, out);
@@ -159,45 +243,44 @@ void append_command(const PackedCommand& command, std::string& out) {
 }
 
 bool take_command(std::string_view& bytes, PackedCommand& command) {
-  uint64_t bits = 0, database = 0, quorum = 0;
-  if (!take_varint(bytes, bits) || !take_varint(bytes, database) || !take_varint(bytes, quorum)) {
-    return false;
-  }
-  if (bits > kAllCommandBits || database > UINT8_MAX || quorum > UINT16_MAX) return false;
-  command = {};
-  command.settings = {static_cast<uint8_t>(database),
-                      bits & kUsesResp3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
-                      static_cast<uint16_t>(quorum), (bits & kRollsBack) != 0,
-                      (bits & kIsTransaction) != 0};
-  command.keeps_database = (bits & kKeepsDatabase) != 0;
-  command.records_reply = (bits & kRecordsReply) != 0;
-  command.counted = (bits & kWasCounted) != 0;
-  command.reports_keys = (bits & kReportsKeys) != 0;
-  return (!(bits & kHasSerial) || take_varint(bytes, command.serial)) &&
-         (!(bits & kHasWaited) || take_varint(bytes, command.waited_us)) &&
-         (!(bits & kHasDescription) || take_sized(bytes, command.description)) &&
-         (!(bits & kHasScript) || take_sized(bytes, command.script)) &&
-         (!(bits & kHasAttachment) || take_sized(bytes, command.attachment)) &&
-         take_sized(bytes, command.words) && command.waited_us <= INT64_MAX / 2;
+  return take_fields(bytes, command);
 }
 
 size_t count_commands(std::string_view bytes) {
   size_t count = 0;
   PackedCommand command;
-  std::vector<std::string_view> arguments;
+  std::string_view key;
   for (base::LongLoop loop; !bytes.empty(); ++count) {
-    if (!take_command(bytes, command)) return 0;
+    if (!take_fields(bytes, command)) return 0;
     if (!command.description.empty()) {
       ClientDescription description;
       if (!unpack_description(command.description, description)) return 0;
     }
     size_t inside = 0;
-    for (; !command.words.empty(); ++inside, loop.step()) {
-      if (!take_words(command.words, arguments)) return 0;
+    for (; !command.words.empty(); ++inside) {
+      if (!skip_words(command.words, key, loop)) return 0;
     }
     if (!command.settings.transaction && inside != 1) return 0;
   }
   return count;
+}
+
+CommandsAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys) {
+  constexpr size_t kLongestKey = 1024;  // to hash a longer one costs more than to wait for memory
+  CommandsAhead ahead;
+  PackedCommand command;
+  base::LongLoop loop;
+  // Commands without a key count towards the limit, too.
+  for (size_t seen = 0; seen < keys.size() && take_fields(bytes, command); ++ahead.commands) {
+    if (ahead.commands == 0) ahead.database = command.settings.database;
+    if (command.settings.database != ahead.database) break;
+    std::string_view key;
+    do {
+      if (skip_words(command.words, key, loop) && !key.empty() && key.size() <= kLongestKey)
+        keys[ahead.keys++] = key;
+    } while (++seen < keys.size() && !command.words.empty());
+  }
+  return ahead;
 }
 
 // --- Words.
@@ -220,11 +303,11 @@ std::string pack_words(const Words& commands) {
 
 bool take_words(std::string_view& words, std::vector<std::string_view>& arguments) {
   uint64_t count = 0;
-  if (!take_varint(words, count) || count == 0 || count > words.size()) return false;
+  if (!take_number(words, count) || count == 0 || count > words.size()) return false;
   arguments.resize(count);
   base::LongLoop loop;
   for (std::string_view& argument : arguments) {
-    if (!take_sized(words, argument)) return false;
+    if (!take_text(words, argument)) return false;
     loop.step();
   }
   return true;

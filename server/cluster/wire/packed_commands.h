@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +58,17 @@ void append_command(const PackedCommand& command, std::string& out);
 [[nodiscard]] bool take_command(std::string_view& bytes, PackedCommand& command);
 // How many commands there are; 0 if anything is malformed, their words included.
 [[nodiscard]] size_t count_commands(std::string_view bytes);
+
+// A guess at the keys of the next commands, for prefetching.
+struct CommandsAhead {
+  size_t commands = 0;   // that were looked at
+  size_t keys = 0;       // that were found
+  uint8_t database = 0;  // of all of them
+};
+// Fills `keys` with the first argument after each command's name, if that is short. It looks
+// inside transactions, too.
+// REQUIRES: count_commands(bytes) > 0.
+[[nodiscard]] CommandsAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys);
 
 // --- Words.
 using Words = std::vector<std::vector<std::string>>;
