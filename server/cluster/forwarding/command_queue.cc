@@ -33,15 +33,16 @@ size_t memory_of(const ForwardedCommand& command) {
 
 // Searches from the end: the commands that wait are nearly always the last ones.
 size_t CommandQueue::first_waiting() const {
-  size_t index = commands_.size();
-  for (size_t found = 0; found < waiting_;) found += commands_[--index].state == State::kWaiting;
+  if (waiting_ == size()) return 0;
+  size_t index = size();
+  for (size_t found = 0; found < waiting_;) found += commands_[--index]->state == State::kWaiting;
   return index;
 }
 
 bool CommandQueue::has_room() const {
   if (commands_.empty()) return true;
   // The commands that a transaction has left here run when it is answered, and before later ones.
-  const ForwardedCommand::Extras* last = commands_.back().extras.get();
+  const ForwardedCommand::Extras* last = commands_.back()->extras.get();
   if (last != nullptr && !last->kept.empty()) return false;
   if (database_pending_ && node_.monitors().anyone()) return false;  // its lines name the database
   const Options& options = node_.options().values();
@@ -50,12 +51,12 @@ bool CommandQueue::has_room() const {
   const uint64_t limit = limit_of_client_buffers(options);
   if (limit != 0)
     room = std::clamp<uint64_t>(all_bytes_ < limit / 4 ? limit / 16 : 0, kLeastQueuedBytes, room);
-  return commands_.size() < peer::Commands::kMaxUnderWay && session_.forwarding.bytes < room &&
+  return size() < peer::Commands::kMaxUnderWay && session_.forwarding.bytes < room &&
          session_.forwarding.held_output_bytes <= kMaxHeldOutputBytes;
 }
 
-void CommandQueue::add(ForwardedCommand added) {
-  ForwardedCommand& command = commands_.emplace_back(std::move(added));
+void CommandQueue::add(std::unique_ptr<ForwardedCommand> added) {
+  ForwardedCommand& command = *commands_.emplace_back(std::move(added));
   ++waiting_;
   command.inherits_database = database_pending_;
   if (command.extras != nullptr && command.extras->selects.has_value()) {
@@ -64,7 +65,7 @@ void CommandQueue::add(ForwardedCommand added) {
   command.bytes = memory_of(command);
   all_bytes_ += command.bytes;
   session_.forwarding.bytes += command.bytes;
-  session_.forwarding.commands = static_cast<uint32_t>(commands_.size());
+  ++session_.forwarding.commands;
   show(command.command);
   show_oldest();
 }
@@ -72,17 +73,17 @@ void CommandQueue::add(ForwardedCommand added) {
 void CommandQueue::hold_reply() {
   const std::string_view reply = session_.output.unsealed();
   const size_t bytes = reply.size();
-  base::append_long(commands_.back().following, reply);
+  base::append_long(commands_.back()->following, reply);
   session_.output.drop_unsealed();
   session_.forwarding.held_output_bytes += bytes;
   node_.gates().output_grew(session_, bytes);
   if (node_.monitors().anyone())
-    commands_.back().more().monitor_lines += node_.monitors().take_lines();
+    commands_.back()->more().monitor_lines += node_.monitors().take_lines();
   show_oldest();
 }
 
 void CommandQueue::prepare_line(uint64_t stream, uint64_t sequence, std::string& words) {
-  for (ForwardedCommand& command : commands_) {
+  for (ForwardedCommand& command : *this) {
     if (command.state == State::kAnswered ||
         (command.stream == stream && command.sequence < sequence)) {
       show_lines(command);
@@ -152,7 +153,7 @@ void CommandQueue::count(const ForwardedCommand& command) {
 // --- Delivering.
 
 void CommandQueue::deliver_front() {
-  ForwardedCommand& command = commands_.front();
+  ForwardedCommand& command = front();
   CHECK(command.state == State::kAnswered);
   ReplyGates& gates = node_.gates();
   session_.forwarding.held_output_bytes -= command.answer.size() + command.following.size();
@@ -171,10 +172,26 @@ void CommandQueue::deliver_front() {
   const std::string following = std::move(command.following);
   const auto tracked = command.extras == nullptr ? nullptr : std::move(command.extras->tracked);
   pop();
+  oldest_changed();
   if (tracked != nullptr) node_.tracking().reply_relayed(session_, *tracked);
   if (following.empty()) return;
   session_.output.buffer() += following;
   gates.seal_now(session_);
+}
+
+void CommandQueue::deliver_answers(size_t count) {
+  if (count == 0) return;
+  for (; count > 0; --count) {
+    const ForwardedCommand& command = front();
+    CHECK(command.state == State::kAnswered);
+    session_.forwarding.held_output_bytes -= command.answer.size();
+    pass_database_on(command);
+    base::append_long(session_.output.buffer(), command.answer);
+    pop();
+  }
+  oldest_changed();
+  node_.gates().seal_now(session_);
+  node_.monitors().send();
 }
 
 void CommandQueue::write_reply(ForwardedCommand& command) {
@@ -214,25 +231,30 @@ void CommandQueue::pass_database_on(const ForwardedCommand& command) {
   const bool selected =
       command.extras != nullptr && command.extras->selects.has_value() && command.exec_has_run();
   const int database = selected ? *command.extras->selects : command.settings.database;
-  if (commands_.size() == 1) {
+  if (size() == 1) {
     if (std::exchange(database_pending_, false)) session_.database = database;
-  } else if (std::exchange(commands_[1].inherits_database, false)) {
-    commands_[1].settings.database = static_cast<uint8_t>(database);
+  } else if (std::exchange(commands_[1]->inherits_database, false)) {
+    commands_[1]->settings.database = static_cast<uint8_t>(database);
   }
 }
 
 void CommandQueue::pop() {
-  all_bytes_ -= commands_.front().bytes;
-  session_.forwarding.bytes -= commands_.front().bytes;
+  all_bytes_ -= front().bytes;
+  session_.forwarding.bytes -= front().bytes;
+  store_.give_back(std::move(commands_.front()));
   commands_.pop_front();
-  session_.forwarding.commands = static_cast<uint32_t>(commands_.size());
+  --session_.forwarding.commands;
+}
+
+void CommandQueue::oldest_changed() {
   session_.forwarding.leader_wait.unblock = LeaderWait::Unblock::kNo;
-  if (!commands_.empty()) commands_.front().begin_wait(node_.clock().monotonic_us());
+  if (!commands_.empty()) front().begin_wait(node_.clock().monotonic_us());
   show_oldest();
 }
 
 void CommandQueue::clear() {
   while (!commands_.empty()) pop();
+  oldest_changed();
   waiting_ = sent_ = session_.forwarding.held_output_bytes = 0;
 }
 
@@ -240,8 +262,8 @@ void CommandQueue::clear() {
 void CommandQueue::show_oldest() {
   using Kind = LeaderWait::Kind;
   session_.forwarding.leader_wait.kind = Kind::kNone;
-  if (commands_.empty() || !commands_.front().waits()) return;
-  const ForwardedCommand& oldest = commands_.front();
+  if (commands_.empty() || !front().waits()) return;
+  const ForwardedCommand& oldest = front();
   session_.forwarding.leader_wait.kind = oldest.waits_for_key() ? Kind::kKey : Kind::kFollowers;
   show(oldest.command);
 }

@@ -6,8 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <string_view>
 
+#include "server/cluster/forwarding/command_store.h"
 #include "server/cluster/forwarding/forwarded_command.h"
 
 namespace kvorum::server {
@@ -15,19 +17,36 @@ namespace kvorum::server {
 class CommandQueue {
  public:
   using State = ForwardedCommand::State;
+  using Commands = std::deque<std::unique_ptr<ForwardedCommand>>;
+
+  // For range-based loops over the commands themselves.
+  struct Iterator {
+    Commands::iterator at;
+
+    ForwardedCommand& operator*() const { return **at; }
+    void operator++() { ++at; }
+    bool operator==(const Iterator&) const = default;
+  };
 
   // `all_bytes`: what the queues of all clients take; each adds its own.
-  CommandQueue(Node& node, Session& session, size_t& all_bytes)
-      : node_(node), session_(session), all_bytes_(all_bytes) {}
+  CommandQueue(Node& node, Session& session, CommandStore& store, size_t& all_bytes)
+      : node_(node), session_(session), store_(store), all_bytes_(all_bytes) {}
   CommandQueue(const CommandQueue&) = delete;
   CommandQueue& operator=(const CommandQueue&) = delete;
 
   bool empty() const { return commands_.empty(); }
-  size_t size() const { return commands_.size(); }
-  ForwardedCommand& operator[](size_t index) { return commands_[index]; }
-  ForwardedCommand& front() { return commands_.front(); }
-  auto begin() { return commands_.begin(); }
-  auto end() { return commands_.end(); }
+  size_t size() const { return session_.forwarding.commands; }  // cheaper than a deque's
+  ForwardedCommand& operator[](size_t index) { return *commands_[index]; }
+  ForwardedCommand& front() { return *commands_.front(); }
+  Iterator begin() { return {commands_.begin()}; }
+  Iterator end() { return {commands_.end()}; }
+  template <class Predicate>
+  bool any_from(size_t first, const Predicate& holds) const {
+    for (size_t i = first; i < size(); ++i) {
+      if (holds(*commands_[i])) return true;
+    }
+    return false;
+  }
   // How many are in that state.
   size_t waiting() const { return waiting_; }
   size_t sent() const { return sent_; }
@@ -35,7 +54,7 @@ class CommandQueue {
 
   // The session may have another command, forwarded or running ahead.
   bool has_room() const;
-  void add(ForwardedCommand command);
+  void add(std::unique_ptr<ForwardedCommand> added);
   // See ClusterInterface.
   void hold_reply();
   void hold_push(ForwardedCommand& after, std::string_view bytes);
@@ -53,6 +72,8 @@ class CommandQueue {
   // Gives the client the oldest reply, and those held behind it. REQUIRES: it is answered; no
   // command is running.
   void deliver_front();
+  // The same for the `count` oldest, at less cost. REQUIRES: each is only_answer().
+  void deliver_answers(size_t count);
   // Drops all commands without answering them.
   void clear();
 
@@ -61,14 +82,16 @@ class CommandQueue {
   void finish_publish(ForwardedCommand& command);
   void pass_database_on(const ForwardedCommand& command);
   void pop();
+  void oldest_changed();
   void show_oldest();
   void show_lines(ForwardedCommand& command);
   void show(const Command* command);
 
   Node& node_;
   Session& session_;
+  CommandStore& store_;
   size_t& all_bytes_;
-  std::deque<ForwardedCommand> commands_;
+  Commands commands_;
   size_t waiting_ = 0, sent_ = 0;
   bool database_pending_ = false;  // the session's database depends on an EXEC in here
 };

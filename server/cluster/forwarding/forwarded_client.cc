@@ -47,7 +47,7 @@ std::string_view why_not_sent(const ClusterView& cluster) {
 
 ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
     : session(of),
-      queue(node, of, shared.bytes),
+      queue(node, of, shared.store, shared.bytes),
       node_(node),
       cluster_(shared.cluster),
       shared_(shared),
@@ -57,16 +57,20 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
 
 // --- The client.
 
-void ForwardedClient::take(ForwardedCommand command) {
-  command.deadline_us = deadline_us();
-  if (command.repeat == ForwardedCommand::Repeat::kByMessageId) {
-    command.message_id = {writer_.publisher(), ++newest_serial_, 0};
+void ForwardedClient::take(std::unique_ptr<ForwardedCommand> command) {
+  command->deadline_us = deadline_us();
+  if (command->repeat == ForwardedCommand::Repeat::kByMessageId) {
+    command->message_id = {writer_.publisher(), ++newest_serial_, 0};
   }
   queue.add(std::move(command));
 }
 
 void ForwardedClient::unwatch() {
-  if (!queue.empty()) return take(forwarded_unwatch(node_, session));
+  if (!queue.empty()) {
+    std::unique_ptr<ForwardedCommand> command = shared_.store.take();
+    fill_as_unwatch(*command, node_, session);
+    return take(std::move(command));
+  }
   watch_stream_ = 0;
   close_stream();
 }
@@ -177,9 +181,11 @@ ForwardedClient::Next ForwardedClient::send_some() {
   const uint32_t version = shared_.links.version(leader_);
   size_t bytes = 0;
   for (size_t i = queue.first_waiting(); i < queue.size() && bytes < kBatchBytes && !closed_; ++i) {
-    if (queue[i].state != State::kWaiting) continue;
+    const ForwardedCommand& command = queue[i];
+    if (command.state != State::kWaiting) continue;
     if (!may_send(i, version)) break;
-    bytes += 1 + queue[i].words.size();
+    if (bytes == 0) writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
+    bytes += 1 + command.words.size();
     if (!answer_unsent(i, version)) send(i);
   }
   writer_.flush();
@@ -349,12 +355,19 @@ void ForwardedClient::answer_nil(ForwardedCommand& command) {
 // False: the oldest reply waits until this node has applied its record.
 bool ForwardedClient::deliver() {
   const size_t before = queue.size();
-  while (!queue.empty() && queue.front().state == State::kAnswered) {
-    const ForwardedCommand& oldest = queue.front();
-    if (waits_for_apply(oldest)) break;
-    if (oldest.watch != Watch::kNone) note_watch(oldest);
+  size_t plain = 0;  // so many of the oldest are delivered together
+  while (plain < queue.size() && queue[plain].state == State::kAnswered) {
+    const ForwardedCommand& next = queue[plain];
+    if (waits_for_apply(next)) break;
+    if (next.only_answer() && next.watch == Watch::kNone) {
+      ++plain;
+      continue;
+    }
+    queue.deliver_answers(std::exchange(plain, 0));
+    if (next.watch != Watch::kNone) note_watch(next);
     queue.deliver_front();
   }
+  queue.deliver_answers(plain);
   if (queue.size() < before && queue.has_room()) node_.waits().wake(session);
   if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
   return held_since_us_ == 0;
@@ -364,8 +377,7 @@ void ForwardedClient::note_watch(const ForwardedCommand& oldest) {
   const auto is_watch = [](const ForwardedCommand& each) { return each.watch != Watch::kNone; };
   if (oldest.watch == Watch::kEnds) {
     watch_stream_ = 0;
-  } else if (oldest.answer.starts_with("-CLUSTERDOWN") &&
-             std::none_of(queue.begin() + 1, queue.end(), is_watch)) {
+  } else if (oldest.answer.starts_with("-CLUSTERDOWN") && !queue.any_from(1, is_watch)) {
     // No leader got this WATCH, and the client sees the error before it sends its transaction.
     session.forwarding.watches = watch_stream_ != 0;
   } else if (watch_stream_ != oldest.stream) {
@@ -492,7 +504,7 @@ void ForwardedClient::connection_lost(NodeId peer) {
 // The commands that were sent and not answered never will be.
 void ForwardedClient::stop_taking_answers() {
   const bool records_replies = node_.cluster_status().version >= storage::kRecordOutputVersion;
-  const bool log_will_tell = std::any_of(queue.begin(), queue.end(), [&](const auto& command) {
+  const bool log_will_tell = queue.any_from(0, [&](const auto& command) {
     return command.state == State::kSent &&
            command.repeat == ForwardedCommand::Repeat::kIfUnlogged &&
            (command.sequence > trace_.in_doubt_through() || records_replies);

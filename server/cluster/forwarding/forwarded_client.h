@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -44,6 +45,7 @@ class ForwardedClient {
     size_t bytes = 0;        // of all queues
     storage::Position relayed = {};  // see Forwarder::relayed()
     absl::flat_hash_map<uint64_t, ForwardedClient*> streams = {};
+    CommandStore store = {};
   };
 
   ForwardedClient(Node& node, Shared& shared, Session& of);
@@ -53,7 +55,7 @@ class ForwardedClient {
   bool scheduled = false;
 
   // --- The client.
-  void take(ForwardedCommand command);
+  void take(std::unique_ptr<ForwardedCommand> command);
   void unwatch();
   // Ends the wait of its oldest command as soon as no leader has it. REQUIRES: it is one that
   // waits.

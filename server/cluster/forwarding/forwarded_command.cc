@@ -43,14 +43,12 @@ Repeat repeat_of(const Session& session, const Command& command, uint32_t versio
   return version >= storage::kMessageIdVersion ? Repeat::kByMessageId : Repeat::kNever;
 }
 
-ForwardedCommand with_settings_of(Node& node, const Session& session) {
-  ForwardedCommand forwarded;
+void take_settings(Node& node, const Session& session, ForwardedCommand& forwarded) {
   forwarded.settings = {
       static_cast<uint8_t>(session.database), session.protocol,
       session.settings.write_quorum.value_or(node.cluster_status().write_quorum).setting(),
       session.settings.rolls_back, session.multi.open};
   forwarded.taken_us = node.clock().monotonic_us();
-  return forwarded;
 }
 
 void find_timeout(const Invocation& inner, resp::Arguments arguments, ForwardedCommand& forwarded) {
@@ -82,9 +80,9 @@ void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded)
 
 }  // namespace
 
-ForwardedCommand forwarded_command(Node& node, Session& session, const Command& command,
-                                   resp::Arguments arguments) {
-  ForwardedCommand forwarded = with_settings_of(node, session);
+void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session,
+                       const Command& command, resp::Arguments arguments) {
+  take_settings(node, session, forwarded);
   forwarded.command = &command;
   forwarded.silent = session.must_drop_reply();
   if (node.tracking().anyone()) {
@@ -101,7 +99,7 @@ ForwardedCommand forwarded_command(Node& node, Session& session, const Command& 
   if (session.multi.open) {
     take_transaction(node, session, forwarded);
     forwarded.extras->exec_word = arguments[0];
-    return forwarded;
+    return;
   }
   peer::append_words(arguments, forwarded.words);
   if (inner.command.flags & (kBlocking | kWaitsForFollowers)) {
@@ -113,11 +111,11 @@ ForwardedCommand forwarded_command(Node& node, Session& session, const Command& 
     if (!std::exchange(session.forwarding.watches, true)) session.forwarding.watched_keys = 0;
     session.forwarding.watched_keys += arguments.size() - 1;
   }
-  return forwarded;
 }
 
-ForwardedCommand forwarded_wait(Node& node, Session& session, Blocked wait, bool silent) {
-  ForwardedCommand forwarded = with_settings_of(node, session);
+void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, Blocked wait,
+                    bool silent) {
+  take_settings(node, session, forwarded);
   const std::vector<std::string_view> arguments(wait.elsewhere.begin(), wait.elsewhere.end());
   peer::append_words(arguments, forwarded.words);
   forwarded.silent = silent;
@@ -136,17 +134,15 @@ ForwardedCommand forwarded_wait(Node& node, Session& session, Blocked wait, bool
   }
   extras.waits_since_us = wait.since_us;
   forwarded.taken_us = extras.came_us = wait.came_us;
-  return forwarded;
 }
 
-ForwardedCommand forwarded_unwatch(Node& node, const Session& session) {
+void fill_as_unwatch(ForwardedCommand& forwarded, Node& node, const Session& session) {
   static constexpr std::string_view kUnwatchWords[] = {"unwatch"};
-  ForwardedCommand forwarded = with_settings_of(node, session);
+  take_settings(node, session, forwarded);
   forwarded.settings.transaction = false;
   peer::append_words(kUnwatchWords, forwarded.words);
   forwarded.watch = ForwardedCommand::Watch::kEnds;
   forwarded.silent = true;
-  return forwarded;
 }
 
 bool reads_from_end(const Command& command, resp::Arguments arguments) {

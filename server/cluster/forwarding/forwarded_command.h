@@ -95,6 +95,10 @@ struct ForwardedCommand {
   bool may_have_published() const { return repeat == Repeat::kByMessageId && losses > 0; }
   bool waits() const { return extras != nullptr && extras->timeout != TimeoutForm::kNone; }
   bool waits_for_key() const { return waits() && extras->timeout != TimeoutForm::kMilliseconds; }
+  // Once it is answered: to deliver it is only to append its answer to the client's output.
+  bool only_answer() const {
+    return extras == nullptr && following.empty() && !silent && !sets_options && !is_publish();
+  }
   bool exec_has_run() const;
   // As it is sent at `sent_us`. `oldest`: all before it are done. `version`: the cluster's.
   peer::PackedCommand packed(bool oldest, uint32_t version) const;
@@ -107,14 +111,16 @@ struct ForwardedCommand {
   void set_timeout(std::string_view text);
 };
 
+// These three fill in `forwarded`. REQUIRES: it is new.
 // Takes the command over; EXEC with what MULTI has queued, which ends the transaction.
-ForwardedCommand forwarded_command(Node& node, Session& session, const Command& command,
-                                   resp::Arguments arguments);
+void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session,
+                       const Command& command, resp::Arguments arguments);
 // The same for a command that has begun here and needs the leader now: WAIT or BLPOP at a former
 // leader, XREAD BLOCK at a follower, a script that has met an expired key.
-ForwardedCommand forwarded_wait(Node& node, Session& session, Blocked wait, bool silent);
+void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, Blocked wait,
+                    bool silent);
 // Ends a WATCH at the leader. The client gets no reply from it.
-ForwardedCommand forwarded_unwatch(Node& node, const Session& session);
+void fill_as_unwatch(ForwardedCommand& forwarded, Node& node, const Session& session);
 
 // XREAD BLOCK with `$`, which stands for the stream's end when the command begins.
 bool reads_from_end(const Command& command, resp::Arguments arguments);

@@ -40,7 +40,19 @@ bool Forwarder::has_room(const Session& session) {
   return session.forwarding.commands == 0 || client_of(session).queue.has_room();
 }
 
-void Forwarder::take(Session& session, ForwardedCommand command) {
+void Forwarder::take(Session& session, const Command& command, resp::Arguments arguments) {
+  std::unique_ptr<ForwardedCommand> forwarded = shared_.store.take();
+  fill_from_command(*forwarded, node_, session, command, arguments);
+  add(session, std::move(forwarded));
+}
+
+void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
+  std::unique_ptr<ForwardedCommand> forwarded = shared_.store.take();
+  fill_from_wait(*forwarded, node_, session, std::move(wait), silent);
+  add(session, std::move(forwarded));
+}
+
+void Forwarder::add(Session& session, std::unique_ptr<ForwardedCommand> command) {
   if (session.forwarding.commands == 0) {
     std::unique_ptr<ForwardedClient>& client = clients_[session.id];
     if (client == nullptr) client = std::make_unique<ForwardedClient>(node_, shared_, session);

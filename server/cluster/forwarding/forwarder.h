@@ -20,7 +20,9 @@ class Forwarder {
   // --- For dispatch. See ClusterInterface, ForwardedClient and CommandQueue.
   bool has_room(const Session& session);
   // The command's reply will be the session's next one.
-  void take(Session& session, ForwardedCommand command);
+  void take(Session& session, const Command& command, resp::Arguments arguments);
+  // The same for a command that has begun to wait here. `silent`: its reply is dropped.
+  void take_wait(Session& session, Blocked wait, bool silent);
   // REQUIRES of these three: the session has forwarded commands.
   void hold_reply(Session& session) { client_of(session).queue.hold_reply(); }
   bool hold_push(Session& session, std::string_view bytes) {
@@ -62,6 +64,7 @@ class Forwarder {
   bool work_waits() const { return !scheduled_.empty(); }
 
  private:
+  void add(Session& session, std::unique_ptr<ForwardedCommand> command);
   ForwardedClient& client_of(const Session& session);
   ForwardedClient* client_of_stream(uint64_t stream) const;
   void recall_waiters();

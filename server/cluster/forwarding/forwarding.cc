@@ -9,7 +9,7 @@ namespace kvorum::server {
 void Forwarding::wait_elsewhere(Session& session, Blocked wait, bool silent) {
   if (session.proxy.client != nullptr) return session.proxy.client->give_back_wait();
   CHECK_EQ(session.forwarding.commands, 0u) << "a command has waited here beside forwarded ones";
-  forwarder_.take(session, forwarded_wait(node_, session, std::move(wait), silent));
+  forwarder_.take_wait(session, std::move(wait), silent);
 }
 
 void Forwarding::end_turn() {

@@ -12,7 +12,17 @@ namespace {
 constexpr size_t kNowhere = std::string_view::npos;
 
 bool has_length(char type) {
-  return std::string_view("$=!*~>%|").find(type) != std::string_view::npos;
+  return type == '$' || type == '=' || type == '!' || type == '*' || type == '~' || type == '>' ||
+         type == '%' || type == '|';
+}
+
+// Most lines are a few bytes, such as "+OK": they end before a call of memchr has paid off.
+size_t end_of_line(std::string_view bytes, size_t begin) {
+  constexpr size_t kShortLine = 8;
+  for (const size_t end = begin + kShortLine; begin < end && begin + 1 < bytes.size(); ++begin) {
+    if (bytes[begin] == '\r' && bytes[begin + 1] == '\n') return begin;
+  }
+  return bytes.find("\r\n", begin);
 }
 
 bool parse_length(std::string_view text, int64_t& length) {
@@ -26,7 +36,7 @@ size_t reply_end(std::string_view bytes, size_t begin) {
   base::LongLoop loop;
   for (size_t missing = 1; missing > 0; --missing) {
     loop.step();
-    const size_t line_end = bytes.find("\r\n", begin);
+    const size_t line_end = end_of_line(bytes, begin);
     if (line_end == kNowhere || line_end == begin) return kNowhere;
     const char type = bytes[begin];
     const std::string_view text = bytes.substr(begin + 1, line_end - begin - 1);

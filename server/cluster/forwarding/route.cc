@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <string_view>
 
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
@@ -20,6 +21,7 @@ namespace kvorum::server {
 namespace {
 
 using namespace command_flag;
+using namespace std::string_view_literals;
 
 // For how long the session's next command has waited; the first call begins the wait.
 int64_t read_waited_us(Node& node, Session& session) {
@@ -308,13 +310,13 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
   const bool writing = writes(session, command);
   // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
   if (writing && !changes_membership(command) && !of_scripts_or_options(session, command)) {
-    const std::string& mode = node.options().values().follower_writes;
-    if (mode == "readonly") {
+    const std::string_view mode = node.options().values().follower_writes;
+    if (mode == "readonly"sv) {
       return route_of_refused(node, session, Route::kReadOnly, command, arguments);
     }
     const bool client_can_follow =
         session.settings.capability_redirect || node.options().values().emulate_redis_cluster;
-    if (mode == "redirect" && client_can_follow && cluster.leader() != storage::NodeId{0}) {
+    if (mode == "redirect"sv && client_can_follow && cluster.leader() != storage::NodeId{0}) {
       return route_of_refused(node, session, Route::kRedirect, command, arguments);
     }
   }

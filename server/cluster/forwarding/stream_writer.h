@@ -2,6 +2,7 @@
 // and remembers what that leader has been told of the client and its scripts. Belongs to the loop.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 
@@ -37,6 +38,8 @@ class StreamWriter {
   // The leader has lost scripts that it was sent.
   void forget_scripts() { scripts_.forget(); }
 
+  // Commands with about so many bytes of words will be added before the next flush().
+  void expect(size_t bytes) { batch_.bytes.reserve(bytes + bytes / 8); }
   // `oldest`: all commands before it are done. REQUIRES: the link is up, and the command has its
   // stream and the next sequence.
   void add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered);

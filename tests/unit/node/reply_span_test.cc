@@ -20,6 +20,14 @@ TEST(ReplySpan, EveryKindOfReplyEndsWhereTheNextBegins) {
   }
 }
 
+TEST(ReplySpan, ALineMayHaveAnyLength) {
+  for (size_t bytes = 0; bytes < 20; ++bytes) {
+    const std::string reply = "+" + std::string(bytes, '\r') + "\r\n";
+    EXPECT_EQ(reply_end(reply + "+next\r\n", 0), reply.size()) << bytes;
+    EXPECT_EQ(reply_end(reply.substr(0, reply.size() - 1), 0), kNowhere) << bytes;
+  }
+}
+
 TEST(ReplySpan, PartOfAReplyHasNoEnd) {
   const std::string reply = "*2\r\n$3\r\nabc\r\n%1\r\n+k\r\n:1\r\n";
   for (size_t bytes = 0; bytes < reply.size(); ++bytes) {
