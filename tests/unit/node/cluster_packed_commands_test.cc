@@ -18,7 +18,7 @@ namespace {
 
 using testing::ElementsAre;
 
-class PackedCommandsTest : public testing::Test {
+class PackedBatchTest : public testing::Test {
  protected:
   void add(const peer::Words& commands, peer::PackedCommand command = {}) {
     const std::string words = peer::pack_words(commands);
@@ -37,7 +37,7 @@ class PackedCommandsTest : public testing::Test {
   peer::CommandsAhead ahead_;
 };
 
-TEST_F(PackedCommandsTest, WordsOfAnyLengthReadBack) {
+TEST_F(PackedBatchTest, WordsOfAnyLengthReadBack) {
   for (const size_t size : {0, 1, 120, 127, 128, 4085, 4086, 4087, 4088, 16'384}) {
     const peer::Words words = {{"SET", "key", std::string(size, 'v')}};
     bytes_.clear();
@@ -51,7 +51,7 @@ TEST_F(PackedCommandsTest, WordsOfAnyLengthReadBack) {
   }
 }
 
-TEST_F(PackedCommandsTest, ACommandKeepsNoOptionalFieldOfTheOneBefore) {
+TEST_F(PackedBatchTest, ACommandKeepsNoOptionalFieldOfTheOneBefore) {
   peer::PackedCommand command;
   command.serial = 300;
   command.waited_us = 5;
@@ -70,7 +70,7 @@ TEST_F(PackedCommandsTest, ACommandKeepsNoOptionalFieldOfTheOneBefore) {
   EXPECT_EQ(optional_fields(), "0 0 ");
 }
 
-TEST_F(PackedCommandsTest, LookingAheadFindsKeysInsideTransactionsToo) {
+TEST_F(PackedBatchTest, LookingAheadFindsKeysInsideTransactionsToo) {
   add({{"SET", "a", "1"}});
   add({{"DBSIZE"}});
   add({});
@@ -84,14 +84,14 @@ TEST_F(PackedCommandsTest, LookingAheadFindsKeysInsideTransactionsToo) {
   EXPECT_EQ(ahead_.commands, 1u);
 }
 
-TEST_F(PackedCommandsTest, LookingAheadLeavesOutLongArguments) {
+TEST_F(PackedBatchTest, LookingAheadLeavesOutLongArguments) {
   add({{"EVAL", std::string(2000, ' '), "0"}});
   add({{"GET", "a"}});
   EXPECT_THAT(keys_ahead(16), ElementsAre("a"));
   EXPECT_EQ(ahead_.commands, 2u);
 }
 
-TEST_F(PackedCommandsTest, LookingAheadEndsAtAnotherDatabase) {
+TEST_F(PackedBatchTest, LookingAheadEndsAtAnotherDatabase) {
   peer::PackedCommand in_third;
   in_third.settings.database = 3;
   add({{"GET", "a"}}, in_third);
