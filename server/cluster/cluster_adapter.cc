@@ -16,7 +16,6 @@
 #include "server/cluster/commands/sentinel_watch.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/busy_leader.h"
-#include "server/cluster/forwarding/forwarded_command.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/cluster/forwarding/route.h"
 #include "server/engine/access/access.h"
@@ -343,7 +342,7 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   if (has_flag(session, inner.command, command_flag::kFlushesScripts)) {
     note_script_flushes(session, inner);
   }
-  forwarder.take(session, forwarded_command(node_, session, command, arguments));
+  forwarder.take(session, command, arguments);
   return {Placement::Kind::kForwarded};
 }
 

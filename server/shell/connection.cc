@@ -314,6 +314,13 @@ void Connection::execute_buffered() {
 // the other.
 void Connection::look_ahead() {
   if (standing_ != Standing::kClient) return;
+  // A follower does not look up the keys of commands that it forwards.
+  const Command* last = session_->activity.last_command;
+  if (!server_.node().log().leading() && last != nullptr &&
+      (session_->forwarding.commands != 0 || (last->flags & command_flag::kWrite))) {
+    foreseen_ = 0;
+    return;
+  }
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
   foreseen_ = parser_.look_ahead(keys);
   server_.node().keyspace().prefetch(session_->database, {keys.data(), foreseen_});
