@@ -373,6 +373,12 @@ bool Connection::may_execute(resp::Arguments arguments) {
 // the other.
 void Connection::look_ahead() {
   if (standing_ != Standing::kClient || !parser_.has_unforeseen()) return;
+  // A follower does not look up the keys of commands that it forwards.
+  const Command* last = session_->activity.last_command;
+  if (!server_.node().log().leading() && last != nullptr &&
+      (session_->forwarding.commands != 0 || (last->flags & command_flag::kWrite))) {
+    return;
+  }
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
   const size_t count = parser_.look_ahead(keys);
   if (count > 0) server_.node().keyspace().prefetch(session_->database, {keys.data(), count});
