@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/commands/scan_options.h"
 #include "server/commands/value_names.h"
@@ -37,6 +38,24 @@ Elements elements_by_name(const CommandContext& context, const Entry* entry, Val
   const uint64_t seed = context.node.keyspace().hash_seed();
   return entry == nullptr ? storage::inline_elements(type, seed, {})
                           : entry->elements_by_name(seed);
+}
+
+int64_t for_each_named(const Elements& elements, resp::Arguments names, bool present,
+                       absl::FunctionRef<void(std::string_view)> visit) {
+  if (names.size() == 1) {
+    if (elements.find(names[0]).at_end() == present) return 0;
+    visit(names[0]);
+    return 1;
+  }
+  absl::flat_hash_set<std::string_view> seen;
+  seen.reserve(names.size());
+  auto next = names.begin();
+  elements.find_each(names, [&](const Elements::Place& place) {
+    const std::string_view name = *next++;
+    if (place.at_end() != present && seen.insert(name).second) visit(name);
+    return true;
+  });
+  return static_cast<int64_t>(seen.size());
 }
 
 void EncodingLimits::add(const Row& row, ValueType type) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/session/command.h"
 #include "storage/keyspace/entry.h"
@@ -29,6 +30,11 @@ namespace kvorum::server {
 [[nodiscard]] storage::Elements elements_by_name(const CommandContext& context,
                                                  const storage::Entry* entry,
                                                  storage::ValueType type);
+
+// Calls `visit` once for each of the names that is among the elements, or is not, as `present`
+// says. Returns how often.
+int64_t for_each_named(const storage::Elements& elements, resp::Arguments names, bool present,
+                       absl::FunctionRef<void(std::string_view)> visit);
 
 // A value has to fit into a block of a snapshot, and a change into the record. True: the command is
 // refused.

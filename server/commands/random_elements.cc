@@ -70,6 +70,10 @@ std::vector<uint64_t> random_ranks(CommandContext& context, uint64_t size, uint6
     }
     return ranks;
   }
+  if (count == 1) {
+    ranks.push_back(random.below(size));
+    return ranks;
+  }
   // Floyd's algorithm, which takes time for those that are chosen only.
   std::unordered_set<uint64_t> chosen;
   for (uint64_t last = size - count; last < size; ++last, loop.step()) {

@@ -42,20 +42,13 @@ void for_each_row(std::string_view rows, RowTail tail, Visit visit) {
   }
 }
 
-// `factor`: B to the power of the rows before.
-void add_to_sum(uint64_t hash, uint64_t& factor, RowsHash& sum) {
-  sum.hash = list_hash::add(sum.hash, list_hash::multiply(list_hash::reduce(hash), factor));
-  factor = list_hash::multiply(factor, list_hash::kBase);
-  ++sum.rows;
-}
-
-// Of a run of a list, as if it were one.
-RowsHash sum_of_run(std::string_view rows, uint64_t seed) {
-  RowsHash result;
-  uint64_t factor = 1;
+// Of a run of a list, as if it were one. Here and in hash_rows() the hash function is inlined: each
+// change of a collection in its entry hashes all rows.
+[[gnu::flatten]] RowsHash sum_of_run(std::string_view rows, uint64_t seed) {
+  list_hash::Sum sum;
   for_each_row(rows, RowTail::kNothing,
-               [&](std::string_view row) { add_to_sum(hash_row(row, seed), factor, result); });
-  return result;
+               [&](std::string_view row) { sum.add(hash_row(row, seed)); });
+  return {sum.hash(), sum.count()};
 }
 
 }  // namespace
@@ -133,7 +126,7 @@ Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows) {
   return {order_of(type), row_tail(type), seed, rows};
 }
 
-RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows) {
+[[gnu::flatten]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows) {
   if (type == ValueType::kList) return sum_of_run(rows, seed);
   RowsHash result;
   for_each_row(rows, row_tail(type), [&](std::string_view row) {
@@ -207,17 +200,17 @@ Elements Collection::by_name() const {
   return {Order::kHash, row_tail(type_), seed_, rows_.only_leaf()};
 }
 
-void Collection::insert(std::string_view row) {
-  if (type_ == ValueType::kList) {
-    rows_.insert(rows_.at_rank(rows_.size()), row);
-  } else {
-    rows_.insert(row);
-    hash_ += hash_row(row, seed_);
-    if (is_expiring_field(row)) expiry_tree::add(index_, row);
-    if (type_ == ValueType::kSortedSet && index_.size() > 0) index_.insert(row);
-    if (type_ == ValueType::kSortedSet && index_.size() == 0) index_names();
-  }
+void Collection::insert(std::string_view row, const Place* absent) {
   row_bytes_ += row.size();
+  if (type_ == ValueType::kList) return rows_.insert(rows_.end(), row);
+  hash_ += hash_row(row, seed_);
+  if (is_expiring_field(row)) expiry_tree::add(index_, row);
+  if (type_ == ValueType::kSortedSet) {
+    rows_.insert(row);
+    if (index_.size() == 0) return index_names();
+  }
+  Tree& names = type_ == ValueType::kSortedSet ? index_ : rows_;
+  absent != nullptr ? names.insert(*absent, row) : names.insert(row);
 }
 
 void Collection::index_names() {
@@ -243,21 +236,12 @@ void Collection::put(std::string_view row, std::string* undo) {
   Row wanted;
   load_row(row.data(), row_tail(type_), wanted);
   const Place place = by_name().find(wanted.name);
-  const size_t step = undo == nullptr ? 0 : undo->size();
   if (place.at_end()) {
-    if (undo != nullptr) {
-      begin_take(*undo);
-      append_row({.name = wanted.name}, RowTail::kNothing, *undo);
-      end_step(step, *undo);
-    }
-    return insert(row);
+    if (undo != nullptr) add_take_step(CollectionChange::kTake, wanted, row, *undo);
+    return insert(row, &place);
   }
   const std::string_view old = place.bytes();
-  if (undo != nullptr) {
-    begin_put(*undo);
-    base::append_long(*undo, old);
-    end_step(step, *undo);
-  }
+  if (undo != nullptr) add_step(CollectionChange::kPut, old, *undo);
   if (type_ == ValueType::kSortedSet) {
     erase(place);
     return insert(row);
@@ -272,12 +256,7 @@ void Collection::put(std::string_view row, std::string* undo) {
 void Collection::take(std::string_view name, std::string* undo) {
   const Place place = by_name().find(name);
   if (place.at_end()) return;
-  if (undo != nullptr) {
-    const size_t step = undo->size();
-    begin_put(*undo);
-    base::append_long(*undo, place.bytes());
-    end_step(step, *undo);
-  }
+  if (undo != nullptr) add_step(CollectionChange::kPut, place.bytes(), *undo);
   erase(place);
 }
 
@@ -344,15 +323,14 @@ void Collection::take_due(std::string_view change, std::string* undo) {
 // --- Lists.
 
 RowsHash Collection::sum_from(uint64_t rank, uint64_t rows) const {
-  RowsHash result;
-  uint64_t factor = 1;
+  list_hash::Sum sum;
   base::LongLoop loop;
-  for (Place place = rows_.at_rank(rank); result.rows < rows; place.next()) {
+  for (Place place = rows_.at_rank(rank); sum.count() < rows; place.next()) {
     const std::string_view row = place.bytes();
-    add_to_sum(hash_row(row, seed_), factor, result);
+    sum.add(hash_row(row, seed_));
     loop.step_over(row.size());
   }
-  return result;
+  return {sum.hash(), sum.count()};
 }
 
 // Counts the rows between `rank` and the nearest place where the answer is known: either end, or
@@ -380,7 +358,7 @@ void Collection::exchange(std::string_view change, std::string* undo) {
   using list_hash::shift;
   using list_hash::subtract;
   const auto [rank, removed] = take_exchanged_range(change, rows_.size());
-  const RowsHash added = sum_of_run(change, seed_);
+  const RowsHash added = change.empty() ? RowsHash() : sum_of_run(change, seed_);
   const int64_t moved = static_cast<int64_t>(added.rows) - static_cast<int64_t>(removed);
   const bool rest_moves = moved != 0 && rank + removed < rows_.size();
   if (rest_moves) known_front_ = {hash_before(rank), rank};

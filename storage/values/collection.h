@@ -114,7 +114,8 @@ class Collection final : public CompoundValue {
   [[nodiscard]] bool is_expiring_field(std::string_view row) const {
     return row_expires(row) && type_ == ValueType::kHash;
   }
-  void insert(std::string_view row);
+  // `absent`: what by_name().find() has just returned for the row's name, if it was asked.
+  void insert(std::string_view row, const Elements::Place* absent = nullptr);
   void erase(const Elements::Place& place);
   [[nodiscard]] RowsHash sum_from(uint64_t rank, uint64_t rows) const;
   // The hash of a list that ends before this rank.

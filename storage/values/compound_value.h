@@ -10,6 +10,7 @@
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
 #include "storage/values/large_value.h"
+#include "storage/values/row.h"
 
 namespace kvorum::storage {
 
@@ -35,6 +36,33 @@ class CompoundValue : public LargeValue {
     char length[sizeof(uint32_t)];
     store_little_endian(length, static_cast<uint32_t>(undo.size() - begin));
     undo.append(length, sizeof(length));
+  }
+  // A whole step: one byte for its kind, and the rest. A short one is appended at once, so that a
+  // new `undo` is allocated once.
+  template <typename Kind>
+  static void add_step(Kind kind, std::string_view rest, std::string& undo) {
+    constexpr size_t kShortBytes = 256;
+    if (rest.size() > kShortBytes) {
+      const size_t begin = undo.size();
+      undo += static_cast<char>(kind);
+      base::append_long(undo, rest);
+      return end_step(begin, undo);
+    }
+    char step[1 + kShortBytes + sizeof(uint32_t)];
+    step[0] = static_cast<char>(kind);
+    const size_t length = 1 + rest.copy(step + 1, rest.size());
+    store_little_endian(step + length, static_cast<uint32_t>(length));
+    base::append_long(undo, {step, length + sizeof(uint32_t)});
+  }
+  // A step that takes the row away which has these bytes.
+  template <typename Kind>
+  static void add_take_step(Kind kind, const Row& row, std::string_view bytes, std::string& undo) {
+    if (!row_format::is_long(row))
+      return add_step(kind, bytes.substr(0, 1 + row.name.size()), undo);
+    const size_t begin = undo.size();
+    undo += static_cast<char>(kind);
+    append_row({.name = row.name}, RowTail::kNothing, undo);
+    end_step(begin, undo);
   }
 };
 

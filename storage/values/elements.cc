@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/prefetch.h"
 #include "storage/values/digest.h"
+#include "storage/values/row_run.h"
 #include "storage/values/tree_node.h"
 
 namespace kvorum::storage {
@@ -19,75 +20,29 @@ uint64_t ordered_bits(double score) {
 }
 
 // The first bytes of a name, in the order of names.
-uint64_t prefix_bits(std::string_view name) {
-  uint64_t bits = 0;
-  if (name.size() >= sizeof(bits)) {
-    std::memcpy(&bits, name.data(), sizeof(bits));
-  } else if (!name.empty()) {
-    std::memcpy(&bits, name.data(), name.size());
+inline uint64_t prefix_bits(std::string_view name) {
+  if (name.size() >= sizeof(uint64_t)) {
+    return __builtin_bswap64(load_little_endian<uint64_t>(name.data()));
   }
-  return __builtin_bswap64(bits);
+  uint64_t bits = 0;
+  for (size_t i = 0; i < name.size(); ++i) {
+    bits |= uint64_t{static_cast<uint8_t>(name[i])} << (56 - 8 * i);
+  }
+  return bits;
 }
 
 // A node is read from front to back, or searched by halves: either way each cache line would be
 // asked for only when the one before it has come. This asks for all of them at once.
-void prefetch_node(const TreeNode* node) {
+[[gnu::always_inline]] inline void prefetch_node(const TreeNode* node) {
   constexpr size_t kLineBytes = 64;
-  constexpr size_t kUsualNodeBytes = 768;
+  constexpr size_t kUsualNodeBytes = 1024;
   for (size_t at = 0; at < kUsualNodeBytes; at += kLineBytes) {
     base::prefetch(reinterpret_cast<const char*>(node) + at);
   }
 }
 
-// The first row for which is_wanted(name, score) holds; `end` if there is none.
-template <typename Test>
-const char* find_row(const char* at, const char* end, RowTail tail, Test is_wanted) {
-  if (at == end) return at;
-  Row row;
-  const ptrdiff_t stride = load_row(at, tail, row) - at;
-  // Rows often have one shape, such as an id with a number. As long as their lengths are those of
-  // the first, the processor need not wait for each length to know where the next row is.
-  if (static_cast<uint8_t>(*at) < row_format::kLong && row.value.size() < 0x80) {
-    const size_t size = row.name.size();
-    const size_t last_length_at = tail == RowTail::kValue ? 1 + size : 0;
-    const char first_length = *at;
-    const char last_length = at[last_length_at];
-    for (; at < end && *at == first_length && at[last_length_at] == last_length; at += stride) {
-      if (tail == RowTail::kScore) std::memcpy(&row.score, at + 1 + size, sizeof(row.score));
-      if (is_wanted(std::string_view(at + 1, size), row.score)) return at;
-    }
-  }
-  while (at < end) {
-    const char* next = load_row(at, tail, row);
-    if (is_wanted(row.name, row.score)) break;
-    at = next;
-  }
-  return at;
-}
-
-uint64_t count_rows(const char* begin, const char* end, RowTail tail) {
-  uint64_t rows = 0;
-  find_row(begin, end, tail, [&rows](std::string_view, double) {
-    ++rows;
-    return false;
-  });
-  return rows;
-}
-
-// Compares both ends first: that tells nearly all names apart, without a call.
-bool same_name(std::string_view a, std::string_view b) {
-  if (a.size() != b.size()) return false;
-  if (a.size() >= sizeof(uint32_t)) {
-    const auto same_word = [&](size_t at) {
-      return load_little_endian<uint32_t>(&a[at]) == load_little_endian<uint32_t>(&b[at]);
-    };
-    if (!same_word(a.size() - sizeof(uint32_t)) || !same_word(0)) return false;
-  }
-  return a == b;
-}
-
-// The child that has the row with this rank; the last one if there is no such row. `rank` becomes
-// the rank within that child. `rows`: below the node.
+// The child that has the row with this rank. `rank` becomes the rank within that child. `rows`:
+// below the node.
 uint32_t child_at_rank(TreeNode& node, uint64_t rows, uint64_t& rank) {
   const TreeNode::Child* children = node.children();
   uint32_t at = 0;
@@ -104,6 +59,10 @@ uint32_t child_at_rank(TreeNode& node, uint64_t rows, uint64_t& rank) {
 }
 
 }  // namespace
+
+inline RowRun Elements::Place::rows_before(const char* end) const {
+  return {begin_, end, tail_, levels_ == 0 ? size_t{0} : leaf()->stride};
+}
 
 void Elements::Place::descend() {
   while (leaf()->level > 0) {
@@ -154,10 +113,36 @@ Elements::Place Elements::start() const {
 
 uint64_t Elements::size() const {
   if (root_ != nullptr) return rows_;
-  return count_rows(flat_.data(), flat_.data() + flat_.size(), tail_);
+  return RowRun(flat_.data(), flat_.data() + flat_.size(), tail_).count();
+}
+
+Elements::Place Elements::begin() const {
+  Place place = start();
+  if (root_ != nullptr) place.descend();
+  return place;
+}
+
+Elements::Place Elements::end() const {
+  Place place = start();
+  if (root_ != nullptr) {
+    for (TreeNode* node = root_; node->level > 0;) {
+      place.way_[place.levels_ - 1].at = node->count - 1u;
+      node = node->children()[node->count - 1].node;
+      place.way_[place.levels_++] = {node, 0};
+    }
+    place.descend();
+  }
+  place.at_ = place.end_;
+  return place;
 }
 
 Elements::Place Elements::at_rank(uint64_t rank) const {
+  if (rank == 0) return begin();
+  if (root_ != nullptr && rank >= rows_) return end();
+  return search_rank(rank);
+}
+
+Elements::Place Elements::search_rank(uint64_t rank) const {
   Place place = start();
   if (root_ != nullptr) {
     uint64_t rows = rows_;
@@ -170,13 +155,8 @@ Elements::Place Elements::at_rank(uint64_t rank) const {
       place.way_[place.levels_++] = {node, 0};
     }
     place.descend();
-    if (rank >= place.leaf()->count) {
-      place.at_ = place.end_;
-      return place;
-    }
   }
-  place.at_ = find_row(place.at_, place.end_, tail_,
-                       [rank](std::string_view, double) mutable { return rank-- == 0; });
+  place.at_ = place.rows_before(place.end_).at_rank(rank);
   return place;
 }
 
@@ -186,7 +166,7 @@ uint64_t Elements::rank_of(const Place& place) const {
     const Place::Step& step = place.way_[level];
     for (uint32_t i = 0; i < step.at; ++i) rank += step.node->children()[i].rows;
   }
-  return rank + count_rows(place.begin_, place.at_, tail_);
+  return rank + place.rows_before(place.at_).count();
 }
 
 uint64_t Elements::key_of(const Row& row) const {
@@ -203,71 +183,121 @@ uint64_t Elements::key_of(const Row& row) const {
   return 0;
 }
 
-inline bool Elements::is_before(const Row& row, uint64_t key, std::string_view name) const {
-  const uint64_t own = order_ == Order::kScore ? ordered_bits(row.score) : prefix_bits(row.name);
-  return own < key || (own == key && row.name < name);
+// The last child that begins before (key, name), or with this hash.
+inline uint32_t Elements::child_for(TreeNode& node, uint64_t key, std::string_view name) const {
+  const TreeNode::Child* const children = node.children();
+  const TreeNode::Child* child = children;
+  for (size_t left = node.count; left > 1;) {
+    const size_t half = left / 2;
+    left -= half;
+    child += half & -size_t{child[half].least <= key};  // no branch: half would be mispredicted
+  }
+  const auto at = static_cast<uint32_t>(child - children);
+  if (order_ == Order::kHash || at == 0 || child->least != key) return at;
+  return child_by_name(node, at, name);
 }
 
-// The last child that begins before (key, name), or with this hash.
-uint32_t Elements::child_for(TreeNode& node, uint64_t key, std::string_view name) const {
-  const TreeNode::Child* children = node.children();
-  uint32_t first = 0;
-  for (uint32_t left = node.count; left > 1; left -= left / 2) {
-    const uint32_t middle = first + left / 2;
-    bool right = children[middle].least < key;
-    if (children[middle].least == key) [[unlikely]] {
-      right = order_ == Order::kHash;
-      if (!right) {
-        Place begin;
-        begin.tail_ = tail_;
-        begin.way_[begin.levels_++] = {children[middle].node, 0};
-        begin.descend();
-        right = is_before(begin.row(), key, name);
-      }
-    }
-    first += (left / 2) & -uint32_t{right};  // no branch: half of them would be mispredicted
+// The same where the key is that of the child `last`, and perhaps of others before it.
+uint32_t Elements::child_by_name(TreeNode& node, uint32_t last, std::string_view name) const {
+  const TreeNode::Child* const children = node.children();
+  const uint64_t key = children[last].least;
+  const auto begins_before = [&](const TreeNode::Child& child) {
+    if (child.least < key) return true;
+    TreeNode* leaf = child.node;
+    while (leaf->level > 0) leaf = leaf->children()->node;
+    Row first;
+    load_row(leaf->data(), tail_, first);
+    return key_of(first) == key && first.name < name;
+  };
+  const auto* behind = std::partition_point(children + 1, children + last + 1, begins_before);
+  return static_cast<uint32_t>(behind - children - 1);
+}
+
+inline void Elements::find_way(uint64_t key, std::string_view name, Place& place) const {
+  const size_t levels = root_->level + size_t{1};
+  TreeNode* node = root_;
+  for (size_t level = 0; level + 1 < levels; ++level) {
+    const uint32_t at = child_for(*node, key, name);
+    place.way_[level] = {node, at};
+    node = node->children()[at].node;
+    prefetch_node(node);
   }
-  return first;
+  place.way_[levels - 1] = {node, 0};
+  place.levels_ = levels;
 }
 
 Elements::Place Elements::leaf_for(uint64_t key, std::string_view name) const {
   Place place = start();
   if (root_ == nullptr) return place;
-  while (place.leaf()->level > 0) {
-    Place::Step& step = place.way_[place.levels_ - 1];
-    step.at = child_for(*step.node, key, name);
-    place.way_[place.levels_++] = {step.node->children()[step.at].node, 0};
-    prefetch_node(place.leaf());
-  }
+  find_way(key, name, place);
   place.descend();
   return place;
 }
 
-Elements::Place Elements::find(std::string_view name) const {
-  Place place = root_ == nullptr ? start() : leaf_for(hash_key(name, seed_), name);
-  place.at_ = find_row(place.at_, place.end_, tail_,
-                       [name](std::string_view own, double) { return same_name(own, name); });
+[[gnu::flatten]] Elements::Place Elements::find(std::string_view name) const {
+  Place place = start();
+  if (root_ != nullptr) {
+    if (root_->level > 0) find_way(hash_key(name, seed_), name, place);
+    place.descend();
+  }
+  place.at_ = place.rows_before(place.end_).find(name);
   return place;
 }
 
-Elements::Place Elements::sorted_place(uint64_t key, std::string_view name) const {
+void Elements::find_each(std::span<const std::string_view> names,
+                         absl::FunctionRef<bool(const Place&)> visit) const {
+  base::LongLoop loop;
+  if (root_ == nullptr || root_->level < 2) {
+    for (const std::string_view name : names) {
+      if (!visit(find(name))) return;
+      loop.step_over(name.size());
+    }
+    return;
+  }
+  std::array<Place, 8> places;
+  while (!names.empty()) {
+    const size_t count = std::min(names.size(), places.size());
+    for (size_t i = 0; i < count; ++i) {
+      find_way(hash_key(names[i], seed_), names[i], places[i]);
+      loop.step_over(names[i].size());
+    }
+    for (size_t i = 0; i < count; ++i) {
+      Place& place = places[i];
+      place.tail_ = tail_;
+      place.descend();
+      place.at_ = place.rows_before(place.end_).find(names[i]);
+      if (!visit(place)) return;
+    }
+    names = names.subspan(count);
+  }
+}
+
+Elements::Place Elements::sorted_place(double score, std::string_view name) const {
+  const uint64_t key = order_ == Order::kScore ? ordered_bits(score) : prefix_bits(name);
   Place place = leaf_for(key, name);
-  place.at_ = find_row(place.at_, place.end_, tail_, [&](std::string_view own, double score) {
-    return !is_before({.name = own, .score = score}, key, name);
-  });
+  const RowRun rows = place.rows_before(place.end_);
+  if (order_ == Order::kScore) {
+    place.at_ = rows.partition_point([&](std::string_view own_name, double own) {
+      return own != score ? own < score : own_name < name;
+    });
+  } else {
+    place.at_ = rows.partition_point([&](std::string_view own_name, double) {
+      const uint64_t own = prefix_bits(own_name);
+      return own != key ? own < key : own_name < name;
+    });
+  }
   return place;
 }
 
 Elements::Place Elements::lower_bound(double score, std::string_view name) const {
-  Place place =
-      sorted_place(order_ == Order::kScore ? ordered_bits(score) : prefix_bits(name), name);
+  Place place = sorted_place(score, name);
   if (place.at_end()) place.next_leaf();
   return place;
 }
 
 std::vector<Elements::Hashed> Elements::by_hash(const Place& place) const {
   std::vector<Hashed> rows;
-  rows.reserve(count_rows(place.begin_, place.end_, tail_));
+  rows.reserve(place.rows_before(place.end_).count());
   for (const char* at = place.begin_; at < place.end_;) {
     Hashed& each = rows.emplace_back();
     const char* next = load_row(at, tail_, each.row);

@@ -7,14 +7,17 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/long_work.h"
 #include "storage/values/row.h"
 
 namespace kvorum::storage {
 
+class RowRun;
 struct TreeNode;
 
 class Elements {
@@ -80,6 +83,8 @@ class Elements {
     // To the beginning of the leaf before this one. REQUIRES: there is one.
     void previous_leaf();
     [[nodiscard]] TreeNode* leaf() const { return way_[levels_ - 1].node; }
+    // The rows of the leaf, or of the one run, that lie before `end`.
+    [[nodiscard]] RowRun rows_before(const char* end) const;
 
     std::array<Step, kMaxLevels> way_;  // from the root to the leaf
     size_t levels_ = 0;                 // 0: there is no tree
@@ -94,7 +99,8 @@ class Elements {
   // Counts them where they lie in one run.
   [[nodiscard]] uint64_t size() const;
 
-  [[nodiscard]] Place begin() const { return at_rank(0); }
+  [[nodiscard]] Place begin() const;
+  [[nodiscard]] Place end() const;
   // The row with `rank` others before it, or the end.
   [[nodiscard]] Place at_rank(uint64_t rank) const;
   // Calls visit(const Row&) for the `count` rows before the one with rank `end`, the last one
@@ -103,8 +109,13 @@ class Elements {
   void visit_backwards(uint64_t end, uint64_t count, Visit visit) const;
   // Rows before the place. In order kHash it may be another after any change.
   [[nodiscard]] uint64_t rank_of(const Place& place) const;
-  // The row with this name, or the end. In a tree: REQUIRES order kHash.
+  // The row with this name, or else the end of the leaf in which it would be. In a tree: REQUIRES
+  // order kHash.
   [[nodiscard]] Place find(std::string_view name) const;
+  // Calls `visit` with what find() gives for each name, until it returns false. In a large tree
+  // this is quicker, as it waits for the memory of several leaves at once.
+  void find_each(std::span<const std::string_view> names,
+                 absl::FunctionRef<bool(const Place&)> visit) const;
   // The first row that is not before (score, name), or (name). REQUIRES: order kScore or kName.
   [[nodiscard]] Place lower_bound(double score, std::string_view name) const;
   [[nodiscard]] Place lower_bound(std::string_view name) const { return lower_bound(0, name); }
@@ -129,7 +140,7 @@ class Elements {
   // The beginning of the leaf in which (key, name) is, or would be.
   [[nodiscard]] Place leaf_for(uint64_t key, std::string_view name) const;
   // Perhaps the end of a leaf, with others behind it.
-  [[nodiscard]] Place sorted_place(uint64_t key, std::string_view name) const;
+  [[nodiscard]] Place sorted_place(double score, std::string_view name) const;
   // The rows of the place's leaf, sorted by their hashes.
   [[nodiscard]] std::vector<Hashed> by_hash(const Place& place) const;
 
@@ -143,9 +154,12 @@ class Elements {
  private:
   static constexpr int kHashBitsUnused = 12;
 
-  // REQUIRES: order kScore or kName.
-  [[nodiscard]] bool is_before(const Row& row, uint64_t key, std::string_view name) const;
+  // REQUIRES: in a tree, rank < size().
+  [[nodiscard]] Place search_rank(uint64_t rank) const;
   [[nodiscard]] uint32_t child_for(TreeNode& node, uint64_t key, std::string_view name) const;
+  [[nodiscard]] uint32_t child_by_name(TreeNode& node, uint32_t last, std::string_view name) const;
+  // Leads `place` from the root to the leaf of (key, name), which it asks for but does not read.
+  void find_way(uint64_t key, std::string_view name, Place& place) const;
 };
 
 // Rows can only be read forwards, so those of a leaf are collected first.

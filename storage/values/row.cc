@@ -11,8 +11,6 @@ using row_format::kLong;
 
 namespace {
 
-bool is_long(const Row& row) { return row.name.size() >= kLong || row.expiry_ms != 0; }
-
 bool take_text(std::string_view& bytes, uint64_t size, std::string_view& text) {
   if (size > bytes.size()) return false;
   text = bytes.substr(0, size);
@@ -61,35 +59,36 @@ bool take_row(std::string_view& bytes, RowTail tail, Row& row) {
 }
 
 size_t row_bytes(const Row& row, RowTail tail) {
-  size_t bytes = 1 + row.name.size();
-  if (is_long(row)) bytes += varint_size(row.name.size());
-  if (row.expiry_ms != 0) bytes += sizeof(row.expiry_ms);
+  size_t bytes = row_format::head_bytes(row) + row.name.size();
   if (tail == RowTail::kValue) bytes += varint_size(row.value.size()) + row.value.size();
   if (tail == RowTail::kScore) bytes += sizeof(row.score);
   return bytes;
 }
 
 void append_row(const Row& row, RowTail tail, std::string& out) {
-  char head[1 + kMaxVarintBytes + sizeof(ExpiryMs)];
-  char* end = head + 1;
-  head[0] = static_cast<char>(row.name.size());
-  if (is_long(row)) {
-    head[0] = static_cast<char>(kLong | (row.expiry_ms != 0 ? kExpiryFlag : 0));
-    end = store_varint(end, row.name.size());
-  }
-  if (row.expiry_ms != 0) {
-    store_little_endian(end, row.expiry_ms);
-    end += sizeof(row.expiry_ms);
-  }
-  out.append(head, static_cast<size_t>(end - head));
-  base::append_long(out, row.name);
+  // A short row is appended at once: `out` is often new, and would grow for each piece.
+  constexpr size_t kShortBytes = 256;
+  char bytes[row_format::kMaxHeadBytes + kShortBytes + kMaxVarintBytes];
+  const bool is_short = row.name.size() + row.value.size() <= kShortBytes;
+  char* end = row_format::store_head(bytes, row);
+  const auto add = [&](std::string_view text) {
+    if (is_short) {
+      end += text.copy(end, text.size());
+      return;
+    }
+    out.append(bytes, static_cast<size_t>(end - bytes));
+    base::append_long(out, text);
+    end = bytes;
+  };
+  add(row.name);
   if (tail == RowTail::kValue) {
-    end = store_varint(head, row.value.size());
-    out.append(head, static_cast<size_t>(end - head));
-    base::append_long(out, row.value);
+    end = store_varint(end, row.value.size());
+    add(row.value);
   } else if (tail == RowTail::kScore) {
-    out.append(reinterpret_cast<const char*>(&row.score), sizeof(row.score));
+    std::memcpy(end, &row.score, sizeof(row.score));
+    end += sizeof(row.score);
   }
+  base::append_long(out, {bytes, end});
 }
 
 void clear_signs_of_zeros(std::string& rows, size_t first) {

@@ -43,10 +43,35 @@ inline const char* load_varint(const char* from, uint64_t& value) {
   }
 }
 
+// The head of a row is what stands before its name.
+inline constexpr size_t kMaxHeadBytes = 1 + kMaxVarintBytes + sizeof(ExpiryMs);
+
+[[nodiscard]] inline bool is_long(const Row& row) {
+  return row.name.size() >= kLong || row.expiry_ms != 0;
+}
+
+[[nodiscard]] inline size_t head_bytes(const Row& row) {
+  if (!is_long(row)) return 1;
+  return 1 + varint_size(row.name.size()) + (row.expiry_ms != 0 ? sizeof(row.expiry_ms) : 0);
+}
+
+// Returns the byte behind it.
+inline char* store_head(char* to, const Row& row) {
+  if (!is_long(row)) {
+    *to = static_cast<char>(row.name.size());
+    return to + 1;
+  }
+  *to = static_cast<char>(kLong | (row.expiry_ms != 0 ? kExpiryFlag : 0));
+  to = store_varint(to + 1, row.name.size());
+  if (row.expiry_ms == 0) return to;
+  store_little_endian(to, row.expiry_ms);
+  return to + sizeof(row.expiry_ms);
+}
+
 }  // namespace row_format
 
 // Reads the row at `from`, which is known to be one. Returns the byte behind it.
-inline const char* load_row(const char* from, RowTail tail, Row& row) {
+[[gnu::always_inline]] inline const char* load_row(const char* from, RowTail tail, Row& row) {
   uint64_t size = static_cast<uint8_t>(*from++);
   row.expiry_ms = 0;
   if (size >= row_format::kLong) [[unlikely]] {

@@ -27,12 +27,11 @@ std::string name_after_prefix(std::string prefix) {
 Stream::Stream(uint64_t seed, std::shared_ptr<DroppedTrees> dropped)
     : seed_(seed), dropped_(std::move(dropped)), trees_{tree_by_name(), tree_by_name(),
                                                         tree_by_name(), tree_by_name(),
-                                                        tree_by_name(), tree_by_name(),
-                                                        tree_by_name()} {
+                                                        tree_by_name(), tree_by_name()} {
   append_stream_row(head_, head_row_);
-  Row row;
-  load_row(head_row_.data(), RowTail::kValue, row);
-  row_added(row, head_row_);
+  hash_ = head_hash_ = hash_key(head_row_, seed_);
+  row_bytes_ = head_row_.size();
+  rows_ = 1;
 }
 
 Stream::Stream(const Stream& other)
@@ -40,14 +39,16 @@ Stream::Stream(const Stream& other)
       dropped_(other.dropped_),
       head_(other.head_),
       head_row_(other.head_row_),
+      head_hash_(other.head_hash_),
+      entries_(other.entries_),
       trees_(other.trees_),
-      highest_entry_(other.highest_entry_),
       hash_(other.hash_),
       rows_(other.rows_),
       row_bytes_(other.row_bytes_) {}
 
 Stream::~Stream() {
   if (dropped_ == nullptr) return;
+  dropped_->add(entries_.release_tree());
   for (Tree& each : trees_) dropped_->add(std::move(each));
 }
 
@@ -69,11 +70,12 @@ LargeValue::Reference Stream::clone() const { return LargeValue::Reference(new S
 size_t Stream::memory_bytes() const {
   size_t bytes = allocation_bytes(sizeof(Stream)) + allocation_bytes(head_row_.size());
   for (const Tree& each : trees_) bytes += each.memory_bytes();
-  return bytes;
+  return bytes + entries_.memory_bytes();
 }
 
 void Stream::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const {
   visit(head_row_);
+  entries_.visit_encoded(visit);
   for (const Tree& each : trees_) {
     if (&each != &tree(StreamPart::kOwned)) each.visit_leaves(visit);
   }
@@ -105,11 +107,8 @@ StreamRange<Part> Stream::with_prefix(std::string_view first, size_t prefix_byte
 }
 
 StreamRange<StreamEntry> Stream::entries(StreamId first, StreamId last) const {
-  const Tree& rows = tree(StreamPart::kEntry);
-  if (first == StreamId() && last == kMaxStreamId) return StreamRange<StreamEntry>(rows);
-  const std::string name = stream_name::entry(first);
-  if (last != kMaxStreamId) return between<StreamEntry>(name, stream_name::entry(last));
-  return {rows, rows.lower_bound(name), rows.size()};
+  return {entries_, first == StreamId() ? entries_.rows().begin() : entries_.lower_bound(first),
+          entries_.count_up_to(last)};
 }
 
 StreamRange<StreamNode> Stream::nodes(StreamId first, StreamId last) const {
@@ -202,9 +201,7 @@ std::optional<StreamToken> Stream::find_token(std::string_view producer,
   return find<StreamToken>(stream_name::token(producer, token));
 }
 
-std::optional<StreamEntry> Stream::find_entry(StreamId id) const {
-  return find<StreamEntry>(stream_name::entry(id));
-}
+std::optional<StreamEntry> Stream::find_entry(StreamId id) const { return entries_.find(id); }
 
 std::optional<StreamGroup> Stream::find_group(std::string_view name) const {
   return find<StreamGroup>(stream_name::group(name));
@@ -238,34 +235,61 @@ void Stream::change(std::string_view change, std::string* undo) {
 
 void Stream::put(const Row& row, std::string_view bytes, std::string* undo) {
   const StreamPart part = part_of(row.name);
-  if (part == StreamPart::kHead) {
-    row_removed(head_row_, undo);
-    head_row_ = bytes;
-    parse_stream_row(row, head_);
-    return row_added(row, bytes);
-  }
+  if (part == StreamPart::kHead) return put_head(row, bytes, undo);
+  if (part == StreamPart::kEntry) return put_entry(row, bytes, undo);
   Tree& rows = tree(part);
-  const bool appended = part == StreamPart::kEntry && row.name > highest_entry_;
-  if (appended) highest_entry_ = row.name;
-  const Elements::Place place = appended ? rows.at_rank(rows.size()) : rows.lower_bound(row.name);
+  const Elements::Place place = rows.lower_bound(row.name);
   if (!place.at_end() && place.row().name == row.name) {
     row_removed(place.bytes(), undo);
     rows.replace(place, bytes);
     return row_added(row, bytes);
   }
-  if (appended) {
-    rows.insert(place, bytes);
-  } else {
-    rows.insert(bytes);
-  }
+  rows.insert(bytes);
   row_added(row, bytes);
-  if (undo == nullptr) return;
-  const size_t step = undo->size();
-  append_take_step(row.name, *undo);
-  end_step(step, *undo);
+  if (undo != nullptr) add_take_step(StreamStep::Kind::kTake, row, bytes, *undo);
+}
+
+void Stream::put_head(const Row& row, std::string_view bytes, std::string* undo) {
+  if (undo != nullptr) add_step(StreamStep::Kind::kPut, head_row_, *undo);
+  hash_ -= std::exchange(head_hash_, hash_key(bytes, seed_));
+  hash_ += head_hash_;
+  row_bytes_ += bytes.size() - head_row_.size();
+  head_row_ = bytes;
+  load_stream_head(row, head_);
+}
+
+void Stream::put_entry(const Row& row, std::string_view bytes, std::string* undo) {
+  StreamEntry entry;
+  parse_stream_row(row, entry);
+  if (entries_.find(entry.id).has_value()) {
+    take_entries(row.name, row.name, undo);
+  } else if (undo != nullptr) {
+    add_take_step(StreamStep::Kind::kTake, row, bytes, *undo);
+  }
+  entries_.insert(entry);
+  hash_ += hash_key(bytes, seed_);
+  row_bytes_ += bytes.size();
+  ++rows_;
+}
+
+// The hash covers an entry as the log has it, so its row is made again: in the undo, if any.
+void Stream::take_entries(std::string_view first, std::string_view last, std::string* undo) {
+  std::string scratch;
+  std::string& out = undo != nullptr ? *undo : scratch;
+  entries_.erase(first, last, [&](const StreamEntry& entry) {
+    scratch.clear();
+    const size_t step = out.size();
+    append_put_step(entry, out);
+    const std::string_view bytes = std::string_view(out).substr(step + 1);
+    hash_ -= hash_key(bytes, seed_);
+    row_bytes_ -= bytes.size();
+    --rows_;
+    if (undo != nullptr) end_step(step, *undo);
+  });
 }
 
 void Stream::take(std::string_view first, std::string_view last, std::string* undo) {
+  if (part_of(first) == StreamPart::kEntry) return take_entries(first, last, undo);
   Tree& rows = tree(part_of(first));
   const Elements::Place begin = rows.lower_bound(first);
   uint64_t count = 0;
@@ -293,12 +317,7 @@ void Stream::row_removed(std::string_view bytes, std::string* undo) {
   hash_ -= hash_key(bytes, seed_);
   row_bytes_ -= bytes.size();
   --rows_;
-  if (undo != nullptr) {
-    const size_t step = undo->size();
-    *undo += static_cast<char>(StreamStep::Kind::kPut);
-    base::append_long(*undo, bytes);
-    end_step(step, *undo);
-  }
+  if (undo != nullptr) add_step(StreamStep::Kind::kPut, bytes, *undo);
   Row row;
   load_row(bytes.data(), RowTail::kValue, row);
   Tree& indexes = tree(StreamPart::kOwned);

@@ -1,6 +1,6 @@
-// The value of a stream: its head, and trees of rows (stream_rows.h) for its other parts and
-// their indexes. A clone shares the trees. It never lies in its entry, and stays when its last
-// entry goes.
+// The value of a stream: its head, its entries (stream_entries.h), and trees of rows
+// (stream_rows.h) for its other parts and their indexes. A clone shares the trees. It never lies in
+// its entry, and stays when its last entry goes.
 //
 // Every row is well-formed. That rows agree with each other (a pending entry's consumer exists, no
 // entry is above the last ID) is up to who writes them; readers must not crash if they do not.
@@ -18,6 +18,7 @@
 
 #include "storage/values/compound_value.h"
 #include "storage/values/dropped_trees.h"
+#include "storage/values/stream_entries.h"
 #include "storage/values/stream_range.h"
 #include "storage/values/stream_rows.h"
 #include "storage/values/tree.h"
@@ -44,7 +45,7 @@ class Stream final : public CompoundValue {
   // --- Reading. What is returned is valid until the stream changes. Ranges include both ends, and
   // are ordered by ID or by name.
   [[nodiscard]] const StreamHead& head() const { return head_; }
-  [[nodiscard]] uint64_t length() const { return tree(StreamPart::kEntry).size(); }
+  [[nodiscard]] uint64_t length() const { return entries_.rows().size(); }
   [[nodiscard]] StreamRange<StreamEntry> entries(StreamId first = {},
                                                  StreamId last = kMaxStreamId) const;
   // By their first IDs; without the head's open node.
@@ -91,9 +92,10 @@ class Stream final : public CompoundValue {
   ~Stream() override;
 
   // Few streams have tokens, so they share a tree with kIdempotence. All indexes share the last.
-  static constexpr size_t kTrees = 7;
+  static constexpr size_t kTrees = 6;
   static size_t tree_number(StreamPart part) {
-    return is_index(part) ? kTrees - 1 : std::min(static_cast<size_t>(part) - 1, kTrees - 2);
+    const size_t number = static_cast<size_t>(part) - static_cast<size_t>(StreamPart::kNode);
+    return is_index(part) ? kTrees - 1 : std::min(number, kTrees - 2);
   }
   Tree& tree(StreamPart part) { return trees_[tree_number(part)]; }
   [[nodiscard]] const Tree& tree(StreamPart part) const { return trees_[tree_number(part)]; }
@@ -106,6 +108,9 @@ class Stream final : public CompoundValue {
   [[nodiscard]] StreamRange<Part> with_prefix(std::string_view first, size_t prefix_bytes) const;
 
   void put(const Row& row, std::string_view bytes, std::string* undo);
+  void put_head(const Row& row, std::string_view bytes, std::string* undo);
+  void put_entry(const Row& row, std::string_view bytes, std::string* undo);
+  void take_entries(std::string_view first, std::string_view last, std::string* undo);
   void take(std::string_view first, std::string_view last, std::string* undo);
   // These keep the hash, the sizes and the indexes up to date.
   void row_added(const Row& row, std::string_view bytes);
@@ -115,8 +120,9 @@ class Stream final : public CompoundValue {
   const std::shared_ptr<DroppedTrees> dropped_;
   StreamHead head_;
   std::string head_row_;
+  uint64_t head_hash_ = 0;
+  StreamEntries entries_;
   std::array<Tree, kTrees> trees_;
-  std::string highest_entry_;  // no entry's name is higher: a new one is appended without a search
   uint64_t hash_ = 0;
   uint64_t rows_ = 0;
   uint64_t row_bytes_ = 0;

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
+#include <type_traits>
 
 #include "base/long_work.h"
 #include "storage/values/elements.h"
+#include "storage/values/stream_entries.h"
 #include "storage/values/stream_rows.h"
 
 namespace kvorum::storage {
@@ -23,6 +25,11 @@ class StreamRange {
         first_(first),
         rank_(rows.rank_of(first)),
         size_(end - std::min(end, rank_)) {}
+  // Entries need this one.
+  StreamRange(const StreamEntries& entries, const Elements::Place& first, uint64_t end)
+      : StreamRange(entries.rows(), first, end) {
+    entries_ = &entries;
+  }
 
   [[nodiscard]] uint64_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
@@ -33,15 +40,18 @@ class StreamRange {
     return range;
   }
   // REQUIRES: there is such a part.
-  [[nodiscard]] Part front() const { return parse(first_.row()); }
-  [[nodiscard]] Part at(uint64_t index) const { return parse(rows_->at_rank(rank_ + index).row()); }
+  [[nodiscard]] Part front() const { return parse(first_.row(), entries_); }
+  [[nodiscard]] Part at(uint64_t index) const {
+    return parse(rows_->at_rank(rank_ + index).row(), entries_);
+  }
   [[nodiscard]] Part back() const { return at(size_ - 1); }
 
   // A loop over the range calls the keep-alive.
   class Iterator {
    public:
-    Iterator(const Elements::Place& place, uint64_t left) : place_(place), left_(left) {}
-    Part operator*() const { return parse(place_.row()); }
+    explicit Iterator(const StreamRange& range)
+        : place_(range.first_), left_(range.size_), entries_(range.entries_) {}
+    Part operator*() const { return parse(place_.row(), entries_); }
     void operator++() {
       if (--left_ != 0) place_.next();
       loop_.step();
@@ -51,9 +61,10 @@ class StreamRange {
    private:
     Elements::Place place_;
     uint64_t left_;
+    const StreamEntries* entries_;
     base::LongLoop loop_;
   };
-  [[nodiscard]] Iterator begin() const { return {first_, size_}; }
+  [[nodiscard]] Iterator begin() const { return Iterator(*this); }
   [[nodiscard]] std::default_sentinel_t end() const { return {}; }
 
   // Calls visit(const Part&) for the last `count`, the last one first. REQUIRES: count <= size().
@@ -62,19 +73,24 @@ class StreamRange {
     if (count == 0) return;
     base::LongLoop loop;
     rows_->visit_backwards(rank_ + size_, count, [&](const Row& row) {
-      visit(parse(row));
+      visit(parse(row, entries_));
       loop.step();
     });
   }
 
  private:
-  static Part parse(const Row& row) {
-    Part part;
-    parse_stream_row(row, part);
-    return part;
+  static Part parse(const Row& row, const StreamEntries* entries) {
+    if constexpr (std::is_same_v<Part, StreamEntry>) {
+      return entries->entry_in(row);
+    } else {
+      Part part;
+      parse_stream_row(row, part);
+      return part;
+    }
   }
 
   const Elements* rows_ = nullptr;
+  const StreamEntries* entries_ = nullptr;  // if the parts are entries
   Elements::Place first_;
   uint64_t rank_ = 0;
   uint64_t size_ = 0;

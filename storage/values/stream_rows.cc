@@ -107,6 +107,48 @@ void append_row_of_numbers(std::string_view name, const uint64_t (&numbers)[kCou
   append_row({.name = name, .value = Varints<kCount>(numbers).view()}, RowTail::kValue, out);
 }
 
+constexpr size_t kMaxEntryNameBytes = 1 + 2 * (1 + sizeof(uint64_t));
+
+char* store_entry_name(char* to, StreamId id) {
+  *to = static_cast<char>(StreamPart::kEntry);
+  return store_ordered(store_ordered(to + 1, id.ms), id.sequence);
+}
+
+template <typename Entry>
+void append_entry_row(const Entry& entry, uint64_t words, std::string& out) {
+  uint64_t value_bytes = varint_size(words);
+  entry.visit_words(
+      [&](std::string_view word) { value_bytes += varint_size(word.size()) + word.size(); });
+  // A short row is appended at once, a long one word by word.
+  constexpr size_t kShortBytes = 512;
+  char row[1 + kMaxEntryNameBytes + 2 * kMaxVarintBytes + kShortBytes];
+  char* end = store_entry_name(row + 1, entry.id);
+  row[0] = static_cast<char>(end - row - 1);
+  end = store_varint(store_varint(end, value_bytes), words);
+  if (value_bytes <= kShortBytes) {
+    entry.visit_words([&end](std::string_view word) {
+      end = store_varint(end, word.size());
+      end += word.copy(end, word.size());
+    });
+  }
+  base::append_long(out, {row, end});
+  if (value_bytes <= kShortBytes) return;
+  base::LongLoop loop;
+  entry.visit_words([&](std::string_view word) {
+    append_sized(word, out);
+    loop.step();
+  });
+}
+
+// Calls `use` with the numbers of a head, in the order of its row.
+template <typename Head, typename Use>
+auto with_head_numbers(Head& head, Use use) {
+  auto& node = head.open_node;
+  return use(head.last_id.ms, head.last_id.sequence, head.max_deleted_id.ms,
+             head.max_deleted_id.sequence, head.entries_added, node.first.ms, node.first.sequence,
+             node.last.ms, node.last.sequence, node.entries, node.bytes, node.names_hash);
+}
+
 template <typename Part>
 bool parses_as(const Row& row) {
   Part part;
@@ -127,7 +169,10 @@ bool is_entry_row(const Row& row) {
 
 // --- Names.
 
-std::string stream_name::entry(StreamId id) { return part_name(StreamPart::kEntry, {}, id); }
+std::string stream_name::entry(StreamId id) {
+  char name[kMaxEntryNameBytes];
+  return {name, store_entry_name(name, id)};
+}
 
 std::string stream_name::node(StreamId first) { return part_name(StreamPart::kNode, {}, first); }
 
@@ -177,27 +222,25 @@ std::string stream_name::by_age(const StreamToken& token) {
 // --- Writing.
 
 void append_stream_row(const StreamHead& head, std::string& out) {
-  const char name = static_cast<char>(StreamPart::kHead);
-  const StreamNode& node = head.open_node;
-  append_row_of_numbers(
-      {&name, 1},
-      {head.last_id.ms, head.last_id.sequence, head.max_deleted_id.ms, head.max_deleted_id.sequence,
-       head.entries_added, node.first.ms, node.first.sequence, node.last.ms, node.last.sequence,
-       node.entries, node.bytes, node.names_hash},
-      out);
+  with_head_numbers(head, [&out](auto... numbers) {
+    constexpr size_t kMaxValueBytes = sizeof...(numbers) * kMaxVarintBytes;
+    static_assert(varint_size(kMaxValueBytes) == 1);
+    char row[3 + kMaxValueBytes];
+    char* end = row + 3;
+    ((end = store_varint(end, numbers)), ...);
+    row[0] = 1;  // the length of the name
+    row[1] = static_cast<char>(StreamPart::kHead);
+    row[2] = static_cast<char>(end - row - 3);
+    base::append_long(out, {row, end});
+  });
 }
 
 void append_stream_row(const NewStreamEntry& entry, std::string& out) {
-  uint64_t bytes = varint_size(entry.words.size());
-  for (const std::string_view word : entry.words) bytes += varint_size(word.size()) + word.size();
-  // The value is written in its place, as it may be long.
-  append_row({.name = stream_name::entry(entry.id)}, RowTail::kNothing, out);
-  out += Varints<2>({bytes, entry.words.size()}).view();
-  base::LongLoop loop;
-  for (const std::string_view word : entry.words) {
-    append_sized(word, out);
-    loop.step();
-  }
+  append_entry_row(entry, entry.words.size(), out);
+}
+
+void append_stream_row(const StreamEntry& entry, std::string& out) {
+  append_entry_row(entry, entry.words, out);
 }
 
 void append_stream_row(const StreamNode& node, std::string& out) {
@@ -257,17 +300,30 @@ void visit_index_rows(const Row& row, absl::FunctionRef<void(const Row&)> visit)
 // --- Reading.
 
 bool parse_stream_row(const Row& row, StreamHead& head) {
-  StreamNode& node = head.open_node;
-  return row.name.size() == 1 &&
-         are_varints(row.value, head.last_id.ms, head.last_id.sequence, head.max_deleted_id.ms,
-                     head.max_deleted_id.sequence, head.entries_added, node.first.ms,
-                     node.first.sequence, node.last.ms, node.last.sequence, node.entries,
-                     node.bytes, node.names_hash);
+  return row.name.size() == 1 && with_head_numbers(head, [&row](auto&... numbers) {
+           return are_varints(row.value, numbers...);
+         });
+}
+
+void load_stream_head(const Row& row, StreamHead& head) {
+  with_head_numbers(head, [at = row.value.data()](auto&... numbers) mutable {
+    const auto load = [&at](uint64_t& number) {
+      uint64_t value = 0;  // a local one can stay in a register
+      at = row_format::load_varint(at, value);
+      number = value;
+    };
+    (load(numbers), ...);
+  });
+}
+
+bool parse_entry_name(std::string_view name, StreamId& id) {
+  return is_ordered_id(name.substr(1), id);
 }
 
 bool parse_stream_row(const Row& row, StreamEntry& entry) {
   entry.packed = row.value;
-  return is_ordered_id(row.name.substr(1), entry.id) && take_varint(entry.packed, entry.words);
+  entry.fields = {};
+  return parse_entry_name(row.name, entry.id) && take_varint(entry.packed, entry.words);
 }
 
 bool parse_stream_row(const Row& row, StreamNode& node) {

@@ -34,21 +34,42 @@ struct StreamHead {
 struct StreamEntry {
   StreamId id = {};
   uint64_t words = 0;            // field, value, field, value ...
-  std::string_view packed = {};  // the words
+  std::string_view packed = {};  // the words, each behind its length
+  // If not empty, it has the fields in this form, and `packed` only the values, the last one
+  // without its length (stream_entries.h).
+  std::string_view fields = {};
 
   template <typename Visit>
   void visit_words(Visit visit) const {
-    const char* at = packed.data();
-    for (uint64_t i = 0, size = 0; i < words; ++i, at += size) {
+    const auto visit_next = [&visit](const char*& at) {
+      uint64_t size = 0;
       at = row_format::load_varint(at, size);
       visit(std::string_view(at, size));
+      at += size;
+    };
+    const char* at = packed.data();
+    if (fields.empty()) {
+      for (uint64_t i = 0; i < words; ++i) visit_next(at);
+      return;
     }
+    const char* field = fields.data();
+    for (uint64_t left = words; left > 2; left -= 2) {
+      visit_next(field);
+      visit_next(at);
+    }
+    visit_next(field);
+    visit(std::string_view(at, packed.data() + packed.size()));
   }
 };
 // An entry to be written. REQUIRES: an even number of words, at least two.
 struct NewStreamEntry {
   StreamId id;
   std::span<const std::string_view> words;
+
+  template <typename Visit>
+  void visit_words(Visit visit) const {
+    for (const std::string_view word : words) visit(word);
+  }
 };
 
 inline constexpr uint64_t kUnknownEntriesRead = UINT64_MAX;  // Redis's -1
@@ -143,6 +164,7 @@ namespace stream_name {
 
 void append_stream_row(const StreamHead& head, std::string& out);
 void append_stream_row(const NewStreamEntry& entry, std::string& out);
+void append_stream_row(const StreamEntry& entry, std::string& out);
 void append_stream_row(const StreamNode& node, std::string& out);
 void append_stream_row(const StreamGroup& group, std::string& out);
 void append_stream_row(const StreamConsumer& consumer, std::string& out);
@@ -161,6 +183,10 @@ bool parse_stream_row(const Row& row, StreamConsumer& consumer);
 bool parse_stream_row(const Row& row, StreamPending& pending);  // also of an index
 bool parse_stream_row(const Row& row, StreamIdempotence& idempotence);
 bool parse_stream_row(const Row& row, StreamToken& token);  // also of an index
+// The same of an entry's name alone.
+[[nodiscard]] bool parse_entry_name(std::string_view name, StreamId& id);
+// As parse_stream_row(), of a row that is known to be well-formed.
+void load_stream_head(const Row& row, StreamHead& head);
 
 // False unless the row is well-formed and may stand in a log or snapshot.
 [[nodiscard]] bool is_stream_row(const Row& row);

@@ -12,12 +12,13 @@
 #include "base/long_work.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
+#include "storage/values/row_run.h"
 
 namespace kvorum::storage {
 
 // --- Nodes.
 
-TreeNode* Tree::allocate(size_t bytes, uint16_t level) {
+TreeNode* Tree::allocate(size_t bytes, uint8_t level) {
   const size_t size = allocation_bytes(sizeof(Node) + bytes);
   CHECK(size <= UINT32_MAX);
   Node* node = new (::operator new(size)) Node;
@@ -95,19 +96,18 @@ void Tree::visit_leaves(absl::FunctionRef<void(std::string_view)> visit) const {
 void Tree::insert(std::string_view bytes) {
   Row row;
   load_row(bytes.data(), tail_, row);
-  const uint64_t key = key_of(row);
-  Place place = order_ == Order::kHash ? leaf_for(key, row.name) : sorted_place(key, row.name);
-  if (order_ == Order::kHash) place.at_ = place.end_;
+  if (order_ != Order::kHash) return insert(sorted_place(row.score, row.name), bytes);
+  Place place = leaf_for(key_of(row), row.name);
+  place.at_ = place.end_;
   insert(place, bytes);
 }
 
-void Tree::insert(const Place& before, std::string_view row) {
-  Place place = before;
+void Tree::insert(Place place, std::string_view row) {
   if (root_ == nullptr) {
     root_ = allocate(row.size(), 0);
     place = start();
     place.descend();
-  } else if (put_beside(place, row)) {
+  } else if (place.leaf()->count == 1 && put_beside(place, row)) {
     return;
   }
   splice(place, 0, row, 1);
@@ -139,7 +139,7 @@ void Tree::erase(uint64_t rank, uint64_t rows, absl::FunctionRef<void(std::strin
 // A row that fills a leaf alone is not copied to make room beside it.
 bool Tree::put_beside(Place& place, std::string_view bytes) {
   Node* large = place.leaf();
-  if (large->count != 1 || large->bytes < kLeafBytes / 2) return false;
+  if (large->bytes < kLeafBytes / 2) return false;
   if (large->bytes + bytes.size() <= leaf_limit()) return false;
   Row row;
   Row other;
@@ -170,6 +170,7 @@ bool Tree::put_beside(Place& place, std::string_view bytes) {
   base::copy_long(leaf->data(), bytes);
   leaf->bytes = static_cast<uint32_t>(bytes.size());
   leaf->count = 1;
+  leaf->stride = RowRun::stride_of(bytes);
   Child added{leaf, key, 1};
   if (!behind) {
     children[parent.at].node = leaf;
@@ -201,16 +202,19 @@ void Tree::splice(Place& place, size_t removed, std::string_view row, int change
   const size_t offset = place.offset();
   const size_t after = before - removed + row.size();
   const Side side = after > kLeafBytes ? side_of(place) : Side::kInside;
-  reserve(place, level, std::max(before, after));
+  if (after > before) reserve(place, level, after);
   {
     Node& leaf = *place.leaf();
     char* at = leaf.data() + offset;
-    if (removed != row.size()) {
+    if (removed != row.size() && offset + removed < before) {
       std::memmove(at + row.size(), at + removed, before - offset - removed);
     }
     base::copy_long(at, row);
     leaf.bytes = static_cast<uint32_t>(after);
     leaf.count = static_cast<uint16_t>(leaf.count + change);
+    if (!row.empty()) {
+      leaf.stride = leaf.count == 1 || leaf.stride == row.size() ? RowRun::stride_of(row) : 0;
+    }
   }
   count(place, change);
   if (after < before && after > 0) reserve(place, level, after);
@@ -234,6 +238,7 @@ void Tree::make_writable(Place& place) {
     base::copy_long(copy->data(), node->contents());
     copy->bytes = node->bytes;
     copy->count = node->count;
+    copy->stride = node->stride;
     if (node->level > 0) {
       for (const Child& child : std::span(copy->children(), copy->count)) {
         child.node->references.fetch_add(1, std::memory_order_relaxed);
@@ -255,19 +260,28 @@ void Tree::set_node(Place& place, size_t level, Node* node) {
 }
 
 // Makes the node large enough for so many bytes, and not much larger.
-void Tree::reserve(Place& place, size_t level, size_t bytes) {
-  Node* node = place.way_[level].node;
-  const size_t size = allocation_bytes(sizeof(Node) + bytes);
+inline void Tree::reserve(Place& place, size_t level, size_t bytes) {
+  const size_t capacity = place.way_[level].node->capacity;
   // A leaf is larger than usual just before it is divided, and must not stay so.
-  const bool oversized = sizeof(Node) + node->capacity > 2 * size ||
-                         (bytes <= kLeafBytes && node->capacity > kLeafBytes);
-  if (bytes <= node->capacity && !oversized) return;
+  const bool oversized = (bytes <= kLeafBytes && capacity > kLeafBytes) ||
+                         (capacity > 2 * bytes &&
+                          sizeof(Node) + capacity > 2 * allocation_bytes(sizeof(Node) + bytes));
+  if (bytes > capacity || oversized) reallocate(place, level, bytes);
+}
+
+void Tree::reallocate(Place& place, size_t level, size_t bytes) {
+  Node* node = place.way_[level].node;
   Node* other = allocate(bytes, node->level);
   other->bytes = node->bytes;
   other->count = node->count;
+  other->stride = node->stride;
   base::copy_long(other->data(), node->contents().substr(0, other->capacity));
   set_node(place, level, other);
   free_node(node);
+}
+
+void Tree::find_stride(Node& leaf) const {
+  if (leaf.stride == 0) leaf.stride = RowRun(leaf.data(), leaf.data() + leaf.bytes, tail_).stride();
 }
 
 void Tree::count(const Place& place, int change) {
@@ -287,9 +301,14 @@ void Tree::divide(Place& place, Side side) {
   const bool again = place.leaf()->bytes > 2 * kLeafBytes;
   place.descend();
   const uint64_t rank = again ? rank_of(place) : 0;
+  const uint8_t stride = place.leaf()->stride;
   uint64_t least = 0;
   Node* upper = order_ == Order::kHash ? cut_hashed(place, least) : cut_sorted(place, side);
   if (upper == nullptr) return;
+  for (Node* half : {place.leaf(), upper}) {
+    half->stride = stride;
+    find_stride(*half);
+  }
   if (order_ != Order::kHash) {
     Row first;
     load_row(upper->data(), tail_, first);
@@ -409,7 +428,7 @@ void Tree::add_child(Place& place, size_t level, const Child& child) {
 
 void Tree::raise_root(Place& place) {
   CHECK(place.levels_ < Place::kMaxLevels);
-  Node* root = allocate(4 * sizeof(Child), static_cast<uint16_t>(root_->level + 1));
+  Node* root = allocate(4 * sizeof(Child), static_cast<uint8_t>(root_->level + 1));
   *root->children() = {root_, 0, rows_};
   root->bytes = sizeof(Child);
   root->count = 1;
@@ -458,6 +477,7 @@ void Tree::join_neighbour(Place& place, size_t level) {
   const uint16_t lower_count = right ? node->count : other->count;
   node->bytes += other->bytes;
   node->count = static_cast<uint16_t>(node->count + other->count);
+  if (node->stride != other->stride) node->stride = 0;
   if (node->level > 0) {
     // What meant nothing in a first child does now.
     node->children()[lower_count].least = children[lower + 1].least;

@@ -42,8 +42,8 @@ class Tree : public Elements {
   // The bytes of one row, where they belong. REQUIRES: order kHash, kScore or kName; no such row is
   // there.
   void insert(std::string_view row);
-  // Before the place.
-  void insert(const Place& before, std::string_view row);
+  // Before the place. In order kHash, that is what find() has returned for the row's name.
+  void insert(Place place, std::string_view row);
   // Puts the row in the place of another. REQUIRES: the name stays, and in order kScore the score.
   void replace(const Place& place, std::string_view row);
   void erase(const Place& place);
@@ -66,7 +66,7 @@ class Tree : public Elements {
   static constexpr size_t kMaxChildren = 42;
 
   static void drop(Node* node);
-  Node* allocate(size_t bytes, uint16_t level);
+  Node* allocate(size_t bytes, uint8_t level);
   void free_node(Node* node);
 
   [[nodiscard]] size_t leaf_limit() const {
@@ -79,6 +79,8 @@ class Tree : public Elements {
   void make_writable(Place& place);
   void set_node(Place& place, size_t level, Node* node);
   void reserve(Place& place, size_t level, size_t bytes);
+  void reallocate(Place& place, size_t level, size_t bytes);
+  void find_stride(Node& leaf) const;
   void count(const Place& place, int change);
   void divide(Place& place, Side side);
   // Moves about half of the leaf's rows into a new one; null if they cannot be parted.

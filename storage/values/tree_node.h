@@ -21,7 +21,8 @@ struct TreeNode {
   uint32_t bytes = 0;     // in use, behind this header: packed rows, or children
   uint32_t capacity = 0;  // behind this header
   uint16_t count = 0;     // rows or children
-  uint16_t level = 0;     // 0: a leaf
+  uint8_t level = 0;      // 0: a leaf
+  uint8_t stride = 0;     // of a leaf: as RowRun::stride(), or 0
 
   [[nodiscard]] char* data() { return reinterpret_cast<char*>(this + 1); }
   [[nodiscard]] std::string_view contents() { return {data(), bytes}; }

@@ -136,15 +136,10 @@ void hdel_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
-  absl::flat_hash_set<std::string_view> taken;
-  taken.reserve(context.arguments.size() - 2);
-  base::LongLoop loop;
-  for (const std::string_view field : context.arguments.subspan(2)) {
-    loop.step_over(field.size());
-    if (!fields.find(field).at_end() && taken.insert(field).second) edit.take(field);
-  }
+  const int64_t removed = for_each_named(fields, context.arguments.subspan(2), /*present=*/true,
+                                         [&edit](std::string_view field) { edit.take(field); });
   edit.make(CollectionEvent::kHashDelete);
-  context.reply.integer(static_cast<int64_t>(taken.size()));
+  context.reply.integer(removed);
 }
 
 }  // namespace kvorum::server

@@ -22,8 +22,7 @@ bool read_hash(CommandContext& context, const Entry*& entry) {
   return !refuse_other_type(context, entry, ValueType::kHash);
 }
 
-void reply_value(CommandContext& context, const Elements& fields, std::string_view name) {
-  const auto field = fields.find(name);
+void reply_value(CommandContext& context, const Elements::Place& field) {
   if (field.at_end()) {
     context.reply.null();
   } else {
@@ -49,7 +48,8 @@ void reply_parts(CommandContext& context, std::string_view Row::*part) {
 void hget_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!read_hash(context, entry)) return;
-  reply_value(context, elements_by_name(context, entry, ValueType::kHash), context.arguments[2]);
+  reply_value(context,
+              elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]));
 }
 
 // HMGET key field [field ...]
@@ -60,10 +60,11 @@ void hmget_command(CommandContext& context) {
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
   LongReply reply(context);
-  for (const std::string_view name : names) {
-    if (!reply.make_room()) return;
-    reply_value(context, fields, name);
-  }
+  fields.find_each(names, [&](const Elements::Place& field) {
+    if (!reply.make_room()) return false;
+    reply_value(context, field);
+    return true;
+  });
 }
 
 // HGETALL key

@@ -3,7 +3,6 @@
 #include <climits>
 #include <string_view>
 
-#include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/set/handlers.h"
@@ -16,35 +15,13 @@ using storage::Elements;
 using storage::Entry;
 using storage::ValueType;
 
-namespace {
-
-// The members that a command names, each once, if they are in the set or not, as `present` says.
-template <class Visit>
-int64_t for_each_named_member(const Elements& members, resp::Arguments names, bool present,
-                              Visit visit) {
-  absl::flat_hash_set<std::string_view> seen;
-  if (names.size() > 1) seen.reserve(names.size());
-  int64_t count = 0;
-  base::LongLoop loop;
-  for (const std::string_view name : names) {
-    loop.step_over(name.size());
-    if (members.find(name).at_end() == present) continue;
-    if (names.size() > 1 && !seen.insert(name).second) continue;
-    visit(name);
-    ++count;
-  }
-  return count;
-}
-
-}  // namespace
-
 // SADD key member [member ...]
 void sadd_command(CommandContext& context) {
   const std::string_view key = context.arguments[1];
   const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kSet)) return;
   CollectionEdit edit(context, key, entry, ValueType::kSet);
-  const int64_t added = for_each_named_member(
+  const int64_t added = for_each_named(
       elements_of(context, entry, ValueType::kSet), context.arguments.subspan(2), false,
       [&edit](std::string_view name) { edit.put({.name = name}, /*added=*/true); });
   edit.make(CollectionEvent::kSetAdd);
@@ -57,9 +34,9 @@ void srem_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kSet)) return;
   CollectionEdit edit(context, key, entry, ValueType::kSet);
-  const int64_t removed = for_each_named_member(
-      elements_of(context, entry, ValueType::kSet), context.arguments.subspan(2), true,
-      [&edit](std::string_view name) { edit.take(name); });
+  const int64_t removed =
+      for_each_named(elements_of(context, entry, ValueType::kSet), context.arguments.subspan(2),
+                     true, [&edit](std::string_view name) { edit.take(name); });
   edit.make(CollectionEvent::kSetRemove);
   context.reply.integer(removed);
 }

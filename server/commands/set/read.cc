@@ -56,11 +56,10 @@ void smismember_command(CommandContext& context) {
   const Elements members = elements_of(context, entry, ValueType::kSet);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
-  base::LongLoop loop;
-  for (const std::string_view name : names) {
-    context.reply.integer(members.find(name).at_end() ? 0 : 1);
-    loop.step();
-  }
+  members.find_each(names, [&context](const Elements::Place& member) {
+    context.reply.integer(member.at_end() ? 0 : 1);
+    return true;
+  });
 }
 
 // SRANDMEMBER key [count]

@@ -2,10 +2,9 @@
 #include <cmath>
 #include <optional>
 #include <string_view>
-#include <vector>
 
+#include "absl/container/fixed_array.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/sorted_set/handlers.h"
@@ -104,7 +103,9 @@ class Adder {
 
  private:
   std::optional<double> score_of(std::string_view name) const {
-    if (const auto known = scores_.find(name); known != scores_.end()) return known->second;
+    if (!scores_.empty()) {  // even an empty map would hash the name
+      if (const auto known = scores_.find(name); known != scores_.end()) return known->second;
+    }
     const auto member = members_.find(name);
     return member.at_end() ? std::nullopt : std::optional(member.row().score);
   }
@@ -125,7 +126,7 @@ void add_members(CommandContext& context, AddOptions options) {
   if (const std::string_view error = error_in(options, pairs.size()); !error.empty()) {
     return context.reply.error(error);
   }
-  std::vector<double> scores(pairs.size() / 2);
+  absl::FixedArray<double> scores(pairs.size() / 2);
   base::LongLoop loop;
   for (size_t i = 0; i < scores.size(); ++i, loop.step()) {
     if (!read_double(context, pairs[2 * i], scores[i])) return;
@@ -176,15 +177,10 @@ void zrem_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
   const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
-  absl::flat_hash_set<std::string_view> taken;
-  taken.reserve(context.arguments.size() - 2);
-  base::LongLoop loop;
-  for (const std::string_view name : context.arguments.subspan(2)) {
-    loop.step_over(name.size());
-    if (!members.find(name).at_end() && taken.insert(name).second) edit.take(name);
-  }
+  const int64_t removed = for_each_named(members, context.arguments.subspan(2), /*present=*/true,
+                                         [&edit](std::string_view name) { edit.take(name); });
   edit.make(CollectionEvent::kSortedSetRemove);
-  context.reply.integer(static_cast<int64_t>(taken.size()));
+  context.reply.integer(removed);
 }
 
 // ZREMRANGEBYRANK key start stop

@@ -1,7 +1,6 @@
 // Commands that read single members of a sorted set, or count them.
 #include <string_view>
 
-#include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/rank_span.h"
@@ -22,8 +21,7 @@ bool read_sorted_set(CommandContext& context, const Entry*& entry) {
   return !refuse_other_type(context, entry, ValueType::kSortedSet);
 }
 
-void reply_score(CommandContext& context, const Elements& members, std::string_view name) {
-  const auto member = members.find(name);
+void reply_score(CommandContext& context, const Elements::Place& member) {
   if (member.at_end()) {
     context.reply.null();
   } else {
@@ -75,8 +73,8 @@ void zcard_command(CommandContext& context) {
 void zscore_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!read_sorted_set(context, entry)) return;
-  reply_score(context, elements_by_name(context, entry, ValueType::kSortedSet),
-              context.arguments[2]);
+  reply_score(context,
+              elements_by_name(context, entry, ValueType::kSortedSet).find(context.arguments[2]));
 }
 
 // ZMSCORE key member [member ...]
@@ -86,11 +84,10 @@ void zmscore_command(CommandContext& context) {
   const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
-  base::LongLoop loop;
-  for (const std::string_view name : names) {
-    reply_score(context, members, name);
-    loop.step_over(name.size());
-  }
+  members.find_each(names, [&context](const Elements::Place& member) {
+    reply_score(context, member);
+    return true;
+  });
 }
 
 // ZCOUNT key min max

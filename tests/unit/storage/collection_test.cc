@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "storage/values/digest.h"
 #include "storage/values/inline_rows.h"
+#include "storage/values/list_hash.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/random.h"
 
@@ -133,6 +135,19 @@ TEST(CollectionHashTest, OfAListCoversItsOrder) {
             hash_rows(ValueType::kList, kHashSeed, ba).hash);
   EXPECT_EQ(hash_rows(ValueType::kSet, kHashSeed, ab).hash,
             hash_rows(ValueType::kSet, kHashSeed, ba).hash);
+}
+
+TEST(CollectionHashTest, OfAListIsTheSumThatTheFormatDefines) {
+  std::string rows;
+  uint64_t sum = 0;
+  for (uint64_t i = 0; i < 520; ++i) {
+    std::string row;
+    append_row({.name = std::to_string(i)}, RowTail::kNothing, row);
+    rows += row;
+    const uint64_t hash = list_hash::reduce(hash_key(row, kHashSeed));
+    sum = list_hash::add(sum, list_hash::multiply(hash, list_hash::power(list_hash::kBase, i)));
+    ASSERT_EQ(hash_rows(ValueType::kList, kHashSeed, rows).hash, sum) << i;
+  }
 }
 
 TEST(CollectionChangeTest, BytesThatAreNoneAreRefused) {

@@ -248,9 +248,9 @@ TEST(StreamValue, ADamagedChangeIsRefusedOrLeavesAReadableStream) {
       stream->change(change, &undo);
       EXPECT_TRUE(are_stream_rows(stream_bytes(*stream)));
       for (const StreamEntry& entry : stream->entries()) {
-        size_t bytes = 0;
-        entry.visit_words([&](std::string_view word) { bytes += 1 + word.size(); });
-        EXPECT_EQ(bytes, entry.packed.size());
+        std::string row;
+        append_stream_row(entry, row);
+        EXPECT_NE(change.find(row), std::string::npos);
       }
       stream->undo(undo);
       EXPECT_EQ(stream_bytes(*stream), empty);

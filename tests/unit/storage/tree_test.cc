@@ -189,6 +189,91 @@ TEST_P(TreeTest, AScanSeesWhatStaysOnce) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, TreeTest, testing::Range<uint64_t>(0, 24));
 
+// Leaves whose rows have one size are searched in another way. Here they gain and lose that.
+class EvenRowsTest : public testing::TestWithParam<size_t> {
+ protected:
+  // Names differ at their front, in their middle or at their end.
+  std::string random_name() {
+    std::string name(GetParam() + (random_.below(150) == 0 ? 1 : 0), 'n');
+    for (const size_t at : {size_t{0}, name.size() / 2, name.size() - 1}) {
+      name[at] = static_cast<char>(0x7c + random_.below(9));
+    }
+    return name;
+  }
+
+  Random random_{GetParam()};
+};
+
+TEST_P(EvenRowsTest, NamesAreFound) {
+  Tree tree(Elements::Order::kHash, RowTail::kValue, kTreeSeed);
+  Fields model;
+  for (int i = 0; i < 2000; ++i) {
+    const std::string name = random_name();
+    const auto place = tree.find(name);
+    ASSERT_EQ(place.at_end(), !model.contains(name));
+    if (!place.at_end() && random_.below(4) <= static_cast<uint64_t>(i / 1000 * 3)) {
+      ASSERT_EQ(place.row().name, name);
+      tree.erase(place);
+      model.erase(name);
+      continue;
+    }
+    // A longer name or an expiry leaves the size of the row as it is.
+    const bool expires = random_.below(150) == 0;
+    model[name] = std::string((expires ? 51 : 60) + GetParam() - name.size(), 'v');
+    const std::string bytes = row(RowTail::kValue, {name, model[name], 0, expires ? 1 : 0});
+    place.at_end() ? tree.insert(place, bytes) : tree.replace(place, bytes);
+  }
+  EXPECT_EQ(fields_of(tree), model);
+}
+
+TEST_P(EvenRowsTest, RanksAndBoundsAreRight) {
+  for (const auto order : {Elements::Order::kScore, Elements::Order::kName}) {
+    Tree tree(order, RowTail::kScore, kTreeSeed);
+    std::vector<std::pair<double, std::string>> model;
+    for (int i = 0; i < 1500; ++i) {
+      const uint64_t score = order == Elements::Order::kScore ? random_.below(20) : 0;
+      const std::pair wanted(static_cast<double>(score), random_name());
+      const auto known = std::lower_bound(model.begin(), model.end(), wanted);
+      const auto rank = static_cast<uint64_t>(known - model.begin());
+      const auto place = tree.lower_bound(wanted.first, wanted.second);
+      ASSERT_EQ(tree.rank_of(place), rank);
+      ASSERT_EQ(tree.at_rank(rank).at_end(), known == model.end());
+      if (known != model.end()) {
+        ASSERT_EQ(place.row().name, known->second);
+        ASSERT_EQ(tree.at_rank(rank).bytes().data(), place.bytes().data());
+      }
+      if (known != model.end() && (*known == wanted || i > 900)) {
+        tree.erase(place);
+        model.erase(known);
+      } else {
+        tree.insert(row(RowTail::kScore, {.name = wanted.second, .score = wanted.first}));
+        model.insert(known, wanted);
+      }
+    }
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(NameBytes, EvenRowsTest, testing::Values(1, 3, 4, 7, 8, 16, 17, 239));
+
+TEST(TreeSearchTest, SeveralNamesAreFoundAsEachAlone) {
+  Tree tree(Elements::Order::kHash, RowTail::kValue, kTreeSeed);
+  std::vector<std::string> names;
+  for (int i = 0; i < 2001; ++i) {  // in the end the tree has three levels
+    const std::string& name = names.emplace_back(std::to_string(i));
+    if (i % 3 != 0) tree.insert(row(RowTail::kValue, {name, std::string(60, 'v')}));
+    if (i % 500 != 0) continue;
+    const std::vector<std::string_view> asked(names.begin(), names.end());
+    for (const size_t wanted : {asked.size(), asked.size() / 2 + 1}) {
+      size_t visited = 0;
+      tree.find_each(asked, [&](const Elements::Place& place) {
+        EXPECT_EQ(place.at_end() ? "" : place.row().name, visited % 3 == 0 ? "" : asked[visited]);
+        return ++visited < wanted;
+      });
+      EXPECT_EQ(visited, wanted);
+    }
+  }
+}
+
 // A tree that tells which of its nodes no other tree holds.
 class InspectedTree : public Tree {
  public:
