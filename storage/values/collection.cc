@@ -242,12 +242,21 @@ void Collection::put(std::string_view row, std::string* undo) {
   }
   const std::string_view old = place.bytes();
   if (undo != nullptr) add_step(CollectionChange::kPut, old, *undo);
-  if (type_ == ValueType::kSortedSet) {
+  if (type_ == ValueType::kSortedSet && index_.size() == 0) {
     erase(place);
     return insert(row);
   }
   hash_ += hash_row(row, seed_) - hash_row(old, seed_);
   row_bytes_ += row.size() - old.size();
+  if (type_ == ValueType::kSortedSet) {
+    // By name, the member stays where it is.
+    const Row before = place.row();
+    rows_.erase(rows_.lower_bound(before.score, before.name));
+    rows_.insert(row);
+    index_.replace(place, row);
+    if (!rows_.only_leaf().empty()) index_ = Tree(Order::kHash, row_tail(type_), seed_);
+    return;
+  }
   if (is_expiring_field(old)) expiry_tree::remove(index_, old);
   if (is_expiring_field(row)) expiry_tree::add(index_, row);
   rows_.replace(place, row);

@@ -33,12 +33,19 @@ inline uint64_t prefix_bits(std::string_view name) {
 
 // A node is read from front to back, or searched by halves: either way each cache line would be
 // asked for only when the one before it has come. This asks for all of them at once.
-[[gnu::always_inline]] inline void prefetch_node(const TreeNode* node) {
+template <size_t kBytes>
+void prefetch_lines(const TreeNode* node) {
   constexpr size_t kLineBytes = 64;
-  constexpr size_t kUsualNodeBytes = 1024;
-  for (size_t at = 0; at < kUsualNodeBytes; at += kLineBytes) {
+  for (size_t at = 0; at < kBytes; at += kLineBytes) {
     base::prefetch(reinterpret_cast<const char*>(node) + at);
   }
+}
+
+// In order kHash nodes are three quarters full, and a search reads half of a leaf on average. Lines
+// that are asked for in vain delay the others.
+inline void prefetch_node(const TreeNode* node, Elements::Order order, bool is_leaf) {
+  if (order != Elements::Order::kHash) return prefetch_lines<1024>(node);
+  is_leaf ? prefetch_lines<512>(node) : prefetch_lines<768>(node);
 }
 
 // The child that has the row with this rank. `rank` becomes the rank within that child. `rows`:
@@ -149,8 +156,9 @@ Elements::Place Elements::search_rank(uint64_t rank) const {
     for (TreeNode* node = root_; node->level > 0;) {
       const uint32_t at = child_at_rank(*node, rows, rank);
       rows = node->children()[at].rows;
+      const bool above_leaf = node->level == 1;
       node = node->children()[at].node;
-      prefetch_node(node);
+      prefetch_node(node, order_, above_leaf);
       place.way_[place.levels_ - 1].at = at;
       place.way_[place.levels_++] = {node, 0};
     }
@@ -220,7 +228,7 @@ inline void Elements::find_way(uint64_t key, std::string_view name, Place& place
     const uint32_t at = child_for(*node, key, name);
     place.way_[level] = {node, at};
     node = node->children()[at].node;
-    prefetch_node(node);
+    prefetch_node(node, order_, level + 2 == levels);
   }
   place.way_[levels - 1] = {node, 0};
   place.levels_ = levels;
@@ -254,16 +262,28 @@ void Elements::find_each(std::span<const std::string_view> names,
     }
     return;
   }
-  std::array<Place, 8> places;
+  // Several names go down together, a level at a time.
+  constexpr size_t kTogether = 8;
+  const size_t levels = root_->level + size_t{1};
+  std::array<Place, kTogether> places;
+  std::array<uint64_t, kTogether> hashes;
   while (!names.empty()) {
-    const size_t count = std::min(names.size(), places.size());
+    const size_t count = std::min(names.size(), kTogether);
     for (size_t i = 0; i < count; ++i) {
-      find_way(hash_key(names[i], seed_), names[i], places[i]);
+      hashes[i] = hash_key(names[i], seed_);
+      places[i] = start();
       loop.step_over(names[i].size());
+    }
+    for (size_t level = 1; level < levels; ++level) {
+      for (size_t i = 0; i < count; ++i) {
+        Place::Step& step = places[i].way_[level - 1];
+        step.at = child_for(*step.node, hashes[i], names[i]);
+        places[i].way_[places[i].levels_++] = {step.node->children()[step.at].node, 0};
+        prefetch_node(places[i].leaf(), order_, level + 1 == levels);
+      }
     }
     for (size_t i = 0; i < count; ++i) {
       Place& place = places[i];
-      place.tail_ = tail_;
       place.descend();
       place.at_ = place.rows_before(place.end_).find(names[i]);
       if (!visit(place)) return;

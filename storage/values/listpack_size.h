@@ -22,7 +22,7 @@ namespace kvorum::storage {
 
 [[nodiscard]] inline uint64_t listpack_bytes(std::string_view word) {
   const bool padded = (word.size() > 1 && word.front() == '0') || word.starts_with("-0");
-  if (!padded && word.size() <= 20) {
+  if (!padded && !word.empty() && word.size() <= 20 && word.front() <= '9' && word.back() <= '9') {
     int64_t number = 0;
     const char* const end = word.data() + word.size();
     const auto parsed = std::from_chars(word.data(), end, number);

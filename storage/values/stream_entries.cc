@@ -22,11 +22,16 @@ char* store_sortable(char* to, uint64_t number) {
   return to;
 }
 
-const char* load_sortable(const char* from, uint64_t& number) {
+inline const char* load_sortable(const char* from, uint64_t& number) {
   const auto first = static_cast<uint8_t>(*from++);
-  const int further = std::countl_one(first);
+  int further = std::countl_one(first);
   uint64_t result = first & (0x7fu >> further);
-  for (int i = 0; i < further; ++i) result = result << 8 | static_cast<uint8_t>(*from++);
+  if (further >= 4) {
+    result = result << 32 | __builtin_bswap32(load_little_endian<uint32_t>(from));
+    from += 4;
+    further -= 4;
+  }
+  for (; further > 0; --further) result = result << 8 | static_cast<uint8_t>(*from++);
   number = result;
   return from;
 }

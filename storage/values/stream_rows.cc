@@ -1,6 +1,7 @@
 #include "storage/values/stream_rows.h"
 
 #include <bit>
+#include <cstring>
 #include <set>
 
 #include "base/long_work.h"
@@ -38,13 +39,12 @@ bool are_varints(std::string_view bytes, Numbers&... numbers) {
 }
 
 // The number of bytes, then these, the highest first: short, and ordered as the numbers are.
+// REQUIRES: room for the longest number.
 char* store_ordered(char* to, uint64_t number) {
   const int size = (static_cast<int>(std::bit_width(number)) + 7) / 8;
   *to++ = static_cast<char>(size);
-  for (int shift = 8 * (size - 1); shift >= 0; shift -= 8) {
-    *to++ = static_cast<char>(number >> shift);
-  }
-  return to;
+  if (size != 0) store_little_endian(to, __builtin_bswap64(number << (64 - 8 * size)));
+  return to + size;
 }
 
 bool take_ordered(std::string_view& bytes, uint64_t& number) {
@@ -114,11 +114,30 @@ char* store_entry_name(char* to, StreamId id) {
   return store_ordered(store_ordered(to + 1, id.ms), id.sequence);
 }
 
+// Most words are short, and a call would cost more than the copying.
+inline char* store_sized_word(char* to, std::string_view word) {
+  const size_t size = word.size();
+  to = store_varint(to, size);
+  const auto copy_ends = [&](size_t bytes) {
+    std::memcpy(to, word.data(), bytes);
+    std::memcpy(to + size - bytes, word.data() + size - bytes, bytes);
+  };
+  if (size >= 8 && size <= 16) {
+    copy_ends(8);
+  } else if (size >= 4 && size < 8) {
+    copy_ends(4);
+  } else {
+    word.copy(to, size);
+  }
+  return to + size;
+}
+
 template <typename Entry>
 void append_entry_row(const Entry& entry, uint64_t words, std::string& out) {
   uint64_t value_bytes = varint_size(words);
-  entry.visit_words(
-      [&](std::string_view word) { value_bytes += varint_size(word.size()) + word.size(); });
+  entry.visit_words([&value_bytes](std::string_view word) {
+    value_bytes += (word.size() < 0x80 ? 1 : varint_size(word.size())) + word.size();
+  });
   // A short row is appended at once, a long one word by word.
   constexpr size_t kShortBytes = 512;
   char row[1 + kMaxEntryNameBytes + 2 * kMaxVarintBytes + kShortBytes];
@@ -126,13 +145,10 @@ void append_entry_row(const Entry& entry, uint64_t words, std::string& out) {
   row[0] = static_cast<char>(end - row - 1);
   end = store_varint(store_varint(end, value_bytes), words);
   if (value_bytes <= kShortBytes) {
-    entry.visit_words([&end](std::string_view word) {
-      end = store_varint(end, word.size());
-      end += word.copy(end, word.size());
-    });
+    entry.visit_words([&end](std::string_view word) { end = store_sized_word(end, word); });
+    return base::append_long(out, {row, end});
   }
   base::append_long(out, {row, end});
-  if (value_bytes <= kShortBytes) return;
   base::LongLoop loop;
   entry.visit_words([&](std::string_view word) {
     append_sized(word, out);

@@ -56,6 +56,9 @@ TEST_P(CollectionTest, WhatIsTakenBackIsAsBefore) {
         EXPECT_EQ(hash_rows(type, kHashSeed, step.contents).hash, collection->hash());
         EXPECT_EQ(Collection::create(type, kHashSeed, step.contents)->hash(), collection->hash());
         EXPECT_EQ(step.contents.size(), collection->encoded_bytes());
+        if (type == ValueType::kSortedSet) {
+          EXPECT_TRUE(model_rows(type, collection->by_name()) == step.contents);
+        }
       }
       const std::string change =
           random_change(type, collection->size(), [this](uint64_t n) { return random_.below(n); });
