@@ -71,11 +71,12 @@ char* copy_word(char* to, std::string_view word) {
 // The values of an entry that has a layout.
 char* store_entry_values(char* to, const StreamEntry& entry) {
   const char* at = entry.packed.data();
+  base::LongLoop loop;
   for (uint64_t left = entry.words; left > 2; left -= 2) {
     next_sized_word(at);
     const std::string_view value = next_sized_word(at);
     to = copy_word(to, value);
-    if (value.size() >= base::kStretchBytes / 64) base::keep_alive();
+    loop.step_over(value.size());
   }
   next_sized_word(at);
   uint64_t size = 0;
