@@ -17,15 +17,25 @@ void Table::remove_expiries(const Entry& entry) {
   if (entry.fields_expire()) field_expiries_.remove(entry, entry.first_field_expiry_ms());
 }
 
+inline Table::Counted& Table::counted(const Entry& entry) {
+  const uint64_t mixed = mix_hashes(reinterpret_cast<uintptr_t>(&entry), 0);
+  return partitions_->counted[mixed % partitions_->counted.size()];
+}
+
 // Flattened, as every SET passes through both: the calls cost as much as hashing a short value.
 [[gnu::flatten]] uint64_t Table::count_in(const Entry& entry) {
   const auto [hash, size] = EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.add(entry.type(), size);
+  if (entry.type() != ValueType::kString) counted(entry) = {&entry, hash, size};
   return hash;
 }
 
 [[gnu::flatten]] uint64_t Table::count_out(const Entry& entry) {
-  const auto [hash, size] = EntryAccess::measure(entry, hash_seed_);
+  // Every entry is counted in before, so a note for its address is never of an earlier entry.
+  const Counted* known = entry.type() == ValueType::kString ? nullptr : &counted(entry);
+  const auto [hash, size] = known != nullptr && known->entry == &entry
+                                ? EntryAccess::Measures{known->hash, known->size}
+                                : EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.remove(entry.type(), size);
   return hash;
 }

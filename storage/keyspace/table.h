@@ -85,10 +85,18 @@ class Table {
  private:
   static constexpr size_t kGroupCount = 64;  // groups of partitions, to find an entry by rank
   static constexpr size_t kPartitionsPerGroup = kPartitionCount / kGroupCount;
+  // What count_in() found for a collection or a stream. One that changes often is counted out soon
+  // afterwards, and its rows need not be hashed again for that.
+  struct Counted {
+    const Entry* entry = nullptr;
+    uint64_t hash = 0;
+    uint64_t size = 0;
+  };
   struct Partitions {
     std::array<Partition, kPartitionCount> at;
     std::array<size_t, kGroupCount> group_sizes{};
     SizeHistogram value_sizes;
+    std::array<Counted, 256> counted;  // by the entry's address; the last one wins
   };
 
   static size_t partition_of(HashPrefix prefix) { return prefix >> Partition::kTagBits; }
@@ -99,6 +107,7 @@ class Table {
   // Count the entry in the histogram, or no longer. They return its hash.
   uint64_t count_in(const Entry& entry);
   uint64_t count_out(const Entry& entry);
+  Counted& counted(const Entry& entry);
   // Sums wrap around: taking out is adding the negative.
   void add_to_digest(Partition& partition, uint64_t hash) {
     partition.digest += hash;
