@@ -9,7 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "storage/values/digest.h"
 #include "storage/values/inline_rows.h"
+#include "storage/values/list_hash.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/random.h"
 
@@ -54,6 +56,9 @@ TEST_P(CollectionTest, WhatIsTakenBackIsAsBefore) {
         EXPECT_EQ(hash_rows(type, kHashSeed, step.contents).hash, collection->hash());
         EXPECT_EQ(Collection::create(type, kHashSeed, step.contents)->hash(), collection->hash());
         EXPECT_EQ(step.contents.size(), collection->encoded_bytes());
+        if (type == ValueType::kSortedSet) {
+          EXPECT_TRUE(model_rows(type, collection->by_name()) == step.contents);
+        }
       }
       const std::string change =
           random_change(type, collection->size(), [this](uint64_t n) { return random_.below(n); });
@@ -133,6 +138,19 @@ TEST(CollectionHashTest, OfAListCoversItsOrder) {
             hash_rows(ValueType::kList, kHashSeed, ba).hash);
   EXPECT_EQ(hash_rows(ValueType::kSet, kHashSeed, ab).hash,
             hash_rows(ValueType::kSet, kHashSeed, ba).hash);
+}
+
+TEST(CollectionHashTest, OfAListIsTheSumThatTheFormatDefines) {
+  std::string rows;
+  uint64_t sum = 0;
+  for (uint64_t i = 0; i < 520; ++i) {
+    std::string row;
+    append_row({.name = std::to_string(i)}, RowTail::kNothing, row);
+    rows += row;
+    const uint64_t hash = list_hash::reduce(hash_key(row, kHashSeed));
+    sum = list_hash::add(sum, list_hash::multiply(hash, list_hash::power(list_hash::kBase, i)));
+    ASSERT_EQ(hash_rows(ValueType::kList, kHashSeed, rows).hash, sum) << i;
+  }
 }
 
 TEST(CollectionChangeTest, BytesThatAreNoneAreRefused) {
