@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/values/stream_rows.h"
 #include "tests/unit/storage/snapshot_test_files.h"
 
 namespace kvorum::storage {
@@ -181,6 +182,27 @@ TEST_F(SnapshotWriterTest, BlocksStayNearTheirSize) {
   const std::vector<UnwrittenBlock> blocks = all_blocks(writer);
   EXPECT_GT(blocks.size(), 5u);
   for (const UnwrittenBlock& block : blocks) EXPECT_LE(block.size(), 257 * 1024u);
+}
+
+// Memory has the name of a stream's field once for many entries, a snapshot once for each.
+TEST_F(SnapshotWriterTest, TheLimitCoversAStreamThatIsLongerThanItsMemory) {
+  const std::string field(60, 'f');
+  const std::string_view words[] = {field, "1"};
+  std::string rows;
+  append_stream_row(StreamHead{.last_id = {50'000, 0}, .entries_added = 50'000}, rows);
+  for (uint64_t ms = 1; ms <= 50'000; ++ms) append_stream_row(NewStreamEntry{{ms, 0}, words}, rows);
+  Effect effect = effect_of_set("stream", rows);
+  effect.type = ValueType::kStream;
+  Inverse inverse;
+  keyspace_.apply(effect, stamp_at(++hlc_), inverse);
+
+  SnapshotWriter writer(keyspace_, test_info(hlc_));
+  size_t written = 0;
+  for (const UnwrittenBlock& block : all_blocks(writer)) written += block.size();
+  ASSERT_GT(written, keyspace_.memory_bytes());
+  EXPECT_LE(written, keyspace_.snapshot_limit_bytes());
+  keyspace_.undo(std::move(inverse));
+  EXPECT_EQ(keyspace_.snapshot_limit_bytes(), keyspace_.memory_bytes());
 }
 
 }  // namespace
