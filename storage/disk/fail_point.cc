@@ -186,7 +186,7 @@ class FailPointFile final : public File {
   absl::Status sync() override {
     return points_.run(kind_, "sync", path_, [&] { return file_->sync(); });
   }
-  void expect_syncs(bool after_each_write) override { file_->expect_syncs(after_each_write); }
+  void allow_direct_writes(bool allowed) override { file_->allow_direct_writes(allowed); }
   void write_back(uint64_t offset, uint64_t size) override { file_->write_back(offset, size); }
   void forget_cached(uint64_t offset, uint64_t size) override {
     file_->forget_cached(offset, size);

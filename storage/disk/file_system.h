@@ -30,9 +30,9 @@ class File {
   // fdatasync: everything written before is durable when it returns OK. After an error nobody knows
   // what reached the disk, and a second sync may wrongly succeed: never retry it.
   virtual absl::Status sync() = 0;
-  // Tells whether each write from now on is synced at once, and unlikely to be read soon. If so, a
-  // write may put zeros over less than 4 KiB of what the file has behind it.
-  virtual void expect_syncs(bool /*after_each_write*/) {}
+  // Lets writes bypass the page cache, which suits those that are synced at once and not read soon.
+  // Such a write may overwrite the rest of its last 4 KiB page with zeros.
+  virtual void allow_direct_writes(bool /*allowed*/) {}
   // Begins to write these bytes to the disk, so that the next sync() has less to do. Promises
   // nothing; an error is reported by that sync().
   virtual void write_back(uint64_t /*offset*/, uint64_t /*size*/) {}

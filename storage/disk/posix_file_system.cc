@@ -135,10 +135,10 @@ class PosixFile final : public File {
     return absl::OkStatus();
   }
 
-  void expect_syncs(bool after_each_write) override {
-    if (after_each_write == std::exchange(expects_syncs_, after_each_write)) return;
+  void allow_direct_writes(bool allowed) override {
+    if (allowed == std::exchange(direct_allowed_, allowed)) return;
     if (direct_ != nullptr) direct_->use_cache();
-    const bool direct = after_each_write && DirectWrites::possible(descriptor_.get());
+    const bool direct = allowed && DirectWrites::possible(descriptor_.get());
     direct_ = direct ? std::make_unique<DirectWrites>(descriptor_.get()) : nullptr;
   }
 
@@ -230,7 +230,7 @@ class PosixFile final : public File {
   Descriptor descriptor_;
   std::string path_;
   mutable uint64_t piped_bytes_ = 0;  // read so far, if it is a pipe
-  bool expects_syncs_ = false;
+  bool direct_allowed_ = false;
   std::unique_ptr<DirectWrites> direct_;  // null: all writes go through the cache
 };
 

@@ -9,7 +9,7 @@ namespace kvorum::storage {
 
 void WriteJob::run() {
   writer_->set_sizes(segment_bytes_, grow_bytes_);
-  writer_->expect_syncs(always_syncs_);
+  writer_->set_always_syncs(always_syncs_);
   if (opening_ != nullptr) status_ = opening_->before();
   if (!status_.ok()) return;
   status_ = begin_and_write();

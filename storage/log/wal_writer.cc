@@ -33,7 +33,7 @@ absl::Status WalWriter::sync() {
   return absl::OkStatus();
 }
 
-// Only whole pieces: a write to a page that is on its way may have to wait.
+// Only full MiBs: the next write would have to wait if its page were being written back.
 void WalWriter::write_back() {
   const uint64_t end = end_ - end_ % kWriteBackBytes;
   if (end <= written_back_) return;
@@ -46,9 +46,9 @@ void WalWriter::set_sizes(uint64_t segment_bytes, uint64_t grow_bytes) {
   options_.grow_bytes = grow_bytes;
 }
 
-void WalWriter::expect_syncs(bool after_each_write) {
-  expects_syncs_ = after_each_write;
-  if (file_ != nullptr) file_->expect_syncs(after_each_write);
+void WalWriter::set_always_syncs(bool always) {
+  always_syncs_ = always;
+  if (file_ != nullptr) file_->allow_direct_writes(always);
 }
 
 absl::Status WalWriter::begin_segment(const LogState& state, std::optional<uint64_t>& spare,
@@ -94,7 +94,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
     return fatal(status);
   }
   file_ = *std::move(file);
-  file_->expect_syncs(expects_syncs_);
+  file_->allow_direct_writes(always_syncs_);
   file_bytes_ = *size;
   may_grow_ = true;
   return absl::OkStatus();
@@ -198,7 +198,7 @@ absl::Status WalWriter::write_zeros(uint64_t begin, uint64_t end) {
 
 // When a file has grown, its sync must also write the new size, through the file system's journal:
 // twice the work. So the file grows by many frames at a time, and most syncs find its size
-// unchanged. The zeros take their time too, so short frames get few of them.
+// unchanged. Writing the zeros takes time too, so the step follows the size of the last write.
 absl::Status WalWriter::grow_ahead(uint64_t written) {
   constexpr uint64_t kLeastGrowthBytes = 128 << 10;
   constexpr uint64_t kWritesPerGrowth = 32;
@@ -207,7 +207,7 @@ absl::Status WalWriter::grow_ahead(uint64_t written) {
   const uint64_t growth =
       std::min(std::max(kLeastGrowthBytes, kWritesPerGrowth * written), options_.grow_bytes);
   const uint64_t target = std::min(end_ + growth, options_.segment_bytes);
-  if (!expects_syncs_ || !may_grow_ || target <= end_) return absl::OkStatus();
+  if (!always_syncs_ || !may_grow_ || target <= end_) return absl::OkStatus();
   const absl::Status status = write_zeros(end_, target);
   if (status.ok()) file_bytes_ = target;
   // Growing ahead only saves time. On a full disk the room that is left is for frames.

@@ -55,8 +55,9 @@ class WalWriter {
 
   // For the segments to come, and how far the current one's file grows.
   void set_sizes(uint64_t segment_bytes, uint64_t grow_bytes);
-  // Whether the policy is to sync each write. Only then does a file grow ahead.
-  void expect_syncs(bool after_each_write);
+  // Whether the policy is to sync each write. Only then does a file grow ahead, and get direct
+  // writes.
+  void set_always_syncs(bool always);
 
   // Syncs and closes the current segment, then begins the next one, durably: in the spare file of
   // that number where given, else in a new file. `restart`: it continues no other. `spare` is reset
@@ -73,8 +74,8 @@ class WalWriter {
   // synced; the file keeps the blocks that it had.
   absl::Status write(std::span<const std::string_view> frames);
   absl::Status sync();
-  // Replies wait for a sync under every policy, if only at the end of a segment. So after each
-  // write this sends whole pieces that are not synced to the disk, and little is left for the sync.
+  // Begins to write unsynced frames to the disk, a full MiB at a time. Under every policy replies
+  // wait for the sync at the end of a segment, and this keeps that sync short.
   void write_back();
 
   const Identity& identity() const { return options_.identity; }  // also while a job is out
@@ -106,7 +107,7 @@ class WalWriter {
   uint64_t synced_ = 0;        // ≤ end_
   uint64_t written_back_ = 0;  // synced, or on its way to the disk
   uint64_t file_bytes_ = 0;
-  bool expects_syncs_ = false;
+  bool always_syncs_ = false;
   bool may_grow_ = true;  // ahead, in this segment: the disk has room
   uint64_t batch_ = 0;
   uint64_t syncs_ = 0;

@@ -53,7 +53,7 @@ class SimulatedFile final : public File {
   absl::Status write_at(uint64_t offset, std::span<const std::string_view> pieces) override {
     const std::lock_guard<std::mutex> guard(disk_.mutex_);
     if (absl::Status status = check_alive(); !status.ok()) return status;
-    if (!expects_syncs_ || !disk_.zeros_behind_writes_) {
+    if (!direct_allowed_ || !disk_.zeros_behind_writes_) {
       return disk_.write(*inode_, path_, offset, pieces);
     }
     constexpr uint64_t kPageBytes = 4096;
@@ -66,7 +66,7 @@ class SimulatedFile final : public File {
     return disk_.write(*inode_, path_, offset, all);
   }
 
-  void expect_syncs(bool after_each_write) override { expects_syncs_ = after_each_write; }
+  void allow_direct_writes(bool allowed) override { direct_allowed_ = allowed; }
 
   void write_back(uint64_t offset, uint64_t size) override {
     const std::lock_guard<std::mutex> guard(disk_.mutex_);
@@ -137,7 +137,7 @@ class SimulatedFile final : public File {
   std::shared_ptr<SimulatedDisk::Inode> inode_;
   std::string path_;
   uint64_t generation_;
-  bool expects_syncs_ = false;
+  bool direct_allowed_ = false;
 };
 
 class SimulatedLock final : public FileLock {

@@ -71,7 +71,7 @@ class SimulatedDisk final : public FileSystem {
   // Bytes that all files together may have; a write beyond ends in kResourceExhausted with as much
   // written as fits.
   void set_capacity(uint64_t bytes);
-  // Whether a write puts zeros behind it where File::expect_syncs allows that.
+  // Whether a write puts zeros behind it where File::allow_direct_writes allows that.
   void set_zeros_behind_writes(bool zeros) { zeros_behind_writes_ = zeros; }
   // Begin and end of each File::write_back. They make nothing durable.
   const std::vector<std::pair<uint64_t, uint64_t>>& written_back() const { return written_back_; }

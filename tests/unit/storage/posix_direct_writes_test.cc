@@ -1,5 +1,4 @@
-// A file that expects syncs. Where the file system has no direct writes, these go through the
-// cache.
+// A file that allows direct writes. Where the file system has none, they go through the cache.
 #include "storage/disk/posix_direct_writes.h"
 
 #include <fcntl.h>
@@ -19,7 +18,7 @@ namespace {
 
 class DirectWritesTest : public ::testing::Test {
  protected:
-  DirectWritesTest() { file_->expect_syncs(true); }
+  DirectWritesTest() { file_->allow_direct_writes(true); }
   ~DirectWritesTest() override { EXPECT_TRUE(files_->remove(path_).ok()); }
 
   absl::Status write(uint64_t offset, std::string_view bytes) {
@@ -57,7 +56,7 @@ TEST_F(DirectWritesTest, NothingBeforeTheEndOfAWriteIsLostAndAReaderSeesItAtOnce
       file_bytes = expected.size();
       ASSERT_TRUE(file_->truncate(file_bytes).ok());
     }
-    if (random() % 10 == 0) file_->expect_syncs(random() % 4 != 0);
+    if (random() % 10 == 0) file_->allow_direct_writes(random() % 4 != 0);
     std::string bytes(step == 200 ? DirectWrites::kMaxBytes + unit : (1 + random() % 20) * unit, 0);
     for (char& byte : bytes) byte = static_cast<char>(random());
     ASSERT_TRUE(write(expected.size(), bytes).ok());
