@@ -269,7 +269,7 @@ void Replica::become_follower(Term term, NodeId leader) {
 void Replica::restart_election_timer() {
   const int64_t timeout_us = election_timeout_us();
   timer_us_ = now_us_;
-  turn_us_.reset();
+  early_timeout_us_.reset();
   timeout_us_ =
       timeout_us + static_cast<int64_t>(next_random(random_) % static_cast<uint64_t>(timeout_us));
 }

@@ -158,8 +158,8 @@ class Replica {
   // but does not count for the lease.
   void heard_from_leader(storage::NodeId from, storage::Term term);
   // The connection on which this node's messages came has ended. If it is the leader, it has
-  // probably died: unless it is heard again, the voters campaign in turn as soon as their promises
-  // to it are over (docs/replication.md, When the leader dies). No promise gets shorter.
+  // probably died: unless it is heard again, the voters campaign early, in the order of their ids
+  // (docs/replication.md, When the leader dies). None does so within T of hearing it.
   void connection_ended(storage::NodeId from);
   // The leader has appended records of its term, and its log now ends at `last`. One call may stand
   // for many records. `membership`: the newest of them is this membership. It differs from the one
@@ -232,7 +232,7 @@ class Replica {
   Role role() const { return role_; }
   bool leading() const { return role() == Role::kLeader; }
   // Its pre-vote was begun by connection_ended(), not by the random timer.
-  bool campaigns_in_turn() const { return role() == Role::kPreCandidate && ask_again_us_ != 0; }
+  bool campaigns_early() const { return role() == Role::kPreCandidate && ask_again_us_ != 0; }
   // Leader with a committed record of its own term: reads are safe, and the membership may change
   // (3.6.2, 4).
   bool settled() const { return leading() && commit_.term == hard_.term; }
@@ -362,8 +362,9 @@ class Replica {
   bool sticks_to_leader() const;
   bool waits_after_start() const;
   void tick_election();
-  int64_t turn_length_us() const { return election_timeout_us() / 16; }
-  void tick_turn();
+  // Between the early campaigns of two voters.
+  int64_t stagger_us() const { return election_timeout_us() / 16; }
+  void tick_early_campaign();
   void give_way_to(const Message& request);
   void begin_pre_vote();
   void begin_election(bool transfer, bool everyone);
@@ -436,8 +437,8 @@ class Replica {
   ClusterTime time_;
   int64_t timer_us_ = 0;    // when the election timer was started
   int64_t timeout_us_ = 0;  // how long it runs: random in [T, 2T)
-  // After connection_ended(): how long after timer_us_ it is this node's turn to campaign.
-  std::optional<int64_t> turn_us_;
+  // After connection_ended(): how long after timer_us_ this node campaigns early.
+  std::optional<int64_t> early_timeout_us_;
   // Of a leader of any term: the lease of a deposed one still counts on it.
   int64_t leader_heard_us_ = kLongAgo;
 
@@ -456,7 +457,7 @@ class Replica {
 
   // Candidate, or about to be.
   int64_t attempt_ = 0;  // identifies the attempt: the clock when it began, never the same twice
-  int64_t ask_again_us_ = 0;  // when a pre-vote in turn is repeated; 0: it is an ordinary one
+  int64_t ask_again_us_ = 0;  // when an early pre-vote is repeated; 0: it is an ordinary one
   bool everyone_ = false;
   std::map<storage::NodeId, Answer> answers_;
   std::set<storage::NodeId> votes_;

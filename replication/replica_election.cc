@@ -1,4 +1,5 @@
-// Elections: pre-vote, votes, stickiness, turns, doubtful voters, the target of a transfer.
+// Elections: pre-vote, votes, stickiness, early campaigns, doubtful voters, the target of a
+// transfer.
 #include <algorithm>
 
 #include "replication/replica.h"
@@ -83,43 +84,44 @@ void Replica::tick_election() {
     begin_pre_vote();  // there is no other voter to disturb
     return;
   }
-  if (now_us_ - timer_us_ < timeout_us_) return tick_turn();
+  if (now_us_ - timer_us_ < timeout_us_) return tick_early_campaign();
   step_down();
   restart_election_timer();
   if (may_stand()) begin_pre_vote();
 }
 
-// The first turn begins when the promise to the leader ends: a candidate votes for itself, and the
-// lease may count on it. The random timer stays as the fallback, moved behind the turns.
+// Nobody campaigns within T of hearing the leader: a candidate votes for itself, and the lease may
+// rely on it not voting. The random timer stays as the fallback, moved to between 1.5 T and 2 T.
 void Replica::connection_ended(NodeId from) {
-  if (from != leader_ || role_ != Role::kFollower || turn_us_.has_value() || !may_lead()) return;
+  if (from != leader_ || role_ != Role::kFollower || early_timeout_us_.has_value() || !may_lead())
+    return;
   const auto before = std::ranges::count_if(
       membership().voters(), [this](NodeId voter) { return voter < id_ && voter != leader_; });
-  const int64_t first_turn_us = std::max(election_timeout_us(), now_us_ - timer_us_);
-  turn_us_ = first_turn_us + before * turn_length_us();
+  const int64_t earliest_us = std::max(election_timeout_us(), now_us_ - timer_us_);
+  early_timeout_us_ = earliest_us + before * stagger_us();
   timeout_us_ += (2 * election_timeout_us() - timeout_us_) / 2;
 }
 
 // A voter that has heard the leader a little later ignores the request, so it is asked again. It
 // may have had one more heartbeat than this node.
-void Replica::tick_turn() {
-  if (turn_us_.has_value() && now_us_ - timer_us_ >= *turn_us_) {
-    turn_us_.reset();
+void Replica::tick_early_campaign() {
+  if (early_timeout_us_.has_value() && now_us_ - timer_us_ >= *early_timeout_us_) {
+    early_timeout_us_.reset();
     if (!may_stand()) return;
     begin_pre_vote();
   } else {
-    const bool due = campaigns_in_turn() && now_us_ >= ask_again_us_;
+    const bool due = campaigns_early() && now_us_ >= ask_again_us_;
     if (!due || now_us_ - attempt_ > 2 * heartbeat_us()) return;
     request_votes(true, false, false);
   }
-  ask_again_us_ = now_us_ + turn_length_us() / 2;
+  ask_again_us_ = now_us_ + stagger_us() / 2;
 }
 
 // This node has granted the pre-vote. If both went on, they might split the vote, which costs a
 // whole timeout. Of two that ask each other, the one with the newer log goes on, or else the lower
 // id.
 void Replica::give_way_to(const Message& request) {
-  turn_us_.reset();
+  early_timeout_us_.reset();
   const bool comes_first = request.position > log_.last() || request.from < id_;
   if (role_ == Role::kPreCandidate && comes_first) step_down();
 }

@@ -41,8 +41,8 @@ enum class Fault : uint8_t {
   kOutage,
   // Not drawn: consequences of the drawn faults, and upgrades.
   kElection,
-  kCampaignInTurn,    // after the leader's connection has ended
-  kTurnBesideLeader,  // such a campaign, though a node still leads
+  kEarlyCampaign,              // after the leader's connection has ended
+  kEarlyCampaignBesideLeader,  // such a campaign, though a node still leads
   kLogTruncated,
   kLogReplaced,  // by a snapshot
   kUnknownOutcome,
@@ -111,8 +111,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "suspended machine",
     "majority away",
     "election",
-    "campaign in turn",
-    "campaign in turn beside a leader",
+    "early campaign",
+    "early campaign beside a leader",
     "log truncated",
     "log replaced by a snapshot",
     "outcome unknown",

@@ -87,11 +87,11 @@ void NodeObserver::turn_ended(SimulatedNode& machine) {
 
 void NodeObserver::follow_role(const replication::Replica& replica, Seen& seen) {
   seen.leads = replica.leading();
-  const bool was_in_turn = std::exchange(seen.in_turn, replica.campaigns_in_turn());
-  if (was_in_turn || !seen.in_turn) return;
-  world_.faults.count(Fault::kCampaignInTurn);
+  const bool campaigned_early = std::exchange(seen.campaigns_early, replica.campaigns_early());
+  if (campaigned_early || !seen.campaigns_early) return;
+  world_.faults.count(Fault::kEarlyCampaign);
   const auto leads = [](const Seen& other) { return other.generation != 0 && other.leads; };
-  if (std::ranges::any_of(seen_, leads)) world_.faults.count(Fault::kTurnBesideLeader);
+  if (std::ranges::any_of(seen_, leads)) world_.faults.count(Fault::kEarlyCampaignBesideLeader);
 }
 
 void NodeObserver::follow_members(const replication::Replica& replica) {

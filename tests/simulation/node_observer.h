@@ -40,7 +40,7 @@ class NodeObserver {
     storage::Position voters_in;
     uint64_t replies_from_log = 0;
     bool may_have_lost = false;
-    bool leads = false, in_turn = false;
+    bool leads = false, campaigns_early = false;
     bool keyspace_damaged = false, damage_found = false;
   };
 

@@ -43,8 +43,8 @@ void LeaderWatch::log_election() {
       line += base::concat("leading, log ends at lsn ", log_.last().lsn.value());
       break;
     case Role::kPreCandidate:
-      line += cluster_.replica().campaigns_in_turn() ? "the leader's connection has ended"
-                                                     : "no leader heard of";
+      line += cluster_.replica().campaigns_early() ? "the leader's connection has ended"
+                                                   : "no leader heard of";
       line += ", asking whether an election would be won";
       break;
     case Role::kCandidate:

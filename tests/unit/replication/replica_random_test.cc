@@ -24,7 +24,7 @@ using storage::Term;
 // How often things have happened.
 struct Counts {
   uint64_t terms = 0, commits = 0, leases = 0, cuts = 0, transfers = 0, restarts = 0;
-  uint64_t losses = 0, snapshots = 0, turns = 0;
+  uint64_t losses = 0, snapshots = 0, early_campaigns = 0;
 
   void add(const Counts& other) {
     terms += other.terms;
@@ -35,7 +35,7 @@ struct Counts {
     restarts += other.restarts;
     losses += other.losses;
     snapshots += other.snapshots;
-    turns += other.turns;
+    early_campaigns += other.early_campaigns;
   }
 };
 
@@ -215,7 +215,7 @@ class RandomHistory {
   void look_at(ReplicaGroup::Node& node) {
     const Replica& replica = *node.replica;
     if (!replica.doubtful()) node.claim = {};
-    counts_.turns += replica.campaigns_in_turn();
+    counts_.early_campaigns += replica.campaigns_early();
     if (replica.leading()) {
       const auto [leader, first] = leaders_.try_emplace(replica.term(), node.id);
       ASSERT_EQ(leader->second, node.id) << "election safety, term " << replica.term();
@@ -337,7 +337,7 @@ TEST(ReplicaRandomTest, SafetyHoldsAtEveryStepAndProgressReturns) {
   EXPECT_GT(counts.restarts, histories);
   EXPECT_GT(counts.losses, histories / 20);
   EXPECT_GT(counts.snapshots, histories / 100);
-  EXPECT_GT(counts.turns, histories / 10);
+  EXPECT_GT(counts.early_campaigns, histories / 10);
 }
 
 }  // namespace

@@ -9,10 +9,10 @@
 namespace kvorum::simulation {
 namespace {
 
-class TurnStory : public Scenario {
+class EarlyCampaignStory : public Scenario {
  public:
   // `idle_ms`: after 2000 nothing is written any more, so all logs stay equal.
-  TurnStory(int nodes, uint64_t seed, int64_t idle_ms)
+  EarlyCampaignStory(int nodes, uint64_t seed, int64_t idle_ms)
       : Scenario(nodes, [seed](Parameters& parameters) { parameters.seed = seed; }) {
     elect();
     run_ms(idle_ms);
@@ -46,17 +46,17 @@ class TurnStory : public Scenario {
 
   Endpoint old = 0;
   storage::Term term{0};
-  std::vector<Endpoint> followers;  // in the order of their turns
+  std::vector<Endpoint> followers;  // in the order in which they campaign
 
  private:
   std::vector<ScenarioClient> clients_;
   size_t acknowledged_ = 0;
 };
 
-TEST(ScenarioTurnTest, WritesGoOnSoonAfterThePromiseToADeadLeader) {
+TEST(ScenarioEarlyCampaignTest, WritesGoOnSoonAfterThePromiseToADeadLeader) {
   for (uint64_t seed = 1; seed <= 12; ++seed) {
     SCOPED_TRACE(seed);
-    TurnStory story(3 + 2 * static_cast<int>(seed % 3), seed, 300);
+    EarlyCampaignStory story(3 + 2 * static_cast<int>(seed % 3), seed, 300);
     story.send_writes();
     story.simulation().run_for(100 * static_cast<int64_t>(seed) - 100);  // they are on their way
     story.crash(story.old);
@@ -64,10 +64,10 @@ TEST(ScenarioTurnTest, WritesGoOnSoonAfterThePromiseToADeadLeader) {
   }
 }
 
-TEST(ScenarioTurnTest, FirstInTurnLacksARecord) {
+TEST(ScenarioEarlyCampaignTest, FirstCandidateLacksARecord) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
-    TurnStory story(3, seed, 300);
+    EarlyCampaignStory story(3, seed, 300);
     story.reset_link_for_good(story.followers[0]);
     ScenarioClient at_leader = story.client(story.old);
     at_leader.send({"SET", "last", "v"});
@@ -80,11 +80,11 @@ TEST(ScenarioTurnTest, FirstInTurnLacksARecord) {
   }
 }
 
-// The voter sees no connection end, so like an earlier build it has no turn.
-TEST(ScenarioTurnTest, VoterHasHeardOneMoreHeartbeat) {
+// The voter sees no connection end, so like an earlier build it waits for its random timer.
+TEST(ScenarioEarlyCampaignTest, VoterHasHeardOneMoreHeartbeat) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
-    TurnStory story(3, seed, 2000);
+    EarlyCampaignStory story(3, seed, 2000);
     story.reset_link_for_good(story.followers[0]);
     story.run_ms(50);
     story.power_cut(story.old);
@@ -94,10 +94,10 @@ TEST(ScenarioTurnTest, VoterHasHeardOneMoreHeartbeat) {
   }
 }
 
-TEST(ScenarioTurnTest, FollowersThatStallAndThenAskAtOnceSplitNoVote) {
+TEST(ScenarioEarlyCampaignTest, FollowersThatStallAndThenAskAtOnceSplitNoVote) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
-    TurnStory story(3, seed, 300);
+    EarlyCampaignStory story(3, seed, 300);
     story.client(story.old).send({"SET", "last", "v"});
     story.run_ms(2);
     story.crash(story.old);
@@ -108,10 +108,10 @@ TEST(ScenarioTurnTest, FollowersThatStallAndThenAskAtOnceSplitNoVote) {
   }
 }
 
-TEST(ScenarioTurnTest, LeaderThatRestartsAtOnceCostsOneTerm) {
+TEST(ScenarioEarlyCampaignTest, LeaderThatRestartsAtOnceCostsOneTerm) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
-    TurnStory story(3, seed, 300);
+    EarlyCampaignStory story(3, seed, 300);
     story.crash(story.old);
     story.run_ms(10);
     story.send_writes();
@@ -122,8 +122,8 @@ TEST(ScenarioTurnTest, LeaderThatRestartsAtOnceCostsOneTerm) {
   }
 }
 
-TEST(ScenarioTurnTest, ResetLinksDeposeNoLivingLeader) {
-  TurnStory story(3, 1, 2000);
+TEST(ScenarioEarlyCampaignTest, ResetLinksDeposeNoLivingLeader) {
+  EarlyCampaignStory story(3, 1, 2000);
   const Endpoint first = story.followers[0];
   for (int i = 0; i < 3; ++i) {
     for (const Endpoint id : story.followers) story.reset_link(id);
@@ -133,7 +133,7 @@ TEST(ScenarioTurnTest, ResetLinksDeposeNoLivingLeader) {
   story.run_ms(1000);
   story.reconnect();
   story.run_ms(2500);
-  EXPECT_EQ(story.simulation().world().faults.of(Fault::kTurnBesideLeader), 1u);
+  EXPECT_EQ(story.simulation().world().faults.of(Fault::kEarlyCampaignBesideLeader), 1u);
   EXPECT_EQ(story.leader(), story.old);
   EXPECT_EQ(replica_of(story, first).term(), story.term);
   story.expect_well();
@@ -141,9 +141,9 @@ TEST(ScenarioTurnTest, ResetLinksDeposeNoLivingLeader) {
 
 // The lease counts on the witness, whose link is reset. The rival has not heard the leader for
 // long: it would vote for the witness, and asks for its vote.
-TEST(ScenarioTurnTest, ResetLinkEndsNoPromise) {
+TEST(ScenarioEarlyCampaignTest, ResetLinkEndsNoPromise) {
   for (int64_t offset_ms = 0; offset_ms < 600; offset_ms += 100) {
-    TurnStory story(3, 1, 2000);
+    EarlyCampaignStory story(3, 1, 2000);
     const Endpoint witness = story.followers[0], rival = story.followers[1];
     cut_off(story, story.old, rival);
     story.run_ms(600 + offset_ms);

@@ -1,4 +1,4 @@
-// Campaigns in turn, after the leader's connection has ended. T is 300 ms, and a turn 18.75 ms.
+// Early campaigns, after the leader's connection has ended. T is 300 ms, the stagger 18.75 ms.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -37,20 +37,20 @@ int64_t ms_until_it_asks(LoneReplica& replica) {
   return ms;
 }
 
-TEST(ReplicaTurnTest, VotersCampaignInTheOrderOfTheirIdsOnceTheirPromiseEnds) {
+TEST(ReplicaEarlyCampaignTest, VotersCampaignInTheOrderOfTheirIdsOnceTheirPromiseEnds) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     std::vector<int64_t> times;
     for (const uint16_t id : {1, 2, 4, 5, 6, 7}) {
       LoneReplica replica = left_by(3, start_as(id, 7, seed));
       times.push_back(ms_until_it_asks(replica));
-      EXPECT_TRUE(replica->campaigns_in_turn());
+      EXPECT_TRUE(replica->campaigns_early());
       EXPECT_EQ(replica->term(), Term{1}) << "only a pre-vote";
     }
     EXPECT_EQ(times, (std::vector<int64_t>{300, 319, 338, 357, 375, 394}));
   }
 }
 
-TEST(ReplicaTurnTest, LearnerHasNoTurn) {
+TEST(ReplicaEarlyCampaignTest, LearnerNeitherCampaignsNorDelaysOthers) {
   const auto with_learner = [](uint16_t id) {
     ReplicaStart start = start_as(id, 4);
     start.membership.members[0].voter = false;
@@ -61,13 +61,13 @@ TEST(ReplicaTurnTest, LearnerHasNoTurn) {
   EXPECT_EQ(ms_until_it_asks(voter), 300);
 }
 
-TEST(ReplicaTurnTest, NodeThatMayNotCampaignLetsItsTurnPass) {
+TEST(ReplicaEarlyCampaignTest, NodeThatMayNotCampaignDoesNot) {
   LoneReplica replica = left_by(3, start_as(1, 3));
   replica->set_may_campaign(false);
   EXPECT_EQ(ms_until_it_asks(replica), 1000);
 }
 
-TEST(ReplicaTurnTest, PromiseToTheLeaderHolds) {
+TEST(ReplicaEarlyCampaignTest, PromiseToTheLeaderHolds) {
   LoneReplica voter = left_by(3, start_as(2, 3));
   voter.pass(299);
   voter.step(1, pre(LoneReplica::vote_request(2, at(1, 1))));
@@ -79,29 +79,29 @@ TEST(ReplicaTurnTest, PromiseToTheLeaderHolds) {
   EXPECT_TRUE(granted(voter));
 }
 
-TEST(ReplicaTurnTest, LeaderThatIsHeardAgainEndsTheTurns) {
+TEST(ReplicaEarlyCampaignTest, HearingTheLeaderAgainCancelsIt) {
   LoneReplica replica = left_by(3, start_as(1, 3));
   replica.pass(50);
   replica.step(3, LoneReplica::append(1, at(1, 1)));
   EXPECT_GE(ms_until_it_asks(replica), 300);
-  EXPECT_FALSE(replica->campaigns_in_turn());
+  EXPECT_FALSE(replica->campaigns_early());
 }
 
-TEST(ReplicaTurnTest, ConnectionOfAnotherFollowerBeginsNoTurns) {
+TEST(ReplicaEarlyCampaignTest, ConnectionOfAnotherFollowerDoesNotStartIt) {
   LoneReplica replica(start_as(1, 3));
   replica.step(3, LoneReplica::append(1, at(1, 1)));
   replica->connection_ended(NodeId{2});
   EXPECT_GE(ms_until_it_asks(replica), 300);
-  EXPECT_FALSE(replica->campaigns_in_turn());
+  EXPECT_FALSE(replica->campaigns_early());
 }
 
-TEST(ReplicaTurnTest, TimeAsleepDoesNotBringTheTurnNearer) {
+TEST(ReplicaEarlyCampaignTest, TimeAsleepDoesNotBringItNearer) {
   LoneReplica replica = left_by(3, start_as(1, 3));
   replica.oversleep(1000);
   EXPECT_EQ(ms_until_it_asks(replica), 300);
 }
 
-TEST(ReplicaTurnTest, VotersThatHaveNotAnsweredAreAskedAgainForTwoHeartbeats) {
+TEST(ReplicaEarlyCampaignTest, VotersThatHaveNotAnsweredAreAskedAgainForTwoHeartbeats) {
   LoneReplica replica = left_by(5, start_as(1, 5));
   replica.pass(300);
   const int64_t attempt = replica.sent(MessageKind::kVoteRequest).at(0).sent_us;
@@ -119,8 +119,8 @@ TEST(ReplicaTurnTest, VotersThatHaveNotAnsweredAreAskedAgainForTwoHeartbeats) {
   EXPECT_EQ(replica->role(), Role::kCandidate);
 }
 
-// The candidate may die too. Then the random timer runs out no later than without turns.
-TEST(ReplicaTurnTest, VoterThatGrantsAPreVoteGivesUpItsTurn) {
+// The candidate may die too. Then the random timer runs out no later than usual.
+TEST(ReplicaEarlyCampaignTest, GrantingAPreVoteCancelsIt) {
   std::set<int64_t> times;
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     LoneReplica voter = left_by(3, start_as(2, 3, seed));
@@ -134,7 +134,7 @@ TEST(ReplicaTurnTest, VoterThatGrantsAPreVoteGivesUpItsTurn) {
   EXPECT_GT(times.size(), 10u);
 }
 
-TEST(ReplicaTurnTest, VoterThatRefusesAPreVoteKeepsItsTurn) {
+TEST(ReplicaEarlyCampaignTest, RefusingAPreVoteDoesNotCancelIt) {
   LoneReplica voter = left_by(3, start_as(2, 3));
   voter.pass(300);
   voter.step(1, pre(LoneReplica::vote_request(2, {})));
@@ -142,7 +142,7 @@ TEST(ReplicaTurnTest, VoterThatRefusesAPreVoteKeepsItsTurn) {
   EXPECT_EQ(ms_until_it_asks(voter), 19);
 }
 
-TEST(ReplicaTurnTest, PreCandidateGivesWayToANewerLogOrElseALowerId) {
+TEST(ReplicaEarlyCampaignTest, PreCandidateGivesWayToANewerLogOrElseALowerId) {
   const auto role_after_request = [](uint16_t from, storage::Position last) {
     LoneReplica replica(start_as(2, 3));
     replica.pass(600);
@@ -156,7 +156,7 @@ TEST(ReplicaTurnTest, PreCandidateGivesWayToANewerLogOrElseALowerId) {
   EXPECT_EQ(role_after_request(1, {}), Role::kPreCandidate);
 }
 
-TEST(ReplicaTurnTest, NodesThatAllAskAtOnceNeedOneTerm) {
+TEST(ReplicaEarlyCampaignTest, NodesThatAllAskAtOnceNeedOneTerm) {
   for (const uint16_t nodes : {3, 5, 7}) {
     ReplicaGroup group({.nodes = nodes});
     group.tick(0, 600);
@@ -167,7 +167,7 @@ TEST(ReplicaTurnTest, NodesThatAllAskAtOnceNeedOneTerm) {
 }
 
 // Any set of followers lacks the last record, and any set has heard the leader a heartbeat later.
-TEST(ReplicaTurnTest, OneElectionWhateverTheLogsAndPromises) {
+TEST(ReplicaEarlyCampaignTest, OneElectionWhateverTheLogsAndPromises) {
   constexpr uint16_t kNodes = 5;
   for (uint32_t sets = 0; sets < 256; ++sets) {
     ReplicaGroup group({.nodes = kNodes, .seed = sets});
