@@ -1,5 +1,5 @@
-// Commands that are parsed before their turn: by a parser that looks ahead, or by another thread,
-// which has read the bytes. Only where their arguments lie is kept, so the bytes may be copied.
+// Commands that are parsed in advance: by a parser that looks ahead, or by the I/O thread that has
+// read them. Only the offsets of their arguments are kept, so the bytes may be copied.
 #pragma once
 
 #include <cstddef>

@@ -62,19 +62,19 @@ class Parser {
   Arguments arguments() const { return command_; }
 
   // The second argument, mostly the key, of each of the following commands ("" where there is
-  // none), as far as they are in the buffer and have the usual form. Goes on behind those that it
+  // none), as far as they are in the buffer and have the usual form. Continues after those that it
   // has shown before, and returns how many. They are valid until next(), reserve() or
   // release_memory(). next() does not parse these commands again. After a wrong guess of
   // find_commands() they may be other bytes of the input.
   size_t look_ahead(std::span<std::string_view> keys);
   // Commands that look_ahead() has shown, and next() has not returned yet.
-  size_t foreseen() const { return ahead_.shown(); }
+  size_t shown_ahead() const { return ahead_.shown(); }
   // False if look_ahead() would certainly show nothing.
-  bool has_unforeseen() const {
+  bool may_show_more() const {
     return ahead_.shown() == 0 || ahead_.unshown_position() < dropped_bytes_ + buffer_.size();
   }
-  // The next look_ahead() shows the foreseen commands once more.
-  void forget_foreseen() { ahead_.show_again(); }
+  // The next look_ahead() begins at the next command again.
+  void rewind_look_ahead() { ahead_.show_again(); }
 
   // After kError: Redis' text without its "ERR " prefix, such as "Protocol error: invalid bulk
   // length". It may contain a byte that the client sent: the reply writer makes it safe for an

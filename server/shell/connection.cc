@@ -330,9 +330,9 @@ void Connection::execute_buffered() {
         session_->close_now();
         break;
       }
-      if (parser_.foreseen() <= kPrefetchDistance && parser_.buffered_bytes() > 0) look_ahead();
-    } else if (parser_.foreseen() > 0) {
-      parser_.forget_foreseen();  // other connections have used the caches since
+      if (parser_.shown_ahead() <= kPrefetchDistance && parser_.buffered_bytes() > 0) look_ahead();
+    } else if (parser_.shown_ahead() > 0) {
+      parser_.rewind_look_ahead();  // other connections have used the caches since
       look_ahead();
     }
     if ((standing_ != Standing::kClient || is_between_nodes(parser_.arguments())) &&
@@ -372,7 +372,7 @@ bool Connection::may_execute(resp::Arguments arguments) {
 // memory. Prefetching the keys of a pipeline lets its commands wait at the same time, not one after
 // the other.
 void Connection::look_ahead() {
-  if (standing_ != Standing::kClient || !parser_.has_unforeseen()) return;
+  if (standing_ != Standing::kClient || !parser_.may_show_more()) return;
   // A follower does not look up the keys of commands that it forwards.
   const Command* last = session_->activity.last_command;
   if (!server_.node().log().leading() && last != nullptr &&

@@ -159,11 +159,11 @@ std::string_view RemoteClient::unexecuted() const {
 
 void RemoteClient::execute_some() {
   peer::PackedCommand command;
-  size_t foreseen = 0;  // commands whose keys have been prefetched
+  size_t prefetched = 0;  // commands whose keys have been prefetched
   // A command may end this node's leadership, and with it what waits here.
   for (size_t done = 0; done < kExecutedBytes && may_go_on() && node_.log().leading();) {
-    if (foreseen == 0) foreseen = prefetch_keys();
-    --foreseen;
+    if (prefetched == 0) prefetched = prefetch_keys();
+    --prefetched;
     const peer::Commands& commands = waiting_.front();
     std::string_view rest = unexecuted();
     CHECK(peer::take_command(rest, command));
@@ -184,7 +184,7 @@ void RemoteClient::execute_some() {
 size_t RemoteClient::prefetch_keys() {
   if (has_lone_command()) return 1;
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  const peer::CommandsAhead ahead = peer::look_ahead(unexecuted(), keys);
+  const peer::KeysAhead ahead = peer::look_ahead(unexecuted(), keys);
   node_.keyspace().prefetch(std::min<int>(ahead.database, storage::kDatabaseCount - 1),
                             {keys.data(), ahead.keys});
   return ahead.commands;
@@ -193,7 +193,7 @@ size_t RemoteClient::prefetch_keys() {
 std::string_view RemoteClient::lone_key(int database) const {
   if (!has_lone_command()) return {};
   std::string_view key;
-  const peer::CommandsAhead ahead = peer::look_ahead(unexecuted(), {&key, 1});
+  const peer::KeysAhead ahead = peer::look_ahead(unexecuted(), {&key, 1});
   return ahead.database == database ? key : std::string_view();
 }
 

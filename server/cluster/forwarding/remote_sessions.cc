@@ -119,7 +119,7 @@ void RemoteSessions::end_turn() {
   node_.refresh_clock();
   const int64_t end_us = node_.clock().monotonic_us() + kLongTurnUs;
   std::vector<Key> next_turn;
-  for (size_t i = 0, foreseen = 0; i < scheduled_.size(); ++i) {
+  for (size_t i = 0, prefetched_end = 0; i < scheduled_.size(); ++i) {
     const Key key = scheduled_[i];
     const auto row = clients_.find(key);
     if (row == clients_.end()) continue;
@@ -128,8 +128,8 @@ void RemoteSessions::end_turn() {
       next_turn.push_back(key);
       continue;
     }
-    if (i >= foreseen && client.has_lone_command())
-      foreseen = prefetch_keys(i, client.session.database);
+    if (i >= prefetched_end && client.has_lone_command())
+      prefetched_end = prefetch_keys(i, client.session.database);
     const RemoteClient::Next next = client.serve();
     client.session.looked_at();  // serve() has dealt with what its own commands have caused
     client.scheduled = next != RemoteClient::Next::kNothing;

@@ -265,9 +265,9 @@ size_t count_commands(std::string_view bytes) {
   return count;
 }
 
-CommandsAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys) {
+KeysAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys) {
   constexpr size_t kLongestKey = 1024;  // to hash a longer one costs more than to wait for memory
-  CommandsAhead ahead;
+  KeysAhead ahead;
   PackedCommand command;
   base::LongLoop loop;
   // Commands without a key count towards the limit, too.

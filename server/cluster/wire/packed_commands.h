@@ -60,7 +60,7 @@ void append_command(const PackedCommand& command, std::string& out);
 [[nodiscard]] size_t count_commands(std::string_view bytes);
 
 // A guess at the keys of the next commands, for prefetching.
-struct CommandsAhead {
+struct KeysAhead {
   size_t commands = 0;   // that were looked at
   size_t keys = 0;       // that were found
   uint8_t database = 0;  // of all of them
@@ -68,7 +68,7 @@ struct CommandsAhead {
 // Fills `keys` with the first argument after each command's name, if that is short. It looks
 // inside transactions, too.
 // REQUIRES: count_commands(bytes) > 0.
-[[nodiscard]] CommandsAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys);
+[[nodiscard]] KeysAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys);
 
 // --- Words.
 using Words = std::vector<std::vector<std::string>>;

@@ -34,7 +34,7 @@ class PackedBatchTest : public testing::Test {
   }
 
   std::string bytes_;
-  peer::CommandsAhead ahead_;
+  peer::KeysAhead ahead_;
 };
 
 TEST_F(PackedBatchTest, WordsOfAnyLengthReadBack) {

@@ -173,8 +173,8 @@ TEST(Parser, LooksAheadAsFarAsCommandsAreWholeAndUsual) {
   ASSERT_EQ(parser.next(), Parser::Result::kCommand);
   EXPECT_THAT(ahead(two), ElementsAre("a", ""));
   EXPECT_THAT(ahead(many), ElementsAre("b"));
-  EXPECT_EQ(parser.foreseen(), 3U);
-  parser.forget_foreseen();
+  EXPECT_EQ(parser.shown_ahead(), 3U);
+  parser.rewind_look_ahead();
   EXPECT_THAT(ahead(many), ElementsAre("a", "", "b"));
   for (int i = 0; i < 4; ++i) ASSERT_EQ(parser.next(), Parser::Result::kCommand);
   EXPECT_THAT(ahead(many), ElementsAre("d"));
