@@ -111,10 +111,11 @@ class Connection final : private TransportEvents {
   void queue_write();
 
   Server& server_;
-  // Null: a plain connection. With a thread, only claims_to_be_node() may be asked, which is false.
+  // Null: a plain connection. Once an I/O thread uses it, call only claims_to_be_node().
   const std::shared_ptr<TlsStream> tls_;
   Transport* transport_;
-  ThreadTransport* thread_ = nullptr;  // transport_, once an I/O thread serves the connection
+  // The same as transport_ once an I/O thread serves the connection; null before.
+  ThreadTransport* thread_transport_ = nullptr;
   resp::Parser parser_;
   std::unique_ptr<HeldInput> held_input_;  // while there is some, the loop does not read
   Session* session_ = nullptr;
@@ -131,7 +132,7 @@ class Connection final : private TransportEvents {
   std::string_view refusal_;  // why it is not served as a client; empty: it is
   bool trusted_limits_ = false;
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
-  bool said_hello_ = false;     // as another node does
+  bool said_hello_ = false;     // it has sent a node's HELLO
   bool queued_ = false;         // its input waits in the InputQueue
   size_t queued_bytes_ = 0;     // received since its input was last executed
   size_t room_bytes_ = 0;       // of the last input_room()

@@ -24,7 +24,7 @@ class IoThread;
 class ServedSocket final : private TransportEvents {
  public:
   // No more input than this is read before the loop has used it. The rest stays in the socket.
-  static constexpr size_t kReadAheadBytes = size_t{128} * 1024;
+  static constexpr size_t kMaxUnusedInputBytes = size_t{128} * 1024;
 
   // `tls`: null, or its handshake has ended. `other_half` is only named in reports.
   ServedSocket(IoThread& thread, ThreadTransport& other_half, SocketKind kind,
@@ -60,7 +60,7 @@ class ServedSocket final : private TransportEvents {
   const SocketKind kind_;
   std::shared_ptr<TlsStream> tls_;  // until the transport has it
   Transport* transport_ = nullptr;
-  size_t readable_bytes_ = kReadAheadBytes;
+  size_t readable_bytes_ = kMaxUnusedInputBytes;
   bool in_long_argument_ = false;  // no argument began in the last read, and that was full
   Transfer input_end_;             // kDone until there is one
   size_t writing_bytes_ = 0;       // of the transport's write_later(); 0: none is under way

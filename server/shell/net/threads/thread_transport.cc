@@ -140,7 +140,7 @@ Transfer ThreadTransport::read_now(std::span<char> room) {
 
 void ThreadTransport::count_used(size_t bytes) {
   used_bytes_ += bytes;
-  if (used_bytes_ < ServedSocket::kReadAheadBytes / 2) return;
+  if (used_bytes_ < ServedSocket::kMaxUnusedInputBytes / 2) return;
   order(Order::Kind::kReadMore, std::exchange(used_bytes_, 0));
 }
 
@@ -156,12 +156,12 @@ void ThreadTransport::hand_over(std::string_view bytes) {
 Transfer ThreadTransport::write_now(std::string_view bytes) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
-  if (handed_bytes_ - known_sent_bytes_ + bytes.size() > kWriteAheadBytes) {
+  if (handed_bytes_ - known_sent_bytes_ + bytes.size() > kMaxUnsentBytes) {
     known_sent_bytes_ = served_->sent_bytes();
   }
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;
-  if (writes_later_ || unsent >= kWriteAheadBytes) return {Transfer::Outcome::kNotNow, 0, ""};
-  bytes = bytes.substr(0, kWriteAheadBytes - unsent);
+  if (writes_later_ || unsent >= kMaxUnsentBytes) return {Transfer::Outcome::kNotNow, 0, ""};
+  bytes = bytes.substr(0, kMaxUnsentBytes - unsent);
   hand_over(bytes);
   return {Transfer::Outcome::kDone, static_cast<uint32_t>(bytes.size()), ""};
 }

@@ -21,8 +21,8 @@ namespace kvorum::server {
 
 class ThreadTransport final : public Transport {
  public:
-  // write_now() takes nothing while the socket has not taken so much of what was handed over.
-  static constexpr size_t kWriteAheadBytes = size_t{256} * 1024;
+  // write_now() takes nothing while this much is with the thread and not yet in the socket.
+  static constexpr size_t kMaxUnsentBytes = size_t{256} * 1024;
 
   // Chooses a thread. accept() comes next, with what Transport::release() has returned.
   ThreadTransport(IoThreads& threads, SocketKind kind, std::shared_ptr<TlsStream> tls,
