@@ -241,7 +241,7 @@ void CommandQueue::pass_database_on(const ForwardedCommand& command) {
 void CommandQueue::pop() {
   all_bytes_ -= front().bytes;
   session_.forwarding.bytes -= front().bytes;
-  store_.give_back(std::move(commands_.front()));
+  pool_.give_back(std::move(commands_.front()));
   commands_.pop_front();
   --session_.forwarding.commands;
 }

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string_view>
 
-#include "server/cluster/forwarding/command_store.h"
+#include "server/cluster/forwarding/command_pool.h"
 #include "server/cluster/forwarding/forwarded_command.h"
 
 namespace kvorum::server {
@@ -29,8 +29,8 @@ class CommandQueue {
   };
 
   // `all_bytes`: what the queues of all clients take; each adds its own.
-  CommandQueue(Node& node, Session& session, CommandStore& store, size_t& all_bytes)
-      : node_(node), session_(session), store_(store), all_bytes_(all_bytes) {}
+  CommandQueue(Node& node, Session& session, CommandPool& pool, size_t& all_bytes)
+      : node_(node), session_(session), pool_(pool), all_bytes_(all_bytes) {}
   CommandQueue(const CommandQueue&) = delete;
   CommandQueue& operator=(const CommandQueue&) = delete;
 
@@ -89,7 +89,7 @@ class CommandQueue {
 
   Node& node_;
   Session& session_;
-  CommandStore& store_;
+  CommandPool& pool_;
   size_t& all_bytes_;
   Commands commands_;
   size_t waiting_ = 0, sent_ = 0;

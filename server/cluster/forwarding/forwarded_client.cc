@@ -47,7 +47,7 @@ std::string_view why_not_sent(const ClusterView& cluster) {
 
 ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
     : session(of),
-      queue(node, of, shared.store, shared.bytes),
+      queue(node, of, shared.pool, shared.bytes),
       node_(node),
       cluster_(shared.cluster),
       shared_(shared),
@@ -67,7 +67,7 @@ void ForwardedClient::take(std::unique_ptr<ForwardedCommand> command) {
 
 void ForwardedClient::unwatch() {
   if (!queue.empty()) {
-    std::unique_ptr<ForwardedCommand> command = shared_.store.take();
+    std::unique_ptr<ForwardedCommand> command = shared_.pool.take();
     fill_as_unwatch(*command, node_, session);
     return take(std::move(command));
   }

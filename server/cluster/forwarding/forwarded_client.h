@@ -45,7 +45,7 @@ class ForwardedClient {
     size_t bytes = 0;        // of all queues
     storage::Position relayed = {};  // see Forwarder::relayed()
     absl::flat_hash_map<uint64_t, ForwardedClient*> streams = {};
-    CommandStore store = {};
+    CommandPool pool = {};
   };
 
   ForwardedClient(Node& node, Shared& shared, Session& of);

@@ -41,13 +41,13 @@ bool Forwarder::has_room(const Session& session) {
 }
 
 void Forwarder::take(Session& session, const Command& command, resp::Arguments arguments) {
-  std::unique_ptr<ForwardedCommand> forwarded = shared_.store.take();
+  std::unique_ptr<ForwardedCommand> forwarded = shared_.pool.take();
   fill_from_command(*forwarded, node_, session, command, arguments);
   add(session, std::move(forwarded));
 }
 
 void Forwarder::take_wait(Session& session, Blocked wait, bool silent) {
-  std::unique_ptr<ForwardedCommand> forwarded = shared_.store.take();
+  std::unique_ptr<ForwardedCommand> forwarded = shared_.pool.take();
   fill_from_wait(*forwarded, node_, session, std::move(wait), silent);
   add(session, std::move(forwarded));
 }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/cluster/forwarding/command_store.h"
+#include "server/cluster/forwarding/command_pool.h"
 #include "server/cluster/wire/packed_commands.h"
 #include "server/cluster/wire/peer_fields.h"
 
@@ -113,16 +113,16 @@ TEST(PeerFieldsTest, NumbersOfAnyLengthAreBulkStrings) {
             "$20\r\n18446744073709551615\r\n$20\r\n-9223372036854775808\r\n");
 }
 
-TEST(CommandStoreTest, ACommandThatIsUsedAgainKeepsOnlyTheRoomForItsWords) {
-  CommandStore store;
-  std::unique_ptr<ForwardedCommand> command = store.take();
+TEST(CommandPoolTest, ACommandThatIsUsedAgainKeepsOnlyTheRoomForItsWords) {
+  CommandPool pool;
+  std::unique_ptr<ForwardedCommand> command = pool.take();
   command->words.assign(100, 'w');
   command->answer = command->following = "+OK\r\n";
   command->state = ForwardedCommand::State::kAnswered;
   command->losses = 2;
   command->more().pushes = "push";
-  store.give_back(std::move(command));
-  command = store.take();
+  pool.give_back(std::move(command));
+  command = pool.take();
   EXPECT_GE(command->words.capacity(), 100u);
   EXPECT_EQ(command->words + command->answer + command->following, "");
   EXPECT_EQ(command->state, ForwardedCommand::State::kWaiting);
@@ -130,19 +130,19 @@ TEST(CommandStoreTest, ACommandThatIsUsedAgainKeepsOnlyTheRoomForItsWords) {
   EXPECT_EQ(command->extras, nullptr);
 }
 
-TEST(CommandStoreTest, ItKeepsNeitherLongWordsNorAnyNumberOfCommands) {
-  CommandStore store;
+TEST(CommandPoolTest, ItKeepsNeitherLongWordsNorAnyNumberOfCommands) {
+  CommandPool pool;
   const auto give_back = [&](size_t word_bytes) {
     auto command = std::make_unique<ForwardedCommand>();
     command->words.assign(word_bytes, 'w');
-    store.give_back(std::move(command));
+    pool.give_back(std::move(command));
   };
-  give_back(CommandStore::kMaxSpareWordBytes + 1);
-  EXPECT_LT(store.take()->words.capacity(), 100u);
-  for (size_t i = 0; i < CommandStore::kMaxSpare + 10; ++i) give_back(100);
+  give_back(CommandPool::kMaxSpareWordBytes + 1);
+  EXPECT_LT(pool.take()->words.capacity(), 100u);
+  for (size_t i = 0; i < CommandPool::kMaxSpare + 10; ++i) give_back(100);
   size_t kept = 0;
-  while (store.take()->words.capacity() >= 100) ++kept;
-  EXPECT_EQ(kept, CommandStore::kMaxSpare);
+  while (pool.take()->words.capacity() >= 100) ++kept;
+  EXPECT_EQ(kept, CommandPool::kMaxSpare);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@
 
 namespace kvorum::server {
 
-class CommandStore {
+class CommandPool {
  public:
   // Together they keep the spare commands below 1 MiB.
   static constexpr size_t kMaxSpare = 2048;
