@@ -7,8 +7,8 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   message(FATAL_ERROR "KVORUM_PROFILE needs GCC")
 endif()
 
-# A profile says better than -O3 where larger code pays. And no two profiles are the same, so a
-# cache would not help, and a warning may come and go.
+# -O2, as the profile shows where larger code pays. No two profiles are the same, so ccache would
+# not help, and warnings differ from build to build.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
 unset(CMAKE_CXX_COMPILER_LAUNCHER)
 set(KVORUM_WERROR OFF)

@@ -25,7 +25,7 @@ namespace {
 constexpr int kCollapse = 25;  // MADV_COLLAPSE, which the C library does not name yet
 constexpr uintptr_t kSmallPageBytes = 4096;
 constexpr size_t kPagesInHugePage = kHugePageBytes / kSmallPageBytes;
-// Pages that the process does not have are added by a collapse. So many may be.
+// A collapse allocates the small pages that are not resident, so at most this many may be missing.
 constexpr ptrdiff_t kMaxMissingPages = 4;
 // Each pass looks at all memory, so the time between two grows with that.
 constexpr int64_t kBetweenPassesUs = 1'000'000;

@@ -24,15 +24,16 @@ class InputQueue {
   // The loop must run once more before it is closed.
   void close();
 
-  // Its execute_queued() is called after that of those before it, and then its finish_queued().
+  // Connections get execute_queued() in the order in which they were added, then finish_queued().
   void add(Connection& connection) { queue_.push_back(&connection); }
   void forget(Connection& connection);
 
-  // Call it before executing input that has arrived since the last call.
+  // Reads the clock and looks for blocked clients that have left. Call it before executing input
+  // that has arrived since the last call.
   void prepare();
   // This turn has executed enough.
   bool turn_is_long();
-  // After the poll.
+  // Executes queued input until the turn is long. Call it after the poll.
   void serve();
   // Begins the next turn with what is left.
   void end_turn();

@@ -420,8 +420,8 @@ void Server::standing_changed(Connection& connection, Standing now) {
   if (now == Standing::kUnproven) unproven_.push_back(&connection);
 }
 
-// A client may close and connect again before its thread has told of the first. Only a few count,
-// as one that has closed half of its connection may stay.
+// Clients that have closed, though their I/O threads have not reported it yet. They must not make
+// maxclients refuse their own next connections. At most a few count: a half-closed client may stay.
 size_t Server::leaving_clients() {
   constexpr ptrdiff_t kMostLeaving = 8;
   constexpr int64_t kLookForLeavingUsPerClient = 2;

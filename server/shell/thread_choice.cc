@@ -12,7 +12,7 @@ namespace kvorum::server {
 
 namespace {
 
-// Threads are not started with the open files that so many clients need.
+// Fewer threads start if the limit of open files would leave no room for this many clients.
 constexpr size_t kClientsBeforeThreads = 32;
 // A thread adds two wake-ups to each request. So by default a client stays with the loop, until it
 // has had to share a turn with others.

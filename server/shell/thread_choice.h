@@ -22,7 +22,7 @@ class ThreadChoice {
   // Starts the threads that the options ask for, as far as the system allows that beside so many
   // clients. Warns if it does not.
   void follow_options(size_t clients);
-  // A client has been served, as one of so many in a turn of the loop.
+  // Whether a client should move to a thread, after a turn of the loop that served so many.
   bool wants_to_move(size_t clients_in_turn) const;
 
  private:

@@ -59,7 +59,8 @@ class EntryPool {
   // Gives all blocks back to the allocator.
   void clear() {
     for (size_t size_class = 0; size_class < blocks_.size(); ++size_class) {
-      for (void* block : blocks_[size_class]) ::operator delete(block, size_class* kStep);
+      const size_t bytes = size_class * kStep;
+      for (void* block : blocks_[size_class]) ::operator delete(block, bytes);
       blocks_[size_class] = std::vector<void*>();
     }
   }

@@ -41,7 +41,7 @@ inline Table::Counted& Table::counted(const Entry& entry) {
 }
 
 [[gnu::flatten]] uint64_t Table::count_out(const Entry& entry) {
-  // Every entry is counted in before, so a note for its address is never of an earlier entry.
+  // A freed entry's address may be reused, but count_in() has then overwritten its note.
   const Counted* known = entry.type() == ValueType::kString ? nullptr : &counted(entry);
   const auto [hash, size] = known != nullptr && known->entry == &entry
                                 ? EntryAccess::Measures{known->hash, known->size}

@@ -57,7 +57,8 @@ class RowRun {
     if (!name.empty()) return find_by_words<uint8_t>(name);
     return walk([](std::string_view own, double) { return own.empty(); });
   }
-  // The first row for which is_before(name, score) is false. REQUIRES: it is for all behind that.
+  // The first row for which is_before(name, score) is false. REQUIRES: it is false for all later
+  // rows too.
   template <typename Test>
   [[nodiscard]] const char* partition_point(Test is_before) const {
     if (stride_ == 0 || begin_ == end_) {

@@ -31,7 +31,7 @@ class StreamEntries {
   // The first entry whose ID is not below this one.
   [[nodiscard]] Elements::Place lower_bound(StreamId id) const;
   [[nodiscard]] std::optional<StreamEntry> find(StreamId id) const;
-  // How many entries have an ID below this one, and how many have none above it.
+  // How many entries have an ID below this one; the second counts an equal ID too.
   [[nodiscard]] uint64_t count_below(StreamId id) const { return rows_.rank_of(lower_bound(id)); }
   [[nodiscard]] uint64_t count_up_to(StreamId id) const;
 
@@ -54,7 +54,7 @@ class StreamEntries {
     uint64_t words = 0;
     uint64_t entries = 0;  // that use it
   };
-  // Entries with yet other or longer names keep their own.
+  // An entry whose layout would exceed these limits stores its own field names.
   static constexpr size_t kMaxLayouts = 32;
   static constexpr size_t kMaxLayoutBytes = 4096;
 

@@ -25,7 +25,7 @@ class StreamRange {
         first_(first),
         rank_(rows.rank_of(first)),
         size_(end - std::min(end, rank_)) {}
-  // Entries need this one.
+  // For a range of entries: only `entries` can decode their rows.
   StreamRange(const StreamEntries& entries, const Elements::Place& first, uint64_t end)
       : StreamRange(entries.rows(), first, end) {
     entries_ = &entries;

@@ -9,7 +9,8 @@ namespace kvorum::server {
 
 namespace {
 
-// No time makes it verified: it is of another node's client, or is not reviewed any more.
+// For unverified logins that this node never checks: revoked ones, and those of other nodes'
+// clients.
 constexpr int64_t kNeverVerified = INT64_MAX;
 
 void set_account(Login& login, std::shared_ptr<Account> account) {

@@ -31,8 +31,8 @@ class TurnClock {
     offset_us_ = time_of_day_us - monotonic_us;
   }
   void command_begins() { command_time_us_ = monotonic_us_ + offset_us_; }
-  // The time may be a rough one, but never goes back behind a reading: a read relies on having
-  // begun after its request arrived.
+  // The argument may be Host::rough_monotonic_us(), which can lag. The clock must not go back: a
+  // read relies on having begun after its request arrived.
   void command_ended(int64_t monotonic_us) {
     monotonic_us_ = std::max(monotonic_us_, monotonic_us);
   }

@@ -1,6 +1,6 @@
-// Tells at once of clients that have closed their connections. The loop and the I/O threads notice
-// input in no common order. So one client's push may be here before the news that another, which
-// waits for it, had left earlier. Loop thread only.
+// Notices at once when a blocked client closes its connection. Say A waits in BLPOP and closes, and
+// then B pushes. On different threads, B's push can reach the loop before A's close does, and the
+// element would be lost. So the loop watches A's socket itself. Loop thread only.
 #pragma once
 
 #include "absl/container/flat_hash_map.h"

@@ -14,9 +14,9 @@ namespace kvorum::server {
 
 namespace {
 
-// If no core is free, a thread that the loop wakes would take the loop's, before that has posted to
-// the other threads. SCHED_BATCH keeps the thread's share of the processor, and lets it wait for
-// its turn. A policy that the operator has chosen stays, and a failure only costs speed.
+// If no core is free, a thread that the loop wakes would preempt the loop before it has posted to
+// the other threads. With SCHED_BATCH the thread preempts nobody, and keeps its share of the
+// processor. A policy that the operator has chosen stays, and a failure only costs speed.
 void wake_without_preempting() {
   const sched_param no_priority{};
   if (sched_getscheduler(0) == SCHED_OTHER) sched_setscheduler(0, SCHED_BATCH, &no_priority);
@@ -72,9 +72,8 @@ void IoThread::report(const Report& report) {
   if (outgoing_.is_full()) reports_.post(outgoing_);
 }
 
-// Waking the loop costs it more than a few commands do. So the mail waits while each look finds
-// more to report, which ends when it is full. It never waits for something that has not arrived
-// yet.
+// A wake-up costs the loop more than a few commands do. So the thread polls again without blocking,
+// and posts its reports when a poll finds nothing new, or when the mail is full.
 void IoThread::end_turn() {
   if (std::exchange(reported_in_turn_, false) && !outgoing_.empty()) {
     uv_idle_start(&looking_again_, [](uv_idle_t*) {});
