@@ -172,8 +172,6 @@ void Connection::watch_for_hang_up() {
   server_.io_threads().hang_ups().watch(*this, transport_->descriptor());
 }
 
-void Connection::hung_up() { end_wait_for_key(); }
-
 void Connection::start_reading() {
   if (reading_ || closing_ || input_ended_ || held_input_ != nullptr) return;
   reading_ = true;
@@ -233,8 +231,7 @@ void Connection::take_input(size_t bytes) {
   InputQueue& queue = server_.input_queue();
   const bool peer = standing_ == Standing::kPeer;
   if (!peer && !std::exchange(queued_, true)) queue.add(*this);
-  // Input waits for that of other clients, unless so much has come that the next read may follow at
-  // once: the buffer would grow.
+  // Batch with other clients' input, unless another read may follow at once and grow the buffer.
   queued_bytes_ += bytes;
   if (standing_ == Standing::kClient && queued_bytes_ < kClientReadBytes && bytes < room_bytes_)
     return;

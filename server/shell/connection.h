@@ -78,7 +78,7 @@ class Connection final : private TransportEvents {
   void received(Transfer transfer) override;
   void write_finished(bool succeeded) override;
   void has_room() override { flush(); }
-  void hung_up() override;
+  void hung_up() override { end_wait_for_key(); }
   void closed() override { delete this; }
 
   bool open_session(SocketKind kind);
