@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -104,6 +106,26 @@ TEST_F(IoThreadsTest, TheOptionDecidesForClientsThatHaveNotMoved) {
   EXPECT_NE(info("io_threaded_reads_processed"), "0");
   EXPECT_EQ(second->ask({"CONFIG", "RESETSTAT"}), "OK");
   EXPECT_EQ(info("io_threaded_reads_processed"), "0");
+}
+
+TEST_F(IoThreadsTest, ASpareThreadEndsThoughALaterOneHasAClient) {
+  ASSERT_NO_FATAL_FAILURE(start());
+  const auto threads = [&] {
+    const std::filesystem::directory_iterator tasks(
+        base::concat("/proc/", server_.process().pid(), "/task"));
+    return std::ranges::count_if(tasks, [](const std::filesystem::path& task) {
+      std::string name;
+      std::ifstream(task / "comm") >> name;
+      return name.starts_with("kvorum-io-");
+    });
+  };
+  auto on_first = moved_client();
+  const auto on_second = moved_client();
+  EXPECT_EQ(threads(), 2);
+  EXPECT_EQ(on_second->ask({"CONFIG", "SET", "io-threads", "1"}), "OK");
+  on_first.reset();
+  EXPECT_TRUE(eventually([&] { return threads() == 1; }));
+  EXPECT_EQ(on_second->ask({"PING"}), "PONG");
 }
 
 TEST_F(IoThreadsTest, ClientsComeBeforeThreadsWhenFilesAreFew) {

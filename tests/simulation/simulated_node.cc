@@ -40,6 +40,7 @@ SimulatedNode::~SimulatedNode() {
 void SimulatedNode::new_disk() {
   disk_ = std::make_unique<storage::SimulatedDisk>();
   disk_->set_capacity(world_.parameters.disk_bytes);
+  disk_->set_zeros_behind_writes((world_.parameters.seed + id_) % 2 == 1);
   disk_->set_fault([this](storage::DiskOperation operation, const std::string&) {
     return disk_fault(operation);
   });

@@ -31,6 +31,7 @@ void RecentRecords::append(const storage::RecordHeader& header, std::string_view
     // A block tends to get as long as the one before it. Growing would copy it once more.
     const size_t before = blocks_.empty() ? 0 : blocks_.back().bytes->size();
     const size_t expected = open_ ? kBlockBytes : std::min(before, kBlockBytes);
+    close_block();
     blocks_.push_back({last_, header.lsn, last_, std::make_shared<std::string>()});
     if (bytes.size() < kBlockBytes / 2) blocks_.back().bytes->reserve(expected);
     open_ = true;
@@ -44,10 +45,17 @@ void RecentRecords::append(const storage::RecordHeader& header, std::string_view
 void RecentRecords::append(const storage::RecordHeader& header,
                            std::shared_ptr<std::string> bytes) {
   CHECK(header.lsn == last_.lsn.next());
+  close_block();
   const Position previous = std::exchange(last_, Position{header.term, header.lsn});
   bytes_ += bytes->size();
   blocks_.push_back({previous, header.lsn, last_, std::move(bytes)});
-  open_ = false;
+}
+
+void RecentRecords::close_block() {
+  if (!std::exchange(open_, false)) return;
+  // Only a block's records count against the limit, so it must not keep much more room.
+  std::shared_ptr<std::string>& bytes = blocks_.back().bytes;
+  if (bytes->capacity() > 2 * bytes->size()) bytes = std::make_shared<std::string>(*bytes);
 }
 
 std::string RecentRecords::truncate(Lsn lsn) {

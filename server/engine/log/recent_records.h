@@ -33,7 +33,7 @@ class RecentRecords {
   // A long one, as a block of its own.
   void append(const storage::RecordHeader& header, std::shared_ptr<std::string> bytes);
   // The next record begins a new block: the records so far are about to be sent.
-  void close_block() { open_ = false; }
+  void close_block();
   // Forgets the records after `lsn` and returns their bytes. REQUIRES: lsn >= base().lsn.
   std::string truncate(storage::Lsn lsn);
   // Forgets old blocks while more than `max_bytes` are held, but nothing from `needed` on.

@@ -108,6 +108,14 @@ TEST_F(RecentRecordsTest, AClosedBlockIsNeverChanged) {
   EXPECT_EQ(records_.from(Lsn{12})->previous, (Position{Term{1}, Lsn{11}}));
 }
 
+TEST_F(RecentRecordsTest, AShortBlockAfterALongOneKeepsLittleRoom) {
+  append(11, 1, 60'000);
+  records_.close_block();
+  append(12);
+  records_.close_block();
+  EXPECT_LE(records_.from(Lsn{12})->bytes->capacity(), 2 * sizes_[12]);
+}
+
 TEST_F(RecentRecordsTest, TruncationGivesBackTheBytesItForgets) {
   append(11);
   records_.close_block();

@@ -30,11 +30,13 @@ absl::Status IoThreads::use(size_t threads) {
 }
 
 bool IoThreads::end_unused() {
-  const size_t before = workers_.size();
-  while (closing_ == 0 && workers_.size() > in_use_ && workers_.back()->connections == 0) {
-    workers_.pop_back();
-  }
-  return workers_.size() < before;
+  if (closing_ != 0 || workers_.size() <= in_use_) return false;
+  const auto ended = std::ranges::remove_if(
+      workers_.begin() + static_cast<ptrdiff_t>(in_use_), workers_.end(),
+      [](const std::unique_ptr<Worker>& worker) { return worker->connections == 0; });
+  if (ended.empty()) return false;
+  workers_.erase(ended.begin(), ended.end());
+  return true;
 }
 
 absl::Status IoThreads::open() {
