@@ -184,9 +184,7 @@ ForwardedClient::Next ForwardedClient::send_some() {
     const ForwardedCommand& command = queue[i];
     if (command.state != State::kWaiting) continue;
     if (!may_send(i, version)) break;
-    if (bytes == 0 && version >= peer::Commands::kSince) {
-      writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
-    }
+    if (bytes == 0) writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
     bytes += 1 + command.words.size();
     if (!answer_unsent(i, version)) send(i);
   }

@@ -39,7 +39,9 @@ class StreamWriter {
   void forget_scripts() { scripts_.forget(); }
 
   // Commands with about so many bytes of words will be added before the next flush().
-  void expect(size_t bytes) { batch_.bytes.reserve(bytes + bytes / 8); }
+  void expect(size_t bytes) {
+    if (version_ >= peer::Commands::kSince) batch_.bytes.reserve(bytes + bytes / 8);
+  }
   // `oldest`: all commands before it are done. REQUIRES: the link is up, and the command has its
   // stream and the next sequence.
   void add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered);

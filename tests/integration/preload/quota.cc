@@ -31,6 +31,15 @@ extern "C" ssize_t pwritev(int file, const iovec* pieces, int count, off_t offse
   return real(file, pieces, count, offset);
 }
 
+extern "C" ssize_t pwrite(int file, const void* bytes, size_t size, off_t offset) {
+  if (refused(file, offset + static_cast<off_t>(size))) {
+    errno = EDQUOT;
+    return -1;
+  }
+  static const auto real = reinterpret_cast<decltype(&pwrite)>(::dlsym(RTLD_NEXT, "pwrite"));
+  return real(file, bytes, size, offset);
+}
+
 extern "C" int posix_fallocate(int file, off_t offset, off_t size) {
   if (refused(file, offset + size)) return EDQUOT;
   static const auto real =

@@ -31,12 +31,11 @@ absl::Status IoThreads::use(size_t threads) {
 
 bool IoThreads::end_unused() {
   if (closing_ != 0 || workers_.size() <= in_use_) return false;
-  const auto ended = std::ranges::remove_if(
-      workers_.begin() + static_cast<ptrdiff_t>(in_use_), workers_.end(),
-      [](const std::unique_ptr<Worker>& worker) { return worker->connections == 0; });
-  if (ended.empty()) return false;
-  workers_.erase(ended.begin(), ended.end());
-  return true;
+  const size_t before = workers_.size();
+  const auto spare = workers_.begin() + static_cast<ptrdiff_t>(in_use_);
+  const auto unused = [](const auto& worker) { return worker->connections == 0; };
+  workers_.erase(std::remove_if(spare, workers_.end(), unused), workers_.end());
+  return workers_.size() < before;
 }
 
 absl::Status IoThreads::open() {
