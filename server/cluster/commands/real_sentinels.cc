@@ -1,7 +1,9 @@
 // What a node does when a real Sentinel tries to reconfigure it. docs/sentinel.md, Real Sentinels.
 #include <algorithm>
 #include <string>
+#include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
@@ -10,6 +12,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/rights.h"
 
 namespace kvorum::server {
 
@@ -47,8 +50,14 @@ bool ask_for_leadership(Node& node) {
 
 bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand> queued) {
   if (!is_sentinels_transaction(queued)) return false;
-  const bool promotes = is_word(queued[0].arguments[1], "no") &&
-                        is_word(queued[0].arguments[2], "one") &&
+  // The right may have been withdrawn since the command was queued.
+  const std::vector<std::string_view> words(queued[0].arguments.begin(), queued[0].arguments.end());
+  const std::string denial = check_rights(context.node, context.session, *queued[0].command, words);
+  if (!denial.empty()) {
+    context.reply.error(base::concat("EXECABORT Transaction discarded because of: ", denial));
+    return true;
+  }
+  const bool promotes = is_word(words[1], "no") && is_word(words[2], "one") &&
                         context.session.proxy.client == nullptr;
   const bool asked = promotes && ask_for_leadership(context.node);
   context.reply.error(base::concat(

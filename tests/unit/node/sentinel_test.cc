@@ -290,6 +290,22 @@ TEST_F(SentinelOfThree, ARealSentinelClosesNoConnectionAndDemotesNobody) {
   EXPECT_EQ(leader(), leads);
 }
 
+TEST_F(SentinelOfThree, ARealSentinelThatHasLostItsRightPromotesNobody) {
+  start_three();
+  ASSERT_EQ(say(*leads, {"ACL", "SETUSER", "watcher", "on", ">pw", "+@all"}), "+OK\r\n");
+  TestClient& sentinel = connect(*asked);
+  ASSERT_EQ(ask(sentinel, {"AUTH", "watcher", "pw"}), "+OK\r\n");
+  ASSERT_EQ(ask(sentinel, {"MULTI"}), "+OK\r\n");
+  ASSERT_EQ(ask(sentinel, {"SLAVEOF", "NO", "ONE"}), "+QUEUED\r\n");
+  ASSERT_EQ(ask(sentinel, {"CONFIG", "REWRITE"}), "+QUEUED\r\n");
+  ASSERT_EQ(ask(sentinel, {"CLIENT", "KILL", "TYPE", "normal"}), "+QUEUED\r\n");
+  ASSERT_EQ(say(*asked, {"ACL", "SETUSER", "watcher", "-slaveof"}), "+OK\r\n");
+  run_ms(200);
+  EXPECT_THAT(ask(sentinel, {"EXEC"}), HasSubstr("discarded because of: NOPERM"));
+  run_ms(200);
+  EXPECT_EQ(leader(), leads);
+}
+
 TEST_F(SentinelOfThree, ARealSentinelPromotesANodeOnceBetweenTwoFailures) {
   start_three();
   for (Member* chosen : {asked, third}) {
