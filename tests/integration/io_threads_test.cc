@@ -209,7 +209,14 @@ TEST_F(IoThreadsTest, AClientThatConnectsAgainIsNotCountedTwice) {
   ASSERT_NO_FATAL_FAILURE(start());
   const auto first = moved_client();
   ASSERT_EQ(first->ask({"CONFIG", "SET", "maxclients", "2"}), "OK");
-  for (int round = 0; round < 200 && !HasFailure(); ++round) moved_connection();
+  // Only eight closed clients are not counted, and a thread may be slow to report any number.
+  const auto only_first_is_left = [&] {
+    return info_field(first->ask({"INFO", "clients"}), "connected_clients") == "1";
+  };
+  for (int round = 0; round < 50 && !HasFailure(); ++round) {
+    for (int again = 0; again < 4; ++again) moved_connection();
+    ASSERT_TRUE(eventually(only_first_is_left));
+  }
   const auto second = moved_connection();
   EXPECT_EQ(RawConnection(server_.port()).read_to_end(), "-ERR max number of clients reached\r\n");
 }
