@@ -55,7 +55,7 @@ TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
 // member. In seed 615 an empty node fills its small disk while it catches up.
 TEST(SeedTest, SeedsThatFailedOncePass) {
   for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
-                              1225001411, 1232003571}) {
+                              3201160, 3201367, 1225001411, 1232003571}) {
     EXPECT_EQ(simulate(seed, /*print=*/false).failure, "") << seed;
   }
 }

@@ -32,7 +32,8 @@ bool MessageReceiver::doubts_users() const {
 
 bool MessageReceiver::may_wait() const {
   const bool observed = publications_.wants_events() || tracking_.anyone() || doubts_users();
-  return observed && !log_.leading() && !log_.disk_full() && !read_index_.behind();
+  if (!observed || !cluster_.started()) return false;
+  return !log_.leading() && !log_.disk_full() && !read_index_.behind();
 }
 
 std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,
@@ -125,6 +126,7 @@ void MessageReceiver::peer_session_closed(const Session& session) {
     deliver_due();
   }
   std::erase_if(received_, [&](const auto& row) { return row.second.session == session.id; });
+  recorded_.connection_closed();
 }
 
 }  // namespace kvorum::server

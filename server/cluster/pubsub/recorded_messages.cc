@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 #include "storage/log/record_output.h"
 
@@ -17,9 +18,16 @@ constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 }  // namespace
 
 void RecordedMessages::receive(const peer::PackedMessage& message) {
-  if (message.record != storage::Position()) received_us_ = clock_.patience_us();
-  // A leader sends in order, so earlier ones will not come any more.
   const Place place(message.record, message.number == 0 ? UINT32_MAX : message.number);
+  if (message.record != storage::Position()) {
+    received_us_ = clock_.patience_us();
+    const bool same_leader =
+        first_leader_.term == storage::Term{0} || first_leader_.term == message.record.term;
+    if (std::exchange(first_leader_.awaits_message, false) && same_leader) {
+      first_leader_.first_message = place;
+    }
+  }
+  // A leader sends in order, so earlier ones will not come any more.
   while (!awaited_.empty() && awaited_.front().place < place) {
     if (!settle_oldest()) break;
   }
@@ -41,13 +49,28 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
     const Place place({header.term, header.lsn}, ++number);
     if (delivered(place)) continue;
     if (awaited_bytes_ > kMaxAwaitedBytes) return;
+    int64_t published_us = clock_.monotonic_us() - 1000 * age_ms;
+    if (place < first_leader_.first_message) {
+      published_us = std::min(published_us, first_leader_.unheard_us);
+    }
     awaited_.push_back({place, std::string(message->channel), std::string(message->text),
-                        clock_.monotonic_us() - 1000 * age_ms, clock_.patience_us()});
+                        published_us, clock_.patience_us()});
     awaited_bytes_ += awaited_.back().bytes();
   }
 }
 
+void RecordedMessages::connection_closed() {
+  if (first_leader_.term != storage::Term{0}) first_leader_.awaits_message = false;
+}
+
 void RecordedMessages::end_turn() {
+  if (first_leader_.term == storage::Term{0}) {
+    if (cluster_.leader() == storage::kNobody) {
+      first_leader_.unheard_us = clock_.monotonic_us();
+    } else {
+      first_leader_.term = cluster_.term();
+    }
+  }
   while (!awaited_.empty()) {
     const Awaited& oldest = awaited_.front();
     // While earlier messages keep coming, it is only behind them on a slow link.

@@ -30,6 +30,8 @@ class RecordedMessages {
   void command_applied(const storage::RecordView& record);
   // Delivers the messages whose leader has been replaced, or is overdue with them.
   void end_turn();
+  // From another node. Messages may have been lost with it.
+  void connection_closed();
 
  private:
   using Place = std::pair<storage::Position, uint32_t>;  // a record, and the number in it
@@ -39,6 +41,15 @@ class RecordedMessages {
     int64_t published_us = 0;  // monotonic
     int64_t applied_us = 0;    // TurnClock::patience_us()
     size_t bytes() const { return sizeof(Awaited) + channel.size() + text.size(); }
+  };
+  // The first leader that this node hears sends it all messages from then on. Recorded ones before
+  // the first that comes are therefore older than the subscriptions that waited for that leader.
+  // The time of day cannot tell, as a follower's lags.
+  struct FirstLeader {
+    storage::Term term{0};
+    int64_t unheard_us = 0;  // the last time before it was heard; monotonic
+    bool awaits_message = true;
+    Place first_message;
   };
 
   bool delivered(const Place& place) const;
@@ -51,6 +62,7 @@ class RecordedMessages {
   const TurnClock& clock_;
   const RecordLog& log_;
   PubSub& pubsub_;
+  FirstLeader first_leader_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;
   int64_t received_us_ = 0;  // when a leader's message last came; TurnClock::patience_us()
