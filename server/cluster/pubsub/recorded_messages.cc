@@ -60,7 +60,10 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
 }
 
 void RecordedMessages::connection_closed() {
-  if (first_leader_.term != storage::Term{0}) first_leader_.awaits_message = false;
+  // The leader may have been heard in this very turn.
+  const bool heard =
+      first_leader_.term != storage::Term{0} || cluster_.leader() != storage::kNobody;
+  if (heard) first_leader_.awaits_message = false;
 }
 
 void RecordedMessages::end_turn() {
