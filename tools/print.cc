@@ -98,6 +98,7 @@ std::string_view name_of(EffectKind kind) {
       return "flush";
     case EffectKind::kMerge:
       return "merge";
+    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       return "forget-tombstones";
     case EffectKind::kChange:
@@ -207,6 +208,7 @@ std::string describe(const Effect& effect) {
     case EffectKind::kMerge:
       return base::concat("merge of an orphan's ", time(effect.stamp.hlc), " origin ",
                           effect.stamp.origin.value());
+    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       return base::concat("forget-tombstones up to ", time(effect.stamp.hlc));
   }

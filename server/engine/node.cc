@@ -84,9 +84,11 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),
+      regions_(parts.make_regions == nullptr ? nullptr : parts.make_regions(*this)),
       describe_client_(parts.describe_client),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
+  keys_.changes().regions().implementation = regions_.get();
   next_session_id_ = first_client_id(options.values(), run_id_);
   refresh_clock();
   started_us_ = clock_.monotonic_us();
@@ -115,10 +117,12 @@ RecordLog::Events Node::log_events() {
       [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
       [this](const absl::Status& reason) { on_fatal(reason); },
       [this] {
+        if (regions_ != nullptr) regions_->keyspace_changed();
         shared_options_->refresh();
         access_->refresh();
       },
-      [this] { access_->refresh(); }};
+      [this] { access_->refresh(); },
+      [this](bool sealed) { regions_->record_ends(sealed); }};
 }
 
 absl::Status Node::start() {
@@ -143,6 +147,7 @@ void Node::connection_known(Session& session) { access_->logins().begin(session)
 void Node::disconnect(Session& session) {
   session.detach_owner();  // what is ended below may still write replies
   cluster_interface_->session_closed(session);
+  if (regions_ != nullptr) regions_->session_closed(session);
   transactions_.discard(session);
   pubsub_.forget(session);
   monitors_.remove(session);
@@ -192,7 +197,11 @@ void Node::open_gates() {
     gates_.settle([this](Position record) { return cluster_interface_->committed(record); },
                   cluster_interface_->offers_cut_records());
   }
-  if (gates_.any()) gates_.open(cluster_interface_->gate_view());
+  if (gates_.any()) {
+    GateView view = cluster_interface_->gate_view();
+    if (region_status().active) view.in_regions = regions_->confirmed();
+    gates_.open(view);
+  }
   tracking_.broadcast();
   waits_.check();
   waits_.wake_all();
@@ -273,6 +282,7 @@ void Node::refresh_clock() {
 }
 
 void Node::end_turn() {
+  if (region_status().active) regions_->end_turn();
   cluster_interface_->end_turn();
   access_->logins().end_turn();
   log_.turn_ended();
@@ -280,7 +290,8 @@ void Node::end_turn() {
 }
 
 bool Node::tick_wanted() const {
-  return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted();
+  return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted() ||
+         (region_status().active && regions_->tick_wanted());
 }
 
 bool Node::tick() {
@@ -288,7 +299,7 @@ bool Node::tick() {
   const int64_t now_us = clock_.monotonic_us();
   if (now_us - last_sample_us_ >= kSampleIntervalUs) sample_rates();
   cluster_interface_->tick();
-  access_->tick(may_remove_keys());
+  access_->tick(may_remove_keys() && region_status().writes_users);
   bool more = use_spare_time();
   keys_.expiry().tick();
   expiry_piles_.tick();
@@ -296,6 +307,7 @@ bool Node::tick() {
   more |= active_expiry_.tick();
   statistics_.active_expiry_us += host_.monotonic_us() - expiry_begin_us;
   more |= eviction_->tick();
+  if (regions_ != nullptr) more |= regions_->tick();
   if (scripts_ != nullptr) scripts_->tick();
   if (scripts_ == nullptr || !scripts_->delays_waiters()) {
     key_waiters_.note_passed_over();

@@ -54,6 +54,7 @@ struct NodeParts {
   CommandLookup::Find find_command;
   std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
   std::string (*describe_client)(const Node& node, const Session& session) = nullptr;
+  std::unique_ptr<RegionInterface> (*make_regions)(Node& node) = nullptr;
 };
 
 class Node {
@@ -158,6 +159,10 @@ class Node {
   const ClusterStatus& cluster_status() const { return cluster_handle_.status; }
   void set_cluster_status(const ClusterStatus& status) { cluster_handle_.status = status; }
 
+  // --- The other regions. REQUIRES, for the first: NodeParts::make_regions was given.
+  RegionInterface& regions() { return *regions_; }
+  const RegionStatus& region_status() const { return keys_.regions(); }
+
   // --- Facts.
   // What CLIENT CONSISTENCY has set, or the option.
   Consistency consistency_of(const Session& session) const {
@@ -172,6 +177,8 @@ class Node {
   std::string describe_client(const Session& session) const {
     return describe_client_ == nullptr ? std::string() : describe_client_(*this, session);
   }
+  // This node may now make records that no command has asked for.
+  bool may_remove_keys() const;
   // What counts for `maxmemory`.
   size_t used_bytes() const;
   const std::string& run_id() const { return run_id_; }  // 40 hex, new at each boot
@@ -183,7 +190,6 @@ class Node {
   void apply_options();
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
   void on_fatal(const absl::Status& reason);
-  bool may_remove_keys() const;
   bool use_spare_time();
   void close_dismissed();
   void sample_rates();
@@ -220,6 +226,7 @@ class Node {
   std::unique_ptr<ClusterInterface> cluster_interface_;
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
+  std::unique_ptr<RegionInterface> regions_;
 
   decltype(NodeParts::describe_client) describe_client_;
 

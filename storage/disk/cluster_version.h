@@ -18,6 +18,7 @@
 // | 9 | streams: active times, released entries, idempotent producers; the score -0; renames; |
 // |   | fuller call reports; options for sets and idempotent producers |
 // | 10 | users; forwarded commands name their user; the secret is proven by challenge |
+// | 11 | regions: notes in records, the tables of bases, links |
 #pragma once
 
 #include <cstdint>
@@ -61,6 +62,8 @@ inline constexpr uint32_t kNewerOptionsVersion = 9;
 inline constexpr uint32_t kUsersVersion = 10;
 // Since when nodes prove the cluster's secret by challenge, and do not send it.
 inline constexpr uint32_t kChallengeVersion = 10;
+// Since when a cluster can be a region.
+inline constexpr uint32_t kRegionsVersion = 11;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

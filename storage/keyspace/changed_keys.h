@@ -29,6 +29,7 @@ void for_each_changed_key(const Effect& effect, const Visit& visit) {
     case EffectKind::kFlush:  // see replaced_databases()
     case EffectKind::kMerge:
     case EffectKind::kForgetTombstones:
+    case EffectKind::kRegionNote:
       return;
   }
 }
@@ -39,7 +40,8 @@ inline uint32_t replaced_databases(const Effect& effect) {
     return 1u << effect.database | 1u << effect.other_database;
   }
   if (effect.kind != EffectKind::kFlush) return 0;
-  return effect.database == kAllDatabases ? (1u << kDatabaseCount) - 1 : 1u << effect.database;
+  if (effect.database == kAllDatabases) return (1u << kDatabaseCount) - 1;
+  return effect.database < kDatabaseCount ? 1u << effect.database : 0;
 }
 
 }  // namespace kvorum::storage

@@ -84,6 +84,8 @@ size_t encoded_size(const Effect& effect) {
       return kPrefixBytes + kHlcBytes + kOriginBytes;
     case EffectKind::kForgetTombstones:
       return kPrefixBytes + kHlcBytes;
+    case EffectKind::kRegionNote:
+      return kPrefixBytes + string_size(effect.value);
   }
   CHECK(false) << "unknown effect kind " << static_cast<int>(effect.kind);
   return 0;
@@ -135,6 +137,8 @@ char* store_body(char* to, const Effect& effect) {
     case EffectKind::kForgetTombstones:
       store_little_endian(to, effect.stamp.hlc.value());
       return to + kHlcBytes;
+    case EffectKind::kRegionNote:
+      return store_value(to, effect.value);
   }
   return to;
 }
@@ -148,6 +152,10 @@ bool take_byte(std::string_view& bytes, uint8_t& byte) {
 
 bool may_name_database(EffectKind kind, uint8_t database) {
   if (database < kDatabaseCount) return true;
+  if (database >= kFirstBaseTable && database < kTableCount) {
+    return (kind >= EffectKind::kSet && kind <= EffectKind::kDelete) || kind == EffectKind::kCopy ||
+           kind == EffectKind::kFlush || kind == EffectKind::kChange;
+  }
   if (kind == EffectKind::kFlush) return database == kAllDatabases;
   return database == kSystemDatabase &&
          (kind == EffectKind::kSet || kind == EffectKind::kDelete || kind == EffectKind::kChange);
@@ -221,7 +229,7 @@ bool take_variant(std::string_view& bytes, uint8_t kind, Effect& effect) {
     return true;
   }
   uint8_t event = 0;
-  if (kind != kSpliceWithEventKind || !take_byte(bytes, event)) return false;
+  if (!take_byte(bytes, event)) return false;
   effect.kind = EffectKind::kSplice;
   effect.event = static_cast<CollectionEvent>(event);
   return is_string_event(effect.event);
@@ -244,7 +252,8 @@ bool take_body(std::string_view& bytes, Effect& effect) {
     case EffectKind::kMove:
       return take_database(bytes, effect.other_database) && take_sized(bytes, effect.key);
     case EffectKind::kCopy:
-      return take_database(bytes, effect.other_database) && take_sized(bytes, effect.key) &&
+      return take_byte(bytes, effect.other_database) && effect.other_database < kTableCount &&
+             effect.other_database != kSystemDatabase && take_sized(bytes, effect.key) &&
              take_sized(bytes, effect.other_key);
     case EffectKind::kSwapDatabases:
       return take_database(bytes, effect.other_database);
@@ -254,6 +263,8 @@ bool take_body(std::string_view& bytes, Effect& effect) {
       return take_hlc(bytes, effect) && take_origin(bytes, effect);
     case EffectKind::kForgetTombstones:
       return take_hlc(bytes, effect);
+    case EffectKind::kRegionNote:
+      return take_sized(bytes, effect.value) && !effect.value.empty();
   }
   return false;  // a kind this version does not know
 }
@@ -279,7 +290,8 @@ bool decode_effect(std::string_view& payload, Effect& effect) {
   if (!take_byte(rest, kind) || !take_byte(rest, result.database)) return false;
   result.kind = static_cast<EffectKind>(kind);
   if (!may_name_database(result.kind, result.database)) return false;
-  if (kind >= kEvictionKind && !take_variant(rest, kind, result)) return false;
+  if ((kind == kEvictionKind || kind == kSpliceWithEventKind) && !take_variant(rest, kind, result))
+    return false;
   if (!take_body(rest, result)) return false;
   effect = result;
   payload = rest;

@@ -18,7 +18,10 @@ inline constexpr uint8_t kAllDatabases = 0xff;  // for kFlush: all of these
 // Holds what is replicated besides the clients' keys: scripts, functions, request ids. It is never
 // flushed or swapped, and no client can select it.
 inline constexpr uint8_t kSystemDatabase = kDatabaseCount;
-inline constexpr int kTableCount = kDatabaseCount + 1;
+// This table and the next hold the bases of shared keys, in turns (docs/region-protocol.md). Their
+// keys never expire, and no client sees or hears of them. Since version 11.
+inline constexpr uint8_t kFirstBaseTable = kSystemDatabase + 1;
+inline constexpr int kTableCount = kFirstBaseTable + 2;
 
 enum class EffectKind : uint8_t {
   kSet = 1,        // database, key, type, value, expiry, raw, event
@@ -37,7 +40,12 @@ enum class EffectKind : uint8_t {
   // Since version 4. What becomes of a collection, in the words of its type (collection.h).
   kChange = 12,  // database, key, type, value (the change), raw, event
   // 13 and 14 are taken: they encode a delete that is an eviction, and a splice with an event.
+  // Since version 11. Changes no key: what travels between regions (regions/region_record.h).
+  kRegionNote = 15,  // value, which is not empty
 };
+
+// The first byte of the note of a record that this region has made.
+inline constexpr char kOwnNote = 1;
 
 // One effect, as a view: the strings point into the caller's or the record's bytes.
 struct Effect {

@@ -174,10 +174,14 @@ bool Keyspace::apply(const Effect& effect, Stamp stamp, Inverse& inverse) {
       inverse.add_swap(effect.database, effect.other_database);
       return false;
     case EffectKind::kFlush:
-      for (int database = 0; database < kDatabaseCount; ++database) {
-        const bool meant = effect.database == kAllDatabases || effect.database == database;
+      for (int database = 0; database < kTableCount; ++database) {
+        const bool meant = effect.database == database ||
+                           (effect.database == kAllDatabases && database < kDatabaseCount);
         if (meant) apply_flush(database, inverse);
       }
+      return false;
+    case EffectKind::kRegionNote:
+      if (effect.value.front() == kOwnNote) newest_own_note_ = stamp.hlc;
       return false;
     case EffectKind::kMerge:
     case EffectKind::kForgetTombstones:

@@ -121,6 +121,9 @@ class Keyspace {
   EntryPtr copy_without_due_fields(const Entry& hash, ExpiryMs until_ms) const;
   // How many fields were removed one by one as due. The length of a record does not tell.
   uint64_t due_fields_taken() const { return due_fields_taken_; }
+  // No record that this region has made for others is newer, of those applied here. An undo leaves
+  // it as it is. 0: none was applied since the snapshot.
+  Hlc newest_own_note() const { return newest_own_note_; }
 
   // Frees dropped tables and trees a slice at a time. True while there is more.
   bool reclaim(size_t max_entries);
@@ -178,6 +181,7 @@ class Keyspace {
   std::shared_ptr<DroppedTrees> dropped_;
   std::array<std::shared_ptr<Table>, kTableCount> databases_;
   uint64_t due_fields_taken_ = 0;
+  Hlc newest_own_note_{0};
   std::unique_ptr<Tombstones> tombstones_;
   KeyspaceObserver* observer_ = nullptr;
   AccessClock access_clock_;

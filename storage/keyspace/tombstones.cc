@@ -50,6 +50,7 @@ uint32_t Tombstones::note(const Effect& effect, Stamp record) {
       }
       return static_cast<uint32_t>(end - first);
     }
+    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       forget(effect.stamp.hlc);
       return 0;

@@ -37,6 +37,7 @@ std::vector<MergeChecker::Key> MergeChecker::keys_of(const Effect& effect) {
     case EffectKind::kSwapDatabases:
     case EffectKind::kFlush:
     case EffectKind::kMerge:
+    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       return {};
   }

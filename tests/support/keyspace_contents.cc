@@ -96,6 +96,7 @@ void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents) 
       database.swap(contents[effect.other_database]);
       return;
     case EffectKind::kMerge:
+    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       return;
     case EffectKind::kFlush:

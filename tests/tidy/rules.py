@@ -19,12 +19,13 @@ MAX_COLUMNS = 100
 # file's name, exactly) the values. The longest key that matches decides.
 BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
-NODE = ENGINE + ["lua/", "server/cluster/", "server/commands/"]
+NODE = ENGINE + ["lua/", "server/cluster/", "server/regions/", "server/commands/"]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys access persistence"
 CLUSTER_ROOMS = (
     "wire links view members leadership shipping merge pubsub requests core forwarding commands"
 )
+REGION_ROOMS = "state transport backlog merge writes joining links core commands"
 
 
 def rooms(folder, names, below):
@@ -47,6 +48,14 @@ ARROWS = {
         "storage/log/record.h",
         "storage/values/",
     ],
+    "storage/regions/": [
+        "base/",
+        "storage/disk/",
+        "storage/keyspace/",
+        "storage/log/record.h",
+        "storage/regions/",
+        "storage/values/",
+    ],
     "storage/snapshot/": ["base/", "storage/"],
     "replication/": [
         "base/",
@@ -59,6 +68,7 @@ ARROWS = {
     "server/engine/": ENGINE,
     **rooms("server/cluster/", CLUSTER_ROOMS, ENGINE),
     "server/cluster/": ENGINE + ["server/cluster/"],
+    **rooms("server/regions/", REGION_ROOMS, ENGINE + ["server/cluster/"]),
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
     "server/commands/": ENGINE
     + [
@@ -68,6 +78,7 @@ ARROWS = {
         "server/cluster/commands/handlers.h",
         "server/cluster/commands/info_replication.h",
         "server/cluster/commands/sentinel_handlers.h",
+        "server/regions/commands/handlers.h",
     ],
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],
@@ -115,7 +126,16 @@ PACKAGES = [
     (r"zlib\.h$", ["storage/disk/sequential_file.cc", "tests/"]),
     (r"xxhash", ["storage/"]),
     (r"lua\.hpp$", ["lua/", "server/commands/scripting/"]),
-    (r"nettle/", ["server/commands/", "server/cluster/links/", "server/engine/access/", "tests/"]),
+    (
+        r"nettle/",
+        [
+            "server/commands/",
+            "server/cluster/links/",
+            "server/engine/access/",
+            "server/regions/transport/",
+            "tests/",
+        ],
+    ),
     (r"openssl/", ["server/shell/net/", "tests/"]),
     (r"microhttpd\.h$", ["server/shell/http/"]),
     (r"hiredis/", ["tests/", "redis-tests/"]),
@@ -161,7 +181,7 @@ BANNED_HEADERS = [
     ),
 ]
 
-SERVER = ["server/engine/", "server/cluster/", "server/commands/", "server/import/"]
+SERVER = [f"server/{room}/" for room in "engine cluster regions commands import".split()]
 LIBRARIES = {"base/", "lua/", "resp/", "storage/", "replication/", "server/shell/", *SERVER}
 PRINTERS = {"base/", "server/shell/"}  # a failed CHECK; --help, and what goes wrong before the log
 PRINTING = r"\b(printf|fprintf|puts|fputs|fopen)\s*\(|\bstd::(cout|cerr|clog)\b"

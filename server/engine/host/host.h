@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "server/engine/host/loading_progress.h"
+#include "server/engine/host/region_dialler.h"
 #include "server/engine/host/session_owner.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/file_system.h"
@@ -109,6 +110,7 @@ class Host : public SessionOwner {
   virtual void flush_peers() {}
   // Closes the connection (or stops opening one); the node is told nothing more about it.
   virtual void hang_up(storage::NodeId peer) = 0;
+  virtual RegionDialler& region_dialler() { return no_dialler_; }
   // Called while the session `running` runs a long script. Passes the commands of other clients to
   // execute_while_busy(), and sends the replies. It may connect sessions, disconnect those
   // that Node::execute has never seen, and show the messages of peers to
@@ -141,6 +143,9 @@ class Host : public SessionOwner {
   // How soon Node::tick is called if Node::tick_wanted(); 0: no sooner than otherwise. Work that
   // can wait so long should wait: more of it is then done at once.
   virtual int64_t soon_us() const { return 0; }
+
+ private:
+  RegionDialler no_dialler_;
 };
 
 }  // namespace kvorum::server

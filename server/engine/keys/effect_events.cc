@@ -105,7 +105,8 @@ void notify_carried(Publications& publications, const Effect& effect, std::strin
 void notify_effect(Publications& publications, const storage::Keyspace& keyspace,
                    const Effect& effect, int64_t unix_ms) {
   if (effect.kind == EffectKind::kSwapDatabases || effect.kind == EffectKind::kFlush ||
-      effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones) {
+      effect.kind == EffectKind::kMerge || effect.kind == EffectKind::kForgetTombstones ||
+      effect.kind == EffectKind::kRegionNote) {
     return;
   }
   const Entry* old = keyspace.find(effect.database, effect.key);

@@ -76,11 +76,21 @@ class KeyAccess {
     running_.basis.changed = true;
     changes_.apply_to_collection(effect);
   }
+  [[nodiscard]] const RegionStatus& regions() const { return changes_.regions().status; }
+  // The client's database is written by several regions. Where an effect would not say what the
+  // command means, or there is none, the command then calls change_shared().
+  [[nodiscard]] bool shared() const { return regions().is_shared(running_.session->database); }
+  // See RegionInterface::change_shared. Announces no keyspace event.
+  bool change_shared(const storage::SharedChange& change) {
+    running_.basis.changed = true;
+    return changes_.regions()->change_shared(change);
+  }
   // How much a value may have that is not in the command as it came, such as a compressed one: its
   // record, with the rest of the transaction, must not become too long.
   [[nodiscard]] uint64_t room_in_record() const { return changes_.room_in_record(); }
   // The running command has met a limit. All that it has changed is taken back when it returns,
-  // with the rest of its transaction, and the reply becomes this error, which must be a constant.
+  // with the rest of its transaction, and the reply becomes this error, which must outlive the
+  // command.
   void refuse(std::string_view error) { refusal_ = error; }
   // True after refuse(), or if the record has become too long. Further work is in vain.
   [[nodiscard]] bool refused() const { return !refusal_.empty() || changes_.record_too_long(); }

@@ -30,7 +30,7 @@ std::unique_ptr<storage::Keyspace> KeyChanges::replace(
   return keyspace;
 }
 
-bool KeyChanges::apply(const Effect& effect) {
+bool KeyChanges::apply_here(const Effect& effect) {
   if (listeners_.tracking.anyone()) [[unlikely]] {
     listeners_.tracking.leader_changes(effect, *keyspace_, running_.session);
   }

@@ -15,6 +15,7 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/multi.h"
+#include "server/engine/session/region_interface.h"
 #include "server/engine/session/transactions.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/keyspace.h"
@@ -40,10 +41,18 @@ class KeyChanges {
   void reset(uint64_t hash_seed);
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
+  RegionHandle& regions() { return regions_; }
+  const RegionHandle& regions() const { return regions_; }
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
 
   // Applies the effect now and adds it to the open record. True if it has emptied a collection.
-  bool apply(const storage::Effect& effect);
+  bool apply(const storage::Effect& effect) {
+    if (regions_.status.active) [[unlikely]]
+      return regions_->change(effect);
+    return apply_here(effect);
+  }
+  // The same, but other regions are not told.
+  bool apply_here(const storage::Effect& effect);
   // The same for a change of a collection (EffectKind::kChange), with all its events: the key may
   // appear, and goes with the last element.
   void apply_to_collection(const storage::Effect& effect);
@@ -65,6 +74,7 @@ class KeyChanges {
   const TurnClock& clock_;
   const RunningCommand& running_;
   const ChangeListeners listeners_;
+  RegionHandle regions_;
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
 };
 

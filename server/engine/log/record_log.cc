@@ -35,6 +35,7 @@ bool removes(EffectKind kind) {
     case EffectKind::kSetExpiry:
     case EffectKind::kCopy:
     case EffectKind::kMerge:
+    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       return false;
     case EffectKind::kDelete:
@@ -122,6 +123,8 @@ bool RecordLog::change(const Effect& effect, uint64_t now_ms) {
 
 Position RecordLog::seal(storage::RecordSource source, const storage::RecordOutput* output) {
   CHECK(open_);
+  if (tell_record_ends_) [[unlikely]]
+    events_.record_ends(true);
   close_record(RecordKind::kEffects, source, output);
   if (std::exchange(open_removes_, false)) newest_removal_ = last_.lsn;
   if (std::exchange(open_swaps_, false)) newest_swap_ = last_.lsn;
@@ -134,6 +137,7 @@ void RecordLog::abandon() {
   uncommitted_.pop_back();
   open_ = open_removes_ = open_swaps_ = false;
   clear_scratch(record_);
+  if (tell_record_ends_) events_.record_ends(false);
   events_.keyspace_changed();
 }
 

@@ -76,6 +76,9 @@ class RecordLog {
     // After `applying`: the record has changed users. Whoever has lost a right must not get the
     // events of later records.
     std::function<void()> users_changed;
+    // If tell_record_ends() has asked for it: the open record is about to be sealed, and may still
+    // get effects; or it was abandoned.
+    std::function<void(bool sealed)> record_ends;
   };
 
   RecordLog(Host& host, Events events);
@@ -89,6 +92,7 @@ class RecordLog {
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
   void tell_records(bool tell) { tell_records_ = tell; }
+  void tell_record_ends(bool tell) { tell_record_ends_ = tell; }
 
   // --- Leading.
   // Begins to lead: applies the whole log, keeping inverses, and adds the term's first record, a
@@ -102,6 +106,11 @@ class RecordLog {
   storage::Term term() const { return term_; }
   // Applies the effect and adds it to the open record, opening one if none is. REQUIRES: leading.
   bool change(const storage::Effect& effect, uint64_t now_ms);
+  // Opens a record if none is open, and returns its stamp. It has to get an effect.
+  storage::Hlc open(uint64_t now_ms) {
+    if (!open_) open_record(now_ms);
+    return open_stamp_.hlc;
+  }
   bool record_open() const { return open_; }
   // Of the open record; 0: none is.
   size_t open_bytes() const { return record_.size(); }
@@ -206,6 +215,7 @@ class RecordLog {
   const storage::Wal& wal() const { return *wal_; }
   const storage::HardState& hard_state() const { return hard_state_; }
   bool hard_state_saved() const { return hard_state_ == saved_hard_state_; }
+  const storage::Identity& identity() const { return identity_; }
   uint64_t undone_records() const { return undone_records_; }
   uint64_t orphaned_records() const { return orphaned_records_; }
 
@@ -260,7 +270,7 @@ class RecordLog {
   bool keep_recent_ = false;
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
   bool leading_ = false;
-  bool tell_effects_ = false, tell_records_ = false;
+  bool tell_effects_ = false, tell_records_ = false, tell_record_ends_ = false;
   uint64_t due_fields_in_turn_ = 0;
   storage::Lsn told_effects_{0};  // newest record whose effects were told, or made here as leader
 

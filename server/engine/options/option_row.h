@@ -26,6 +26,7 @@ struct OptionRow {
 };
 
 std::vector<OptionRow> tls_rows();
+std::vector<OptionRow> region_rows();
 // All of them, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 

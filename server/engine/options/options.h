@@ -105,6 +105,15 @@ struct Options {
   bool emulate_redis_cluster = false;
   bool appear_as_master = false;
   std::string sentinel_name;  // empty: cluster_id
+  // [region]
+  std::string region_name, region_secret;
+  std::vector<std::string> region_sources, region_join;
+  bool region_tls = false;
+  int64_t region_timeout_ms = 5000;
+  uint64_t region_backlog_limit = 0;  // 0: the disk is the limit
+  bool region_auto_remove = false;
+  uint64_t region_history_memory = 64 << 20;
+  std::string region_read_quorum = "1", region_write_quorum = "1";
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;

@@ -15,7 +15,7 @@ namespace kvorum::server {
 void Publications::notify(char event_class, std::string_view event, std::string_view key,
                           int database) {
   if (!keyspace_event_wanted(wanted_events_, event_class)) return;
-  if (database == storage::kSystemDatabase) return;
+  if (database >= storage::kSystemDatabase) return;
   if (wanted_events_ & kKeyspaceChannel) {
     pending_.push_back({Subscription::kChannel, base::concat("__keyspace@", database, "__:", key),
                         std::string(event)});
@@ -30,7 +30,7 @@ bool Publications::wants_fields() const { return field_events_wanted(wanted_even
 
 void Publications::notify_fields(std::string_view event, std::string_view key, int database,
                                  const std::vector<std::string_view>& fields) {
-  if (database == storage::kSystemDatabase) return;
+  if (database >= storage::kSystemDatabase) return;
   base::LongLoop loop;
   if (!fields.empty()) last_fields_ = std::vector<std::string>();  // frees a long one
   for (const std::string_view field : fields) {

@@ -80,6 +80,8 @@ inline constexpr uint64_t kRandomKey = 1ul << 44;     // draws keys until one ha
 inline constexpr uint64_t kSetsUsers = 1ul << 45;     // needs version 10
 inline constexpr uint64_t kShowsUsers = 1ul << 46;    // a follower catches up first
 inline constexpr uint64_t kLoadsUsers = 1ul << 47;    // ACL LOAD (users_to_load.h)
+inline constexpr uint64_t kOfRegions = 1ul << 48;     // REGION: needs version 11
+inline constexpr uint64_t kSharable = 1ul << 49;      // may write a shared database
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.
@@ -156,6 +158,7 @@ std::span<const Command> scripting_commands();
 std::span<const Command> access_commands();
 std::span<const Command> server_commands();
 std::span<const Command> sentinel_commands();
+std::span<const Command> region_commands();
 
 // Case-insensitive; null if unknown.
 const Command* find_command(std::string_view name);

@@ -20,6 +20,9 @@ constexpr std::string_view kPublishedError =
 bool GateView::opens(const Gate& gate) const {
   if (gate.cut_off || gate.read_us > reads_until_us) return false;
   if (gate.message > messages_confirmed) return false;
+  if (gate.regions != 0 &&
+      (gate.regions > in_regions.size() || gate.lsn > in_regions[gate.regions - 1]))
+    return false;
   const bool committed = gate.lsn <= commit;
   if (gate.voters == 0 && !gate.all) return committed;
   // A committed record is on the disks of a majority. That is also known to a node that is no

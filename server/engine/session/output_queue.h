@@ -28,6 +28,8 @@ struct Gate {
   uint16_t voters = 0;
   bool all = false;        // all voters at the time when it opens, whatever `voters` says
   bool committed = false;  // `voters` was a majority when the command ran: must be committed, too
+  // Other regions that must have committed all that this one had at `lsn`.
+  uint8_t regions = 0;
   // A read: when it was executed (monotonic). Leadership must be confirmed up to that time.
   // INT64_MIN: it need not be.
   int64_t read_us = INT64_MIN;
@@ -43,7 +45,8 @@ struct GateView {
   size_t majority = 1;
   std::span<const storage::Lsn> durable_on = {};  // [n - 1]: what n voters have on disk
   int64_t reads_until_us = INT64_MAX;
-  uint64_t messages_confirmed = UINT64_MAX;  // see Gate::message
+  uint64_t messages_confirmed = UINT64_MAX;       // see Gate::message
+  std::span<const storage::Lsn> in_regions = {};  // [n - 1]: what n other regions have committed
 
   bool opens(const Gate& gate) const;
 };

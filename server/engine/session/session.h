@@ -21,6 +21,7 @@
 #include "server/engine/session/multi.h"
 #include "server/engine/session/output_queue.h"
 #include "server/engine/session/read_state.h"
+#include "server/engine/session/region_session.h"
 #include "server/engine/session/session_activity.h"
 #include "server/engine/session/subscription.h"
 #include "server/engine/session/watches.h"
@@ -148,6 +149,7 @@ class Session {
   Subscriptions subscriptions;
   PublisherState publisher;
   ConnectionFacts connection;
+  RegionSession regions;
 
  private:
   friend class Monitors;

@@ -1,0 +1,81 @@
+// Everything that the engine knows of regions (docs/regions.md). server/regions/ implements it.
+// Without regions a command only tests RegionStatus::active. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "server/engine/host/region_dialler.h"
+#include "server/engine/session/cluster_interface.h"
+#include "storage/keyspace/shared_change.h"
+
+namespace kvorum::server {
+
+// What the log says, at every node.
+struct RegionStatus {
+  [[nodiscard]] bool is_shared(int database) const { return (shared >> database & 1) != 0; }
+  [[nodiscard]] bool is_foreign(int database) const { return (foreign >> database & 1) != 0; }
+  // Due keys and fields of this database are hidden, and no look-up removes them: a renewal may be
+  // on its way from another region.
+  [[nodiscard]] bool hides_due(int database) const {
+    return ((shared | foreign) >> database & 1) != 0;
+  }
+
+  bool active = false;  // this cluster is a region, or is becoming one
+  // Bit n stands for the clients' database n. Foreign: this region may not write it.
+  uint32_t shared = 0, foreign = 0;
+  bool writes_users = true;  // and functions: it is the primary, or no region
+  // The first record that other regions or a merge may still need. Every node keeps the log from
+  // there on, as each may be the next leader.
+  storage::Lsn backlog_from = storage::Lsn::max();
+};
+
+class RegionInterface {
+ public:
+  virtual ~RegionInterface() = default;
+
+  // --- Commands. REQUIRES: RegionStatus::active.
+  // For a command that is about to run at this node: whether it may, now. Never kForwarded.
+  virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
+  // For a command inside a transaction, a script or ONCE, and for one that has waited for a key:
+  // why it cannot run in this region; empty: it can. Valid until the next record is sealed.
+  virtual std::string_view refusal(const Session& session, const Command& command,
+                                   resp::Arguments arguments) = 0;
+  // The command has run at the leader: adds the other regions that its reply has to wait for.
+  virtual void extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) = 0;
+  // See GateView::in_regions.
+  [[nodiscard]] virtual std::span<const storage::Lsn> confirmed() const = 0;
+
+  // --- The leader's changes. REQUIRES: RegionStatus::active.
+  // In place of KeyChanges::apply_here(): applies the effect, and notes it for the other regions.
+  // Refuses the running command if this region may not make it.
+  virtual bool change(const storage::Effect& effect) = 0;
+  // Applies the change to a key of a shared database, and notes it even if it has no effect here.
+  // SharedChange::seen_expiry_ms is filled in. True if it has emptied a collection.
+  virtual bool change_shared(storage::SharedChange change) = 0;
+  // The open record is about to be sealed, or was taken back.
+  virtual void record_ends(bool sealed) = 0;
+
+  // --- Events.
+  // See RecordLog::Events::keyspace_changed.
+  virtual void keyspace_changed() = 0;
+  // True: there is more to do at once.
+  virtual bool tick() = 0;
+  [[nodiscard]] virtual bool tick_wanted() const = 0;
+  // Before the cluster ends its turn, so that records made here leave with it.
+  virtual void end_turn() = 0;
+  virtual void session_closed(Session& session) = 0;
+  // Who is to hear of the connections that Host::region_dialler() has opened.
+  virtual RegionDialler::Events& dialler_events() = 0;
+};
+
+struct RegionHandle {
+  RegionInterface* operator->() const { return implementation; }
+
+  RegionStatus status;
+  RegionInterface* implementation = nullptr;  // null in a node without that part
+};
+
+}  // namespace kvorum::server

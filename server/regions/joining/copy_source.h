@@ -1,0 +1,46 @@
+// The primary's side of a join: turns a snapshot of this region into effects from which an empty
+// one builds its data. Belongs to the loop; the background thread reads the file.
+//
+// Home databases, users, functions, request ids and conflicts are copied as of the snapshot's cut.
+// Shared databases are copied as of RegionMark::settled, from their bases: the joiner gets the
+// later changes from the backlog, and merges them like any others.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "storage/disk/types.h"
+#include "storage/regions/region_state.h"
+
+namespace kvorum::server {
+
+class Node;
+
+// What the snapshot says about the regions.
+struct CopiedState {
+  storage::Hlc cut{0};
+  storage::RegionTable table;
+  storage::RegionProgress progress;
+  storage::RegionMark mark;
+};
+
+class CopySource {
+ public:
+  // Uses a snapshot whose cut is `at_least` or later, and has one taken if need be. It may be
+  // destroyed at any time.
+  static std::unique_ptr<CopySource> make(Node& node, storage::Lsn at_least);
+  virtual ~CopySource() = default;
+
+  // Encoded effects, to be applied in order: about 256 KiB, and more only for a longer element.
+  // nullopt: none is ready now. Call it with each tick at least, while there is room to send.
+  virtual std::optional<std::string> next_part() = 0;
+  // Set when next_part() has given out everything.
+  [[nodiscard]] virtual const std::optional<CopiedState>& finished() const = 0;
+  // After an error it is of no use.
+  [[nodiscard]] virtual const absl::Status& status() const = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,1 @@
+kvorum_library(kvorum_region_data kvorum_keyspace)

@@ -1,0 +1,16 @@
+// Hashes of keys that are equal in all regions. Those of the keyspace (values/digest.h) are not:
+// they cover stamps, encodings and each cluster's own seed. Belongs to the loop, as entries do.
+#pragma once
+
+#include <cstdint>
+
+#include "storage/keyspace/entry.h"
+
+namespace kvorum::storage {
+
+// Of key, type, expiry and all contents. `hash_seed`: the keyspace's, to read the value.
+[[nodiscard]] uint64_t content_digest(const Entry& entry, uint64_t hash_seed);
+// The same for a value of up to 64 KiB. Of a longer one only its sizes count, not its contents.
+[[nodiscard]] uint64_t quick_content_digest(const Entry& entry, uint64_t hash_seed);
+
+}  // namespace kvorum::storage
