@@ -1,0 +1,78 @@
+#include "server/regions/backlog/backlog_room.h"
+
+#include <algorithm>
+
+#include "server/engine/persistence/persistence.h"
+
+namespace kvorum::server {
+
+uint64_t backlog_bytes(Node& node) {
+  const storage::Lsn from = node.region_status().backlog_from;
+  if (!node.loaded() || from == storage::Lsn::max()) return 0;
+  return node.log().wal().bytes_since(from.previous());
+}
+
+BacklogRoom::BacklogRoom(Node& node, const Ledger& ledger)
+    : node_(node),
+      ledger_(ledger),
+      floor_(ledger.mark.floor.lsn),
+      floor_moved_us_(node.clock().patience_us()),
+      sampled_us_(floor_moved_us_),
+      sampled_bytes_(node.log().wal().appended_bytes()) {}
+
+void BacklogRoom::tick() {
+  // Part of the disk stays free for what is never refused: arriving records, expiry, and the
+  // removal that ends the wait.
+  constexpr uint64_t kReservePart = 8, kMostReserveBytes = uint64_t{1} << 30;
+  constexpr int64_t kSampleUs = 1'000'000, kMarkPaceUs = 3'000'000;
+  constexpr double kWeightOfSample = 0.2;
+  const Options& options = node_.options().values();
+  const int64_t now_us = node_.clock().patience_us();
+  if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
+  stuck_ = ledger_.region_count() > 1 &&
+           now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
+
+  const uint64_t used = backlog_bytes(node_);
+  room_bytes_ = node_.persistence().log_room_bytes();
+  room_bytes_ -= std::min({room_bytes_, room_bytes_ / kReservePart + used / kReservePart,
+                           kMostReserveBytes});
+  if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
+    room_bytes_ = std::min(room_bytes_, limit - std::min(limit, used));
+  }
+
+  if (now_us - sampled_us_ < kSampleUs) return;
+  const uint64_t appended = node_.log().wal().appended_bytes();
+  const double rate = static_cast<double>(appended - std::exchange(sampled_bytes_, appended)) *
+                      1e6 / static_cast<double>(now_us - std::exchange(sampled_us_, now_us));
+  bytes_per_second_ += kWeightOfSample * (rate - bytes_per_second_);
+}
+
+int64_t BacklogRoom::room_seconds() const {
+  if (!stuck_ || bytes_per_second_ < 1) return -1;
+  constexpr double kLongestSeconds = 1e12;
+  return static_cast<int64_t>(
+      std::min(static_cast<double>(room_bytes_) / bytes_per_second_, kLongestSeconds));
+}
+
+// Only one side of a cut may go on: the home of everything, or else the majority.
+std::vector<storage::RegionId> BacklogRoom::removable() const {
+  const storage::RegionTable& table = ledger_.table;
+  const auto homes_of = [&table](storage::RegionId id) {
+    return std::count(table.homes.begin(), table.homes.begin() + storage::kDatabaseCount, id);
+  };
+  std::vector<storage::RegionId> silent;
+  size_t present = 0;
+  for (const storage::Region& region : table.regions) {
+    if (region.removed) continue;
+    if (region.id == table.self || ledger_.is_present(region.id)) {
+      ++present;
+    } else if (homes_of(region.id) == 0) {
+      silent.push_back(region.id);
+    }
+  }
+  const bool decides =
+      homes_of(table.self) == storage::kDatabaseCount || present > ledger_.region_count() / 2;
+  return decides ? silent : std::vector<storage::RegionId>();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,43 @@
+// How much log is kept for other regions, how much more may be, and how long that lasts. Belongs to
+// the loop.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "server/engine/node.h"
+#include "server/regions/state/ledger.h"
+
+namespace kvorum::server {
+
+class BacklogRoom {
+ public:
+  BacklogRoom(Node& node, const Ledger& ledger);
+
+  void tick();
+
+  // The backlog has not been shortened for longer than region-timeout-ms.
+  [[nodiscard]] bool stuck() const { return stuck_; }
+  // It is stuck and has no room left: writes are refused.
+  [[nodiscard]] bool full() const { return stuck_ && room_bytes_ == 0; }
+  [[nodiscard]] uint64_t room_bytes() const { return room_bytes_; }
+  // At the recent rate of writes; -1: the backlog does not grow.
+  [[nodiscard]] int64_t room_seconds() const;
+  // The regions that region-auto-remove allows to remove when it is full.
+  [[nodiscard]] std::vector<storage::RegionId> removable() const;
+
+ private:
+  Node& node_;
+  const Ledger& ledger_;
+  storage::Lsn floor_;
+  int64_t floor_moved_us_, sampled_us_;  // TurnClock::patience_us()
+  uint64_t sampled_bytes_;
+  double bytes_per_second_ = 0;
+  uint64_t room_bytes_ = UINT64_MAX;
+  bool stuck_ = false;
+};
+
+// Of any node.
+[[nodiscard]] uint64_t backlog_bytes(Node& node);
+
+}  // namespace kvorum::server

@@ -1,0 +1,151 @@
+// REGION CREATE, HOME, SHARE, REMOVE and LEAVE: they change the table of regions, at the leader.
+#include <algorithm>
+#include <memory>
+
+#include "server/engine/arguments.h"
+#include "server/regions/commands/handlers.h"
+#include "server/regions/commands/no_region.h"
+#include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/table.h"
+#include "storage/regions/table_change.h"
+
+namespace kvorum::server {
+
+using storage::Region;
+using storage::RegionTable;
+
+namespace {
+
+// The databases that the argument names, if this region is their home; 0 after an error. ALL are
+// those among the first `count` that are not shared.
+uint32_t read_own_databases(CommandContext& context, const RegionTable& table, int count) {
+  int first = 0;
+  if (!is_word(context.arguments[2], "ALL")) {
+    if (!read_database(context, context.arguments[2], first)) return 0;
+    count = first + 1;
+  }
+  uint32_t databases = 0;
+  for (int database = first; database < count; ++database) {
+    if (!table.is_shared(database)) databases |= 1U << database;
+  }
+  const std::string_view refusal = regions_of(context.node).refusals().of_writing(databases);
+  if (!refusal.empty()) {
+    context.reply.error(refusal);
+    return 0;
+  }
+  if (databases == 0) context.reply.error("ERR that is shared already, and sharing cannot be undone");
+  return databases;
+}
+
+// Null after an error.
+const Region* read_region(CommandContext& context, const RegionTable& table, std::string_view name) {
+  const Region* const region = table.find(name);
+  if (region == nullptr) context.reply.error("ERR no region has this name: see REGION LIST");
+  return region;
+}
+
+// Empty if it can be shared.
+std::string_view unsharable_contents(const storage::Keyspace& keyspace, int database) {
+  if (keyspace.hashes_with_expiring_fields(database) > 0) return "hash fields that expire";
+  const bool has_streams = keyspace.size(database) > 0 &&
+                           keyspace.table(database)->value_sizes().any(storage::ValueType::kStream);
+  return has_streams ? "streams" : "";
+}
+
+}  // namespace
+
+std::unique_ptr<RegionInterface> make_regions(Node& node) { return std::make_unique<Regions>(node); }
+
+// REGION CREATE
+void region_create_command(CommandContext& context) {
+  Regions& regions = regions_of(context.node);
+  const Options& options = context.node.options().values();
+  if (regions.table() != nullptr) return context.reply.error("ERR this cluster is a region already");
+  if (!storage::is_region_name(options.region_name) || options.region_secret.empty()) {
+    return context.reply.error("ERR a region needs the options region-name and region-secret");
+  }
+  regions.create();
+  context.node.host().log(LogLevel::kInfo, base::concat("this cluster is now the region '",
+                                                        options.region_name, "'"));
+  context.reply.ok();
+}
+
+// REGION HOME db | ALL name
+void region_home_command(CommandContext& context) {
+  RegionLeader* const leader = serving_leader(context);
+  if (leader == nullptr) return;
+  const Ledger& ledger = leader->ledger();
+  const Region* const home = read_region(context, ledger.table, context.arguments[3]);
+  if (home == nullptr) return;
+  const uint32_t databases = read_own_databases(context, ledger.table, storage::kSystemDatabase + 1);
+  if (databases == 0) return;
+  if (home->id == ledger.self()) return context.reply.ok();
+  // Nobody would write these databases until it is back, or removed.
+  if (ledger.progress.logged[home->id] == storage::Hlc{0} || !ledger.is_present(home->id)) {
+    return context.reply.error(base::concat("ERR region '", home->name, "' is absent, or still joining"));
+  }
+  leader->note().change_table(storage::ItemKind::kHome, storage::home_text(databases, home->id));
+  context.reply.ok();
+}
+
+// REGION SHARE db | ALL
+void region_share_command(CommandContext& context) {
+  RegionLeader* const leader = serving_leader(context);
+  if (leader == nullptr) return;
+  const uint32_t databases =
+      read_own_databases(context, leader->ledger().table, storage::kDatabaseCount);
+  if (databases == 0) return;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    const std::string_view contents = unsharable_contents(context.node.keyspace(), database);
+    if ((databases >> database & 1) != 0 && !contents.empty()) {
+      return context.reply.error(base::concat("ERR database ", database, " has ", contents,
+                                              ", which only a database with a home can hold"));
+    }
+  }
+  leader->note().change_table(storage::ItemKind::kHome,
+                              storage::home_text(databases, storage::kNoRegion));
+  context.reply.ok();
+}
+
+// REGION REMOVE name
+void region_remove_command(CommandContext& context) {
+  RegionLeader* const leader = serving_leader(context);
+  if (leader == nullptr) return;
+  const Region* const region = read_region(context, leader->ledger().table, context.arguments[2]);
+  if (region == nullptr) return;
+  if (region->id == leader->ledger().self()) {
+    return context.reply.error("ERR a region is removed at one of the others");
+  }
+  leader->remove(region->id);
+  context.reply.ok();
+}
+
+// REGION LEAVE
+void region_leave_command(CommandContext& context) {
+  if (refuse_without_regions(context)) return;
+  Regions& regions = regions_of(context.node);
+  const RegionTable& table = *regions.table();
+  const bool serves = regions.refusals().of_all_keys().empty();
+  const bool others = std::any_of(table.regions.begin(), table.regions.end(), [&](const Region& each) {
+    return !each.gone && each.id != table.self;
+  });
+  if (serves && others) {
+    return context.reply.error(
+        "ERR other regions count on this one: REGION REMOVE it at one of them, or them here");
+  }
+  if (serves && regions.leader() != nullptr && regions.leader()->merger().merging()) {
+    return context.reply.error("TRYAGAIN Changes of other regions are still being merged");
+  }
+  const bool has_part_of_copy = table.stage < storage::RegionStage::kMember;
+  regions.leave();
+  if (has_part_of_copy) {
+    context.keys.change({.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases});
+    context.keys.change({.kind = storage::EffectKind::kDelete,
+                         .database = storage::kSystemDatabase,
+                         .key = storage::kFunctionsKey});
+  }
+  context.node.host().log(LogLevel::kWarning, "this cluster is no region any more");
+  context.reply.ok();
+}
+
+}  // namespace kvorum::server

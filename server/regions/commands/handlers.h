@@ -1,0 +1,30 @@
+// What the table of commands, INFO and a whole node need of regions.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "server/engine/session/command.h"
+#include "server/engine/session/region_interface.h"
+
+namespace kvorum::server {
+
+// For NodeParts.
+std::unique_ptr<RegionInterface> make_regions(Node& node);
+
+void region_create_command(CommandContext& context);
+void region_home_command(CommandContext& context);
+void region_share_command(CommandContext& context);
+void region_remove_command(CommandContext& context);
+void region_leave_command(CommandContext& context);
+
+void region_list_command(CommandContext& context);
+void region_conflicts_command(CommandContext& context);
+void region_digest_command(CommandContext& context);
+
+void region_wait_command(CommandContext& context);
+void client_regions_command(CommandContext& context);
+// CLIENT TOKEN, in a region or not.
+void region_token_command(CommandContext& context);
+
+}  // namespace kvorum::server

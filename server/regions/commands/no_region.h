@@ -1,0 +1,32 @@
+// The answer to a command about regions in a cluster that is none.
+#pragma once
+
+#include <string>
+
+#include "base/text.h"
+#include "server/regions/core/regions.h"
+
+namespace kvorum::server {
+
+// True if it has answered.
+[[nodiscard]] inline bool refuse_without_regions(CommandContext& context) {
+  const Regions& regions = regions_of(context.node);
+  if (regions.table() != nullptr) return false;
+  const std::string obstacle = regions.obstacle_to_joining();
+  context.reply.error(base::concat(
+      "ERR this cluster is no region: ",
+      obstacle.empty() ? "REGION CREATE makes it the first one, region-join a further one" : obstacle));
+  return true;
+}
+
+// Null, after answering why, unless this node leads a region that has joined and serves.
+[[nodiscard]] inline RegionLeader* serving_leader(CommandContext& context) {
+  if (refuse_without_regions(context)) return nullptr;
+  Regions& regions = regions_of(context.node);
+  const std::string_view refusal = regions.refusals().of_all_keys();
+  if (refusal.empty() && regions.leader() != nullptr) return regions.leader();
+  context.reply.error(refusal.empty() ? "TRYAGAIN This node does not lead its region" : refusal);
+  return nullptr;
+}
+
+}  // namespace kvorum::server

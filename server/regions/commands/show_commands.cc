@@ -1,0 +1,187 @@
+// REGION LIST, CONFLICTS and DIGEST.
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "server/engine/arguments.h"
+#include "server/regions/commands/figures.h"
+#include "server/regions/commands/handlers.h"
+#include "server/regions/commands/no_region.h"
+#include "server/regions/merge/conflict_list.h"
+#include "storage/regions/content_digest.h"
+
+namespace kvorum::server {
+
+using storage::ValueType;
+
+namespace {
+
+void write_field(resp::ReplyWriter& reply, std::string_view name, std::string_view text) {
+  reply.bulk(name);
+  reply.bulk(text);
+}
+
+template <std::integral Number>
+void write_field(resp::ReplyWriter& reply, std::string_view name, Number number) {
+  reply.bulk(name);
+  reply.integer(static_cast<int64_t>(std::min<Number>(number, INT64_MAX & std::numeric_limits<Number>::max())));
+}
+
+void write_field(resp::ReplyWriter& reply, std::string_view name, const std::vector<int>& numbers) {
+  reply.bulk(name);
+  reply.array(numbers.size());
+  for (const int number : numbers) reply.integer(number);
+}
+
+void write_own_region(resp::ReplyWriter& reply, const RegionFigures& figures) {
+  reply.map(13);
+  write_field(reply, "name", figures.name);
+  write_field(reply, "id", int64_t{figures.id});
+  write_field(reply, "state", figures.state);
+  write_field(reply, "homes", figures.homes);
+  write_field(reply, "link", "self");
+  write_field(reply, "shared", figures.shared);
+  write_field(reply, "primary", figures.primary);
+  write_field(reply, "backlog-bytes", figures.backlog_bytes);
+  write_field(reply, "backlog-room-bytes", figures.backlog_room_bytes);
+  write_field(reply, "backlog-room-seconds", figures.backlog_room_s);
+  write_field(reply, "merging", int64_t{figures.merging ? 1 : 0});
+  write_field(reply, "conflicts", figures.conflicts);
+  reply.bulk("alarms");
+  reply.array(figures.alarms.size());
+  for (const std::string& alarm : figures.alarms) reply.bulk(alarm);
+}
+
+void write_other_region(resp::ReplyWriter& reply, const OtherRegionFigures& figures) {
+  reply.map(8);
+  write_field(reply, "name", figures.name);
+  write_field(reply, "id", int64_t{figures.id});
+  write_field(reply, "state", figures.state);
+  write_field(reply, "homes", figures.homes);
+  write_field(reply, "link", figures.link);
+  write_field(reply, "silent-ms", figures.silent_ms);
+  write_field(reply, "lag-ms", figures.lag_ms);
+  write_field(reply, "clock-ahead-ms", figures.clock_ahead_ms);
+}
+
+// As the IDs of streams: milliseconds, and a counter.
+std::string stamp_in_words(storage::Hlc stamp) {
+  return base::concat(storage::HybridLogicalClock::wall_ms(stamp), "-",
+                      stamp.value() & ((1U << storage::kHlcLogicBits) - 1));
+}
+
+void write_row_tail(resp::ReplyWriter& reply, ValueType type, const storage::Row& row) {
+  std::array<char, resp::kRealBytes> score;
+  reply.bulk(type == ValueType::kHash        ? row.value
+             : type == ValueType::kSortedSet ? resp::print_real(row.score, score)
+                                             : row.name);
+}
+
+void write_lost_value(resp::ReplyWriter& reply, const storage::Conflict& conflict) {
+  if (!conflict.type.has_value()) return reply.null();
+  const ValueType type = *conflict.type;
+  if (type == ValueType::kString) return reply.bulk(conflict.value);
+  const storage::Elements rows = storage::inline_elements(type, 0, conflict.value);
+  if (conflict.element.has_value()) {
+    return conflict.value.empty() ? reply.bulk("") : write_row_tail(reply, type, rows.begin().row());
+  }
+  const bool pairs = type == ValueType::kHash || type == ValueType::kSortedSet;
+  reply.array(rows.size() * (pairs ? 2 : 1));
+  for (auto place = rows.begin(); !place.at_end(); place.next()) {
+    if (pairs) reply.bulk(place.row().name);
+    write_row_tail(reply, type, place.row());
+  }
+}
+
+void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table, uint64_t id,
+                    const storage::Conflict& conflict) {
+  constexpr std::array<std::string_view, 5> kTypeNames = {"string", "hash", "set", "list", "zset"};
+  const bool refused = conflict.winner.region == storage::kNoRegion;
+  reply.map(12);
+  write_field(reply, "id", id);
+  write_field(reply, "database", int64_t{conflict.database});
+  write_field(reply, "key", conflict.key);
+  reply.bulk("element");
+  conflict.element.has_value() ? reply.bulk(*conflict.element) : reply.null();
+  write_field(reply, "reason", refused ? "refused" : "overwritten");
+  write_field(reply, "region", table.name_of(conflict.loser.region));
+  write_field(reply, "stamp", stamp_in_words(conflict.loser.hlc));
+  reply.bulk("winner");
+  refused ? reply.null() : reply.bulk(table.name_of(conflict.winner.region));
+  reply.bulk("winner-stamp");
+  refused ? reply.null() : reply.bulk(stamp_in_words(conflict.winner.hlc));
+  write_field(reply, "type", conflict.type ? kTypeNames[static_cast<size_t>(*conflict.type)] : "none");
+  reply.bulk("value");
+  write_lost_value(reply, conflict);
+  write_field(reply, "truncated", int64_t{conflict.truncated ? 1 : 0});
+}
+
+}  // namespace
+
+// REGION LIST
+void region_list_command(CommandContext& context) {
+  if (refuse_without_regions(context)) return;
+  const RegionFigures figures = region_figures(context.node).value_or(RegionFigures());
+  context.reply.array(1 + figures.others.size());
+  write_own_region(context.reply, figures);
+  for (const OtherRegionFigures& other : figures.others) write_other_region(context.reply, other);
+}
+
+// REGION CONFLICTS [after-id] [COUNT count]
+void region_conflicts_command(CommandContext& context) {
+  resp::Arguments rest = context.arguments.subspan(2);
+  int64_t after = 0, count = 100;
+  if (rest.size() % 2 == 1) {
+    if (!read_integer_between(context, rest[0], 0, INT64_MAX, after)) return;
+    rest = rest.subspan(1);
+  }
+  if (!rest.empty() && (rest.size() != 2 || !is_word(rest[0], "COUNT"))) {
+    return context.reply.error(kSyntaxError);
+  }
+  if (!rest.empty() && !read_integer_between(context, rest[1], 1, INT64_MAX, count)) return;
+  if (refuse_without_regions(context)) return;
+  const storage::Keyspace& keyspace = context.node.keyspace();
+  std::vector<std::pair<uint64_t, storage::Conflict>> found;
+  if (const storage::Entry* const list = listed_conflicts(keyspace)) {
+    const storage::Elements reports = list->elements(keyspace.hash_seed());
+    const uint64_t newest = std::max(conflict_count(keyspace), reports.size());
+    const uint64_t dropped = newest - reports.size();
+    uint64_t id = std::clamp(static_cast<uint64_t>(after), dropped, newest);
+    for (auto place = reports.at_rank(id - dropped); !place.at_end() && std::ssize(found) < count;
+         place.next()) {
+      ++id;
+      if (const auto conflict = storage::decode_conflict(place.row().name)) {
+        found.emplace_back(id, *conflict);
+      }
+    }
+  }
+  context.reply.array(found.size());
+  for (const auto& [id, conflict] : found) {
+    write_conflict(context.reply, *regions_of(context.node).table(), id, conflict);
+  }
+}
+
+// REGION DIGEST [db]
+void region_digest_command(CommandContext& context) {
+  if (context.arguments.size() > 3) return context.reply.error(kSyntaxError);
+  int first = 0, end = storage::kDatabaseCount;
+  if (context.arguments.size() == 3) {
+    if (!read_database(context, context.arguments[2], first)) return;
+    end = first + 1;
+  }
+  const storage::Keyspace& keyspace = context.node.keyspace();
+  uint64_t digest = 0;
+  for (int database = first; database < end; ++database) {
+    uint64_t sum = 0;
+    keyspace.for_each(database, [&](const storage::Entry& entry) {
+      sum += storage::content_digest(entry, keyspace.hash_seed());
+    });
+    digest += storage::database_digest(static_cast<size_t>(database), sum, keyspace.size(database));
+  }
+  std::string text(16, '0');
+  for (size_t i = text.size(); i > 0; --i, digest >>= 4) text[i - 1] = "0123456789abcdef"[digest & 15];
+  context.reply.bulk(text);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,168 @@
+// CLIENT TOKEN in a region: the cluster's own token, and a vector by which other regions can go.
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/engine/session/session_token.h"
+#include "server/regions/commands/handlers.h"
+#include "server/regions/commands/no_region.h"
+#include "server/regions/state/stored_state.h"
+#include "storage/disk/crc32c.h"
+
+namespace kvorum::server {
+
+using storage::Hlc;
+using storage::Position;
+
+namespace {
+
+// "k2.<the cluster's token>.<federation, region, vector and checksum, in base 64>"
+constexpr std::string_view kRegionTokenPrefix = "k2.";
+
+struct RegionToken {
+  std::string_view local;
+  uint32_t federation = 0;
+  storage::RegionId region{0};
+  storage::VersionVector vector = {};
+};
+
+uint32_t federation_number(const storage::RegionTable& table) {
+  return storage::crc32c({reinterpret_cast<const char*>(table.federation.data()), table.federation.size()});
+}
+
+std::string encode_region_token(const RegionToken& token) {
+  std::string bytes;
+  storage::append_varint(token.federation, bytes);
+  storage::append_varint(token.region.value(), bytes);
+  token.vector.append_to(bytes);
+  storage::append_varint(storage::crc32c(base::concat(token.local, bytes)), bytes);
+  return base::concat(kRegionTokenPrefix, token.local, ".", absl::WebSafeBase64Escape(bytes));
+}
+
+std::optional<RegionToken> decode_region_token(std::string_view text) {
+  constexpr size_t kLongestToken = 4096;
+  const size_t dot = text.rfind('.');
+  std::string bytes;
+  if (text.size() > kLongestToken || dot < kRegionTokenPrefix.size() ||
+      !absl::WebSafeBase64Unescape(std::string(text.substr(dot + 1)), &bytes)) {
+    return std::nullopt;
+  }
+  storage::FieldReader fields(bytes);
+  RegionToken token{text.substr(kRegionTokenPrefix.size(), dot - kRegionTokenPrefix.size()),
+                    fields.number<uint32_t>(), storage::take_region_id(fields),
+                    storage::VersionVector::take(fields)};
+  return fields.ok() && encode_region_token(token) == text ? std::optional(token) : std::nullopt;
+}
+
+// Answers at once if `finish` does, or else as soon as it does.
+void block_for_token(CommandContext& context, std::string_view timeout_error,
+                     std::function<bool(Session&)> finish) {
+  Node& node = context.node;
+  if (finish(context.session)) return;
+  auto blocked = std::make_unique<Blocked>();
+  blocked->deadline_us = node.clock().monotonic_us() + 1000 * node.options().values().write_timeout_ms;
+  blocked->try_finish = std::move(finish);
+  blocked->on_timeout = [timeout_error](Session& session) { session.writer().error(timeout_error); };
+  node.waits().block(context.session, std::move(blocked));
+}
+
+// Null, after answering why, if this node's region does not serve.
+const storage::RegionTable* serving_table(Node& node, Session& session) {
+  const Regions& regions = regions_of(node);
+  if (regions.table() != nullptr && regions.refusals().of_all_keys().empty()) return regions.table();
+  session.writer().error(regions.table() == nullptr ? "ERR the token is of a region, and this cluster is none"
+                                                    : regions.refusals().of_all_keys());
+  return nullptr;
+}
+
+// The vector is read from the keyspace, so what the session has seen has to be applied here. Its
+// entries may be of records that are not committed here, but are in the regions that made them.
+bool give_region_token(Node& node, Session& session) {
+  const RecordLog& log = node.log();
+  const Position shown = std::min(log.commit(), log.applied());
+  if (session.reads.seen > shown) return false;
+  const storage::RegionTable* const table = serving_table(node, session);
+  if (table == nullptr) return true;
+  const std::string local = encode_token(log.identity().incarnation, shown);
+  RegionToken token{local, federation_number(*table), table->self,
+                    stored_progress(node.keyspace()).logged};
+  const Hlc own = node.keyspace().newest_own_note();
+  const Hlc committed = log.leading() ? log.commit_hlc() : log.applied_hlc();
+  token.vector.raise(table->self, own == Hlc{0} ? committed : std::min(own, committed));
+  session.writer().bulk(encode_region_token(token));
+  return true;
+}
+
+class TokenWait {
+ public:
+  TokenWait(Node& node, storage::VersionVector wanted) : node_(node), wanted_(std::move(wanted)) {}
+
+  bool operator()(Session& session) {
+    const storage::RegionTable* const table = serving_table(node_, session);
+    if (table == nullptr) return true;
+    const RecordLog& log = node_.log();
+    storage::RegionProgress progress = stored_progress(node_.keyspace());
+    progress.shown.raise(table->self, log.applied_hlc());
+    for (const auto& [id, stamp] : wanted_) {
+      const storage::Region* const region = table->find(id);
+      if (region == nullptr || !region->gone || progress.logged[id] >= stamp) continue;
+      session.writer().error(base::concat("ERR the token needs writes that were lost when region '",
+                                          region->name, "' was removed"));
+      return true;
+    }
+    // A leader shows records before they are committed, and may lose them.
+    if (!progress.shown.covers(wanted_) || (shown_at_ && shown_at_->term != log.applied().term)) {
+      shown_at_.reset();
+    }
+    if (!progress.shown.covers(wanted_)) return false;
+    if (!shown_at_.has_value()) shown_at_ = log.applied();
+    if (log.commit() < *shown_at_) return false;
+    session.reads.see(*shown_at_);
+    session.writer().ok();
+    return true;
+  }
+
+ private:
+  Node& node_;
+  storage::VersionVector wanted_;
+  std::optional<Position> shown_at_;
+};
+
+void take_region_token(CommandContext& context) {
+  const std::optional<RegionToken> token = decode_region_token(context.arguments[2]);
+  if (!token.has_value()) return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
+  const storage::RegionTable* const table = serving_table(context.node, context.session);
+  if (table == nullptr) return;
+  if (token->federation != federation_number(*table)) {
+    return context.reply.error("ERR the token is of a region that has nothing to do with this one");
+  }
+  if (token->region != table->self) {
+    return block_for_token(context, "TRYAGAIN What the token names has not come to this region in time. Ask again.",
+                           TokenWait(context.node, token->vector));
+  }
+  const std::array<std::string_view, 3> local = {context.arguments[0], context.arguments[1], token->local};
+  CommandContext inner = context;
+  inner.arguments = local;
+  client_token_command(inner);
+}
+
+}  // namespace
+
+// CLIENT TOKEN [token]
+void region_token_command(CommandContext& context) {
+  if (context.arguments.size() == 3 && context.arguments[2].starts_with(kRegionTokenPrefix)) {
+    take_region_token(context);
+  } else if (context.arguments.size() == 2 && context.node.region_status().active) {
+    block_for_token(context, "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.",
+                    [&node = context.node](Session& session) { return give_region_token(node, session); });
+  } else {
+    client_token_command(context);
+  }
+}
+
+}  // namespace kvorum::server

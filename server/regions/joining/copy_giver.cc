@@ -1,0 +1,103 @@
+#include "server/regions/joining/copy_giver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "storage/keyspace/users_key.h"
+#include "storage/regions/table_change.h"
+
+namespace kvorum::server {
+
+using link::Refusal;
+using storage::Region;
+
+CopyGiver::CopyGiver(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
+                     RegionChannel& channel, link::Hello joiner)
+    : node_(node),
+      ledger_(ledger),
+      note_(note),
+      alarms_(alarms),
+      channel_(channel),
+      joiner_(std::move(joiner)) {}
+
+std::optional<Refusal> CopyGiver::admit(bool may_write) {
+  const storage::RegionTable& table = ledger_.table;
+  const auto refuse = [this](const auto&... parts) {
+    return Refusal{.text = base::concat("'", joiner_.name, "' cannot join: ", parts...)};
+  };
+  if (table.primary() != table.self) {
+    return refuse("region-join has to name the primary, which is '", table.name_of(table.primary()),
+                  "', not '", table.name_of(table.self), "'");
+  }
+  if (joiner_.has_users && storage::find_users(node_.keyspace()) == nullptr) {
+    return refuse("it has users, and the primary has none to put in their place");
+  }
+  if (const Region* const known = table.find(joiner_.name)) {
+    if (known->incarnation != joiner_.incarnation ||
+        ledger_.progress.logged[known->id] != storage::Hlc{0} || known->id == table.self) {
+      return refuse("another region has that name; choose another one, or REGION REMOVE it");
+    }
+    id_ = known->id;
+    return std::nullopt;
+  }
+  if (ledger_.region_count() >= storage::kMaxRegions ||
+      table.regions.back().id == storage::RegionId::max()) {
+    return refuse("there are ", storage::kMaxRegions, " regions already");
+  }
+  if (!may_write) return std::nullopt;
+  id_ = table.regions.back().id.next();
+  note_.change_table(storage::ItemKind::kAdmit,
+                     storage::admit_text(id_, joiner_.name, joiner_.incarnation));
+  node_.log().seal();
+  node_.host().log(LogLevel::kInfo,
+                   base::concat("region '", joiner_.name, "' is admitted with id ", id_.value()));
+  return std::nullopt;
+}
+
+// Otherwise the joiner might confirm writes, and then be unknown to the regions that survive.
+bool CopyGiver::all_know_it() {
+  const storage::RegionStamp admitted = ledger_.table.find(id_)->admitted;
+  for (const Region& region : ledger_.table.regions) {
+    if (region.removed || region.id >= id_ || region.id == ledger_.self() ||
+        ledger_.known_of(region.id)[admitted.region] >= admitted.hlc) {
+      continue;
+    }
+    if (!ledger_.is_present(region.id)) {
+      alarms_.raise("join", base::concat("region '", joiner_.name, "' cannot finish joining while '",
+                                         region.name, "' is absent"));
+    }
+    return false;
+  }
+  return ledger_.table_committed();
+}
+
+std::optional<Refusal> CopyGiver::step(bool may_write) {
+  if (id_ == storage::kNoRegion) {
+    std::optional<Refusal> refusal = admit(may_write);
+    if (id_ == storage::kNoRegion) return refusal;
+  }
+  if (finished_ || (source_ == nullptr && !all_know_it())) return std::nullopt;
+  if (source_ == nullptr) source_ = CopySource::make(node_, node_.log().last().lsn);
+  constexpr int kPartsAtOnce = 8;
+  for (int i = 0; i < kPartsAtOnce && sent_bytes_ < taken_bytes_ + link::kWindowBytes; ++i) {
+    const std::optional<std::string> part = source_->next_part();
+    if (!part.has_value()) break;
+    sent_bytes_ += part->size();
+    channel_.send(link::encode(link::CopyPart{*part}));
+  }
+  if (!source_->status().ok()) {
+    return Refusal{.text = base::concat("the copy for '", joiner_.name,
+                                        "' has failed: ", source_->status().message())};
+  }
+  if (const std::optional<CopiedState>& state = source_->finished()) {
+    channel_.send(link::encode(link::CopyEnd{state->cut, state->table, state->progress, state->mark}));
+    node_.host().log(LogLevel::kInfo, base::concat("region '", joiner_.name, "' was sent its copy, ",
+                                                   sent_bytes_, " bytes"));
+    finished_ = true;
+    source_ = nullptr;
+  }
+  return std::nullopt;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,46 @@
+// The primary's side of a link to a cluster that joins: admits it, waits until all regions know
+// that, and sends the copy. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/engine/node.h"
+#include "server/regions/joining/copy_source.h"
+#include "server/regions/state/alarms.h"
+#include "server/regions/state/own_note.h"
+#include "server/regions/transport/link_messages.h"
+#include "server/regions/transport/region_connections.h"
+
+namespace kvorum::server {
+
+class CopyGiver {
+ public:
+  CopyGiver(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
+            RegionChannel& channel, link::Hello joiner);
+
+  void acknowledged(uint64_t taken_bytes) { taken_bytes_ = taken_bytes; }
+  // Returns why the link has to end, if it has. `may_write`: a record may be made.
+  [[nodiscard]] std::optional<link::Refusal> step(bool may_write);
+  // Its id, once it is admitted.
+  [[nodiscard]] storage::RegionId id() const { return id_; }
+
+ private:
+  [[nodiscard]] std::optional<link::Refusal> admit(bool may_write);
+  [[nodiscard]] bool all_know_it();
+
+  Node& node_;
+  const Ledger& ledger_;
+  OwnNote& note_;
+  RegionAlarms& alarms_;
+  RegionChannel& channel_;
+  const link::Hello joiner_;
+  storage::RegionId id_{0};
+  std::unique_ptr<CopySource> source_;
+  uint64_t sent_bytes_ = 0, taken_bytes_ = 0;
+  bool finished_ = false;
+};
+
+}  // namespace kvorum::server

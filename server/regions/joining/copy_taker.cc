@@ -1,0 +1,105 @@
+#include "server/regions/joining/copy_taker.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/access/access.h"
+#include "server/regions/writes/travelling_keys.h"
+
+namespace kvorum::server {
+
+using storage::Effect;
+using storage::EffectKind;
+
+namespace {
+
+bool belongs_in_copy(const Effect& effect) {
+  if (effect.kind != EffectKind::kSet && effect.kind != EffectKind::kChange &&
+      effect.kind != EffectKind::kSplice && effect.kind != EffectKind::kSetExpiry) {
+    return false;
+  }
+  if (effect.database != storage::kSystemDatabase) return effect.database < storage::kDatabaseCount;
+  return changes_users_or_functions(effect) || stores_request_id(effect) ||
+         effect.key == storage::kConflictsKey || effect.key == storage::kConflictCountKey;
+}
+
+}  // namespace
+
+CopyTaker::CopyTaker(Node& node, Ledger& ledger, RegionChannel& channel, std::string name)
+    : node_(node), ledger_(ledger), channel_(channel), name_(std::move(name)) {}
+
+bool CopyTaker::add(const link::CopyPart& part) {
+  if (waiting_bytes_ > link::kWindowBytes) return false;
+  waiting_bytes_ += part.effects.size();
+  parts_.push_back(base::copy_of_long(part.effects));
+  return true;
+}
+
+// The users stay until the copy replaces them: without any, the node would be open to everybody.
+void CopyTaker::clear_data() {
+  KeyChanges& changes = node_.keys().changes();
+  changes.apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
+  for (const std::string_view key :
+       {storage::kFunctionsKey, storage::kConflictsKey, storage::kConflictCountKey}) {
+    changes.apply_here(
+        {.kind = EffectKind::kDelete, .database = storage::kSystemDatabase, .key = key});
+  }
+}
+
+bool CopyTaker::apply(std::string_view effects) {
+  Effect effect;
+  for (base::LongLoop loop; !effects.empty(); loop.step()) {
+    if (!storage::decode_effect(effects, effect) || !belongs_in_copy(effect)) return false;
+    node_.keys().changes().apply_here(effect);
+  }
+  return true;
+}
+
+std::optional<link::Refusal> CopyTaker::step() {
+  if (end_.has_value()) node_.log().observe(end_->cut);
+  if (!std::exchange(begun_, true)) clear_data();
+  bool valid = true;
+  if (parts_.empty()) {
+    valid = end_.has_value() && finish(*std::exchange(end_, std::nullopt));
+  } else {
+    valid = apply(parts_.front());
+    waiting_bytes_ -= parts_.front().size();
+    taken_bytes_ += parts_.front().size();
+    parts_.pop_front();
+    channel_.send(link::encode(link::Status{.taken_bytes = taken_bytes_}));
+  }
+  node_.access().refresh();
+  if (node_.log().record_open()) node_.log().seal();
+  if (valid) return std::nullopt;
+  return link::Refusal{.text = base::concat("the copy for '", name_, "' is malformed")};
+}
+
+bool CopyTaker::finish(link::CopyEnd end) {
+  const storage::Region* const self = end.table.find(name_);
+  if (end.table.stage != storage::RegionStage::kMember || self == nullptr ||
+      self->id == end.table.self || self->incarnation != node_.log().identity().incarnation) {
+    return false;
+  }
+  storage::RegionTable& table = ledger_.table;
+  const storage::RegionId id = self->id;
+  table = std::move(end.table);
+  table.copied = end.progress.logged;
+  table.copied.raise(table.self, end.cut);
+  table.self = id;
+  table.stage = storage::RegionStage::kCatchingUp;
+  const storage::VersionVector& begin = end.mark.floor.vector;
+  ledger_.progress = {.logged = begin, .shown = begin, .heard = {}};
+  const storage::Hlc now = node_.log().open(node_.clock().now_ms());
+  ledger_.mark = {.settled = end.mark.settled,
+                  .floor = {node_.log().next().lsn, now, begin},
+                  .resume = {}};
+  ledger_.mark.unchanged_until.fill(now);
+  ledger_.save_progress();
+  ledger_.save_mark();
+  ledger_.save_table();
+  node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' has its copy, ", taken_bytes_,
+                                                 " bytes, and catches up"));
+  return true;
+}
+
+}  // namespace kvorum::server

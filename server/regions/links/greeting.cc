@@ -1,0 +1,42 @@
+#include "server/regions/links/greeting.h"
+
+#include "base/text.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+using link::Refusal;
+
+std::optional<Refusal> judge_greeting(const storage::RegionTable& table, bool table_committed,
+                                      const link::Hello& ours, const link::Hello& theirs) {
+  using Cause = Refusal::Cause;
+  const auto refuse = [&](Cause cause, const auto&... parts) {
+    return Refusal{cause,
+                   base::concat("'", ours.name, "' does not link with '", theirs.name, "': ", parts...)};
+  };
+  if (theirs.version < storage::kRegionsVersion) return refuse(Cause::kOther, "its version is too old");
+  if (ours.id == storage::kNoRegion || theirs.id == storage::kNoRegion) {
+    if (ours.id == theirs.id) return refuse(Cause::kOther, "both are waiting to join");
+    if (table.stage != storage::RegionStage::kCatchingUp) return std::nullopt;
+    return refuse(Cause::kNotYet, "it is still joining itself");
+  }
+  if (theirs.federation != ours.federation) {
+    return refuse(Cause::kOther,
+                  "REGION CREATE was said in both; one of them has to join the other, empty");
+  }
+  const storage::Region* const region = table.find(theirs.id);
+  if (region == nullptr) return refuse(Cause::kNotYet, "it has not heard of that region yet");
+  if (region->removed) {
+    return refuse(table_committed ? Cause::kRemoved : Cause::kNotYet, "that region was removed");
+  }
+  if (theirs.id == ours.id) {
+    return refuse(Cause::kOther,
+                  "two clusters are that region, so one is a copy: stop it, or REGION LEAVE there");
+  }
+  if (region->incarnation != theirs.incarnation || region->name != theirs.name) {
+    return refuse(Cause::kOther, "another cluster has joined by that name");
+  }
+  return std::nullopt;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,54 @@
+// Walks this region's keys slowly, and compares those that are at rest with another region's. They
+// can differ only through a bug or damage. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/engine/node.h"
+#include "server/regions/merge/merger.h"
+#include "server/regions/state/ledger.h"
+#include "server/regions/transport/link_messages.h"
+#include "server/regions/transport/region_connections.h"
+
+namespace kvorum::server {
+
+struct KeyCheckCounts {
+  uint64_t checked = 0, differing = 0;
+};
+
+class KeyCheck {
+ public:
+  KeyCheck(Node& node, const Ledger& ledger, const Merger& merger, RegionChannel& channel)
+      : node_(node), ledger_(ledger), merger_(merger), channel_(channel) {}
+
+  void received(link::Check check);
+  // Returns a key that was found to differ, if there is one.
+  std::optional<link::Check::Key> tick(KeyCheckCounts& counts);
+
+ private:
+  // nullopt: it may be changing. 0: there is no such key.
+  [[nodiscard]] std::optional<uint64_t> digest_at_rest(uint8_t database, std::string_view key,
+                                                       storage::Hlc until) const;
+  [[nodiscard]] bool shows(storage::VersionVector has) const;
+  void ask(KeyCheckCounts& counts);
+  void answer(link::Check check);
+  std::optional<link::Check::Key> judge(const link::Check& answer, KeyCheckCounts& counts);
+
+  Node& node_;
+  const Ledger& ledger_;
+  const Merger& merger_;
+  RegionChannel& channel_;
+  std::optional<link::Check> question_, answer_;  // that have come
+  bool asked_ = false;
+  storage::Hlc asked_until_{0};  // no key that was asked about had a higher stamp
+  storage::Lsn asked_at_{0};
+  int64_t next_us_ = 0;  // monotonic
+  uint8_t database_ = 0;
+  std::optional<uint64_t> cursor_;
+  std::vector<link::Check::Key> suspects_;  // differed last time, and are asked about again
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,73 @@
+#include "server/regions/links/link.h"
+
+namespace kvorum::server {
+
+using storage::RegionId;
+
+Link::Link(Node& node, const Ledger& ledger, const Merger& merger, RegionChannel& channel,
+           RegionId region)
+    : node_(node),
+      ledger_(ledger),
+      channel_(channel),
+      region_(region),
+      sender_(node, ledger, channel, region),
+      key_check_(node, ledger, merger, channel) {}
+
+void Link::ask_for_records(std::vector<RegionId> direct) {
+  std::erase(direct, region_);
+  if (direct_ == direct) return;
+  direct_ = direct;
+  channel_.send(link::encode(link::Start{queue_.restart(), ledger_.vector(), std::move(direct)}));
+}
+
+std::vector<RegionId> Link::overdue(bool takes) {
+  constexpr int64_t kLongestWaitUs = 1'000'000;
+  const int64_t now_us = node_.clock().patience_us();
+  std::vector<RegionId> lacking;
+  storage::VersionVector progress;
+  for (const auto& [origin, stamp] : queue_.awaited()) {
+    if (ledger_.progress.logged[origin] >= stamp) continue;
+    lacking.push_back(origin);
+    progress.raise(origin, ledger_.progress.logged[origin]);
+  }
+  if (std::exchange(awaited_progress_, progress) != progress || lacking.empty() || !takes) {
+    progress_us_ = now_us;
+  }
+  if (now_us - progress_us_ < kLongestWaitUs) lacking.clear();
+  return lacking;
+}
+
+void Link::received(const link::Status& status) {
+  constexpr size_t kMostAnswers = 4096;
+  committed_ = status.committed;
+  their_round_ = status.asks;
+  sender_.acknowledged(status);
+  if (status.answers <= newest_answer_) return;
+  newest_answer_ = status.answers;
+  if (answers_.size() == kMostAnswers) answers_.pop_back();
+  answers_.emplace_back(status.answers, status.committed).second.erase(ledger_.self());
+}
+
+uint64_t Link::answered_round() {
+  for (; !answers_.empty() && ledger_.progress.shown.covers(answers_.front().second);
+       answers_.pop_front()) {
+    answered_round_ = answers_.front().first;
+  }
+  return answered_round_;
+}
+
+void Link::send_status(uint64_t round) {
+  constexpr int64_t kLongestPauseUs = 1'000'000;
+  const int64_t now_us = node_.clock().patience_us();
+  const storage::VersionVector& committed = *ledger_.committed();
+  if (sent_.time_ms != 0 && now_us - sent_us_ < kLongestPauseUs && sent_.asks == round &&
+      sent_.answers == their_round_ && sent_.taken_bytes == queue_.taken_bytes() &&
+      sent_.committed == committed) {
+    return;
+  }
+  sent_ = {committed, queue_.taken_bytes(), node_.clock().now_ms(), round, their_round_};
+  sent_us_ = now_us;
+  channel_.send(link::encode(sent_));
+}
+
+}  // namespace kvorum::server

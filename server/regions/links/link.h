@@ -1,0 +1,58 @@
+// A channel to another region that both sides have accepted: its records in both directions, and
+// what the two tell each other about them. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "server/regions/links/key_check.h"
+#include "server/regions/links/record_queue.h"
+#include "server/regions/links/record_sender.h"
+
+namespace kvorum::server {
+
+class Link {
+ public:
+  Link(Node& node, const Ledger& ledger, const Merger& merger, RegionChannel& channel,
+       storage::RegionId region);
+
+  [[nodiscard]] storage::RegionId region() const { return region_; }
+  RecordSender& sender() { return sender_; }
+  RecordQueue& queue() { return queue_; }
+  KeyCheck& key_check() { return key_check_; }
+  [[nodiscard]] const RecordSender& sender() const { return sender_; }
+  [[nodiscard]] const RecordQueue& queue() const { return queue_; }
+
+  // Asks for their records, or anew if the regions differ whose own links need not be repeated.
+  void ask_for_records(std::vector<storage::RegionId> direct);
+  // The regions whose records it has awaited in vain for too long. `takes`: this region has been
+  // taking records.
+  [[nodiscard]] std::vector<storage::RegionId> overdue(bool takes);
+
+  void received(const link::Status& status);
+  // Sends a status if there is news. `round`: this region's newest, for read quorums.
+  void send_status(uint64_t round);
+  // What they have said that they have committed.
+  [[nodiscard]] const storage::VersionVector& committed() const { return committed_; }
+  // The newest round whose answer this region shows.
+  [[nodiscard]] uint64_t answered_round();
+
+ private:
+  Node& node_;
+  const Ledger& ledger_;
+  RegionChannel& channel_;
+  const storage::RegionId region_;
+  RecordSender sender_;
+  RecordQueue queue_;
+  KeyCheck key_check_;
+  std::optional<std::vector<storage::RegionId>> direct_;
+  storage::VersionVector committed_, awaited_progress_;
+  link::Status sent_;
+  int64_t sent_us_ = 0, progress_us_ = 0;  // TurnClock::patience_us()
+  uint64_t their_round_ = 0, newest_answer_ = 0, answered_round_ = 0;
+  std::deque<std::pair<uint64_t, storage::VersionVector>> answers_;  // not shown yet
+};
+
+}  // namespace kvorum::server

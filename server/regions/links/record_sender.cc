@@ -1,0 +1,101 @@
+#include "server/regions/links/record_sender.h"
+
+#include <algorithm>
+
+namespace kvorum::server {
+
+using storage::Hlc;
+
+void RecordSender::start(link::Start start) {
+  start_ = std::move(start);
+  awaited_ = {};
+  said_behind_.reset();
+  unconfirmed_.clear();
+  cursor_ = nullptr;
+  storage::VersionVector has = start_.has;
+  has.raise(to_, Hlc::max());
+  const storage::Checkpoint* const from = ledger_.checkpoint_for(has);
+  if (start_.has[ledger_.self()] > ledger_.newest_own()) {
+    fault_ = Fault::kWeLostRecords;
+  } else if (from == nullptr) {
+    fault_ = Fault::kTheyLostRecords;
+  } else {
+    cursor_ = std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), *from);
+    passed_ = from->vector;
+    passed_.erase(to_);
+  }
+}
+
+void RecordSender::acknowledged(const link::Status& status) {
+  taken_bytes_ = status.taken_bytes;
+  committed_ = status.committed;
+  start_.has.raise(committed_);
+  confirm();
+}
+
+void RecordSender::confirm() {
+  for (; !unconfirmed_.empty() && committed_.covers(unconfirmed_.front().second);
+       unconfirmed_.pop_front()) {
+    confirmed_ = std::max(confirmed_, unconfirmed_.front().first);
+  }
+}
+
+bool RecordSender::step(TimeSlice& time) {
+  constexpr size_t kMessageBytes = size_t{256} << 10;
+  constexpr size_t kMostUnconfirmed = 4096;
+  if (!started() || fault_ != Fault::kNone) return false;
+  const storage::Lsn before = cursor_->position(), commit = node_.log().commit().lsn;
+  const auto has_room = [this] { return sent_bytes_ < taken_bytes_ + link::kWindowBytes; };
+  BacklogCursor::Stop stop = BacklogCursor::Stop::kEnough;
+  // One step even if the time is over, or another link could starve this one.
+  for (bool first = true; stop == BacklogCursor::Stop::kEnough && fault_ == Fault::kNone &&
+                          has_room() && (first || !time.over(0));
+       first = false) {
+    stop = cursor_->read(
+        commit, [this](const storage::RegionRecord& record) { pass(record); },
+        [&] { return entries_.size() >= kMessageBytes || time.over(); });
+    if (fault_ == Fault::kNone) flush(cursor_->position() < commit);
+  }
+  if (stop == BacklogCursor::Stop::kFailed) fault_ = Fault::kUnreadable;
+  if (fault_ != Fault::kNone) return false;
+  if (cursor_->position() != before || (unconfirmed_.empty() && confirmed_ < before)) {
+    if (unconfirmed_.size() == kMostUnconfirmed) unconfirmed_.pop_back();
+    unconfirmed_.emplace_back(cursor_->position(), passed_);
+    confirm();
+  }
+  return stop == BacklogCursor::Stop::kEnough && has_room();
+}
+
+void RecordSender::pass(const storage::RegionRecord& record) {
+  if (record.origin == to_ || fault_ != Fault::kNone) return;
+  passed_.raise(record.origin, record.stamp);
+  const Hlc has = start_.has[record.origin];
+  if (record.stamp <= has) return;
+  if (record.previous != has) {
+    fault_ = record.origin == ledger_.self() ? Fault::kWeLostRecords : Fault::kForked;
+    forked_ = record.origin;
+    return;
+  }
+  start_.has.raise(record.origin, record.stamp);
+  if (std::find(start_.direct.begin(), start_.direct.end(), record.origin) != start_.direct.end()) {
+    return awaited_.raise(record.origin, record.stamp);
+  }
+  if (awaited_.begin() != awaited_.end()) {
+    entries_ += link::Records::kWait;
+    std::exchange(awaited_, {}).append_to(entries_);
+  }
+  entries_ += link::Records::kRecord;
+  base::append_long(entries_, record.bytes);
+  newest_ = std::max(newest_, record.stamp);
+}
+
+void RecordSender::flush(bool behind) {
+  constexpr size_t kKeptBytes = size_t{1} << 20;
+  if (std::exchange(said_behind_, behind) == behind && entries_.empty()) return;
+  channel_.send(link::encode(link::Records{start_.epoch, newest_, behind, entries_}));
+  sent_bytes_ += entries_.size();
+  entries_.clear();
+  if (entries_.capacity() > kKeptBytes) entries_.shrink_to_fit();
+}
+
+}  // namespace kvorum::server

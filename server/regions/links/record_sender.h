@@ -1,0 +1,73 @@
+// Sends another region the committed records that it lacks, in the order of this log, and finds out
+// from its answers how much of this log it has. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/engine/node.h"
+#include "server/regions/backlog/backlog_cursor.h"
+#include "server/regions/state/ledger.h"
+#include "server/regions/state/time_slice.h"
+#include "server/regions/transport/link_messages.h"
+#include "server/regions/transport/region_connections.h"
+
+namespace kvorum::server {
+
+class RecordSender {
+ public:
+  enum class Fault : uint8_t {
+    kNone,
+    kTheyLostRecords,  // they lack what every region had
+    kWeLostRecords,    // they have a record of this region that it does not know
+    kForked,           // the same of a third region: see forked()
+    kUnreadable,       // see status()
+  };
+
+  RecordSender(Node& node, const Ledger& ledger, RegionChannel& channel, storage::RegionId to)
+      : node_(node), ledger_(ledger), channel_(channel), to_(to) {}
+
+  void start(link::Start start);
+  void acknowledged(const link::Status& status);
+  // True: there is more to send at once.
+  bool step(TimeSlice& time);
+
+  [[nodiscard]] bool started() const { return cursor_ != nullptr; }
+  // They have committed all region records of this log up to here.
+  [[nodiscard]] storage::Lsn confirmed() const { return confirmed_; }
+  // After one it sends nothing more.
+  [[nodiscard]] Fault fault() const { return fault_; }
+  [[nodiscard]] storage::RegionId forked() const { return forked_; }
+  [[nodiscard]] const absl::Status& status() const { return cursor_->status(); }
+  [[nodiscard]] uint64_t sent_bytes() const { return sent_bytes_; }
+
+ private:
+  void pass(const storage::RegionRecord& record);
+  void flush(bool behind);
+  void confirm();
+
+  Node& node_;
+  const Ledger& ledger_;
+  RegionChannel& channel_;
+  const storage::RegionId to_;
+  link::Start start_;  // `has` grows with what is sent
+  std::unique_ptr<BacklogCursor> cursor_;
+  storage::VersionVector passed_;   // all that the cursor has read, but their own records
+  storage::VersionVector awaited_;  // left out since the last record that was sent
+  storage::VersionVector committed_;
+  std::string entries_;
+  storage::Hlc newest_{0};
+  std::optional<bool> said_behind_;
+  uint64_t sent_bytes_ = 0, taken_bytes_ = 0;
+  std::deque<std::pair<storage::Lsn, storage::VersionVector>> unconfirmed_;
+  storage::Lsn confirmed_{0};
+  Fault fault_ = Fault::kNone;
+  storage::RegionId forked_{0};
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,274 @@
+#include "server/regions/merge/history.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "storage/regions/region_record.h"
+
+namespace kvorum::server {
+
+using storage::Hlc;
+using storage::RegionId;
+using storage::RegionStamp;
+using storage::SharedChange;
+
+namespace {
+
+// With the slot in the map, and a small value before.
+constexpr size_t kBytesPerKey = sizeof(History::Key) + 96;
+constexpr size_t kBytesPerChange = 80;
+
+SharedChange change_in(std::string_view bytes) {
+  storage::Item item;
+  CHECK(storage::take_item(bytes, item));
+  return item.change;
+}
+
+}  // namespace
+
+bool is_plain_add(const SharedChange& change) {
+  constexpr size_t kMostDigits = 9;
+  return change.kind == storage::ChangeKind::kAdd && change.seen_expiry_ms == 0 &&
+         change.effect.kind == storage::EffectKind::kSet &&
+         change.effect.value.size() <= kMostDigits;
+}
+
+History::History(const KeyChanges& changes, const Bases& bases, RegionId self, Hlc floor, Refused refused)
+    : changes_(changes),
+      bases_(bases),
+      self_(self),
+      refused_(std::move(refused)),
+      floor_(floor),
+      before_(changes.keyspace().hash_seed()),
+      work_(changes.keyspace().hash_seed()) {}
+
+void History::reset(Hlc floor, bool from_bases) {
+  floor_ = floor;
+  from_bases_ = from_bases;
+  bytes_ = 0;
+  dirty_.clear();
+  queues_.clear();
+  keys_.clear();
+  before_.clear();
+}
+
+// --- Adding.
+
+History::Key& History::key(uint8_t database, std::string_view name) {
+  if (const auto known = keys_.find(Name{database, name}); known != keys_.end()) {
+    return *known->second;
+  }
+  auto made = std::make_unique<Key>();
+  Key& key = *made;
+  key.database = database;
+  key.name = base::copy_of_long(name);
+  keys_.emplace(Name{database, key.name}, std::move(made));
+  bytes_ += kBytesPerKey + key.name.size();
+  if (any_folded_dirty()) {
+    const std::string folded = storage::base_key(database, key.name);
+    key.has_before = before_.find(kDirtyNames, folded) != nullptr;
+    if (key.has_before) before_.erase(kDirtyNames, folded);
+  }
+  if (!key.has_before && from_bases_) {
+    set_before(key, copy_of_entry(bases_.find(database, key.name), key.name));
+  }
+  if (key.has_before) make_dirty(key);
+  return key;
+}
+
+// A dirty key keeps its value. But keys that came and went must leave nothing, or memory would
+// grow with the backlog.
+void History::release(Key& key) {
+  if (key.changes > 0) return;
+  const bool stays =
+      key.dirty() &&
+      (before(key) != nullptr || changes_.keyspace().find(key.database, key.name) != nullptr ||
+       (from_bases_ && bases_.find(key.database, key.name) != nullptr));
+  if (stays) {
+    before_.apply({.kind = storage::EffectKind::kSet,
+                   .database = kDirtyNames,
+                   .key = storage::base_key(key.database, key.name)});
+  } else {
+    drop_before(key);
+  }
+  make_clean(key);
+  bytes_ -= kBytesPerKey + key.name.size();
+  keys_.erase(keys_.find(Name{key.database, key.name}));
+}
+
+void History::set_before(Key& key, storage::EntryPtr value) {
+  key.has_before = true;
+  before_.add(key.database, std::move(value));
+}
+
+void History::drop_before(Key& key) {
+  if (std::exchange(key.has_before, false)) before_.erase(key.database, key.name);
+}
+
+History::Order History::append(Key& key, RegionStamp stamp, Change change) {
+  Queue& queue = queues_[stamp.region];
+  const uint64_t index = queue.first + queue.changes.size();
+  auto* const last = std::find_if(key.last.begin(), key.last.end(),
+                                  [stamp](const auto& each) { return each.first == stamp.region; });
+  if (last == key.last.end()) {
+    key.last.emplace_back(stamp.region, index);
+  } else {
+    change.previous = std::exchange(last->second, index);
+  }
+  change.stamp = stamp.hlc;
+  change.key = &key;
+  key.newest = std::max(key.newest, stamp);
+  ++key.changes;
+  if (!change.plain_add && !change.item.empty()) ++key.other_than_adds;
+  bytes_ += kBytesPerChange + change.item.size();
+  queue.changes.push_back(std::move(change));
+  return {stamp, index};
+}
+
+void History::add(Key& key, RegionStamp stamp, storage::ExpiryMs time_ms, std::string item,
+                  bool plain_add) {
+  append(key, stamp, {.time_ms = time_ms, .item = std::move(item), .plain_add = plain_add});
+}
+
+void History::add_shown_overwrite(Key& key, RegionStamp stamp) {
+  key.overwritten = append(key, stamp, {});
+  drop_before(key);
+  make_clean(key);
+}
+
+void History::add_overwrite(Key& key, RegionStamp stamp, const SharedChange& change) {
+  const Order order = append(key, stamp, {});
+  if (order < key.overwritten) return;
+  key.overwritten = order;
+  key.has_before = true;
+  before_.apply(change.effect);
+  make_dirty(key);
+}
+
+// --- Dirty keys.
+
+void History::make_dirty(Key& key) {
+  if (key.dirty()) return;
+  key.dirty_at = dirty_.size();
+  dirty_.push_back(&key);
+}
+
+void History::make_clean(Key& key) {
+  if (!key.dirty()) return;
+  dirty_.back()->dirty_at = key.dirty_at;
+  dirty_[key.dirty_at] = dirty_.back();
+  dirty_.pop_back();
+  key.dirty_at = Key::kClean;
+}
+
+History::Key* History::next_dirty() {
+  while (dirty_.empty() && any_folded_dirty()) {
+    std::vector<std::string> names;
+    dirty_cursor_ = before_.keyspace().scan(
+        kDirtyNames, dirty_cursor_, 1,
+        [&names](const storage::Entry& entry) { names.emplace_back(entry.key()); });
+    for (const std::string_view name : names) key(static_cast<uint8_t>(name[0]), name.substr(1));
+  }
+  return dirty_.empty() ? nullptr : dirty_.back();
+}
+
+std::vector<std::pair<History::Order, const History::Change*>> History::in_order(
+    const Key& key) const {
+  std::vector<std::pair<Order, const Change*>> found;
+  for (const auto& [region, last] : key.last) {
+    const Queue& queue = queues_.find(region)->second;
+    const auto sorted = std::ssize(found);
+    for (uint64_t index = last; index != kNoIndex && index >= queue.first;) {
+      const Change& change = queue.changes[index - queue.first];
+      const Order order{{change.stamp, region}, index};
+      if (order <= key.overwritten) break;
+      found.emplace_back(order, &change);
+      index = change.previous;
+    }
+    std::reverse(found.begin() + sorted, found.end());
+    std::inplace_merge(found.begin(), found.begin() + sorted, found.end(),
+                       [](const auto& a, const auto& b) { return a.first < b.first; });
+  }
+  return found;
+}
+
+std::vector<SharedChange> History::changes_of(const Key& key) const {
+  std::vector<SharedChange> changes;
+  for (const auto& [order, change] : in_order(key)) changes.push_back(change_in(change->item));
+  return changes;
+}
+
+History::Replayed History::replay(const Key& key) {
+  Replayed result;
+  work_.add(key.database, copy_of_entry(before(key), key.name));
+  base::LongLoop loop;
+  for (const auto& [order, change] : in_order(key)) {
+    result.changes.push_back(change_in(change->item));
+    if (!work_.apply(result.changes.back(), change->time_ms) && order.stamp.region == self_) {
+      refused_(key, order.stamp.hlc);
+    }
+    loop.step_over(change->item.size());
+  }
+  result.value = copy_of_entry(work_.find(key.database, key.name), key.name);
+  work_.erase(key.database, key.name);
+  return result;
+}
+
+// --- Forgetting.
+
+bool History::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
+  while (bytes_ > keep_bytes || keep_bytes == 0) {
+    std::pair<const RegionId, Queue>* oldest = nullptr;
+    for (auto& each : queues_) {
+      if (each.second.changes.empty() || each.second.changes.front().stamp > until) continue;
+      if (oldest == nullptr ||
+          each.second.changes.front().stamp < oldest->second.changes.front().stamp) {
+        oldest = &each;
+      }
+    }
+    if (oldest == nullptr) break;
+    const size_t bytes = oldest->second.changes.front().item.size();
+    fold_first(oldest->first, oldest->second);
+    if (time.over(1 + bytes / 256)) return false;
+  }
+  return true;
+}
+
+void History::fold_first(RegionId region, Queue& queue) {
+  const Change& change = queue.changes.front();
+  Key& key = *change.key;
+  floor_ = std::max(floor_, change.stamp);
+  // A clean key's last change needs no applying: clients see the result.
+  const bool counts = Order{{change.stamp, region}, queue.first} > key.overwritten;
+  if (counts && (key.changes > 1 || key.dirty()) &&
+      !before_.apply(change_in(change.item), change.time_ms) && region == self_ && key.dirty()) {
+    refused_(key, change.stamp);
+  }
+  if (!change.plain_add && !change.item.empty()) --key.other_than_adds;
+  --key.changes;
+  bytes_ -= kBytesPerChange + change.item.size();
+  queue.changes.pop_front();
+  ++queue.first;
+  release(key);
+}
+
+const History::Key* History::next(Walk& walk) {
+  for (auto& [region, queue] : queues_) {
+    uint64_t& index = walk.next[region];
+    for (index = std::max(index, queue.first); index < queue.first + queue.changes.size();) {
+      Key& key = *queue.changes[index++ - queue.first].key;
+      if (std::exchange(key.visit, walk.number) != walk.number) return &key;
+    }
+  }
+  return nullptr;
+}
+
+bool History::reclaim() {
+  constexpr size_t kEntriesAtOnce = 4096;
+  if (keys_.empty()) keys_.rehash(0);
+  const bool more = before_.reclaim(kEntriesAtOnce);
+  return work_.reclaim(kEntriesAtOnce) || more;
+}
+
+}  // namespace kvorum::server

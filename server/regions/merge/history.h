@@ -1,0 +1,167 @@
+// The changes of shared keys after a stamp, the *floor*, and for each of their keys the value
+// before them: all that it takes to put a late change into its place. It also knows which keys are
+// *dirty*: clients may see another value than their changes give. It changes nothing that clients
+// see. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "server/regions/merge/bases.h"
+#include "server/regions/merge/scratch_keyspace.h"
+#include "server/regions/state/time_slice.h"
+#include "storage/regions/version_vector.h"
+
+namespace kvorum::server {
+
+class History {
+ public:
+  // Where a change stands among all: by its record, then by its place in its region's queue.
+  struct Order {
+    storage::RegionStamp stamp;
+    uint64_t index = 0;
+    auto operator<=>(const Order&) const = default;
+  };
+
+  // Valid until the next fold() or reset().
+  struct Key {
+    [[nodiscard]] bool dirty() const { return dirty_at != kClean; }
+
+    static constexpr size_t kClean = SIZE_MAX;
+    uint8_t database = 0;
+    std::string name;
+    // The value before its changes is kept. If not, it has none after `overwritten`, and what
+    // clients see is that value.
+    bool has_before = false;
+    // What has_before will be when the open record's changes are added; nullopt: it has none.
+    std::optional<bool> staged;
+    uint32_t changes = 0;
+    uint32_t other_than_adds = 0;  // see is_plain_add()
+    storage::RegionStamp newest;
+    Order overwritten;  // changes up to here have no effect any more
+    absl::InlinedVector<std::pair<storage::RegionId, uint64_t>, 2> last;  // index in each queue
+    size_t dirty_at = kClean;
+    uint64_t visit = 0;  // for Walk
+  };
+
+  // What a key's changes make of the value before them. Valid until the history changes.
+  struct Replayed {
+    storage::EntryPtr value;
+    std::vector<storage::SharedChange> changes;
+  };
+
+  // Visits each key once, also those that are added meanwhile. REQUIRES: nothing is folded.
+  struct Walk {
+    uint64_t number = 0;  // other than that of any earlier walk, and not 0
+    absl::btree_map<storage::RegionId, uint64_t> next = {};
+  };
+
+  // A change of this region, with this stamp, does nothing in its place among the others.
+  using Refused = std::function<void(const Key& key, storage::Hlc stamp)>;
+
+  History(const KeyChanges& changes, const Bases& bases, storage::RegionId self,
+          storage::Hlc floor, Refused refused);
+
+  // Forgets everything. `from_bases`: until follow_clients(), new keys begin with their bases and
+  // are dirty.
+  void reset(storage::Hlc floor, bool from_bases);
+  void follow_clients() { from_bases_ = false; }
+
+  [[nodiscard]] storage::Hlc floor() const { return floor_; }
+  [[nodiscard]] size_t memory_bytes() const { return bytes_; }
+  [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
+    return keys_.contains(Name{database, key});
+  }
+
+  // --- Adding.
+  Key& key(uint8_t database, std::string_view name);
+  // Forgets the key if it has no changes. For those that add() was not called for after all.
+  void release(Key& key);
+  // Keeps this as the value before. REQUIRES: !key.has_before.
+  void set_before(Key& key, storage::EntryPtr value);
+  [[nodiscard]] const storage::Entry* before(const Key& key) const {
+    return before_.find(key.database, key.name);
+  }
+  // A change but an overwrite. `item`: its bytes.
+  // REQUIRES: key.has_before; the stamp is above the floor, and its region's newest.
+  void add(Key& key, storage::RegionStamp stamp, storage::ExpiryMs time_ms, std::string item,
+           bool plain_add);
+  // An overwrite that is the key's newest change, and that clients see.
+  void add_shown_overwrite(Key& key, storage::RegionStamp stamp);
+  // Any other overwrite. Makes the key dirty, unless it is overwritten later.
+  void add_overwrite(Key& key, storage::RegionStamp stamp, const storage::SharedChange& change);
+
+  // --- Dirty keys.
+  void make_dirty(Key& key);
+  void make_clean(Key& key);
+  [[nodiscard]] bool any_dirty() const { return !dirty_.empty() || any_folded_dirty(); }
+  [[nodiscard]] bool any_folded_dirty() const { return before_.keyspace().size(kDirtyNames) > 0; }
+  // Null if there is none. Call release() when it is clean.
+  Key* next_dirty();
+  // REQUIRES: key.has_before.
+  [[nodiscard]] Replayed replay(const Key& key);
+  [[nodiscard]] std::vector<storage::SharedChange> changes_of(const Key& key) const;
+
+  // --- Forgetting.
+  // Applies the changes up to this stamp to the values before, oldest first, while more than
+  // `keep_bytes` are held. False: the time is over first.
+  bool fold(storage::Hlc until, size_t keep_bytes, TimeSlice& time);
+  // Null at the end.
+  const Key* next(Walk& walk);
+  // True while there is more memory to free.
+  bool reclaim();
+
+ private:
+  using Name = std::pair<uint8_t, std::string_view>;
+  static constexpr uint64_t kNoIndex = UINT64_MAX;
+  // The table of before_ that names the dirty keys without changes, by base_key().
+  static constexpr uint8_t kDirtyNames = storage::kFirstBaseTable;
+
+  struct Change {
+    storage::Hlc stamp{0};
+    storage::ExpiryMs time_ms = 0;
+    Key* key = nullptr;
+    uint64_t previous = kNoIndex;  // of its key, in this queue
+    std::string item = {};  // empty: an overwrite
+    bool plain_add = false;
+  };
+  struct Queue {
+    std::deque<Change> changes;
+    uint64_t first = 0;  // the index of the front
+  };
+
+  Order append(Key& key, storage::RegionStamp stamp, Change change);
+  [[nodiscard]] std::vector<std::pair<Order, const Change*>> in_order(const Key& key) const;
+  void fold_first(storage::RegionId region, Queue& queue);
+  void drop_before(Key& key);
+
+  const KeyChanges& changes_;
+  const Bases& bases_;
+  const storage::RegionId self_;
+  const Refused refused_;
+  storage::Hlc floor_;
+  bool from_bases_ = false;
+  size_t bytes_ = 0;
+  absl::flat_hash_map<Name, std::unique_ptr<Key>> keys_;  // the names point into the keys
+  absl::btree_map<storage::RegionId, Queue> queues_;
+  std::vector<Key*> dirty_;
+  ScratchKeyspace before_, work_;
+  uint64_t dirty_cursor_ = 0;  // in kDirtyNames
+};
+
+// An increment of a string that gives no expiry, and that millions of its like cannot overflow:
+// such changes give the same result in any order.
+[[nodiscard]] bool is_plain_add(const storage::SharedChange& change);
+
+}  // namespace kvorum::server

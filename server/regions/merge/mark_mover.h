@@ -1,0 +1,43 @@
+// Moves the mark up to the horizon, which frees the bases and the backlog before it. The keys that
+// have changed since the new mark get their bases in the spare table first, a slice at a time; one
+// record then moves the mark and flushes the old table. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/engine/node.h"
+#include "server/regions/merge/history.h"
+#include "server/regions/state/ledger.h"
+#include "storage/regions/value_pieces.h"
+
+namespace kvorum::server {
+
+class MarkMover {
+ public:
+  // `number`: see History::Walk. REQUIRES: the history is folded up to the checkpoint, and no
+  // further while this lives.
+  MarkMover(Node& node, Ledger& ledger, const Bases& bases, History& history,
+            storage::Checkpoint to, uint64_t number);
+
+  // Adds to the open record, or opens one. True: the mark has moved.
+  bool step(TimeSlice& time);
+
+ private:
+  void apply(const storage::Effect& effect);
+  void write_base(const History::Key& key);
+  void move();
+
+  Node& node_;
+  Ledger& ledger_;
+  History& history_;
+  const storage::Checkpoint to_;
+  const uint8_t table_;
+  History::Walk walk_;
+  // A large base that differs too much from its key, and its name in the table.
+  std::optional<storage::ValuePieces> pieces_;
+  std::string name_;
+};
+
+}  // namespace kvorum::server

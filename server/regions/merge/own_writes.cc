@@ -1,0 +1,141 @@
+#include "server/regions/merge/own_writes.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+#include "storage/values/collection.h"
+#include "storage/values/digest.h"
+
+namespace kvorum::server {
+
+using storage::ChangeKind;
+using storage::Hlc;
+using storage::RegionStamp;
+using storage::SharedChange;
+
+namespace {
+
+constexpr size_t kBytesPerOwnWrite = 48;  // with the table's free slots
+
+// Expiry and eviction are nobody's writes.
+bool only_frees(const SharedChange& change) {
+  return change.kind == ChangeKind::kDeleteIfDue || change.kind == ChangeKind::kEvictIfDue ||
+         change.effect.evicted;
+}
+
+bool overwrites_key(const SharedChange& change) {
+  return change.kind == ChangeKind::kOverwrite || change.kind == ChangeKind::kKeepExpiry;
+}
+
+template <class Visit>
+void for_each_named_row(const SharedChange& change, const Visit& visit) {
+  const storage::Effect& effect = change.effect;
+  if (effect.kind != storage::EffectKind::kChange || effect.type == storage::ValueType::kList) return;
+  const bool puts = effect.value.front() == static_cast<char>(storage::CollectionChange::kPut);
+  const storage::RowTail tail = puts ? storage::row_tail(effect.type) : storage::RowTail::kNothing;
+  base::LongLoop loop;
+  storage::Row row;
+  for (const char* at = effect.value.data() + 1; at < effect.value.data() + effect.value.size();) {
+    at = storage::load_row(at, tail, row);
+    visit(row);
+    loop.step();
+  }
+}
+
+}  // namespace
+
+uint64_t OwnWrites::hash_of(uint8_t database, std::string_view key) const {
+  return storage::hash_key(key, hash_seed_ + database);
+}
+
+void OwnWrites::stage(const SharedChange& change) {
+  if (only_frees(change)) return;
+  const uint64_t key = hash_of(change.effect.database, change.effect.key);
+  staged_.emplace_back(key, overwrites_key(change));
+  for_each_named_row(change, [&](const storage::Row& row) {
+    staged_.emplace_back(storage::hash_key(row.name, key), change.kind == ChangeKind::kElements);
+  });
+}
+
+void OwnWrites::add_staged(Hlc stamp) {
+  base::LongLoop loop;
+  for (const auto& [hash, overwrites] : staged_) {
+    Shard& shard = shard_of(hash);
+    const auto [row, added] = shard.stamps.try_emplace(hash);
+    row->second.changed = newest_ = stamp;
+    if (overwrites) row->second.overwritten = stamp;
+    shard.oldest = std::min(shard.oldest, stamp);
+    if (added) ++entries_;
+    loop.step();
+  }
+  staged_.clear();
+}
+
+std::optional<Hlc> OwnWrites::overwrite(uint64_t hash, const storage::RegionRecord& record) {
+  auto& stamps = shard_of(hash).stamps;
+  const auto row = stamps.find(hash);
+  if (row == stamps.end() ||
+      RegionStamp{row->second.overwritten, self_} > RegionStamp{record.stamp, record.origin}) {
+    return std::nullopt;
+  }
+  const Hlc changed = row->second.changed;
+  stamps.erase(row);
+  --entries_;
+  return changed > record.seen[self_] ? std::optional(changed) : std::nullopt;
+}
+
+void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
+                             Lost lost) {
+  if (entries_ == 0 || only_frees(change)) return;
+  const uint64_t key = hash_of(change.effect.database, change.effect.key);
+  if (overwrites_key(change)) {
+    if (const auto own = overwrite(key, record)) lost(nullptr, *own);
+    return;
+  }
+  if (change.kind != ChangeKind::kElements) return;
+  const auto whole = shard_of(key).stamps.find(key);
+  if (whole != shard_of(key).stamps.end() &&
+      RegionStamp{whole->second.overwritten, self_} > RegionStamp{record.stamp, record.origin}) {
+    return;
+  }
+  for_each_named_row(change, [&](const storage::Row& row) {
+    if (const auto own = overwrite(storage::hash_key(row.name, key), record)) lost(&row, *own);
+  });
+}
+
+bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) {
+  const uint64_t hash = hash_of(database, key);
+  auto& stamps = shard_of(hash).stamps;
+  const auto row = stamps.find(hash);
+  if (row == stamps.end() || row->second.overwritten > stamp || row->second.reported >= stamp) {
+    return false;
+  }
+  row->second.reported = row->second.changed;
+  return true;
+}
+
+bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
+  if (entries_ == 0) return false;
+  const bool too_many = memory_bytes() > max_bytes;
+  Shard& shard = shards_[next_shard_++ % kShards];
+  if (shard.stamps.empty()) return false;
+  Hlc until = horizon;
+  if (too_many) {
+    until = std::max(until, Hlc{shard.oldest.value() + (newest_.value() - shard.oldest.value()) / 4});
+  }
+  if (shard.oldest > until) return false;
+  bool forgot_early = false;
+  shard.oldest = Hlc::max();
+  entries_ -= absl::erase_if(shard.stamps, [&](const auto& each) {
+    const Hlc changed = each.second.changed;
+    if (changed > until) shard.oldest = std::min(shard.oldest, changed);
+    forgot_early |= changed <= until && changed > horizon;
+    return changed <= until;
+  });
+  if (shard.stamps.size() < shard.stamps.capacity() / 8) shard.stamps.rehash(0);
+  return forgot_early;
+}
+
+size_t OwnWrites::memory_bytes() const { return entries_ * kBytesPerOwnWrite; }
+
+}  // namespace kvorum::server

@@ -1,0 +1,72 @@
+// Remembers when this region has last changed and last overwritten each shared key and element, as
+// long as a change that has not seen that may still arrive. Keeps only hashes of the names. Belongs
+// to the loop.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
+#include "storage/keyspace/shared_change.h"
+#include "storage/regions/region_record.h"
+#include "storage/values/row.h"
+
+namespace kvorum::server {
+
+class OwnWrites {
+ public:
+  // `element`: the row that the arriving change puts or takes; null: it overwrites the key. `own`:
+  // the stamp of the change that has lost.
+  using Lost = absl::FunctionRef<void(const storage::Row* element, storage::Hlc own)>;
+
+  OwnWrites(storage::RegionId self, uint64_t hash_seed) : self_(self), hash_seed_(hash_seed) {}
+
+  // The changes of one record of this region count together, or not at all.
+  void stage(const storage::SharedChange& change);
+  void add_staged(storage::Hlc stamp);
+  void drop_staged() { staged_.clear(); }
+  // Calls `lost` for each change of this region that the arriving one overwrites without having
+  // seen it.
+  void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
+                    Lost lost);
+  // True if this refused change is remembered, not overwritten, and not reported yet. The report
+  // stands for all changes of the key so far.
+  bool take_refused(uint8_t database, std::string_view key, storage::Hlc stamp);
+
+  // Forgets some of what all regions have seen; and of the oldest beyond `max_bytes`, for which it
+  // returns true.
+  bool forget_some(storage::Hlc horizon, size_t max_bytes);
+  [[nodiscard]] size_t memory_bytes() const;
+
+ private:
+  struct Stamps {
+    storage::Hlc changed{0}, overwritten{0};
+    storage::Hlc reported{0};  // a refusal of the changes up to here
+  };
+  // Many small tables, so that none takes long to grow or to sweep.
+  struct Shard {
+    absl::flat_hash_map<uint64_t, Stamps> stamps;
+    storage::Hlc oldest = storage::Hlc::max();  // no entry was changed before
+  };
+  static constexpr size_t kShards = 128;
+
+  [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view key) const;
+  Shard& shard_of(uint64_t hash) { return shards_[hash % kShards]; }
+  // The own change that loses, if one does.
+  std::optional<storage::Hlc> overwrite(uint64_t hash, const storage::RegionRecord& record);
+
+  const storage::RegionId self_;
+  const uint64_t hash_seed_;
+  std::array<Shard, kShards> shards_;
+  std::vector<std::pair<uint64_t, bool>> staged_;  // hash, and whether it is overwritten
+  size_t entries_ = 0, next_shard_ = 0;
+  storage::Hlc newest_{0};
+};
+
+}  // namespace kvorum::server

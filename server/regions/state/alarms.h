@@ -1,0 +1,36 @@
+// What an operator should know about the regions, by subject. An alarm is logged when it begins and
+// once a minute, and ends by itself when it is not raised again. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+
+namespace kvorum::server {
+
+class RegionAlarms {
+ public:
+  RegionAlarms(Host& host, const TurnClock& clock) : host_(host), clock_(clock) {}
+
+  void raise(std::string_view subject, std::string text, int64_t lasts_us = kUsualUs);
+  void end(std::string_view subject);
+  [[nodiscard]] std::vector<std::string> current() const;
+
+ private:
+  static constexpr int64_t kUsualUs = 3'000'000;
+  struct Alarm {
+    std::string text;
+    int64_t until_us = 0, next_line_us = 0;  // monotonic
+  };
+
+  Host& host_;
+  const TurnClock& clock_;
+  absl::btree_map<std::string, Alarm> alarms_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,203 @@
+#include "server/regions/state/ledger.h"
+
+#include <algorithm>
+
+#include "server/regions/state/stored_state.h"
+#include "storage/regions/table_change.h"
+
+namespace kvorum::server {
+
+using storage::Checkpoint;
+using storage::Hlc;
+using storage::Region;
+using storage::RegionId;
+using storage::VersionVector;
+
+Ledger::Ledger(Node& node, storage::RegionTable stored_table, std::function<void()> saved)
+    : table(std::move(stored_table)),
+      progress(stored_progress(node.keyspace())),
+      mark(stored_mark(node.keyspace())),
+      node_(node),
+      saved_(std::move(saved)),
+      began_us_(node.clock().patience_us()),
+      data_vector_(progress.logged),
+      data_lsn_(node.log().last().lsn),
+      table_lsn_(node.log().last().lsn) {}
+
+void Ledger::save(std::string_view key, std::string_view value) {
+  node_.keys().changes().apply_here({.kind = storage::EffectKind::kSet,
+                                     .database = storage::kSystemDatabase,
+                                     .key = key,
+                                     .value = value});
+}
+
+void Ledger::save_table() {
+  save(storage::kRegionTableKey, encode(table));
+  table_lsn_ = node_.log().next().lsn;
+  saved_();
+}
+
+void Ledger::save_progress() { save(storage::kRegionProgressKey, encode(progress)); }
+
+void Ledger::save_mark() {
+  save(storage::kRegionMarkKey, encode(mark));
+  while (!checkpoints_.empty() && checkpoints_.front().place.lsn <= mark.floor.lsn) {
+    checkpoints_.pop_front();
+  }
+  saved_();
+}
+
+bool Ledger::change_table(storage::ItemKind kind, std::string_view text, storage::RegionStamp by) {
+  const auto homes = table.homes;
+  if (!storage::change_table(table, kind, text, by)) return false;
+  // What the home has written is no change: it is the base of the changes to come.
+  bool shares = false;
+  for (size_t database = 0; database < mark.unchanged_until.size(); ++database) {
+    if (homes[database] == table.homes[database] || table.homes[database] != storage::kNoRegion) {
+      continue;
+    }
+    mark.unchanged_until[database] = node_.log().open(node_.clock().now_ms());
+    shares = true;
+  }
+  if (shares) save_mark();
+  if (kind == storage::ItemKind::kAdmit) {
+    heard_us_[table.regions.back().id] = node_.clock().patience_us();
+  }
+  save_table();
+  return true;
+}
+
+size_t Ledger::region_count() const {
+  return static_cast<size_t>(std::count_if(table.regions.begin(), table.regions.end(),
+                                           [](const Region& each) { return !each.gone; }));
+}
+
+// --- What this region has.
+
+VersionVector Ledger::vector() const {
+  VersionVector vector = progress.logged;
+  vector.raise(self(), newest_own_);
+  return vector;
+}
+
+// The first record stands for all of earlier leaders, whatever they held.
+void Ledger::note_own(Hlc stamp, bool has_items) {
+  if (has_items || newest_own_ == Hlc{0}) {
+    data_vector_.raise(self(), stamp);
+    data_lsn_ = node_.log().next().lsn;
+    newest_own_data_ = stamp;
+  }
+  newest_own_ = stamp;
+  vector_changed_ = true;
+}
+
+void Ledger::note_arrived(const storage::RegionRecord& record) {
+  progress.logged.raise(record.origin, record.stamp);
+  storage::RegionProgress::Heard& heard = progress.heard[record.origin];
+  heard.seen.raise(record.seen);
+  heard.time_ms = record.time_ms;
+  heard_us_[record.origin] = node_.clock().patience_us();
+  vector_changed_ = true;
+  if (record.items.empty()) return;
+  data_vector_.raise(record.origin, record.stamp);
+  data_lsn_ = node_.log().next().lsn;
+}
+
+void Ledger::follow_commit() {
+  // A member's vector is not whole until it knows its own newest record.
+  if (is_member() && newest_own_ == Hlc{0}) return;
+  const RecordLog& log = node_.log();
+  if (std::exchange(vector_changed_, false)) uncommitted_.emplace_back(log.last().lsn, vector());
+  for (; !uncommitted_.empty() && uncommitted_.front().first <= log.commit().lsn;
+       uncommitted_.pop_front()) {
+    committed_ = std::move(uncommitted_.front().second);
+    knows_committed_ = true;
+  }
+}
+
+// --- What the others have.
+
+int64_t Ledger::silent_us(RegionId region) const {
+  const auto heard = heard_us_.find(region);
+  return node_.clock().patience_us() - (heard == heard_us_.end() ? began_us_ : heard->second);
+}
+
+bool Ledger::is_present(RegionId region) const {
+  return silent_us(region) < 1000 * node_.options().values().region_timeout_ms;
+}
+
+VersionVector Ledger::known_of(RegionId region) const {
+  const auto heard = progress.heard.find(region);
+  VersionVector has = heard == progress.heard.end() ? VersionVector() : heard->second.seen;
+  has.raise(region, progress.logged[region]);
+  return has;
+}
+
+Hlc Ledger::horizon_of(bool only_present) const {
+  const auto left_out = [&](const Region& region) {
+    return only_present && region.id != self() && !is_present(region.id);
+  };
+  Hlc horizon = newest_own_;
+  for (const Region& region : table.regions) {
+    if (region.gone || left_out(region)) continue;
+    VersionVector has = region.id == self() ? progress.shown : known_of(region.id);
+    if (region.id == self()) has.raise(self(), newest_own_);
+    for (const Region& origin : table.regions) {
+      const bool has_all_for_good = origin.gone && has[origin.id] >= progress.logged[origin.id];
+      if (!has_all_for_good && !left_out(origin)) horizon = std::min(horizon, has[origin.id]);
+    }
+  }
+  return horizon;
+}
+
+Hlc Ledger::arrived_until() const {
+  Hlc horizon = node_.log().last_hlc();
+  for (const Region& region : table.regions) {
+    if (region.id != self() && !region.gone && is_present(region.id)) {
+      horizon = std::min(horizon, progress.logged[region.id]);
+    }
+  }
+  return horizon;
+}
+
+// --- Places in the log.
+
+void Ledger::add_checkpoint() {
+  constexpr size_t kMaxCheckpoints = 4096;
+  if (checkpoints_.size() >= kMaxCheckpoints) {
+    std::deque<TimedCheckpoint> thinned;
+    for (size_t i = 0; i < checkpoints_.size(); i += 2) thinned.push_back(checkpoints_[i]);
+    checkpoints_ = std::move(thinned);
+  }
+  const RecordLog& log = node_.log();
+  checkpoints_.push_back({{log.last().lsn, log.last_hlc(), vector()}, node_.clock().monotonic_us()});
+}
+
+const Checkpoint* Ledger::settled_checkpoint() const {
+  const Hlc until = horizon();
+  const auto after =
+      std::partition_point(checkpoints_.begin(), checkpoints_.end(),
+                           [until](const TimedCheckpoint& each) { return each.place.hlc <= until; });
+  return after == checkpoints_.begin() ? nullptr : &std::prev(after)->place;
+}
+
+const Checkpoint* Ledger::checkpoint_for(const VersionVector& has) const {
+  const auto after = std::partition_point(
+      checkpoints_.begin(), checkpoints_.end(),
+      [&has](const TimedCheckpoint& each) { return has.covers(each.place.vector); });
+  if (after != checkpoints_.begin()) return &std::prev(after)->place;
+  if (mark.resume.lsn > mark.floor.lsn && has.covers(mark.resume.vector)) return &mark.resume;
+  return has.covers(mark.floor.vector) ? &mark.floor : nullptr;
+}
+
+int64_t Ledger::lag_ms(const VersionVector& has) const {
+  const Hlc own = has[self()];
+  if (own >= newest_own_data_) return 0;
+  const auto lacked =
+      std::partition_point(checkpoints_.begin(), checkpoints_.end(),
+                           [own](const TimedCheckpoint& each) { return each.place.hlc <= own; });
+  if (lacked == checkpoints_.end()) return 0;
+  return (node_.clock().monotonic_us() - lacked->made_us) / 1000;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,42 @@
+// Collects what the open record has to tell other regions, and adds it as a note when the record is
+// sealed. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "server/engine/node.h"
+#include "server/regions/state/ledger.h"
+#include "storage/regions/region_record.h"
+
+namespace kvorum::server {
+
+class OwnNote {
+ public:
+  OwnNote(Node& node, Ledger& ledger) : node_(node), ledger_(ledger) {}
+
+  // Opens a record if none is open, and makes it one of this region's. Returns its stamp.
+  storage::RegionStamp open();
+  // Applies the effect, and adds an item that points at it. `tag`: see append_item_reference().
+  // True if it has emptied a collection.
+  bool apply_as_item(const storage::Effect& effect, uint8_t tag, storage::ExpiryMs seen_expiry_ms);
+  void add(const storage::SharedChange& change);
+  void add(storage::ItemKind kind, std::string_view text);
+  // Applies an item of this region to the table too. REQUIRES: it fits the table.
+  void change_table(storage::ItemKind kind, std::string_view text);
+  // What the items will take on a link.
+  [[nodiscard]] size_t travelling_bytes() const { return items_.size() + referenced_bytes_; }
+
+  // See RegionInterface::record_ends.
+  void record_ends(bool sealed);
+
+ private:
+  Node& node_;
+  Ledger& ledger_;
+  bool open_ = false;
+  std::string items_, note_;
+  size_t referenced_bytes_ = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,29 @@
+// Reads what a keyspace says about the regions, at any node. Belongs to the loop.
+#pragma once
+
+#include <string_view>
+
+#include "storage/keyspace/keyspace.h"
+#include "storage/regions/region_state.h"
+
+namespace kvorum::server {
+
+// Empty if there is no such string in the system database.
+[[nodiscard]] inline std::string_view system_string(const storage::Keyspace& keyspace,
+                                                    std::string_view key) {
+  const storage::Entry* const entry = keyspace.find(storage::kSystemDatabase, key);
+  return entry != nullptr && entry->type() == storage::ValueType::kString ? entry->string()
+                                                                          : std::string_view();
+}
+
+// Both are empty while the region has none yet.
+[[nodiscard]] inline storage::RegionProgress stored_progress(const storage::Keyspace& keyspace) {
+  return storage::decode_region_progress(system_string(keyspace, storage::kRegionProgressKey))
+      .value_or(storage::RegionProgress());
+}
+[[nodiscard]] inline storage::RegionMark stored_mark(const storage::Keyspace& keyspace) {
+  return storage::decode_region_mark(system_string(keyspace, storage::kRegionMarkKey))
+      .value_or(storage::RegionMark());
+}
+
+}  // namespace kvorum::server

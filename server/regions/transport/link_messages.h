@@ -1,0 +1,99 @@
+// What two regions tell each other over a channel. docs/region-protocol.md has the bytes. Pure, any
+// thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "storage/regions/region_state.h"
+
+namespace kvorum::server::link {
+
+// The most that a sender may have under way or waiting at the receiver, but for one message.
+inline constexpr uint64_t kWindowBytes = uint64_t{16} << 20;
+
+// The first message of each side.
+struct Hello {
+  uint32_t version = 0;
+  storage::RandomId federation{};
+  storage::RegionId id{0};  // 0: it wants to join
+  std::string name = {};
+  storage::RandomId incarnation{};
+  storage::Term term{0};  // of the sender's leadership
+  uint64_t lot = 0;       // random; decides which of two links stays
+  bool has_users = false;
+};
+
+// The last one.
+struct Refusal {
+  enum class Cause : uint8_t {
+    kOther = 0,
+    kNotYet = 1,      // nothing is wrong: try again soon
+    kRemoved = 2,     // the receiver is
+    kRolledBack = 3,  // the receiver has lost records that it had committed
+  };
+  Cause cause = Cause::kOther;
+  std::string text = {};
+};
+
+// Asks for all records that the vector lacks. Those of earlier epochs are dropped.
+struct Start {
+  uint64_t epoch = 0;
+  storage::VersionVector has = {};
+  std::vector<storage::RegionId> direct = {};  // their records come over links of their own
+};
+
+struct Records {
+  // The first byte of each entry.
+  static constexpr char kRecord = 1;
+  static constexpr char kWait = 2;  // a vector: go on when you have that much
+
+  uint64_t epoch = 0;
+  storage::Hlc newest{0};  // no record has a higher stamp
+  bool behind = false;     // the sender has more that it could not send yet
+  std::string_view entries = {};
+};
+
+struct Status {
+  storage::VersionVector committed = {};
+  uint64_t taken_bytes = 0;  // of all Records and CopyPart so far, as their `entries` and `effects`
+  int64_t time_ms = 0;
+  // Read quorums: the sender's newest round, and the receiver's that `committed` answers.
+  uint64_t asks = 0, answers = 0;
+};
+
+struct CopyPart {
+  std::string_view effects;
+};
+
+struct CopyEnd {
+  storage::Hlc cut{0};
+  storage::RegionTable table = {};
+  storage::RegionProgress progress = {};
+  storage::RegionMark mark = {};
+};
+
+// Keys at rest, to be compared once the receiver shows `has`. The answer names those that differ.
+struct Check {
+  struct Key {
+    uint8_t database = 0;
+    std::string name;
+    uint64_t digest = 0;
+    bool operator==(const Key&) const = default;
+  };
+  bool is_answer = false;
+  storage::VersionVector has = {};
+  std::vector<Key> keys = {};
+};
+
+using Message = std::variant<Hello, Refusal, Start, Records, Status, CopyPart, CopyEnd, Check>;
+
+[[nodiscard]] std::string encode(const Message& message);
+// Views point into `bytes`. nullopt: they are no message.
+[[nodiscard]] std::optional<Message> decode(std::string_view bytes);
+
+}  // namespace kvorum::server::link

@@ -1,0 +1,32 @@
+// Which effects may come from another region. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "storage/keyspace/changed_keys.h"
+#include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/users_key.h"
+
+namespace kvorum::server {
+
+// Only the primary writes these, for all regions.
+[[nodiscard]] inline bool changes_users_or_functions(const storage::Effect& effect) {
+  return effect.database == storage::kSystemDatabase &&
+         (effect.key == storage::kUsersKey || effect.key == storage::kFunctionsKey);
+}
+
+// Every region writes these, and expires them by itself. Nothing else there expires.
+[[nodiscard]] inline bool stores_request_id(const storage::Effect& effect) {
+  return effect.database == storage::kSystemDatabase && effect.kind == storage::EffectKind::kSet &&
+         effect.expiry_ms != 0 && effect.key.starts_with("request");
+}
+
+// Bit n stands for table n.
+[[nodiscard]] inline uint32_t tables_changed_by(const storage::Effect& effect) {
+  uint32_t tables = storage::replaced_databases(effect);
+  storage::for_each_changed_key(
+      effect, [&tables](int table, std::string_view /*key*/) { tables |= 1U << table; });
+  return tables;
+}
+
+}  // namespace kvorum::server
