@@ -1,0 +1,154 @@
+#include "server/regions/core/intake.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/access/access.h"
+#include "server/regions/state/shown_effect.h"
+#include "server/regions/writes/travelling_keys.h"
+#include "storage/regions/conflict.h"
+#include "storage/regions/resolve.h"
+#include "storage/regions/table_change.h"
+
+namespace kvorum::server {
+
+using storage::EffectKind;
+using storage::Item;
+using storage::ItemKind;
+using storage::RegionRecord;
+
+namespace {
+
+// A joiner's copy has all that such a record has done, but for shared keys.
+bool is_in_copy(const Ledger& ledger, const RegionRecord& record, const Item& item) {
+  return item.kind == ItemKind::kChange ? record.stamp <= ledger.mark.settled
+                                        : record.stamp <= ledger.table.copied[record.origin];
+}
+
+bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
+  if (effect.database == storage::kSystemDatabase) {
+    return changes_users_or_functions(effect) || stores_request_id(effect);
+  }
+  constexpr uint32_t kOfClients = (1U << storage::kDatabaseCount) - 1;
+  constexpr uint64_t kLongestString = uint64_t{4} << 30;
+  const uint32_t tables = tables_changed_by(effect);
+  return tables != 0 && (tables & ~(kOfClients & ~shared)) == 0 && effect.length <= kLongestString &&
+         (effect.database < storage::kDatabaseCount || effect.kind == EffectKind::kFlush);
+}
+
+}  // namespace
+
+Link* Intake::next_link() {
+  Link* oldest = nullptr;
+  storage::Hlc stamp = storage::Hlc::max();
+  for (Link* link : links_.all()) {
+    const RegionRecord* const record = link->queue().next(ledger_.progress.logged);
+    if (record != nullptr && record->stamp < stamp) {
+      oldest = link;
+      stamp = record->stamp;
+    } else if (link->queue().malformed()) {
+      links_.refuse(*link, base::concat("region '", ledger_.table.name_of(link->region()),
+                                        "' has sent a malformed record"));
+      return nullptr;
+    }
+  }
+  return oldest;
+}
+
+bool Intake::fits(const Item& item, const RegionRecord& record) const {
+  if (item.kind == ItemKind::kChange) {
+    return storage::is_valid(item.change) && ledger_.table.is_shared(item.change.effect.database);
+  }
+  if (item.kind == ItemKind::kEffect) {
+    return may_come_from_home(item.change.effect, node_.region_status().shared);
+  }
+  if (item.kind == ItemKind::kConflict) return storage::decode_conflict(item.text).has_value();
+  // A change of the table is alone in its record.
+  storage::RegionTable table = ledger_.table;
+  return item.bytes.size() == record.items.size() &&
+         storage::change_table(table, item.kind, item.text, {record.stamp, record.origin});
+}
+
+std::string Intake::objection_to(const RegionRecord& record) const {
+  const storage::Region* const origin = ledger_.table.find(record.origin);
+  const storage::VersionVector& logged = ledger_.progress.logged;
+  if (origin == nullptr || origin->id == ledger_.self() ||
+      (origin->gone && record.stamp > ledger_.table.copied[origin->id])) {
+    return "it is of no other region";
+  }
+  if (record.previous != logged[record.origin]) {
+    return base::concat("it does not follow the newest one of '", origin->name,
+                        "', so that region was rolled back");
+  }
+  for (const auto& [region, stamp] : record.seen) {
+    if (stamp > (region == ledger_.self() ? ledger_.newest_own() : logged[region])) {
+      return base::concat("a record of '", ledger_.table.name_of(region), "' is missing before it");
+    }
+  }
+  Item item;
+  base::LongLoop loop;
+  for (std::string_view items = record.items; !items.empty(); loop.step()) {
+    if (!storage::take_item(items, item) ||
+        (!is_in_copy(ledger_, record, item) && !fits(item, record))) {
+      return "it is malformed, or contradicts the table of regions";
+    }
+  }
+  return {};
+}
+
+bool Intake::apply(const RegionRecord& record) {
+  ledger_.note_arrived(record);
+  Item item;
+  base::LongLoop loop;
+  for (std::string_view items = record.items; storage::take_item(items, item); loop.step()) {
+    if (is_in_copy(ledger_, record, item)) continue;
+    const storage::Effect& effect = item.change.effect;
+    if (item.kind == ItemKind::kChange || item.kind == ItemKind::kConflict) {
+      merger_.arrive(record, item);
+    } else if (item.kind != ItemKind::kEffect) {
+      CHECK(ledger_.change_table(item.kind, item.text, {record.stamp, record.origin}));
+      return true;
+    } else if (!stores_request_id(effect) ||
+               node_.keyspace().find(effect.database, effect.key) == nullptr) {
+      changed_users_ |= changes_users_or_functions(effect);
+      show_effect(node_, effect);
+    }
+  }
+  return false;
+}
+
+bool Intake::step(TimeSlice& time) {
+  constexpr size_t kBatchBytes = size_t{512} << 10;
+  RecordLog& log = node_.log();
+  for (const Link* link : links_.all()) log.observe(link->queue().newest());
+  note_.assign(1, static_cast<char>(storage::NoteKind::kArrived));
+  bool changed_table = false;
+  while (!changed_table && note_.size() + log.open_bytes() < kBatchBytes) {
+    Link* const link = next_link();
+    if (link == nullptr) break;
+    const RegionRecord& record = *link->queue().next(ledger_.progress.logged);
+    if (const std::string objection = objection_to(record); !objection.empty()) {
+      links_.refuse(*link, base::concat("'", ledger_.table.name_of(ledger_.self()),
+                                        "' does not take a record from '",
+                                        ledger_.table.name_of(link->region()), "': ", objection));
+      break;
+    }
+    changed_table = apply(record);
+    base::append_long(note_, record.bytes);
+    ++records_;
+    const size_t steps = 1 + record.items.size() / 64;
+    link->queue().pop();
+    if (time.over(steps)) break;
+  }
+  if (note_.size() == 1) return false;
+  merger_.end_arrivals();
+  ledger_.save_progress();
+  log.change({.kind = EffectKind::kRegionNote, .value = note_}, node_.clock().now_ms());
+  if (note_.capacity() > 2 * kBatchBytes) std::string().swap(note_);
+  if (std::exchange(changed_users_, false)) node_.access().refresh();
+  seal_shown_effects(node_);
+  if (changed_table) links_.follow_table();
+  return true;
+}
+
+}  // namespace kvorum::server

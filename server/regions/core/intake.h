@@ -1,0 +1,41 @@
+// Takes the records of other regions from the links, checks them, and logs them with what they do.
+// Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "server/engine/node.h"
+#include "server/regions/links/links.h"
+#include "server/regions/merge/merger.h"
+
+namespace kvorum::server {
+
+class Intake {
+ public:
+  Intake(Node& node, Ledger& ledger, Merger& merger, Links& links)
+      : node_(node), ledger_(ledger), merger_(merger), links_(links) {}
+
+  // Makes at most one record. True: it has, and there may be more.
+  bool step(TimeSlice& time);
+  [[nodiscard]] uint64_t records() const { return records_; }
+
+ private:
+  // The link whose next record has the lowest stamp; null: none has one.
+  Link* next_link();
+  // Why it cannot be taken; empty: it can.
+  [[nodiscard]] std::string objection_to(const storage::RegionRecord& record) const;
+  [[nodiscard]] bool fits(const storage::Item& item, const storage::RegionRecord& record) const;
+  // True if it has changed the table.
+  bool apply(const storage::RegionRecord& record);
+
+  Node& node_;
+  Ledger& ledger_;
+  Merger& merger_;
+  Links& links_;
+  std::string note_;
+  bool changed_users_ = false;
+  uint64_t records_ = 0;
+};
+
+}  // namespace kvorum::server

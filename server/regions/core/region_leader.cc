@@ -1,0 +1,226 @@
+#include "server/regions/core/region_leader.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/persistence/persistence.h"
+#include "storage/regions/table_change.h"
+
+namespace kvorum::server {
+
+using storage::RegionId;
+using storage::RegionStage;
+
+namespace {
+
+std::string duration_in_words(int64_t seconds) {
+  constexpr int64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
+  if (seconds >= 2 * kDay) return base::concat(seconds / kDay, " days");
+  if (seconds >= 2 * kHour) return base::concat(seconds / kHour, " hours");
+  if (seconds >= 2 * kMinute) return base::concat(seconds / kMinute, " minutes");
+  return base::concat(seconds, " seconds");
+}
+
+}  // namespace
+
+RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms,
+                           uint64_t& round, std::function<void()> saved)
+    : node_(node),
+      alarms_(alarms),
+      term_(node.log().term()),
+      undone_records_(node.log().undone_records()),
+      began_copying_(table.stage == RegionStage::kCopying),
+      ledger_(node, std::move(table), std::move(saved)),
+      note_(node, ledger_),
+      merger_(node, ledger_, note_, alarms),
+      expiry_(node, ledger_, merger_),
+      links_({node, ledger_, note_, merger_, expiry_, alarms}),
+      intake_(node, ledger_, merger_, links_),
+      quorums_(node, ledger_, links_, round),
+      room_(node, ledger_) {}
+
+bool RegionLeader::is_current() const {
+  const RecordLog& log = node_.log();
+  return log.leading() && log.term() == term_ && log.undone_records() == undone_records_ &&
+         began_copying_ == (ledger_.table.stage == RegionStage::kCopying);
+}
+
+storage::VersionVector RegionLeader::vector_of(RegionId region) const {
+  storage::VersionVector has = ledger_.known_of(region);
+  if (const Link* const link = links_.find(region)) has.raise(link->committed());
+  return has;
+}
+
+void RegionLeader::remove(RegionId region) {
+  note_.change_table(storage::ItemKind::kRemoved, storage::removed_text(region));
+  links_.follow_table();
+  node_.host().log(LogLevel::kWarning,
+                   base::concat("region '", ledger_.table.name_of(region), "' is removed"));
+}
+
+bool RegionLeader::may_write() const {
+  constexpr uint64_t kUsualRecordBytes = 4096;
+  return node_.may_remove_keys() && !node_.persistence().must_wait_for_room(kUsualRecordBytes);
+}
+
+// Clients and regions share the loop: work goes on for as long as the clients' last turn took,
+// within bounds, and after longer work the clients get some time to themselves.
+void RegionLeader::end_turn() {
+  constexpr int64_t kShortestSliceUs = 2000, kLongestSliceUs = 8000;
+  Host& host = node_.host();
+  const int64_t now_us = host.monotonic_us();
+  const uint64_t commands =
+      node_.statistics().commands_processed + node_.statistics().commands_for_other_nodes;
+  pausing_ = commands != commands_ && now_us < pause_until_us_;
+  const int64_t slice_us =
+      busy_ ? std::clamp(now_us - worked_until_us_, kShortestSliceUs, kLongestSliceUs)
+            : kShortestSliceUs;
+  const bool writes = may_write();
+  if (!pausing_) {
+    const int64_t begin_us = host.stopwatch_us();
+    busy_ = writes && work(slice_us);
+    const int64_t spent_us = host.stopwatch_us() - begin_us;
+    worked_until_us_ = host.monotonic_us();
+    pause_until_us_ = worked_until_us_ + (spent_us > kShortestSliceUs / 2 ? spent_us / 2 : 0);
+    commands_ = commands;
+  }
+  if (!is_current()) return;
+  ledger_.follow_commit();
+  TimeSlice time(host, slice_us);
+  busy_ |= links_.send(quorums_.begin_round(), writes, time);
+}
+
+// Each of the three has a slice of its own, or memory would grow while another one is busy.
+bool RegionLeader::work(int64_t slice_us) {
+  if (ledger_.table.stage == RegionStage::kCopying) return links_.take_copy();
+  follow_table();
+  if (ledger_.table.stage > RegionStage::kMember) return false;
+  beat();
+  bool more = false;
+  TimeSlice taking(node_.host(), slice_us);
+  if (merger_.takes_arrivals() && !links_.unconfirmed() && intake_.step(taking)) {
+    if (ledger_.table.stage > RegionStage::kMember) return false;
+    more = std::any_of(links_.all().begin(), links_.all().end(),
+                       [](const Link* each) { return !each->queue().empty(); });
+  }
+  TimeSlice merging(node_.host(), slice_us);
+  more |= merger_.work(links_.any_behind(), merging);
+  if (!ledger_.is_member() || links_.unconfirmed()) return more;
+  TimeSlice freeing(node_.host(), slice_us);
+  return expiry_.work(freeing) || more;
+}
+
+void RegionLeader::follow_table() {
+  storage::RegionTable& table = ledger_.table;
+  if (const auto& verdict = links_.verdict(); verdict.has_value()) {
+    node_.host().log(LogLevel::kError, base::concat("ALARM: ", verdict->reason));
+    table.stage = verdict->stage;
+    ledger_.save_table();
+    node_.log().seal();
+  } else if (table.stage == RegionStage::kCatchingUp && ledger_.progress.shown.covers(table.copied)) {
+    table.stage = RegionStage::kMember;
+    ledger_.save_table();
+    note_.open();
+    node_.log().seal();
+    node_.host().log(LogLevel::kInfo,
+                     base::concat("region '", table.name_of(table.self), "' has joined"));
+  }
+  if (!ledger_.is_member()) return;
+  for (const RegionId region : storage::unconfirmed_removals(table)) {
+    remove(region);
+    node_.log().seal();
+  }
+}
+
+// An empty record tells the others what this region has, and that it writes nothing older.
+void RegionLeader::beat() {
+  constexpr int64_t kSoonUs = 50'000, kIdleUs = 1'000'000;
+  if (!ledger_.is_member()) return;
+  const int64_t now_us = node_.clock().monotonic_us();
+  const bool has_news = ledger_.data_lsn() != beat_data_lsn_ || beat_was_merging_;
+  const int64_t idle_us = std::min(kIdleUs, 250 * node_.options().values().region_timeout_ms);
+  if (beat_us_ != 0 && now_us - beat_us_ < (has_news ? std::min(kSoonUs, idle_us) : idle_us)) return;
+  note_.open();
+  node_.log().seal();
+  ledger_.add_checkpoint();
+  beat_us_ = now_us;
+  beat_data_lsn_ = ledger_.data_lsn();
+  beat_was_merging_ = merger_.merging();
+}
+
+void RegionLeader::tick() {
+  constexpr int64_t kWatchIntervalUs = 250'000;
+  const bool writes = may_write();
+  links_.tick(writes && merger_.takes_arrivals());
+  merger_.tick();
+  if (!ledger_.is_member()) return;
+  room_.tick();
+  if (node_.clock().monotonic_us() - watched_us_ < kWatchIntervalUs) return;
+  watched_us_ = node_.clock().monotonic_us();
+  watch_others();
+  if (!writes || !room_.stuck()) return;
+  note_resume();
+  if (!room_.full() || !node_.options().values().region_auto_remove) return;
+  for (const RegionId region : room_.removable()) {
+    remove(region);
+    node_.log().seal();
+  }
+}
+
+// Without this the next leader would read the whole absence before its links carry anything new.
+void RegionLeader::note_resume() {
+  constexpr int64_t kIntervalUs = 5'000'000;
+  if (watched_us_ - resume_us_ < kIntervalUs) return;
+  resume_us_ = watched_us_;
+  const storage::Checkpoint* resume = nullptr;
+  for (const storage::Region& region : ledger_.table.regions) {
+    if (region.removed || region.id == ledger_.self() || !ledger_.is_present(region.id)) continue;
+    const storage::Checkpoint* const place = ledger_.checkpoint_for(vector_of(region.id));
+    if (place != nullptr && (resume == nullptr || place->lsn < resume->lsn)) resume = place;
+  }
+  if (resume == nullptr || resume->lsn <= std::max(ledger_.mark.resume.lsn, ledger_.mark.floor.lsn)) return;
+  ledger_.mark.resume = *resume;
+  ledger_.save_mark();
+  node_.log().seal();
+}
+
+void RegionLeader::watch_others() {
+  constexpr int64_t kClockToleranceMs = 2000, kLastsUs = 600'000;
+  const storage::RegionTable& table = ledger_.table;
+  for (const storage::Region& region : table.regions) {
+    if (region.removed || region.id == table.self) continue;
+    if (!ledger_.is_present(region.id) && !links_.is_joining(region.id)) {
+      alarms_.raise(base::concat("absent ", region.name),
+                    base::concat("no record of region '", region.name, "' has arrived for ",
+                                 duration_in_words(ledger_.silent_us(region.id) / 1'000'000),
+                                 ": it is down, or no path of links leads to it"),
+                    kLastsUs);
+    }
+    // A time that has waited behind records looks like a clock that is behind.
+    const Link* const link = links_.find(region.id);
+    const int64_t ahead_ms = expiry_.ahead_ms(region.id).value_or(0);
+    if (link != nullptr && !link->queue().behind() && std::abs(ahead_ms) > kClockToleranceMs) {
+      alarms_.raise(base::concat("clock ", region.name),
+                    base::concat("the clock of region '", region.name, "' is ",
+                                 duration_in_words(std::abs(ahead_ms) / 1000),
+                                 ahead_ms > 0 ? " ahead of" : " behind", " this one's"),
+                    kLastsUs);
+    }
+  }
+  if (room_.full()) {
+    alarms_.raise("backlog full",
+                  "the backlog for other regions has no room left, and writes are refused: bring "
+                  "the absent region back, REGION REMOVE it, or make room",
+                  kLastsUs);
+  } else if (room_.room_seconds() >= 0) {
+    alarms_.raise("backlog",
+                  base::concat("the backlog for other regions has ", backlog_bytes(node_),
+                               " bytes and grows; at this rate the room lasts for ",
+                               duration_in_words(room_.room_seconds())),
+                  kLastsUs);
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,79 @@
+// All that a region does at its leader. It lasts for one leadership, and ends early if records are
+// undone: the next one learns everything from the log. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "server/regions/backlog/backlog_room.h"
+#include "server/regions/core/intake.h"
+#include "server/regions/core/quorums.h"
+#include "server/regions/links/links.h"
+#include "server/regions/merge/merger.h"
+#include "server/regions/writes/shared_expiry.h"
+
+namespace kvorum::server {
+
+class RegionLeader {
+ public:
+  // `saved`: see Ledger. `round`: see Quorums.
+  RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms, uint64_t& round,
+               std::function<void()> saved);
+
+  // False: it has to be replaced.
+  [[nodiscard]] bool is_current() const;
+  // It can greet other regions.
+  [[nodiscard]] bool links_wanted() const { return ledger_.committed() != nullptr; }
+
+  Ledger& ledger() { return ledger_; }
+  OwnNote& note() { return note_; }
+  Merger& merger() { return merger_; }
+  Links& links() { return links_; }
+  Quorums& quorums() { return quorums_; }
+  [[nodiscard]] const SharedExpiry& expiry() const { return expiry_; }
+  [[nodiscard]] const BacklogRoom& room() const { return room_; }
+  [[nodiscard]] const Intake& intake() const { return intake_; }
+  // As far as its link or its records tell.
+  [[nodiscard]] storage::VersionVector vector_of(storage::RegionId region) const;
+
+  // Adds the removal to the open record, or opens one.
+  void remove(storage::RegionId region);
+
+  // REQUIRES, for these: no record is open.
+  void end_turn();
+  void tick();
+  // Work waits: for nothing, or until clients have had their share of the time.
+  [[nodiscard]] bool busy() const { return busy_; }
+  [[nodiscard]] bool pausing() const { return pausing_; }
+
+ private:
+  [[nodiscard]] bool may_write() const;
+  bool work(int64_t slice_us);
+  void follow_table();
+  void beat();
+  void note_resume();
+  void watch_others();
+
+  Node& node_;
+  RegionAlarms& alarms_;
+  const storage::Term term_;
+  const uint64_t undone_records_;
+  const bool began_copying_;
+  Ledger ledger_;
+  OwnNote note_;
+  Merger merger_;
+  SharedExpiry expiry_;
+  Links links_;
+  Intake intake_;
+  Quorums quorums_;
+  BacklogRoom room_;
+  // What the newest empty record has told.
+  storage::Lsn beat_data_lsn_{0};
+  bool beat_was_merging_ = false;
+  // Monotonic.
+  int64_t beat_us_ = 0, resume_us_ = 0, watched_us_ = 0, worked_until_us_ = 0, pause_until_us_ = 0;
+  uint64_t commands_ = 0;  // when work was last done
+  bool busy_ = false, pausing_ = false;
+};
+
+}  // namespace kvorum::server

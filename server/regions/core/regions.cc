@@ -1,0 +1,353 @@
+#include "server/regions/core/regions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/request_ids.h"
+#include "server/engine/session/command_traits.h"
+#include "server/engine/session/script_interface.h"
+#include "server/regions/state/stored_state.h"
+#include "server/regions/writes/shared_effects.h"
+#include "server/regions/writes/travelling_keys.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+using namespace command_flag;
+using storage::Effect;
+using storage::EffectKind;
+using storage::RegionStage;
+
+namespace {
+
+// Not those of operators: they have to work when nothing else does.
+bool is_about_data(const Command& command) {
+  if (command.flags & (kOfMembers | kOfRegions | kOfScripts | kSetsOptions | kSetsUsers)) return false;
+  return has_keys(command) || (command.flags & (kWrite | kScript)) || reads(command);
+}
+
+bool is_about_data(const Session& session, const Command& command) {
+  if (!(command.flags & kExec)) return is_about_data(command);
+  return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
+                     [](const QueuedCommand& each) { return is_about_data(*each.command); });
+}
+
+}  // namespace
+
+Regions::Regions(Node& node)
+    : node_(node),
+      alarms_(node.host(), node.clock()),
+      connections_(RegionConnections::make(node, connection_events())) {}
+
+Regions::~Regions() = default;
+
+RegionConnections& region_connections_of(Node& node) { return regions_of(node).connections(); }
+
+RegionConnections::Events Regions::connection_events() {
+  return {.opened =
+              [this](std::shared_ptr<RegionChannel> channel) {
+                if (leader() == nullptr || !leader_->links_wanted()) return channel->close(0);
+                leader_->links().opened(std::move(channel));
+              },
+          .received =
+              [this](RegionChannel& channel, std::string message) {
+                if (leader() != nullptr) leader_->links().received(channel, std::move(message));
+              },
+          .closed =
+              [this](RegionChannel& channel, std::string_view reason) {
+                if (leader() != nullptr) leader_->links().closed(channel, reason);
+              },
+          .wanted =
+              [this](std::string_view name) {
+                return leader_ == nullptr || leader_->links().wanted(name);
+              }};
+}
+
+// --- What the log says.
+
+void Regions::refresh() {
+  const std::string_view table_bytes = system_string(node_.keyspace(), storage::kRegionTableKey);
+  if (table_bytes.empty() && table_bytes_.empty()) return;
+  const std::string_view mark_bytes = system_string(node_.keyspace(), storage::kRegionMarkKey);
+  if (mark_bytes != mark_bytes_) {
+    mark_bytes_ = mark_bytes;
+    floor_ = stored_mark(node_.keyspace()).floor.lsn;
+  }
+  const bool table_changed = table_bytes != table_bytes_;
+  if (table_changed) {
+    table_bytes_ = table_bytes;
+    table_ = storage::decode_region_table(table_bytes_);
+  }
+  const storage::Region* const self = table_ ? table_->find(table_->self) : nullptr;
+  const bool restored = self != nullptr && (self->incarnation != node_.log().identity().incarnation ||
+                                            (node_.cluster_status().only_voter && lacks_backlog()));
+  RegionStatus& status = node_.keys().changes().regions().status;
+  if (std::exchange(restored_, restored) != restored || table_changed) {
+    status = {.active = table_.has_value()};
+    refusals_ = table_ ? RegionRefusals(*table_, restored_) : RegionRefusals();
+    for (int database = 0; table_ && database < storage::kDatabaseCount; ++database) {
+      if (self != nullptr && table_->is_shared(database)) status.shared |= 1U << database;
+      if (!refusals_.of_writing(1U << database).empty()) status.foreign |= 1U << database;
+    }
+    status.writes_users = refusals_.of_writing(1U << storage::kSystemDatabase).empty();
+    node_.log().tell_record_ends(status.active);
+    homes_moved_ = status.active;
+  }
+  const bool keeps_backlog = self != nullptr && !restored_ && table_->stage <= RegionStage::kMember;
+  status.backlog_from = keeps_backlog ? floor_.next() : storage::Lsn::max();
+}
+
+bool Regions::lacks_backlog() const {
+  return table_->stage <= RegionStage::kMember && table_->count() > 1 && node_.log().started() &&
+         node_.log().wal().oldest_lsn() > floor_.next();
+}
+
+RegionLeader* Regions::leader() {
+  const bool wanted =
+      table_.has_value() && node_.log().leading() && !restored_ && table_->stage <= RegionStage::kMember;
+  if (leader_ != nullptr && (!wanted || !leader_->is_current())) leader_ = nullptr;
+  if (leader_ == nullptr && wanted) {
+    leader_ = std::make_unique<RegionLeader>(node_, *table_, alarms_, round_, [this] { refresh(); });
+  }
+  return leader_.get();
+}
+
+// --- Beginning and ending.
+
+void Regions::set_system_key(std::string_view key, std::string_view value) {
+  node_.keys().changes().apply_here({.kind = value.empty() ? EffectKind::kDelete : EffectKind::kSet,
+                                     .database = storage::kSystemDatabase,
+                                     .key = key,
+                                     .value = value});
+}
+
+void Regions::create() {
+  storage::RegionTable table;
+  for (uint8_t& byte : table.federation) byte = static_cast<uint8_t>(node_.host().random() >> 32);
+  table.self = storage::RegionId{1};
+  table.stage = RegionStage::kMember;
+  table.regions.push_back({.id = table.self,
+                           .name = node_.options().values().region_name,
+                           .incarnation = node_.log().identity().incarnation,
+                           .admitted = {}});
+  table.homes.fill(table.self);
+  const storage::Hlc now = node_.log().open(node_.clock().now_ms());
+  set_system_key(storage::kRegionMarkKey,
+                 encode(storage::RegionMark{
+                     .settled = now, .floor = {node_.log().next().lsn, now, {}}, .resume = {}}));
+  set_system_key(storage::kRegionProgressKey, encode(storage::RegionProgress()));
+  set_system_key(storage::kRegionTableKey, encode(table));
+  refresh();
+}
+
+void Regions::leave() {
+  leader_ = nullptr;
+  for (const std::string_view key :
+       {storage::kRegionTableKey, storage::kRegionProgressKey, storage::kRegionMarkKey,
+        storage::kConflictsKey, storage::kConflictCountKey}) {
+    set_system_key(key, {});
+  }
+  for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
+    node_.keys().changes().apply_here({.kind = EffectKind::kFlush, .database = table});
+  }
+  refresh();
+}
+
+std::string Regions::obstacle_to_joining() const {
+  const Options& options = node_.options().values();
+  if (options.region_join.empty() || table_.has_value()) return {};
+  if (!storage::is_region_name(options.region_name)) return "region-name is not set";
+  if (options.region_secret.empty()) return "region-secret is not set";
+  if (node_.cluster_status().version < storage::kRegionsVersion) {
+    return base::concat("regions need version ", storage::kRegionsVersion,
+                        " of the cluster: ", node_.cluster_interface().how_to_upgrade());
+  }
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    if (node_.keyspace().size(database) > 0) {
+      return base::concat("database ", database, " has keys, and only an empty cluster can join");
+    }
+  }
+  const bool has_functions =
+      node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
+  return has_functions ? "it has functions, and only an empty cluster can join" : "";
+}
+
+void Regions::begin_joining() {
+  if (const std::string obstacle = obstacle_to_joining(); !obstacle.empty()) {
+    return alarms_.raise("join", base::concat("this cluster does not join, though region-join is set: ", obstacle));
+  }
+  alarms_.end("join");
+  set_system_key(storage::kRegionTableKey, encode(storage::RegionTable()));
+  refresh();
+  node_.log().seal();
+  node_.host().log(LogLevel::kInfo, base::concat("this cluster asks to join as region '",
+                                                 node_.options().values().region_name, "'"));
+}
+
+// --- Commands.
+
+std::string_view Regions::refusal_of_any_write() {
+  if (leader() == nullptr) return {};
+  if (leader_->links().verdict().has_value()) return "REMOVED This region serves no more";
+  if (leader_->links().unconfirmed()) {
+    return "TRYAGAIN This data directory is a copy, and no other region has confirmed it yet";
+  }
+  if (leader_->room().full()) {
+    return "BACKLOG No room is left for the writes that an absent region lacks: see REGION LIST";
+  }
+  if (lacks_backlog()) {
+    return "BACKLOG This node lacks the log that other regions need: FAILOVER, or, if the cluster "
+           "was restored, REGION LEAVE";
+  }
+  return {};
+}
+
+std::string_view Regions::refusal(const Session& session, const Command& outer,
+                                  resp::Arguments arguments) {
+  if (!is_about_data(session, outer)) return {};
+  if (!refusals_.of_all_keys().empty()) return refusals_.of_all_keys();
+  // What a transaction or a script contains is asked about when it runs.
+  const Command& command = outer.flags & kGivesRequestId
+                               ? without_request_id(node_.commands(), session, {outer, arguments}).command
+                               : outer;
+  if (!(command.flags & kWrite) || (command.flags & (kScript | kGivesRequestId)) ||
+      (&command != &outer && is_retry(node_.keyspace(), session, {outer, arguments}))) {
+    return {};
+  }
+  if (has_keys(command)) {
+    const std::string_view refusal = node_.region_status().is_shared(session.database)
+                                         ? refusal_in_shared_database(command)
+                                         : refusals_.of_writing(1U << session.database);
+    if (!refusal.empty()) return refusal;
+  }
+  return refusal_of_any_write();
+}
+
+Placement Regions::place(Session& session, const Command& command, resp::Arguments arguments) {
+  using Kind = Placement::Kind;
+  if (!is_about_data(session, command)) return {};
+  if (const std::string_view error = refusal(session, command, arguments); !error.empty()) {
+    session.regions.round = 0;
+    return {Kind::kRefused, std::string(error)};
+  }
+  if (leader() != nullptr) return leader_->quorums().place(session, writes(session, command));
+  if (quorum_sizes(node_.options().values(), session, *table_).read == 1) return {};
+  return {Kind::kRefused, node_.cluster_status().members > 1
+                              ? std::string(kQuorumsNeedSingleNodes)
+                              : "TRYAGAIN This node cannot ask the other regions yet"};
+}
+
+void Regions::extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) {
+  const Command& command = *session.activity.last_command;
+  // EXEC has forgotten its commands by now.
+  const bool of_data = command.flags & kExec ? node_.keys().basis().reads : is_about_data(command);
+  if (of_data && node_.cluster_status().members == 1 && leader() != nullptr) {
+    leader_->quorums().extend_gate(session, wrote, gate);
+  }
+}
+
+std::span<const storage::Lsn> Regions::confirmed() const {
+  if (leader_ == nullptr || !leader_->is_current()) return {};
+  return leader_->quorums().confirmed();
+}
+
+// --- The leader's changes.
+
+bool Regions::change(const Effect& effect) {
+  constexpr uint32_t kOfClients = (1U << storage::kDatabaseCount) - 1;
+  KeyAccess& keys = node_.keys();
+  if (effect.database == storage::kSystemDatabase && !changes_users_or_functions(effect)) {
+    const bool travels = stores_request_id(effect) && refusals_.of_all_keys().empty();
+    return travels ? change_at_home(effect) : keys.changes().apply_here(effect);
+  }
+  const uint32_t databases = tables_changed_by(effect);
+  if (const std::string_view error = refusals_.of_writing(databases); !error.empty()) {
+    keys.refuse(error);
+    return false;
+  }
+  // The source of a copy has the same value in other regions only if it is written here.
+  const RegionStatus& status = node_.region_status();
+  const uint32_t source = effect.kind == EffectKind::kCopy ? 1U << effect.database : 0;
+  if (((databases | source) & kOfClients & (status.shared | status.foreign)) == 0) {
+    return change_at_home(effect);
+  }
+  bool emptied = false;
+  const std::string_view error = share_effect(
+      effect, node_.keyspace(), status, keys.room_in_record(),
+      {[&](const storage::SharedChange& each) { emptied |= change_shared(each); },
+       [&](const Effect& each) { emptied |= change_at_home(each); }});
+  if (!error.empty()) keys.refuse(error);
+  return emptied;
+}
+
+bool Regions::change_at_home(const Effect& effect) {
+  const bool emptied =
+      leader()->note().apply_as_item(effect, static_cast<uint8_t>(storage::ItemKind::kEffect), 0);
+  check_size();
+  return emptied;
+}
+
+bool Regions::change_shared(storage::SharedChange change) {
+  const bool emptied = leader()->merger().change(change);
+  check_size();
+  return emptied;
+}
+
+void Regions::check_size() {
+  if (leader_->note().travelling_bytes() > storage::kMaxTravellingBytes) {
+    node_.keys().refuse("ERR the changes would be larger than 600 MiB, the most that regions exchange at once");
+  }
+}
+
+// Not leader(): the record may be the one that ends it.
+void Regions::record_ends(bool sealed) {
+  if (leader_ == nullptr) return;
+  leader_->merger().record_ends(sealed);
+  leader_->note().record_ends(sealed);
+}
+
+// --- Time.
+
+bool Regions::tick() {
+  const Options& options = node_.options().values();
+  if (!table_.has_value() && !options.region_join.empty() && node_.may_remove_keys()) begin_joining();
+  if (table_.has_value()) refresh();  // the log may have turned out to be too short
+  std::vector<std::string> addresses;
+  std::string name;
+  if (table_.has_value() && table_->stage <= RegionStage::kMember && !restored_) {
+    const bool copying = table_->stage == RegionStage::kCopying;
+    name = copying ? std::string_view(options.region_name) : table_->name_of(table_->self);
+    addresses = options.region_join;
+    for (const std::string& address : options.region_sources) {
+      if (!copying && std::find(addresses.begin(), addresses.end(), address) == addresses.end()) {
+        addresses.push_back(address);
+      }
+    }
+  } else if (table_.has_value()) {
+    const std::string_view why = refusals_.of_all_keys();
+    alarms_.raise("stopped", std::string(why.substr(why.find(' ') + 1)));
+  }
+  connections_->tick(name, leader() != nullptr && leader_->links_wanted(), addresses);
+  if (leader() == nullptr) return false;
+  leader_->tick();
+  return leader_->busy() && !leader_->pausing();
+}
+
+bool Regions::tick_wanted() const { return leader_ != nullptr && (leader_->busy() || leader_->pausing()); }
+
+void Regions::end_turn() {
+  if (leader() != nullptr) leader_->end_turn();
+  const bool news = leader() != nullptr && leader_->quorums().follow_links();
+  connections_->end_turn();
+  if (!node_.log().leading()) return;
+  if (std::exchange(homes_moved_, false)) node_.dispatch().refuse_key_waiters();
+  if (node_.waits().key_waiters().any_filled() && !node_.scripts().delays_waiters()) {
+    node_.dispatch().serve_key_waiters();
+  }
+  // REGION WAIT and tokens wait for what the links bring, too.
+  if (news) node_.open_gates();
+  node_.waits().check();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,82 @@
+// Plugs regions into the engine. At every node it reads the table of regions from the keyspace; at
+// the leader it keeps a RegionLeader, and passes on to it. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/engine/node.h"
+#include "server/regions/core/region_leader.h"
+#include "server/regions/core/region_refusals.h"
+#include "server/regions/transport/region_connections.h"
+
+namespace kvorum::server {
+
+class Regions final : public RegionInterface {
+ public:
+  explicit Regions(Node& node);
+  ~Regions() override;
+
+  // Null: this cluster is no region.
+  [[nodiscard]] const storage::RegionTable* table() const { return table_ ? &*table_ : nullptr; }
+  // Its data is a region's, but it is another cluster, or has lost that region's backlog.
+  [[nodiscard]] bool restored() const { return restored_; }
+  [[nodiscard]] const RegionRefusals& refusals() const { return refusals_; }
+  // Null unless this node leads a region that serves or joins. Valid until the turn ends.
+  RegionLeader* leader();
+  [[nodiscard]] const RegionAlarms& alarms() const { return alarms_; }
+  RegionConnections& connections() { return *connections_; }
+  // Why the option region-join has no effect; empty: it is not set, or has.
+  [[nodiscard]] std::string obstacle_to_joining() const;
+
+  // Both add to the open record, or open one. REQUIRES: this node leads.
+  // The cluster becomes the first region.
+  void create();
+  // It becomes an ordinary one again, with its data.
+  void leave();
+
+  Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
+  std::string_view refusal(const Session& session, const Command& command,
+                           resp::Arguments arguments) override;
+  void extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) override;
+  [[nodiscard]] std::span<const storage::Lsn> confirmed() const override;
+  bool change(const storage::Effect& effect) override;
+  bool change_shared(storage::SharedChange change) override;
+  void record_ends(bool sealed) override;
+  void keyspace_changed() override { refresh(); }
+  bool tick() override;
+  [[nodiscard]] bool tick_wanted() const override;
+  void end_turn() override;
+  void session_closed(Session& session) override { connections_->session_closed(session); }
+  RegionDialler::Events& dialler_events() override { return connections_->dialler_events(); }
+
+ private:
+  [[nodiscard]] RegionConnections::Events connection_events();
+  void refresh();
+  [[nodiscard]] bool lacks_backlog() const;
+  [[nodiscard]] std::string_view refusal_of_any_write();
+  bool change_at_home(const storage::Effect& effect);
+  void check_size();
+  void begin_joining();
+  void set_system_key(std::string_view key, std::string_view value);
+
+  Node& node_;
+  RegionAlarms alarms_;
+  std::unique_ptr<RegionConnections> connections_;
+  std::string table_bytes_, mark_bytes_;  // as the keyspace had them at the last refresh()
+  std::optional<storage::RegionTable> table_;
+  storage::Lsn floor_{0};
+  RegionRefusals refusals_;
+  bool restored_ = false;
+  bool homes_moved_ = false;  // since the commands that wait for keys were looked at
+  uint64_t round_ = 0;
+  std::unique_ptr<RegionLeader> leader_;
+};
+
+// REQUIRES: the node was made with make_regions().
+[[nodiscard]] inline Regions& regions_of(Node& node) { return static_cast<Regions&>(node.regions()); }
+
+}  // namespace kvorum::server
