@@ -1,14 +1,13 @@
 #include "server/commands/string_changes.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 #include <vector>
 
-#include "base/long_work.h"
 #include "server/commands/logged_events.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/session/session.h"
+#include "storage/values/string_differences.h"
 
 namespace kvorum::server {
 
@@ -16,33 +15,9 @@ using storage::CollectionEvent;
 using storage::Effect;
 using storage::EffectKind;
 using storage::Entry;
+using storage::Stretch;
 
 namespace {
-
-struct Stretch {
-  size_t begin = 0, end = 0;
-};
-
-// Where two strings differ, the end of the longer one included. A few equal bytes are taken along:
-// one splice more would cost more than they do.
-std::vector<Stretch> differences(std::string_view old, std::string_view value) {
-  constexpr size_t kBlockBytes = 64;
-  const size_t common = std::min(old.size(), value.size());
-  std::vector<Stretch> found;
-  base::LongLoop loop;
-  for (size_t begin = 0; begin < common; begin += kBlockBytes, loop.step()) {
-    const size_t end = std::min(begin + kBlockBytes, common);
-    if (std::memcmp(&old[begin], &value[begin], end - begin) == 0) continue;
-    if (found.empty() || found.back().end != begin) found.push_back({begin, begin});
-    found.back().end = end;
-  }
-  for (Stretch& stretch : found) {
-    while (old[stretch.begin] == value[stretch.begin]) ++stretch.begin;
-    while (old[stretch.end - 1] == value[stretch.end - 1]) --stretch.end;
-  }
-  if (old.size() != value.size()) found.push_back({common, value.size()});
-  return found;
-}
 
 void splice(CommandContext& context, std::string_view key, uint64_t offset, std::string_view bytes,
             uint64_t length, CollectionEvent event) {
@@ -68,7 +43,7 @@ uint64_t splice_string(CommandContext& context, std::string_view key, uint64_t o
 void change_string(CommandContext& context, std::string_view key, const Entry* entry,
                    std::string_view value, CollectionEvent event) {
   if (entry != nullptr) {
-    const std::vector<Stretch> changed = differences(entry->string(), value);
+    const std::vector<Stretch> changed = storage::differences(entry->string(), value);
     size_t bytes = 0;
     for (const Stretch& stretch : changed) bytes += stretch.end - stretch.begin + key.size();
     if (bytes <= value.size() / 2) {

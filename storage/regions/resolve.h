@@ -15,11 +15,13 @@ namespace kvorum::storage {
 [[nodiscard]] bool is_valid(const SharedChange& change);
 
 // Calls `apply` with the effects that the change has on `entry` (null: no key), in order; with none
-// if it changes nothing. They name the change's database and key. Where the change's own effect can
-// be applied as it is, that very object is passed. `entry` is not used after the first call.
+// if it changes nothing, except that a set, a new expiry, an append or an added integer always has
+// one, for its event. They name the change's database and key. Where the change's own effect can be
+// applied as it is, that very object is passed. `entry` is not used after the first call.
 //
 // `time_ms`: the time of day of the change's record. A key that is due by then counts as missing,
-// and is deleted first; but kDeleteIfDue and kEvictIfDue ignore the time.
+// and is deleted first; but kDeleteIfDue and kEvictIfDue ignore the time. A seen expiry that is due
+// by then counts as none.
 //
 // False: one server would refuse it (wrong type, no number, overflow, too large). It then does
 // nothing. REQUIRES: is_valid(change).

@@ -4,13 +4,14 @@
 
 #include "base/long_work.h"
 #include "server/commands/hyperloglog/handlers.h"
-#include "server/commands/hyperloglog/sketch.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "storage/values/sketch.h"
 
 namespace kvorum::server {
 
+namespace sketch = storage::sketch;
 using storage::CollectionEvent;
 using storage::Entry;
 using storage::ValueType;

@@ -5,13 +5,14 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/commands/hyperloglog/handlers.h"
-#include "server/commands/hyperloglog/sketch.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "storage/values/sketch.h"
 
 namespace kvorum::server {
 
+namespace sketch = storage::sketch;
 using storage::Entry;
 
 namespace {

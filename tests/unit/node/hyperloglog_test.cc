@@ -3,12 +3,13 @@
 
 #include <string>
 
-#include "server/commands/hyperloglog/sketch.h"
+#include "storage/values/sketch.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
 namespace {
 
+namespace sketch = storage::sketch;
 using HyperLogLogCommands = NodeFixture;
 
 constexpr uint64_t kMaxSparseBytes = 3000;

@@ -1,4 +1,4 @@
-#include "server/commands/hyperloglog/sketch.h"
+#include "storage/values/sketch.h"
 
 #include <algorithm>
 #include <bit>
@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
 
-namespace kvorum::server::sketch {
+namespace kvorum::storage::sketch {
 
 namespace {
 
@@ -165,7 +165,7 @@ uint64_t hash_element(std::string_view element) {
   uint64_t hash = kSeed ^ element.size() * kFactor;
   base::in_stretches(element, [&hash](std::string_view piece) {
     for (; piece.size() >= sizeof(uint64_t); piece.remove_prefix(sizeof(uint64_t))) {
-      uint64_t word = storage::load_little_endian<uint64_t>(piece.data()) * kFactor;
+      uint64_t word = load_little_endian<uint64_t>(piece.data()) * kFactor;
       word = (word ^ word >> kShift) * kFactor;
       hash = (hash ^ word) * kFactor;
     }
@@ -239,16 +239,16 @@ uint64_t estimate(const Registers& registers) {
 }
 
 std::optional<uint64_t> stored_count(std::string_view sketch) {
-  const auto count = storage::load_little_endian<uint64_t>(&sketch[kCountAt]);
+  const auto count = load_little_endian<uint64_t>(&sketch[kCountAt]);
   return (count & kOldCount) == 0 ? std::optional(count) : std::nullopt;
 }
 
 void store_count(std::string& sketch, uint64_t count) {
-  storage::store_little_endian(&sketch[kCountAt], count);
+  store_little_endian(&sketch[kCountAt], count);
 }
 
 void forget_count(std::string& sketch) {
-  store_count(sketch, storage::load_little_endian<uint64_t>(&sketch[kCountAt]) | kOldCount);
+  store_count(sketch, load_little_endian<uint64_t>(&sketch[kCountAt]) | kOldCount);
 }
 
 Added add(std::string& sketch, Mark mark, uint64_t max_sparse_bytes) {
@@ -302,4 +302,4 @@ std::string describe_runs(std::string_view sketch) {
   return text;
 }
 
-}  // namespace kvorum::server::sketch
+}  // namespace kvorum::storage::sketch

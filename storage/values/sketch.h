@@ -22,7 +22,7 @@
 #include <string>
 #include <string_view>
 
-namespace kvorum::server::sketch {
+namespace kvorum::storage::sketch {
 
 inline constexpr size_t kRegisters = 16384;
 using Registers = std::array<uint8_t, kRegisters>;
@@ -61,4 +61,4 @@ void set_registers(std::string& sketch, const Registers& registers, bool sparse,
 // two bytes, one with 2, and 15 with 0.
 [[nodiscard]] std::string describe_runs(std::string_view sketch);
 
-}  // namespace kvorum::server::sketch
+}  // namespace kvorum::storage::sketch
