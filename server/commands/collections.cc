@@ -8,15 +8,18 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/commands/scan_options.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
 #include "server/engine/options/keyspace_events.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/regions/change_values.h"
 
 namespace kvorum::server {
 
+using storage::ChangeKind;
 using storage::Elements;
 using storage::Entry;
 using storage::Row;
@@ -117,6 +120,8 @@ bool CollectionEdit::outgrows() const {
 
 void CollectionEdit::make(storage::CollectionEvent event) {
   if (change_.empty()) return;
+  if (context_.keys.shared()) [[unlikely]]
+    return make_shared(event, ChangeKind::kElements);
   // A collection that is at the limit can still shrink.
   const bool takes = change_.front() == static_cast<char>(storage::CollectionChange::kTake);
   const uint64_t bytes = entry_ == nullptr || takes ? 0 : entry_->value_bytes();
@@ -134,6 +139,53 @@ void CollectionEdit::make(storage::CollectionEvent event) {
                                    .value = change_});
 }
 
+void CollectionEdit::share_names(storage::CollectionEvent event, resp::Arguments names) {
+  std::string meant;
+  event == storage::CollectionEvent::kSetAdd ? storage::begin_put(meant)
+                                             : storage::begin_take(meant);
+  absl::flat_hash_set<std::string_view> seen;
+  base::LongLoop loop;
+  for (const std::string_view name : names) {
+    loop.step_over(name.size());
+    if (names.size() > 1 && !seen.insert(name).second) continue;
+    storage::append_row({.name = name}, storage::RowTail::kNothing, meant);
+  }
+  make_shared(event, ChangeKind::kElements, meant);
+}
+
+void CollectionEdit::make_shared(storage::CollectionEvent event, ChangeKind kind,
+                                 std::string& meant) {
+  KeyAccess& keys = context_.keys;
+  const bool shrinks = kind == ChangeKind::kRemoveLeft || kind == ChangeKind::kRemoveRight ||
+                       storage::kind_of_change(meant) == storage::CollectionChange::kTake;
+  const uint64_t bytes = entry_ == nullptr || shrinks ? 0 : entry_->value_bytes();
+  if (refuse_too_large(context_, bytes + std::max(meant.size(), change_.size()), meant.size()))
+    return;
+  const bool outgrown = outgrows();
+  if (!shrinks && drops_signs_of_zeros(context_, type_, outgrown)) {
+    storage::clear_signs_of_zeros(meant, 1);
+  }
+  storage::Effect effect{.kind = storage::EffectKind::kChange,
+                         .database = static_cast<uint8_t>(context_.session.database),
+                         .type = type_,
+                         .raw = outgrown,
+                         .event = event,
+                         .key = key_,
+                         .value = meant};
+  if (kind == ChangeKind::kElements) {
+    keys.change(effect);  // which refuses what cannot be shared
+  } else {
+    keys.change_shared({.kind = kind, .effect = effect});
+  }
+  Publications& events = context_.node.publications();
+  if (change_.empty() || keys.refused() || !events.wants_events()) return;
+  effect.value = change_;
+  notify_change(events, effect, entry_);  // it only asks whether there was an entry
+  if (shrinks && keys.keyspace().find(effect.database, key_) == nullptr) {
+    keys.notify('g', "del", key_, effect.database);
+  }
+}
+
 void NewCollection::add(const Row& row) {
   if (refuse_too_large(context_, rows_.size(), rows_.size())) return;
   storage::append_row(row, storage::row_tail(type_), rows_);
@@ -147,7 +199,7 @@ void NewCollection::store(std::string_view key, storage::CollectionEvent event) 
   storage::Effect effect{
       .kind = storage::EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key};
   if (size_ == 0) {
-    if (!before) return;
+    if (!before) return share_delete_of_missing(context_, key);
     context_.keys.change(effect);
     context_.keys.notify('g', "del", key, database);
     return;

@@ -82,8 +82,21 @@ class CollectionEdit {
   // Makes the change and reports it, unless there is none. An edit is made once, and has either
   // elements that come or names that go.
   void make(storage::CollectionEvent event);
+  // The same for a command that puts (SADD) or takes all these names, whatever is there. The edit
+  // has those that make a difference here; a shared database logs all.
+  void make_naming(storage::CollectionEvent event, resp::Arguments names) {
+    context_.keys.shared() ? share_names(event, names) : make(event);
+  }
+  // In place of make() in a shared database: `meant` is the change that all regions apply, even if
+  // this edit is empty. Here it must have the same result as the edit.
+  void make_shared(storage::CollectionEvent event, storage::ChangeKind kind, std::string& meant);
+  // The same if the edit itself is what is meant.
+  void make_shared(storage::CollectionEvent event, storage::ChangeKind kind) {
+    make_shared(event, kind, change_);
+  }
 
  private:
+  void share_names(storage::CollectionEvent event, resp::Arguments names);
   [[nodiscard]] bool outgrows() const;
 
   CommandContext& context_;

@@ -12,7 +12,8 @@ namespace kvorum::server {
 // If so, a write that has an event and changes nothing must log an empty change.
 [[nodiscard]] inline bool logs_all_events(const CommandContext& context) {
   const ClusterStatus& cluster = context.node.cluster_status();
-  return cluster.members > 1 && cluster.version >= storage::kAllEventsVersion;
+  return (cluster.members > 1 && cluster.version >= storage::kAllEventsVersion) ||
+         context.keys.regions().active;
 }
 
 // What the effect on a string may say of this event.

@@ -17,23 +17,25 @@ constexpr size_t kSparseExpiries = 8;
 // steps through the index, on average.
 constexpr size_t kMaxStockStride = 64;
 
-size_t population_of(const Keyspace& keyspace, int database, bool expiring) {
+size_t population_of(const Keyspace& keyspace, int database, bool expiring, uint32_t spared) {
+  if ((spared >> database & 1) != 0) return 0;
   return expiring ? keyspace.expires(database) : keyspace.size(database);
 }
 
 }  // namespace
 
-size_t KeySampler::population(const Keyspace& keyspace, bool expiring) {
+size_t KeySampler::population(const Keyspace& keyspace, bool expiring, uint32_t spared) {
   size_t keys = 0;
   for (int database = 0; database < kDatabaseCount; ++database) {
-    keys += population_of(keyspace, database, expiring);
+    keys += population_of(keyspace, database, expiring, spared);
   }
   return keys;
 }
 
-std::vector<SampledKey> KeySampler::draw(const Keyspace& keyspace, bool expiring, size_t count) {
+std::vector<SampledKey> KeySampler::draw(const Keyspace& keyspace, bool expiring, size_t count,
+                                         uint32_t spared) {
   Sample sample;
-  const size_t all = population(keyspace, expiring);
+  const size_t all = population(keyspace, expiring, spared);
   if (all == 0) return sample;
   count = std::min(count, all);
   sample.reserve(count);
@@ -41,7 +43,7 @@ std::vector<SampledKey> KeySampler::draw(const Keyspace& keyspace, bool expiring
   // a key from a small database.
   size_t shares = random_.below(all);
   for (int database = 0; database < kDatabaseCount; ++database) {
-    const size_t keys = population_of(keyspace, database, expiring);
+    const size_t keys = population_of(keyspace, database, expiring, spared);
     shares += keys * count;
     if (keys == 0) continue;
     if (keys * kSparseExpiries < keyspace.size(database)) {

@@ -24,10 +24,12 @@ class KeySampler {
  public:
   explicit KeySampler(base::RandomNumbers& random) : random_(random) {}
 
-  // How many keys there are to draw from. `expiring`: only those with an expiry.
-  static size_t population(const Keyspace& keyspace, bool expiring);
+  // How many keys there are to draw from. `expiring`: only those with an expiry. `spared`: bit n
+  // leaves out database n.
+  static size_t population(const Keyspace& keyspace, bool expiring, uint32_t spared = 0);
   // `count` of them, or all if there are fewer. A key is there twice only rarely.
-  std::vector<SampledKey> draw(const Keyspace& keyspace, bool expiring, size_t count);
+  std::vector<SampledKey> draw(const Keyspace& keyspace, bool expiring, size_t count,
+                               uint32_t spared = 0);
 
  private:
   using Sample = std::vector<SampledKey>;

@@ -71,10 +71,13 @@ bool may_be_due(Node& node, const storage::Entry& entry) {
          (node.keys().expiry().anything_due(entry) || !knows_time(cluster_of(node)));
 }
 
+// False for a database in which the leader would only hide them too.
 inline bool any_due(Node& node, int database) {
   const storage::Entry* key = node.keyspace().next_to_expire(database);
   const storage::Entry* hash = node.keyspace().next_with_expiring_field(database);
-  return (key != nullptr && may_be_due(node, *key)) || (hash != nullptr && may_be_due(node, *hash));
+  const bool due =
+      (key != nullptr && may_be_due(node, *key)) || (hash != nullptr && may_be_due(node, *hash));
+  return due && !(node.keys().regions().hides_due(database) && knows_time(cluster_of(node)));
 }
 
 // Whether the command names such a key, and the key is here.

@@ -11,10 +11,13 @@
 #include "server/commands/bitmap/bits.h"
 #include "server/commands/bitmap/handlers.h"
 #include "server/commands/bitmap/offset.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
+#include "storage/disk/sized_bytes.h"
+#include "storage/regions/change_values.h"
 
 namespace kvorum::server {
 
@@ -185,11 +188,20 @@ void setbit_command(CommandContext& context) {
   const bool created = entry == nullptr;
   const std::string_view bytes = created ? "" : entry->string();
   const auto old = static_cast<int64_t>(bit.read(bytes));
-  if (old != value || bit.last_byte() >= bytes.size()) {
+  const bool changes = old != value || bit.last_byte() >= bytes.size();
+  if (context.keys.shared()) [[unlikely]] {
+    if (bit.last_byte() >= storage::kMaxSharedStringBytes) {
+      return context.reply.error("ERR bit offset is not an integer or out of range");
+    }
+    std::string number;
+    storage::append_varint(2 * bit.offset + static_cast<uint64_t>(value), number);
+    share_string_change(context, storage::ChangeKind::kBit, key, number,
+                        CollectionEvent::kStringSetBit);
+  } else if (changes) {
     splice_string(context, key, bytes.size(), bit.last_byte(),
                   bit.written(bytes, static_cast<uint64_t>(value)), CollectionEvent::kStringSetBit);
-    notify_string(context, key, created, CollectionEvent::kStringSetBit);
   }
+  if (changes) notify_string(context, key, created, CollectionEvent::kStringSetBit);
   context.reply.integer(old);
 }
 
@@ -203,8 +215,10 @@ void bitop_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup(destination, Lookup::kWrite);
   const HeldType before = held_type(entry);
   if (!result.empty()) {
-    // A string without expiry becomes the result; anything else makes room for it.
-    const bool changes = before == ValueType::kString && entry->expiry_ms() == 0;
+    // A string without expiry becomes the result; anything else makes room for it. Other regions
+    // may have another string, and need the whole result.
+    const bool changes =
+        before == ValueType::kString && entry->expiry_ms() == 0 && !context.keys.shared();
     change_string(context, destination, changes ? entry : nullptr, result,
                   CollectionEvent::kStringSet);
     notify_overwritten(context.node.publications(), before, ValueType::kString, destination,
@@ -212,6 +226,8 @@ void bitop_command(CommandContext& context) {
     notify_string(context, destination, !before, CollectionEvent::kStringSet);
   } else if (before) {
     delete_string(context, destination);
+  } else {
+    share_delete_of_missing(context, destination);
   }
   context.reply.integer(static_cast<int64_t>(result.size()));
 }

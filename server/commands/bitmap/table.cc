@@ -20,8 +20,9 @@ constexpr Command kCommands[] = {
      "Read, write and count with integers of any width"},
     {"bitfield_ro", -2, kReadOnly | kFast, one_key("RO access"), bitfield_ro_command, "bitmap",
      "6.0.0", "key encoding_offset{encoding offset<integer>}=GET?+", "Read integers of any width"},
-    {"bitop", -4, kWrite | kDenyOom, keys_at(2, -1, 1, "OW update;RO access"), bitop_command,
-     "bitmap", "2.6.0", "operation(AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE) destkey<key> key*",
+    {"bitop", -4, kWrite | kDenyOom | kSharable, keys_at(2, -1, 1, "OW update;RO access"),
+     bitop_command, "bitmap", "2.6.0",
+     "operation(AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE) destkey<key> key*",
      "Combine strings bit by bit"},
     {"bitpos", -3, kReadOnly, one_key("RO access"), bitpos_command, "bitmap", "2.8.7",
      "key bit<integer> "
@@ -29,8 +30,8 @@ constexpr Command kCommands[] = {
      "Where the first bit is that is set, or clear"},
     {"getbit", 3, kReadOnly | kFast, one_key("RO access"), getbit_command, "bitmap", "2.2.0",
      "key offset<integer>", "One bit"},
-    {"setbit", 4, kWrite | kDenyOom, one_key("RW access update"), setbit_command, "bitmap", "2.2.0",
-     "key offset<integer> value<integer>", "Set or clear one bit"},
+    {"setbit", 4, kWrite | kDenyOom | kSharable, one_key("RW access update"), setbit_command,
+     "bitmap", "2.2.0", "key offset<integer> value<integer>", "Set or clear one bit"},
 };
 
 }  // namespace

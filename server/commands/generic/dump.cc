@@ -3,6 +3,7 @@
 #include "server/commands/collections.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/logged_events.h"
+#include "server/commands/shared_writes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
@@ -204,6 +205,7 @@ void restore_command(CommandContext& context) {
   if (!read_payload(context, value)) return;
 
   if (expiry_ms != 0 && expiry_ms <= context.node.clock().due_ms()) {
+    if (!before && options.replace) share_delete_of_missing(context, key);
     restore_expired(context, before.has_value());
   } else {
     restore_value(context, value, expiry_ms);

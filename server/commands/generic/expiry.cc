@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/observe.h"
+#include "server/commands/shared_writes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 
@@ -150,6 +151,7 @@ void persist_command(CommandContext& context) {
   const std::string_view key = context.arguments[1];
   const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
   if (entry == nullptr || entry->expiry_ms() == 0) {
+    if (entry != nullptr) share_persist_of_lasting(context, key);
     context.reply.integer(0);
     return;
   }

@@ -2,6 +2,7 @@
 #include "base/long_work.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/observe.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
@@ -79,7 +80,10 @@ void del_command(CommandContext& context) {
   for (std::string_view key : context.arguments.subspan(1)) {
     loop.step();
     prefetch.step();
-    if (context.keys.lookup(key, Lookup::kWrite) == nullptr) continue;
+    if (context.keys.lookup(key, Lookup::kWrite) == nullptr) {
+      share_delete_of_missing(context, key);
+      continue;
+    }
     context.keys.change(Effect{
         .kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
     context.keys.notify('g', "del", key, database);

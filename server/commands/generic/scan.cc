@@ -73,9 +73,10 @@ void scan_command(CommandContext& context) {
 void randomkey_command(CommandContext& context) {
   Node& node = context.node;
   const int database = context.session.database;
-  // At a follower, and while the disk is full, expired keys are not deleted. There may be no
-  // others, so limit the tries.
-  const bool deletes = node.log().leading() && !node.log().disk_full();
+  // At a follower, while the disk is full, and outside their home region expired keys are not
+  // deleted. There may be no others, so limit the tries.
+  const bool deletes = node.log().leading() && !node.log().disk_full() &&
+                       !context.keys.regions().hides_due(database);
   int tries_left = deletes ? INT_MAX : kMaxTriesWhereTheyStay;
   while (tries_left-- > 0) {
     const Entry* entry = node.keyspace().random_entry(database, node.host().random());

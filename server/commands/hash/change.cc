@@ -1,6 +1,7 @@
 // Commands that change fields of a hash.
 #include <charconv>
 #include <cmath>
+#include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_set.h"
@@ -47,6 +48,19 @@ void set_field(CommandContext& context, const Entry* entry, std::string_view val
   const storage::ExpiryMs expiry_ms = old.at_end() ? 0 : old.row().expiry_ms;
   edit.put({.name = context.arguments[2], .value = value, .expiry_ms = expiry_ms}, old.at_end());
   edit.make(event);
+}
+
+// HINCRBY in a shared database logs its increment, not the sum.
+void add_to_shared_field(CommandContext& context, const Entry* entry, std::string_view sum,
+                         bool is_new) {
+  const resp::Arguments arguments = context.arguments;
+  CollectionEdit edit(context, arguments[1], entry, ValueType::kHash);
+  edit.put({.name = arguments[2], .value = sum}, is_new);
+  std::string meant;
+  storage::begin_put(meant);
+  storage::append_row({.name = arguments[2], .value = arguments[3]}, storage::RowTail::kValue,
+                      meant);
+  edit.make_shared(CollectionEvent::kHashIncrement, storage::ChangeKind::kAdd, meant);
 }
 
 }  // namespace
@@ -96,8 +110,12 @@ void hincrby_command(CommandContext& context) {
   }
   char digits[20];
   const char* end = std::to_chars(digits, digits + sizeof(digits), value).ptr;
-  set_field(context, entry, {digits, static_cast<size_t>(end - digits)}, field,
-            CollectionEvent::kHashIncrement);
+  const std::string_view sum(digits, static_cast<size_t>(end - digits));
+  if (context.keys.shared()) [[unlikely]] {
+    add_to_shared_field(context, entry, sum, field.at_end());
+  } else {
+    set_field(context, entry, sum, field, CollectionEvent::kHashIncrement);
+  }
   context.reply.integer(value);
 }
 
@@ -138,7 +156,7 @@ void hdel_command(CommandContext& context) {
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
   const int64_t removed = for_each_named(fields, context.arguments.subspan(2), /*present=*/true,
                                          [&edit](std::string_view field) { edit.take(field); });
-  edit.make(CollectionEvent::kHashDelete);
+  edit.make_naming(CollectionEvent::kHashDelete, context.arguments.subspan(2));
   context.reply.integer(removed);
 }
 

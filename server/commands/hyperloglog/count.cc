@@ -1,12 +1,17 @@
 // PFADD, PFCOUNT and PFMERGE.
+#include <algorithm>
 #include <string>
 #include <string_view>
 
+#include "absl/container/btree_map.h"
+#include "base/check.h"
 #include "base/long_work.h"
 #include "server/commands/hyperloglog/handlers.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "storage/regions/change_values.h"
 #include "storage/values/sketch.h"
 
 namespace kvorum::server {
@@ -41,12 +46,50 @@ bool raise_to_keys(CommandContext& context, resp::Arguments keys, sketch::Regist
   return true;
 }
 
-// Redis keeps the count in the value, and its tests look there. Only the leader can change it.
+// Redis keeps the count in the value, and its tests look there. Only the leader can change it, and
+// only in the database's home region.
 void keep_count(CommandContext& context, const Entry& entry, uint64_t count) {
   if (!context.node.log().leading() || context.node.log().disk_full()) return;
+  const RegionStatus& regions = context.keys.regions();
+  if (context.keys.shared() || regions.is_foreign(context.session.database)) return;
   std::string bytes(entry.string());
   sketch::store_count(bytes, count);
   change_string(context, context.arguments[1], &entry, bytes, CollectionEvent::kStringSilent);
+}
+
+// Other regions get the registers of all elements, also those that raise nothing here.
+void share_added_elements(CommandContext& context) {
+  absl::btree_map<size_t, uint8_t> registers;
+  base::LongLoop loop;
+  for (const std::string_view element : context.arguments.subspan(2)) {
+    const sketch::Mark mark = sketch::mark_of(element);
+    uint8_t& value = registers[mark.index];
+    value = std::max(value, mark.value);
+    loop.step();
+  }
+  std::string raised;
+  for (const auto& [index, value] : registers)
+    storage::append_raised_register({index, value}, raised);
+  share_string_change(context, storage::ChangeKind::kRaise, context.arguments[1], raised,
+                      CollectionEvent::kHyperLogLogAdd);
+}
+
+// Without the destination's own registers, which another region may have deleted meanwhile.
+// REQUIRES: raise_to_keys() has accepted the sources.
+void share_merged_sources(CommandContext& context) {
+  sketch::Registers registers = {};
+  base::LongLoop loop;
+  for (const std::string_view key : context.arguments.subspan(2)) {
+    const Entry* entry = context.keys.lookup(key, Lookup::kPeek);
+    if (entry != nullptr) CHECK(sketch::raise(registers, entry->string()));
+    loop.step(32);
+  }
+  std::string raised;
+  for (size_t index = 0; index < registers.size(); ++index) {
+    if (registers[index] != 0) storage::append_raised_register({index, registers[index]}, raised);
+  }
+  share_string_change(context, storage::ChangeKind::kRaise, context.arguments[1], raised,
+                      CollectionEvent::kHyperLogLogAdd);
 }
 
 void count_one(CommandContext& context) {
@@ -91,11 +134,13 @@ void pfadd_command(CommandContext& context) {
     changed |= added == sketch::Added::kRaised;
     loop.step();
   }
-  if (changed) {
+  if (context.keys.shared()) {
+    share_added_elements(context);
+  } else if (changed) {
     sketch::forget_count(bytes);
     change_string(context, key, entry, bytes, CollectionEvent::kHyperLogLogAdd);
-    notify_string(context, key, created, CollectionEvent::kHyperLogLogAdd);
   }
+  if (changed) notify_string(context, key, created, CollectionEvent::kHyperLogLogAdd);
   context.reply.integer(changed ? 1 : 0);
 }
 
@@ -115,10 +160,14 @@ void pfmerge_command(CommandContext& context) {
   bool any_dense = false;
   if (!raise_to_keys(context, context.arguments.subspan(1), registers, any_dense)) return;
   const Entry* entry = context.keys.lookup(destination, Lookup::kWrite);
-  std::string bytes = entry == nullptr ? sketch::make_empty() : std::string(entry->string());
-  sketch::set_registers(bytes, registers, !any_dense, max_sparse_bytes(context));
-  sketch::forget_count(bytes);
-  change_string(context, destination, entry, bytes, CollectionEvent::kHyperLogLogAdd);
+  if (context.keys.shared()) {
+    share_merged_sources(context);
+  } else {
+    std::string bytes = entry == nullptr ? sketch::make_empty() : std::string(entry->string());
+    sketch::set_registers(bytes, registers, !any_dense, max_sparse_bytes(context));
+    sketch::forget_count(bytes);
+    change_string(context, destination, entry, bytes, CollectionEvent::kHyperLogLogAdd);
+  }
   notify_string(context, destination, entry == nullptr, CollectionEvent::kHyperLogLogAdd);
   context.reply.ok();
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/commands/collections.h"
+#include "server/commands/list/ends.h"
 #include "server/commands/list/handlers.h"
 #include "server/commands/list/range.h"
 #include "server/commands/logged_events.h"
@@ -89,6 +90,21 @@ void remove_ranges(CommandContext& context, const Entry* entry, std::vector<List
   }
 }
 
+// `gone`: at most one range at each end.
+void trim_shared_list(CommandContext& context, const Entry* entry,
+                      const std::vector<ListRange>& gone) {
+  const std::string_view key = context.arguments[1];
+  if (gone.empty()) return context.keys.notify('l', "ltrim", key, context.session.database);
+  if (gone.size() == 2) {
+    remove_shared_values(context, key, entry, {&gone.back(), 1}, ListEnd::kRight,
+                         CollectionEvent::kNone);
+    if (context.keys.refused()) return;
+    entry = context.keys.lookup(key, Lookup::kPeek);
+  }
+  const ListEnd from = gone.front().first == 0 ? ListEnd::kLeft : ListEnd::kRight;
+  remove_shared_values(context, key, entry, {&gone.front(), 1}, from, CollectionEvent::kListTrim);
+}
+
 }  // namespace
 
 // LSET key index element
@@ -138,7 +154,13 @@ void lrem_command(CommandContext& context) {
       find_equal(elements_of(context, entry, ValueType::kList), count, context.arguments[3]);
   int64_t removed = 0;
   for (const ListRange& range : found) removed += static_cast<int64_t>(range.count);
-  remove_ranges(context, entry, found, CollectionEvent::kListRemove);
+  if (!found.empty() && context.keys.shared()) {
+    remove_shared_values(context, context.arguments[1], entry, found,
+                         count < 0 ? ListEnd::kRight : ListEnd::kLeft,
+                         CollectionEvent::kListRemove);
+  } else {
+    remove_ranges(context, entry, found, CollectionEvent::kListRemove);
+  }
   context.reply.integer(removed);
 }
 
@@ -162,6 +184,7 @@ void ltrim_command(CommandContext& context) {
     if (kept.first > 0) gone.push_back({0, kept.first});
     if (kept.end() < size) gone.push_back({kept.end(), size - kept.end()});
   }
+  if (context.keys.shared()) return trim_shared_list(context, entry, gone);
   // Lists are often trimmed after every push, so if all is kept, an empty change is logged only for
   // the subscribers of other nodes.
   if (gone.empty() && logs_all_events(context)) gone.push_back({size, 0});

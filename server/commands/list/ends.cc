@@ -12,6 +12,7 @@
 
 namespace kvorum::server {
 
+using storage::ChangeKind;
 using storage::CollectionEvent;
 using storage::Elements;
 using storage::Entry;
@@ -24,14 +25,18 @@ uint64_t push_elements(CommandContext& context, std::string_view key, const Entr
                        ListEnd end, resp::Arguments elements) {
   const uint64_t size = elements_of(context, entry, ValueType::kList).size();
   CollectionEdit edit(context, key, entry, ValueType::kList);
-  if (end == ListEnd::kLeft) {
-    edit.exchange(0, 0);
+  const bool left = end == ListEnd::kLeft, shared = context.keys.shared();
+  edit.exchange(left || shared ? 0 : size, 0);
+  if (left) {
     for (size_t i = elements.size(); i > 0; --i) edit.push(elements[i - 1]);
-    edit.make(CollectionEvent::kListPushLeft);
   } else {
-    edit.exchange(size, 0);
     for (const std::string_view element : elements) edit.push(element);
-    edit.make(CollectionEvent::kListPushRight);
+  }
+  const auto event = left ? CollectionEvent::kListPushLeft : CollectionEvent::kListPushRight;
+  if (shared) [[unlikely]] {
+    edit.make_shared(event, left ? ChangeKind::kPushLeft : ChangeKind::kPushRight);
+  } else {
+    edit.make(event);
   }
   return size + elements.size();
 }
@@ -43,9 +48,14 @@ ListRange range_at(ListEnd end, uint64_t size, uint64_t count) {
 
 void drop_elements(CommandContext& context, std::string_view key, const Entry* entry, ListEnd end,
                    ListRange range) {
+  const auto event =
+      end == ListEnd::kLeft ? CollectionEvent::kListPopLeft : CollectionEvent::kListPopRight;
+  if (context.keys.shared()) [[unlikely]] {
+    return remove_shared_values(context, key, entry, {&range, 1}, end, event);
+  }
   CollectionEdit edit(context, key, entry, ValueType::kList);
   edit.exchange(range.first, range.count);
-  edit.make(end == ListEnd::kLeft ? CollectionEvent::kListPopLeft : CollectionEvent::kListPopRight);
+  edit.make(event);
 }
 
 // REQUIRES: the entry is a list.
@@ -105,6 +115,26 @@ bool read_list_end(CommandContext& context, std::string_view word, ListEnd& end)
 }
 
 }  // namespace
+
+void remove_shared_values(CommandContext& context, std::string_view key, const Entry* entry,
+                          std::span<const ListRange> ranges, ListEnd from, CollectionEvent event) {
+  const Elements elements = elements_of(context, entry, ValueType::kList);
+  CollectionEdit edit(context, key, entry, ValueType::kList);
+  edit.exchange(0, 0);
+  uint64_t bytes = 0;
+  base::LongLoop loop;
+  for (const ListRange& range : ranges) {
+    visit_range(elements, range, ListEnd::kLeft, [&](uint64_t, std::string_view element) {
+      edit.push(element);
+      bytes += 1 + element.size();
+      return !refuse_too_large(context, 0, bytes);
+    });
+    if (context.keys.refused()) return;
+    loop.step();
+  }
+  edit.make_shared(event,
+                   from == ListEnd::kLeft ? ChangeKind::kRemoveLeft : ChangeKind::kRemoveRight);
+}
 
 bool pop_elements(CommandContext& context, const ListPop& pop) {
   base::LongLoop loop;

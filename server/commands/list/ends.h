@@ -4,12 +4,21 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "server/commands/list/range.h"
 #include "server/engine/session/command.h"
+#include "storage/keyspace/entry.h"
 
 namespace kvorum::server {
+
+// A shared database logs the values that go, not their ranks: other regions may have pushed or
+// popped meanwhile. REQUIRES: there are ranges, and a search for their values from that end finds
+// them.
+void remove_shared_values(CommandContext& context, std::string_view key,
+                          const storage::Entry* entry, std::span<const ListRange> ranges,
+                          ListEnd from, storage::CollectionEvent event);
 
 struct ListPop {
   resp::Arguments keys = {};

@@ -24,7 +24,7 @@ void sadd_command(CommandContext& context) {
   const int64_t added = for_each_named(
       elements_of(context, entry, ValueType::kSet), context.arguments.subspan(2), false,
       [&edit](std::string_view name) { edit.put({.name = name}, /*added=*/true); });
-  edit.make(CollectionEvent::kSetAdd);
+  edit.make_naming(CollectionEvent::kSetAdd, context.arguments.subspan(2));
   context.reply.integer(added);
 }
 
@@ -37,7 +37,7 @@ void srem_command(CommandContext& context) {
   const int64_t removed =
       for_each_named(elements_of(context, entry, ValueType::kSet), context.arguments.subspan(2),
                      true, [&edit](std::string_view name) { edit.take(name); });
-  edit.make(CollectionEvent::kSetRemove);
+  edit.make_naming(CollectionEvent::kSetRemove, context.arguments.subspan(2));
   context.reply.integer(removed);
 }
 
@@ -58,10 +58,9 @@ void smove_command(CommandContext& context) {
   CollectionEdit source(context, context.arguments[1], from, ValueType::kSet);
   source.take(member);
   source.make(CollectionEvent::kSetRemove);
-  if (!added) return;
   CollectionEdit destination(context, context.arguments[2], to, ValueType::kSet);
-  destination.put({.name = member}, /*added=*/true);
-  destination.make(CollectionEvent::kSetAdd);
+  if (added) destination.put({.name = member}, /*added=*/true);
+  destination.make_naming(CollectionEvent::kSetAdd, {&member, 1});
 }
 
 // SPOP key [count]

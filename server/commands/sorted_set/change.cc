@@ -1,6 +1,8 @@
 // Commands that add members to a sorted set, change scores or take members out.
 #include <cmath>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "absl/container/fixed_array.h"
@@ -96,6 +98,25 @@ class Adder {
     edit_.make(options_.increment ? CollectionEvent::kSortedSetIncrement
                                   : CollectionEvent::kSortedSetAdd);
   }
+  // In a shared database an increment is logged as such. Without a condition so are all members,
+  // also those that have their score already. `pairs`: the arguments that `scores` are from.
+  void make_shared(resp::Arguments pairs, std::span<const double> scores) {
+    const bool conditional =
+        options_.only_new || options_.only_present || options_.only_greater || options_.only_less;
+    if (options_.increment ? !result_.has_value() : conditional) return make();
+    std::string meant;
+    storage::begin_put(meant);
+    base::LongLoop loop;
+    for (size_t i = 0; i < scores.size(); ++i, loop.step()) {
+      storage::append_row({.name = pairs[2 * i + 1], .score = scores[i]}, storage::RowTail::kScore,
+                          meant);
+    }
+    if (options_.increment) {
+      edit_.make_shared(CollectionEvent::kSortedSetIncrement, storage::ChangeKind::kAdd, meant);
+    } else {
+      edit_.make_shared(CollectionEvent::kSortedSetAdd, storage::ChangeKind::kElements, meant);
+    }
+  }
 
   [[nodiscard]] int64_t count() const { return added_ + (options_.count_changed ? changed_ : 0); }
   // The score of the last member; nothing if an option kept it from being changed.
@@ -139,7 +160,7 @@ void add_members(CommandContext& context, AddOptions options) {
       return context.reply.error("ERR resulting score is not a number (NaN)");
     }
   }
-  adder.make();
+  context.keys.shared() ? adder.make_shared(pairs, {scores.data(), scores.size()}) : adder.make();
   if (!options.increment) return context.reply.integer(adder.count());
   const std::optional<double> result = adder.result();
   result ? context.reply.real(*result) : context.reply.null();
@@ -179,7 +200,7 @@ void zrem_command(CommandContext& context) {
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
   const int64_t removed = for_each_named(members, context.arguments.subspan(2), /*present=*/true,
                                          [&edit](std::string_view name) { edit.take(name); });
-  edit.make(CollectionEvent::kSortedSetRemove);
+  edit.make_naming(CollectionEvent::kSortedSetRemove, context.arguments.subspan(2));
   context.reply.integer(removed);
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string/number.h"
 #include "server/commands/string_changes.h"
@@ -125,8 +126,10 @@ bool read_increx_expiry(CommandContext& context, const IncrexOptions& options,
 }
 
 // The expiry is an effect of its own, from which the other nodes make its event.
-void store_counted(CommandContext& context, const Entry* entry, std::string_view text,
-                   CollectionEvent event, const IncrexOptions& options, ExpiryMs expiry_ms) {
+template <class Counting>
+void store_counted(CommandContext& context, const Entry* entry, typename Counting::Number result,
+                   typename Counting::Number added, const IncrexOptions& options,
+                   ExpiryMs expiry_ms) {
   const std::string_view key = context.arguments[1];
   const bool had_expiry = entry != nullptr && entry->expiry_ms() != 0;
   const bool expires = expiry_ms != 0 && !(options.only_first_expiry && had_expiry);
@@ -134,8 +137,16 @@ void store_counted(CommandContext& context, const Entry* entry, std::string_view
     if (entry != nullptr) delete_string(context, key);
     return;
   }
-  store_number(context, entry, text, event);
-  if (expires || (options.persist && had_expiry)) change_string_expiry(context, key, expiry_ms);
+  if (context.keys.shared()) {  // then it counts in integers
+    add_to_shared_number(context, entry, static_cast<int64_t>(added));
+  } else {
+    store_number(context, entry, Counting::print(result), Counting::kEvent);
+  }
+  if (expires || (options.persist && had_expiry)) {
+    change_string_expiry(context, key, expiry_ms);
+  } else if (options.persist) {
+    share_persist_of_lasting(context, key);
+  }
 }
 
 template <class Counting>
@@ -165,8 +176,8 @@ void count_within_bounds(CommandContext& context, const IncrexOptions& options,
   const Sum result = counts ? bounded : old;
   if (!Counting::fits(result - old)) return context.reply.error(Counting::kStepTooLarge);
   if (counts) {
-    store_counted(context, entry, Counting::print(static_cast<Number>(result)), Counting::kEvent,
-                  options, expiry_ms);
+    store_counted<Counting>(context, entry, static_cast<Number>(result),
+                            static_cast<Number>(result - old), options, expiry_ms);
   }
   context.reply.array(2);
   Counting::answer(context.reply, static_cast<Number>(result));
@@ -182,6 +193,11 @@ void count_within_bounds(CommandContext& context, const IncrexOptions& options,
 void increx_command(CommandContext& context) {
   IncrexOptions options;
   if (!read_increx_options(context, options)) return;
+  if (options.by_real && context.keys.shared()) {
+    return context.keys.refuse(
+        "ERR 'increx' with BYFLOAT is not possible in a shared database: use a database that has a "
+        "home region");
+  }
   if (options.by_real) return count_within_bounds<RealCounting>(context, options, *options.by_real);
   count_within_bounds<IntegerCounting>(context, options, options.by_integer.value_or(1));
 }

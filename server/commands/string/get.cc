@@ -1,5 +1,6 @@
 // Commands that answer whole strings. GET is a hot path: one lookup, one copy into the reply.
 #include "server/commands/long_reply.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string/options.h"
 #include "server/commands/string_changes.h"
@@ -59,6 +60,8 @@ void getex_command(CommandContext& context) {
     delete_string(context, context.arguments[1]);
   } else if (expires || (options.persist && had_expiry)) {
     change_string_expiry(context, context.arguments[1], expiry_ms);
+  } else if (options.persist) {
+    share_persist_of_lasting(context, context.arguments[1]);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "server/commands/logged_events.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
@@ -31,6 +32,10 @@ void add(CommandContext& context, int64_t increment) {
     context.reply.error("ERR increment or decrement would overflow");
     return;
   }
+  if (context.keys.shared()) [[unlikely]] {
+    add_to_shared_number(context, entry, increment);
+    return context.reply.integer(value);
+  }
   char digits[kMaxIntegerDigits];
   const char* end = std::to_chars(digits, digits + sizeof(digits), value).ptr;
   store_number(context, entry, {digits, static_cast<size_t>(end - digits)},
@@ -51,6 +56,12 @@ void store_number(CommandContext& context, const Entry* entry, std::string_view 
                        .value = text,
                        .expiry_ms = created ? 0 : entry->expiry_ms()});
   if (context.node.publications().wants_events()) notify_string(context, key, created, event);
+}
+
+void add_to_shared_number(CommandContext& context, const Entry* entry, int64_t amount) {
+  const std::string_view key = context.arguments[1];
+  share_amount(context, key, amount);
+  notify_string(context, key, entry == nullptr, CollectionEvent::kStringIncrement);
 }
 
 // INCR key

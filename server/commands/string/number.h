@@ -13,5 +13,7 @@ namespace kvorum::server {
 // expiry stays.
 void store_number(CommandContext& context, const storage::Entry* entry, std::string_view text,
                   storage::CollectionEvent event);
+// The same for an integer in a shared database, where the amount is logged and not the sum.
+void add_to_shared_number(CommandContext& context, const storage::Entry* entry, int64_t amount);
 
 }  // namespace kvorum::server

@@ -2,10 +2,12 @@
 #include <algorithm>
 
 #include "server/commands/logged_events.h"
+#include "server/commands/shared_writes.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "storage/regions/change_values.h"
 
 namespace kvorum::server {
 
@@ -19,7 +21,8 @@ namespace {
 
 // True, after replying with an error, if a string may not end at `offset` + `bytes`.
 bool refuse_length(CommandContext& context, uint64_t offset, uint64_t bytes) {
-  const uint64_t limit = context.node.options().values().max_bulk_bytes;
+  uint64_t limit = context.node.options().values().max_bulk_bytes;
+  if (context.keys.shared()) limit = std::min(limit, storage::kMaxSharedStringBytes);
   if (offset <= limit && bytes <= limit - offset) return false;
   context.reply.error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
   return true;
@@ -46,7 +49,13 @@ void append_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kString)) return;
   uint64_t length = bytes.size();
   const bool created = entry == nullptr;
-  if (created) {
+  if (context.keys.shared()) [[unlikely]] {
+    const size_t old_length = created ? 0 : entry->string().size();
+    if (refuse_length(context, old_length, bytes.size())) return;
+    length += old_length;
+    share_string_change(context, storage::ChangeKind::kAppend, key, bytes,
+                        CollectionEvent::kStringAppend);
+  } else if (created) {
     // A first piece is a value like any other: it may be an integer to OBJECT ENCODING.
     context.keys.change(
         Effect{.kind = EffectKind::kSet,

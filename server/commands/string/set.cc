@@ -91,12 +91,30 @@ bool may_store(const StringOptions& options, const Entry* entry) {
   return entry == nullptr ? condition.met_without_key() : condition.met_by(entry->string());
 }
 
+// Other regions keep the expiry that the key has there. With the one that it has here in the
+// effect, the record needs the value only once.
+void store_keeping_shared_expiry(CommandContext& context, std::string_view key,
+                                 std::string_view value, ExpiryMs kept_ms) {
+  context.keys.change_shared({.kind = storage::ChangeKind::kKeepExpiry,
+                              .effect = {.kind = EffectKind::kSet,
+                                         .database = static_cast<uint8_t>(context.session.database),
+                                         .event = storage::CollectionEvent::kStringSet,
+                                         .key = key,
+                                         .value = value,
+                                         .expiry_ms = kept_ms}});
+}
+
 // `expiry_ms` 0: the value gets none, or that of `entry` if `keep_expiry`.
 void store_over(CommandContext& context, std::string_view key, std::string_view value,
                 const Entry* entry, ExpiryMs expiry_ms, bool keep_expiry) {
   const HeldType before = held_type(entry);
   if (expiry_ms != 0) return store_expiring(context, key, value, expiry_ms, before);
-  store(context, key, value, keep_expiry && entry != nullptr ? entry->expiry_ms() : 0);
+  const ExpiryMs kept_ms = keep_expiry && entry != nullptr ? entry->expiry_ms() : 0;
+  if (keep_expiry && context.keys.shared()) {
+    store_keeping_shared_expiry(context, key, value, kept_ms);
+  } else {
+    store(context, key, value, kept_ms);
+  }
   notify_stored(context, key, before);
 }
 

@@ -12,9 +12,12 @@ namespace {
 
 constexpr int64_t kMaxCatchUpUs = 20'000;
 
-size_t count_expiring(const storage::Keyspace& keyspace) {
+// Of those that this region removes.
+size_t count_expiring(const KeyChanges& changes) {
+  const storage::Keyspace& keyspace = changes.keyspace();
   size_t count = 0;
-  for (int database = 0; database < storage::kTableCount; ++database) {
+  for (int database = 0; database < storage::kFirstBaseTable; ++database) {
+    if (changes.regions().status.hides_due(database)) continue;
     count += keyspace.expires(database) + keyspace.hashes_with_expiring_fields(database);
   }
   return count;
@@ -33,19 +36,19 @@ bool ActiveExpiry::tick() {
     latency_.sample("expire-cycle", (host_.stopwatch_us() - begin_us) / 1000,
                     clock_.now_us() / 1'000'000);
   }
-  if (more) behind_ = Behind{count_expiring(changes_.keyspace()), host_.stopwatch_us()};
+  if (more) behind_ = Behind{count_expiring(changes_), host_.stopwatch_us()};
   return more;
 }
 
 // One turn may write thousands of keys. So this deletes two for each expiring key that the turn has
 // added, but takes at most twice as long as the turn.
 bool ActiveExpiry::catch_up(const Behind& behind) {
-  const size_t keys = count_expiring(changes_.keyspace());
+  const size_t keys = count_expiring(changes_);
   const size_t added = keys - std::min(keys, behind.expiring_keys);
   const int64_t now_us = host_.stopwatch_us();
   const int64_t end_us = now_us + std::min(2 * (now_us - behind.stopwatch_us), kMaxCatchUpUs);
   while (expiry_.expire_some()) {
-    const bool enough = count_expiring(changes_.keyspace()) + 2 * added <= keys;
+    const bool enough = count_expiring(changes_) + 2 * added <= keys;
     if (enough || host_.stopwatch_us() >= end_us || !may_remove_keys_()) return true;
   }
   return false;

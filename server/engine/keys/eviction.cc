@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
+#include "storage/keyspace/table.h"
 
 namespace kvorum::server {
 
@@ -24,11 +25,12 @@ constexpr size_t kHeadroomPart = 1024;
 // of clients queue behind these records, and a commit frees all their entries at once.
 constexpr uint64_t kEvictionBacklogBytes = 4 << 20;
 
-std::vector<SampledKey> soonest_to_expire(const storage::Keyspace& keyspace) {
+std::vector<SampledKey> soonest_to_expire(const storage::Keyspace& keyspace,
+                                          const RegionStatus& regions) {
   SampledKey soonest;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     const Entry* entry = keyspace.next_to_expire(database);
-    if (entry == nullptr) continue;
+    if (entry == nullptr || regions.is_foreign(database)) continue;
     if (soonest.entry == nullptr || entry->expiry_ms() < soonest.entry->expiry_ms()) {
       soonest = {database, entry};
     }
@@ -75,13 +77,20 @@ void Eviction::options_changed() {
 // A deleted entry stays in memory until its record is committed, or longer. If it counted, a write
 // right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. With an
 // eviction policy, tombstones and request ids do not count either: evicting cannot remove them.
+// Nor do databases that only other regions may write.
 size_t Eviction::used_bytes() const {
-  return order_ == Order::kNone ? keys_.keyspace().kept_bytes() : keys_.keyspace().live_bytes();
+  const storage::Keyspace& keyspace = keys_.keyspace();
+  size_t bytes = order_ == Order::kNone ? keyspace.kept_bytes() : keyspace.live_bytes();
+  if (keys_.regions().foreign == 0) return bytes;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    if (keys_.regions().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
+  }
+  return bytes;
 }
 
 bool Eviction::has_candidates() const {
-  return order_ != Order::kNone &&
-         storage::KeySampler::population(keys_.keyspace(), only_expiring_) > 0;
+  return order_ != Order::kNone && storage::KeySampler::population(keys_.keyspace(), only_expiring_,
+                                                                   keys_.regions().foreign) > 0;
 }
 
 bool Eviction::out_of_memory() const {
@@ -128,15 +137,16 @@ void Eviction::evict_slice(size_t enough_bytes) {
   if (!unfinished_) return;
   const int64_t end_us = host_.stopwatch_us() + kEvictionSliceUs;
   do {
-    evict_batch();
+    const bool removed = evict_batch();
     used = measure();
-    unfinished_ = should_evict(used);
+    unfinished_ = removed && should_evict(used);
   } while (unfinished_ && used > enough_bytes && host_.stopwatch_us() < end_us);
 }
 
-void Eviction::evict_batch() {
+bool Eviction::evict_batch() {
   CHECK(!log_.record_open());
-  if (keys_.expiry().expire_some()) return;  // what has expired goes first
+  const size_t bytes_before = used_bytes();
+  if (keys_.expiry().expire_some()) return true;  // what has expired goes first
   const size_t target_bytes = options_.maxmemory - options_.maxmemory / kHeadroomPart;
   std::vector<SampledKey> victims;
   size_t next = 0;
@@ -152,24 +162,34 @@ void Eviction::evict_batch() {
     if (keys_.keyspace().find(database, entry->key()) == entry) evict(database, *entry);
   }
   if (log_.record_open()) publications_.publish(log_.seal());
+  return used_bytes() < bytes_before;
 }
 
 void Eviction::evict(int database, const Entry& entry) {
   const std::string_view key = entry.key();
-  keys_.changes().apply({.kind = storage::EffectKind::kDelete,
-                         .database = static_cast<uint8_t>(database),
-                         .evicted = cluster_.status.version >= storage::kEvictionVersion,
-                         .key = key});
+  if (only_expiring_ && keys_.regions().is_shared(database)) {
+    // If another region has renewed the key or made it last, it comes back.
+    keys_.changes().regions()->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
+                                              .effect = {.kind = storage::EffectKind::kSetExpiry,
+                                                         .database = static_cast<uint8_t>(database),
+                                                         .key = key,
+                                                         .expiry_ms = entry.expiry_ms()}});
+  } else {
+    keys_.changes().apply({.kind = storage::EffectKind::kDelete,
+                           .database = static_cast<uint8_t>(database),
+                           .evicted = cluster_.status.version >= storage::kEvictionVersion,
+                           .key = key});
+  }
   ++statistics_.evicted_keys;
   publications_.notify('e', "evicted", key, database);
 }
 
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
-  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.keyspace());
+  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.keyspace(), keys_.regions());
   const auto samples = static_cast<size_t>(options_.maxmemory_samples);
-  const std::vector<SampledKey> sample =
-      sampler_.draw(keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord);
+  const std::vector<SampledKey> sample = sampler_.draw(
+      keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord, keys_.regions().foreign);
   std::vector<std::pair<uint64_t, size_t>> ranks(sample.size());
   for (size_t i = 0; i < sample.size(); ++i) ranks[i] = {score(*sample[i].entry), i};
   std::vector<SampledKey> victims((sample.size() + samples - 1) / samples);

@@ -58,7 +58,8 @@ class Eviction {
   size_t measure();
   bool should_evict(size_t used) const;
   void evict_slice(size_t enough_bytes);
-  void evict_batch();
+  // False: it has freed nothing.
+  bool evict_batch();
   void evict(int database, const storage::Entry& entry);
   // The best one first. Empty only if there is no candidate.
   std::vector<storage::SampledKey> choose_victims();

@@ -54,6 +54,12 @@ void Expiry::note_expiry(std::string_view key, std::span<const std::string_view>
   noted_->push_back({base::copy_of_long(key), {names.begin(), names.end()}});
 }
 
+// The record that has set the expiry may still be undone.
+void Expiry::depend_on_expiry_of(const Entry& entry) {
+  if (!log_.leading() || entry.stamp().hlc <= log_.commit_hlc()) return;
+  running_.basis.dependency = std::max(running_.basis.dependency, log_.lsn_of(entry.stamp().hlc));
+}
+
 // --- Keys.
 
 // False: an expired key is only hidden. During CLIENT PAUSE a read deletes nothing, unless another
@@ -71,7 +77,9 @@ const Entry* Expiry::without_expired(int database, const Entry& entry) {
   if (!expired(entry)) {
     return entry.fields_expire() && !has_pile(entry) ? without_due_fields(database, entry) : &entry;
   }
-  if (may_delete_expired()) {
+  if (hides_due(database)) {
+    depend_on_expiry_of(entry);
+  } else if (may_delete_expired()) {
     expire(database, entry);
   } else if (log_.leading()) {
     running_.basis.expired_unlogged = true;
@@ -106,8 +114,9 @@ bool Expiry::expire_some() {
   }
   const bool told_remain = expired_keys == kExpiredPerRecord;
   // Request ids go first: new ones are refused while expired ones take their room.
-  for (int i = 0; i < storage::kTableCount; ++i) {
-    const int database = (storage::kSystemDatabase + i) % storage::kTableCount;
+  for (int i = 0; i < storage::kFirstBaseTable; ++i) {
+    const int database = (storage::kSystemDatabase + i) % storage::kFirstBaseTable;
+    if (hides_due(database)) continue;
     while (expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0) {
       const Entry* entry = keyspace().next_to_expire(database);
       if (entry == nullptr || !expired(*entry)) break;
@@ -141,8 +150,11 @@ ExpiryMs Expiry::fields_due_until(const Entry& hash) const {
 const Entry* Expiry::without_due_fields(int database, const Entry& hash) {
   const ExpiryMs until_ms = fields_due_until(hash);
   if (!hash.has_due_fields(until_ms)) return &hash;
-  if (may_delete_expired()) return expire_fields(database, hash, {until_ms});
-  if (log_.leading()) {
+  if (hides_due(database)) {
+    depend_on_expiry_of(hash);
+  } else if (may_delete_expired()) {
+    return expire_fields(database, hash, {until_ms});
+  } else if (log_.leading()) {
     running_.basis.expired_unlogged = true;
     if (alone_()) {
       told_expired_.add_fields(database, hash.key(), keyspace().entry_digest(hash), until_ms);
@@ -176,7 +188,8 @@ const Entry* Expiry::without_named_fields(int database, const Entry& hash,
   }
   if (taken.empty()) return &hash;
   // The command's own change may name them again, and has to fit as well.
-  if (!may_delete_expired() || change.size() > changes_.room_in_record() / 4) {
+  if (hides_due(database) || !may_delete_expired() ||
+      change.size() > changes_.room_in_record() / 4) {
     return without_pile(database, hash);
   }
   const std::string key = base::copy_of_long(hash.key());
@@ -213,6 +226,7 @@ bool Expiry::expire_some_fields() {
   constexpr uint64_t kFieldsPerHash = 3;  // what a change costs by itself
   uint64_t work = 0;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    if (hides_due(database)) continue;
     while (work < kFieldsPerRecord && changes_.room_in_record() > 0) {
       const Entry* hash = keyspace().next_with_expiring_field(database);
       if (hash == nullptr || !hash->has_due_fields(clock_.due_ms())) break;

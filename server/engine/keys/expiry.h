@@ -1,6 +1,6 @@
-// Removes keys and hash fields when they are due, or hides them where no record can be made. A few
-// fields are removed by any look-up of the key. Of a pile, a command removes those that it names,
-// and the rest is left to slices. Belongs to the loop.
+// Removes keys and hash fields when they are due, or hides them where no record can be made, and
+// in databases that other regions write. A few fields are removed by any look-up of the key. Of a
+// pile, a command removes those that it names, and the rest is left to slices. Belongs to the loop.
 #pragma once
 
 #include <functional>
@@ -87,6 +87,9 @@ class Expiry {
  private:
   storage::Keyspace& keyspace() const { return changes_.keyspace(); }
   void expire(int database, const storage::Entry& entry);
+  bool hides_due(int database) const { return changes_.regions().status.hides_due(database); }
+  // The reply shows something as expired that stays in the keyspace.
+  void depend_on_expiry_of(const storage::Entry& entry);
   bool may_delete_expired() const;
   const storage::Entry* without_due_fields(int database, const storage::Entry& hash);
   const storage::Entry* expire_fields(int database, const storage::Entry& hash,

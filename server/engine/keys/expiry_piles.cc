@@ -22,6 +22,7 @@ bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Ar
 
 template <class Arguments>
 bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Arguments& arguments) {
+  if (changes_.regions().status.hides_due(database)) return false;  // no slice would come
   if (command.flags & command_flag::kRandomKey) {
     if (!mostly_expired(database)) return false;
     if (take_slice()) expiry_.expire_some();

@@ -5,6 +5,7 @@
 #include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"
 #include "storage/keyspace/users_key.h"
+#include "storage/regions/region_state.h"
 
 namespace kvorum::server {
 
@@ -19,7 +20,9 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
   if (request_id_count(keyspace) == 0) return 0;
   size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
   for (const std::string_view other :
-       {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey}) {
+       {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
+        storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kConflictsKey,
+        storage::kConflictCountKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

@@ -1,0 +1,45 @@
+#include "server/commands/shared_writes.h"
+
+#include "server/engine/keys/key_access.h"
+#include "storage/regions/change_values.h"
+
+namespace kvorum::server {
+
+using storage::ChangeKind;
+using storage::EffectKind;
+
+namespace {
+
+void log_if_shared(CommandContext& context, EffectKind kind, std::string_view key) {
+  if (!context.keys.shared()) return;
+  context.keys.change(
+      {.kind = kind, .database = static_cast<uint8_t>(context.session.database), .key = key});
+}
+
+}  // namespace
+
+void share_string_change(CommandContext& context, ChangeKind kind, std::string_view key,
+                         std::string_view value, storage::CollectionEvent event) {
+  context.keys.change_shared({.kind = kind,
+                              .effect = {.kind = EffectKind::kSet,
+                                         .database = static_cast<uint8_t>(context.session.database),
+                                         .raw = kind == ChangeKind::kRaise,
+                                         .event = event,
+                                         .key = key,
+                                         .value = value}});
+}
+
+void share_amount(CommandContext& context, std::string_view key, int64_t amount) {
+  share_string_change(context, ChangeKind::kAdd, key, storage::CounterText(amount).view(),
+                      storage::CollectionEvent::kStringIncrement);
+}
+
+void share_delete_of_missing(CommandContext& context, std::string_view key) {
+  log_if_shared(context, EffectKind::kDelete, key);
+}
+
+void share_persist_of_lasting(CommandContext& context, std::string_view key) {
+  log_if_shared(context, EffectKind::kSetExpiry, key);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,26 @@
+// What commands log in a shared database where an effect would not say what they mean, or where
+// they change nothing here but may in other regions (docs/region-protocol.md, Changes). None of
+// these announces an event. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "server/engine/session/command.h"
+#include "storage/keyspace/shared_change.h"
+
+namespace kvorum::server {
+
+// A change of a string, whose effect is a set of `value`. REQUIRES: KeyAccess::shared().
+void share_string_change(CommandContext& context, storage::ChangeKind kind, std::string_view key,
+                         std::string_view value, storage::CollectionEvent event);
+// Adds to a counter. REQUIRES: the same.
+void share_amount(CommandContext& context, std::string_view key, int64_t amount);
+
+// These do nothing unless the database is shared.
+// For a command that deletes the key whatever it holds, and has not found it.
+void share_delete_of_missing(CommandContext& context, std::string_view key);
+// For a command that removes the expiry of a key that has none.
+void share_persist_of_lasting(CommandContext& context, std::string_view key);
+
+}  // namespace kvorum::server
