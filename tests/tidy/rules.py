@@ -91,6 +91,7 @@ ARROWS = {
     "tests/unit/lua/": ["base/", "lua/", "tests/unit/lua/"],
     "tests/unit/resp/": ["base/", "resp/", "tests/unit/resp/"],
     "tests/unit/storage/": ["base/", "storage/", "tests/support/", "tests/unit/storage/"],
+    "tests/unit/regions/": ["base/", "storage/", "tests/support/", "tests/unit/regions/"],
     "tests/unit/replication/": [
         "base/",
         "replication/",

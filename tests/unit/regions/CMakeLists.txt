@@ -1,0 +1,1 @@
+kvorum_test(regions_test unit kvorum_storage kvorum_test_support)
