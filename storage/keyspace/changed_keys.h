@@ -7,7 +7,11 @@
 
 namespace kvorum::storage {
 
-// Calls visit(database, key) for each key that the effect names and changes.
+[[nodiscard]] inline bool is_base_table(int database) {
+  return database >= kFirstBaseTable && database < kTableCount;
+}
+
+// Calls visit(database, key) for each key that the effect names and changes. Bases are no keys.
 template <class Visit>
 void for_each_changed_key(const Effect& effect, const Visit& visit) {
   switch (effect.kind) {
@@ -16,6 +20,7 @@ void for_each_changed_key(const Effect& effect, const Visit& visit) {
     case EffectKind::kChange:
     case EffectKind::kSetExpiry:
     case EffectKind::kDelete:
+      if (is_base_table(effect.database)) return;
       return visit(effect.database, effect.key);
     case EffectKind::kRename:
       visit(effect.database, effect.key);
@@ -24,6 +29,7 @@ void for_each_changed_key(const Effect& effect, const Visit& visit) {
       visit(effect.database, effect.key);
       return visit(effect.other_database, effect.key);
     case EffectKind::kCopy:
+      if (is_base_table(effect.other_database)) return;
       return visit(effect.other_database, effect.other_key);
     case EffectKind::kSwapDatabases:
     case EffectKind::kFlush:  // see replaced_databases()

@@ -446,6 +446,9 @@ size_t Keyspace::kept_bytes() const {
 
 size_t Keyspace::memory_bytes() const {
   size_t bytes = kept_bytes();
+  for (size_t i = kFirstBaseTable; i < kTableCount; ++i) {
+    if (databases_[i]->size() != 0) bytes += databases_[i]->memory_bytes();
+  }
   for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
   return bytes;
 }

@@ -76,6 +76,7 @@ bool is_blind(std::string_view effects) {
   while (!effects.empty()) {
     if (!decode_effect(effects, effect)) return false;
     if (effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete) return false;
+    if (is_base_table(effect.database)) return false;
     // A request id: its client may have retried, and the request must not take effect twice.
     if (effect.kind == EffectKind::kSet && effect.database == kSystemDatabase) return false;
   }

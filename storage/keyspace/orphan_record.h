@@ -21,7 +21,7 @@ struct OrphanRecord {
 [[nodiscard]] OrphanRecord orphan_record(const RecordView& record);
 
 // True if there are only sets and deletes: blind writes, which mean the same over any other value.
-// A set in the system database is not one of them.
+// A set in the system database is not one of them, nor is any change of a base.
 [[nodiscard]] bool is_blind(std::string_view effects);
 
 // The part of a dropped log that can be merged. Left out are records that are not blind writes, and

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "storage/disk/byte_order.h"
+#include "storage/keyspace/changed_keys.h"
 
 namespace kvorum::storage {
 
@@ -18,6 +19,7 @@ constexpr uint8_t kDatabaseMask = 0x1f;
 }  // namespace
 
 uint32_t Tombstones::note(const Effect& effect, Stamp record) {
+  if (is_base_table(effect.database)) return 0;
   const Stamp stamp = record == merging_ ? merged_ : record;
   const auto mark = [&](uint8_t database, bool whole, std::string_view key) {
     add({record.hlc, stamp, database, whole, std::string(key)});
@@ -50,7 +52,6 @@ uint32_t Tombstones::note(const Effect& effect, Stamp record) {
       }
       return static_cast<uint32_t>(end - first);
     }
-    case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
       forget(effect.stamp.hlc);
       return 0;
@@ -58,12 +59,14 @@ uint32_t Tombstones::note(const Effect& effect, Stamp record) {
     case EffectKind::kChange:
     case EffectKind::kSetExpiry:
     case EffectKind::kCopy:
+    case EffectKind::kRegionNote:
       return 0;
   }
   return 0;
 }
 
 uint32_t Tombstones::note_removal(const Effect& effect, Stamp record) {
+  if (is_base_table(effect.database)) return 0;
   const Stamp stamp = record == merging_ ? merged_ : record;
   add({record.hlc, stamp, effect.database, false, std::string(effect.key)});
   return 1;
@@ -176,7 +179,7 @@ uint32_t Tombstones::load(std::string_view block, Hlc cut) {
     const auto flags = static_cast<uint8_t>(block[18]);
     if ((flags & ~(kWholeFlag | kDatabaseMask)) != 0 || mark.record > cut) return UINT32_MAX;
     mark.database = flags & kDatabaseMask;
-    if (mark.database >= kTableCount) return UINT32_MAX;
+    if (mark.database > kSystemDatabase) return UINT32_MAX;
     mark.whole = (flags & kWholeFlag) != 0;
     block.remove_prefix(kMarkHeaderBytes);
     uint64_t key_bytes = 0;

@@ -28,7 +28,25 @@ template <typename Integer>
   return true;
 }
 
+uint32_t format_of(const SnapshotInfo& info) {
+  const uint64_t system_keys = info.keys[kSystemDatabase];
+  if (info.of_region || info.total_keys() != info.client_keys() + system_keys) {
+    return kSnapshotFormatWithRegions;
+  }
+  return system_keys != 0 ? kSnapshotFormatWithSystemDatabase : kSnapshotFormatVersion;
+}
+
+// For how many tables the first block has a count of keys.
+size_t counted_tables(uint32_t format) {
+  if (format == kSnapshotFormatWithRegions) return kTableCount;
+  return format == kSnapshotFormatWithSystemDatabase ? kDatabaseCount + 1 : kDatabaseCount;
+}
+
 }  // namespace
+
+uint64_t SnapshotInfo::client_keys() const {
+  return std::accumulate(keys.begin(), keys.begin() + kDatabaseCount, uint64_t{0});
+}
 
 uint64_t SnapshotInfo::total_keys() const {
   return std::accumulate(keys.begin(), keys.end(), uint64_t{0});
@@ -64,8 +82,8 @@ bool decode_block_header(std::string_view bytes, uint32_t seed, SnapshotBlockHea
 
 std::string encode_snapshot_info(const SnapshotInfo& info) {
   std::string out;
-  const bool system = info.keys[kSystemDatabase] != 0;
-  append_integer(out, system ? kSnapshotFormatWithSystemDatabase : kSnapshotFormatVersion);
+  const uint32_t format = format_of(info);
+  append_integer(out, format);
   append_integer(out, static_cast<uint32_t>(kPartitionCount));
   out.append(reinterpret_cast<const char*>(info.incarnation.data()), info.incarnation.size());
   append_integer(out, info.node.value());
@@ -74,8 +92,7 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
   append_integer(out, info.position.lsn.value());
   append_integer(out, info.hlc.value());
   append_integer(out, info.wall_ms);
-  for (size_t i = 0; i < kDatabaseCount; ++i) append_integer(out, info.keys[i]);
-  if (system) append_integer(out, info.keys[kSystemDatabase]);
+  for (size_t i = 0; i < counted_tables(format); ++i) append_integer(out, info.keys[i]);
   out += info.membership;
   return out;
 }
@@ -83,8 +100,10 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
 SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& info) {
   uint32_t version = 0;
   if (!take_integer(payload, version)) return SnapshotInfoError::kMalformed;
-  const bool system = version == kSnapshotFormatWithSystemDatabase;
-  if (version != kSnapshotFormatVersion && !system) return SnapshotInfoError::kVersion;
+  if (version < kSnapshotFormatVersion || version > kSnapshotFormatWithRegions) {
+    return SnapshotInfoError::kVersion;
+  }
+  info.of_region = version == kSnapshotFormatWithRegions;
   uint32_t partitions = 0;
   if (!take_integer(payload, partitions)) return SnapshotInfoError::kMalformed;
   if (partitions != kPartitionCount) return SnapshotInfoError::kPartitionCount;
@@ -99,8 +118,9 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
                take_integer(payload, term) && take_integer(payload, lsn) &&
                take_integer(payload, hlc) && take_integer(payload, info.wall_ms);
   info.keys = {};
-  for (size_t i = 0; i < kDatabaseCount; ++i) taken = taken && take_integer(payload, info.keys[i]);
-  if (system) taken = taken && take_integer(payload, info.keys[kSystemDatabase]);
+  for (size_t i = 0; i < counted_tables(version); ++i) {
+    taken = taken && take_integer(payload, info.keys[i]);
+  }
   if (!taken) return SnapshotInfoError::kMalformed;
   info.node = NodeId{node};
   info.position = {Term{term}, Lsn{lsn}};

@@ -18,6 +18,8 @@ inline constexpr std::string_view kSnapshotMagic = "kvsnap\r\n";
 inline constexpr uint32_t kSnapshotFormatVersion = 1;
 // Written only if the system database has entries, so older builds can read every other snapshot.
 inline constexpr uint32_t kSnapshotFormatWithSystemDatabase = 2;
+// Written only by a region, or if a table of bases has entries.
+inline constexpr uint32_t kSnapshotFormatWithRegions = 3;
 inline constexpr size_t kSnapshotBlockHeaderBytes = 24;
 
 enum class SnapshotBlockKind : uint8_t {
@@ -48,10 +50,11 @@ struct SnapshotInfo {
   uint64_t wall_ms = 0;                      // Unix time when it was begun
   std::array<uint64_t, kTableCount> keys{};  // in each database
   std::string membership;                    // in force at the cut, in the encoding of its record
+  bool of_region = false;                    // it needs kSnapshotFormatWithRegions
 
   [[nodiscard]] uint64_t total_keys() const;
-  // Without scripts and request ids: what operators are shown.
-  [[nodiscard]] uint64_t client_keys() const { return total_keys() - keys[kSystemDatabase]; }
+  // Without scripts, request ids and bases: what operators are shown.
+  [[nodiscard]] uint64_t client_keys() const;
   bool operator==(const SnapshotInfo&) const = default;
 };
 

@@ -60,7 +60,7 @@ absl::Status SnapshotReader::open_info() {
     case SnapshotInfoError::kVersion:
       return absl::FailedPreconditionError(
           base::concat(path_, ": a snapshot of another version; this program reads versions up to ",
-                       kSnapshotFormatWithSystemDatabase));
+                       kSnapshotFormatWithRegions));
     case SnapshotInfoError::kPartitionCount:
       return absl::FailedPreconditionError(
           base::concat(path_, ": made with another number of partitions than ", kPartitionCount));

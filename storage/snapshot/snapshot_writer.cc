@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "storage/keyspace/tombstones.h"
+#include "storage/regions/region_state.h"
 #include "storage/snapshot/snapshot_entry.h"
 
 namespace kvorum::storage {
@@ -24,6 +25,8 @@ SnapshotWriter::SnapshotWriter(Keyspace& keyspace, SnapshotInfo info)
     tables_[database] = keyspace.table(static_cast<int>(database));
     info_.keys[database] = tables_[database]->size();
   }
+  info_.of_region = keyspace.find(kSystemDatabase, kRegionTableKey) != nullptr ||
+                    info_.keys[kFirstBaseTable] + info_.keys[kFirstBaseTable + 1] != 0;
   keyspace_.set_observer(this);
   UnwrittenBlock block;
   block.kind = SnapshotBlockKind::kInfo;
