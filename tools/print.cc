@@ -10,6 +10,7 @@
 #include "storage/log/identity.h"
 #include "storage/log/record_output.h"
 #include "tools/json.h"
+#include "tools/print_regions.h"
 #include "tools/print_stream.h"
 
 namespace kvorum::tools {
@@ -99,6 +100,7 @@ std::string_view name_of(EffectKind kind) {
     case EffectKind::kMerge:
       return "merge";
     case EffectKind::kRegionNote:
+      return "region-note";
     case EffectKind::kForgetTombstones:
       return "forget-tombstones";
     case EffectKind::kChange:
@@ -171,6 +173,7 @@ std::string describe_string_event(const Effect& effect) {
 
 std::string describe(const Effect& effect) {
   const std::string from = place(effect.database, effect.key);
+  if (const auto state = describe_region_state(effect)) return "set " + from + ": " + *state;
   if (effect.type == storage::ValueType::kStream) {
     const std::string_view event = event_name(effect.event);
     return base::concat(name_of(effect.kind), " ", from, event.empty() ? "" : " by ", event,
@@ -179,8 +182,8 @@ std::string describe(const Effect& effect) {
   }
   switch (effect.kind) {
     case EffectKind::kSet:
-      return base::concat("set ", from, " = ", quoted(effect.value), " expiry ", expiry(effect),
-                          effect.raw ? " raw" : "", describe_string_event(effect));
+      return base::concat("set ", from, " = ", quoted(shown_change(effect)), " expiry ",
+                          expiry(effect), effect.raw ? " raw" : "", describe_string_event(effect));
     case EffectKind::kSplice:
       return base::concat("splice ", from, " offset ", effect.offset, " bytes ",
                           quoted(effect.value), " new length ", effect.length,
@@ -209,6 +212,7 @@ std::string describe(const Effect& effect) {
       return base::concat("merge of an orphan's ", time(effect.stamp.hlc), " origin ",
                           effect.stamp.origin.value());
     case EffectKind::kRegionNote:
+      return base::concat("region-note ", note_kind(effect), " bytes ", effect.value.size());
     case EffectKind::kForgetTombstones:
       return base::concat("forget-tombstones up to ", time(effect.stamp.hlc));
   }
@@ -253,6 +257,60 @@ void add_output(const storage::RecordView& record, JsonObject& object) {
   if (!messages.empty()) object.json("messages", messages);
 }
 
+// The region records in the note of `record`. False: it is malformed.
+bool read_note(const storage::RecordView& record,
+               absl::FunctionRef<void(const storage::RegionRecord&)> visit_record,
+               absl::FunctionRef<void(const storage::Item&)> visit_item) {
+  bool whole = true;
+  const auto visit = [&](const storage::RegionRecord& each) {
+    visit_record(each);
+    std::string_view items = each.items;
+    for (storage::Item item; storage::take_item(items, item);) visit_item(item);
+    whole &= items.empty();
+  };
+  return storage::NoteReader(storage::kNoRegion, storage::Hlc{0}).read(record, visit) && whole;
+}
+
+std::string describe_item(const storage::Item& item) {
+  if (!has_effect(item)) return base::concat(name_of(item), " ", quoted(item.text));
+  const storage::ExpiryMs seen_ms = item.change.seen_expiry_ms;
+  return base::concat(name_of(item), ": ", describe(item.change.effect),
+                      seen_ms == 0 ? std::string() : base::concat(" seen expiry ", seen_ms, " ms"));
+}
+
+std::string_view effect_name(const Effect& effect) {
+  return effect.evicted ? "evict" : name_of(effect.kind);
+}
+
+void add_effect_fields(const Effect& effect, JsonObject& object) {
+  const EffectKind kind = effect.kind;
+  if (kind == EffectKind::kMerge || kind == EffectKind::kForgetTombstones) {
+    object.number("hlc", effect.stamp.hlc.value());
+    if (kind == EffectKind::kMerge) object.number("origin", effect.stamp.origin.value());
+    return;
+  }
+  const bool everywhere = kind == EffectKind::kFlush && effect.database == storage::kAllDatabases;
+  if (!everywhere) object.number("db", effect.database);
+  const bool whole = kind == EffectKind::kFlush || kind == EffectKind::kSwapDatabases;
+  if (!whole) object.text("key", effect.key);
+  const bool change = kind == EffectKind::kChange;
+  if (change) object.text("event", event_name(effect.event)).text("change", shown_change(effect));
+  if (!string_event(effect).empty()) object.text("event", string_event(effect));
+  if (kind == EffectKind::kSet || kind == EffectKind::kSplice)
+    object.text("value", shown_change(effect));
+  if (const auto state = describe_region_state(effect)) object.text("state", *state);
+  if (kind == EffectKind::kSplice) {
+    object.number("offset", effect.offset).number("length", effect.length);
+  }
+  const bool expires = kind == EffectKind::kSet || kind == EffectKind::kSetExpiry;
+  if (expires && effect.expiry_ms != 0) object.number("expiry_unix_ms", effect.expiry_ms);
+  const bool to_database =
+      kind == EffectKind::kMove || kind == EffectKind::kCopy || kind == EffectKind::kSwapDatabases;
+  if (to_database) object.number("to_db", effect.other_database);
+  const bool to_key = kind == EffectKind::kRename || kind == EffectKind::kCopy;
+  if (to_key) object.text("to_key", effect.other_key);
+}
+
 class TextPrinter final : public LogVisitor {
  public:
   void frame(const storage::FrameHeader& header) override { print_line(describe(header)); }
@@ -261,12 +319,23 @@ class TextPrinter final : public LogVisitor {
     print_line("  " + describe(state, membership));
   }
   void record(const storage::RecordView& record) override {
+    record_ = record;
     print_line("  " + describe(record.header, record.payload.size()) + describe_output(record));
   }
-  void effect(const Effect& effect) override { print_line("    " + describe(effect)); }
+  void effect(const Effect& effect) override {
+    print_line("    " + describe(effect));
+    if (effect.kind != EffectKind::kRegionNote) return;
+    const bool whole = read_note(
+        record_, [](const storage::RegionRecord& each) { print_line("      " + describe(each)); },
+        [](const storage::Item& item) { print_line("        " + describe_item(item)); });
+    if (!whole) print_line("      malformed");
+  }
   void end(uint64_t offset, std::string_view tail) override {
     print_line(base::concat("end offset ", offset, ": ", tail));
   }
+
+ private:
+  storage::RecordView record_;  // whose effects are being shown
 };
 
 // One object a line. What is in a frame has lines of its own, as has every effect of a record.
@@ -302,9 +371,9 @@ class JsonPrinter final : public LogVisitor {
   }
   void record(const storage::RecordView& record) override {
     const storage::RecordHeader& header = record.header;
-    lsn_ = header.lsn;
+    record_ = record;
     JsonObject object;
-    object.number("record", lsn_.value()).number("term", header.term.value());
+    object.number("record", header.lsn.value()).number("term", header.term.value());
     object.number("unix_ms", header.unix_ms());
     object.number("hlc", header.stamp.hlc.value()).number("origin", header.stamp.origin.value());
     object.text("kind", name_of(header.kind)).number("bytes", record.payload.size());
@@ -327,38 +396,42 @@ class JsonPrinter final : public LogVisitor {
     return object;
   }
 
-  storage::Lsn lsn_{0};  // of the newest record
+  void print_note(const Effect& note) const;
+
+  storage::RecordView record_;  // whose effects are being shown
 };
 
 void JsonPrinter::effect(const Effect& effect) {
-  const EffectKind kind = effect.kind;
+  if (effect.kind == EffectKind::kRegionNote) return print_note(effect);
   JsonObject object;
-  object.text("effect", effect.evicted ? "evict" : name_of(kind)).number("lsn", lsn_.value());
-  if (kind == EffectKind::kMerge || kind == EffectKind::kForgetTombstones) {
-    object.number("hlc", effect.stamp.hlc.value());
-    if (kind == EffectKind::kMerge) object.number("origin", effect.stamp.origin.value());
-    print_line(object.str());
-    return;
-  }
-  const bool everywhere = kind == EffectKind::kFlush && effect.database == storage::kAllDatabases;
-  if (!everywhere) object.number("db", effect.database);
-  const bool whole = kind == EffectKind::kFlush || kind == EffectKind::kSwapDatabases;
-  if (!whole) object.text("key", effect.key);
-  const bool change = kind == EffectKind::kChange;
-  if (change) object.text("event", event_name(effect.event)).text("change", shown_change(effect));
-  if (!string_event(effect).empty()) object.text("event", string_event(effect));
-  if (kind == EffectKind::kSet || kind == EffectKind::kSplice) object.text("value", effect.value);
-  if (kind == EffectKind::kSplice) {
-    object.number("offset", effect.offset).number("length", effect.length);
-  }
-  const bool expires = kind == EffectKind::kSet || kind == EffectKind::kSetExpiry;
-  if (expires && effect.expiry_ms != 0) object.number("expiry_unix_ms", effect.expiry_ms);
-  const bool to_database =
-      kind == EffectKind::kMove || kind == EffectKind::kCopy || kind == EffectKind::kSwapDatabases;
-  if (to_database) object.number("to_db", effect.other_database);
-  const bool to_key = kind == EffectKind::kRename || kind == EffectKind::kCopy;
-  if (to_key) object.text("to_key", effect.other_key);
+  object.text("effect", effect_name(effect)).number("lsn", record_.header.lsn.value());
+  add_effect_fields(effect, object);
   print_line(object.str());
+}
+
+// A line for the note, one for each of its region records, and one for each of their items. An item
+// has its effect as a member: it is not applied as it stands.
+void JsonPrinter::print_note(const Effect& note) const {
+  const uint64_t lsn = record_.header.lsn.value();
+  JsonObject head;
+  head.text("effect", name_of(note.kind)).number("lsn", lsn).number("bytes", note.value.size());
+  print_line(head.str());
+  const auto print_record = [&](const storage::RegionRecord& each) {
+    JsonObject object;
+    add_region_record(each, object.text("region_record", note_kind(note)).number("lsn", lsn));
+    print_line(object.str());
+  };
+  const auto print_item = [lsn](const storage::Item& item) {
+    JsonObject object, with;
+    object.text("item", name_of(item)).number("lsn", lsn);
+    if (!has_effect(item)) return print_line(object.text("text", item.text).str());
+    const auto seen_ms = static_cast<uint64_t>(item.change.seen_expiry_ms);
+    if (seen_ms != 0) object.number("seen_expiry_unix_ms", seen_ms);
+    add_effect_fields(item.change.effect, with.text("effect", effect_name(item.change.effect)));
+    print_line(object.json("with", with).str());
+  };
+  if (read_note(record_, print_record, print_item)) return;
+  print_line(JsonObject().text("region_record", "malformed").number("lsn", lsn).str());
 }
 
 }  // namespace

@@ -109,7 +109,7 @@ class ClusterAdapter final : public ClusterOwner {
   std::optional<bool> committed(Position record) const override {
     return cluster_.replica().committed(record);
   }
-  bool offers_cut_records() const override { return cluster_.membership().merges(); }
+  bool offers_cut_records() const override { return cluster_.merges(); }
   std::optional<storage::Term> term_at(Lsn lsn) const override {
     return cluster_.replica().log().term_at(lsn);
   }

@@ -9,6 +9,7 @@
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
+#include "server/engine/persistence/persistence.h"
 #include "server/engine/shared_options.h"
 #include "storage/keyspace/tombstones.h"
 
@@ -106,7 +107,7 @@ void write_followers(Node& node, InfoLines& lines) {
 // What an operator must know before trusting a failover.
 bool survives_failover(Node& node, size_t needed) {
   return needed >= cluster_of(node).voters() / 2 + 1 &&
-         node.options().values().fsync == storage::FsyncPolicy::kAlways;
+         node.persistence().fsync_policy() == storage::FsyncPolicy::kAlways;
 }
 
 void write_version(Node& node, InfoLines& lines) {
@@ -139,7 +140,7 @@ void write_membership(Node& node, InfoLines& lines) {
 
 // What deposed leaders had to drop, and what became of it.
 void write_divergence(Node& node, InfoLines& lines) {
-  if (!cluster_of(node).started() || !cluster_of(node).membership().merges()) {
+  if (!cluster_of(node).started() || !cluster_of(node).merges()) {
     lines.add("divergence", "save");
     return;
   }

@@ -119,6 +119,7 @@ void Cluster::start(ClusterStart start) {
     make_birth(start.membership, std::move(start.birth), nullptr);
   }
   driver_.start(std::move(start));
+  region_ = node_.region_status().active;
   links_.renew_hello();
   membership_changed();
   driver_.warn_of_damage();
@@ -139,15 +140,23 @@ absl::Status Cluster::found_alone(const replication::Membership& first) {
   return absl::OkStatus();
 }
 
-// Other nodes may join a node that has an address. It keeps new records in memory for them.
+// Other nodes may join a node that has an address. It keeps new records in memory for them, as a
+// region does for the other regions.
 void Cluster::update_keep_recent() {
-  const bool keep = node_.options().values().peers.size() > 1 ||
+  const bool keep = region_ || node_.options().values().peers.size() > 1 ||
                     std::ranges::any_of(membership().members, [](const replication::Member& each) {
                       return !each.address.empty();
                     });
-  if (keep && !keeps_recent_ && leads()) log_.recent().reset(log_.last());
+  if (keep != keeps_recent_ && leads()) log_.recent().reset(log_.last());
   keeps_recent_ = keep;
   log_.set_keep_recent(keep);
+}
+
+void Cluster::region_changed() {
+  region_ = node_.region_status().active;
+  update_keep_recent();
+  node_.keyspace().keep_tombstones(merges(), log_.applied_hlc());
+  node_.persistence().options_changed();
 }
 
 void Cluster::options_changed() {
@@ -207,6 +216,7 @@ void Cluster::tick_as_leader() {
   member_watch_.log_wrong_clocks();
   member_watch_.disconnect_silent_followers();
   succession_.hand_over_if_disk_is_bad();
+  succession_.hand_over_if_log_lacks(node_.region_status().backlog_from);
   if (replica().settled() && !replica().transferring()) {
     member_watch_.propose_membership();
     orphan_merge_.tick(orphan_offer_.files_left() > 0);
@@ -225,6 +235,8 @@ void Cluster::end_turn() {
     driver_.do_ready();
   }
   log_.apply_some(kAppliedPerTurn);
+  // Before the next write, which has to be synced if a region has begun.
+  if (node_.region_status().active != region_ && !log_.record_open()) region_changed();
   read_index_.end_turn();
   message_receiver_.end_turn();
   message_sender_.end_turn();
@@ -261,7 +273,7 @@ void Cluster::membership_changed() {
   voters_ = membership().voters().size();
   log_.wal().set_membership(replica().membership_lsn());
   update_keep_recent();
-  node_.keyspace().keep_tombstones(membership().merges(), log_.applied_hlc());
+  node_.keyspace().keep_tombstones(merges(), log_.applied_hlc());
   member_links_.review();
 }
 
@@ -372,7 +384,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
     CHECK(replication::decode_membership(info.membership, membership));
     driver_.replica().installed(cut, membership, cut.lsn, contains);
   }
-  node_.keyspace().keep_tombstones(this->membership().merges(), log_.applied_hlc());
+  node_.keyspace().keep_tombstones(merges(), log_.applied_hlc());
   end_turn();
 }
 

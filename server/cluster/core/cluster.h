@@ -118,6 +118,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void make_birth(replication::Membership seed, std::optional<peer::Birth> birth,
                   std::function<void(const peer::Birth&, bool learner)> born);
   void update_keep_recent();
+  void region_changed();
   void tick_as_leader();
 
   // What the parts report.

@@ -88,4 +88,31 @@ void Succession::hand_over_if_disk_is_bad() {
                 : "the disk is full: handing leadership over");
 }
 
+void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
+  constexpr int64_t kFirstIntervalUs = 2'000'000;
+  constexpr size_t kMaxDoublings = 10;
+  if (backlog_from == Lsn::max() || log_.wal().oldest_lsn() <= backlog_from) {
+    tries_for_backlog_ = 0;
+    return;
+  }
+  const int64_t now_us = clock_.monotonic_us();
+  if (now_us < next_try_for_backlog_us_ || !cluster_.replica().settled()) return;
+  if (handing_over() || cluster_.replica().transferring() || hand_over_.pausing(now_us)) return;
+  std::vector<NodeId> others = cluster_.membership().voters();
+  std::erase(others, cluster_.identity().node);
+  for (size_t i = 0; i < others.size(); ++i) {
+    const NodeId to = others[(tries_for_backlog_ + i) % others.size()];
+    if (!hand_over_.begin(driver_.replica(), {.to = to}, snapshots_.receivers(), now_us).ok()) {
+      continue;
+    }
+    next_try_for_backlog_us_ =
+        now_us + (kFirstIntervalUs << std::min(tries_for_backlog_++, kMaxDoublings));
+    host_.log(LogLevel::kWarning,
+              base::concat("other regions may need the log from lsn ", backlog_from.value(),
+                           ", and this node's begins at ", log_.wal().oldest_lsn().value(),
+                           ": handing leadership over to node ", to.value()));
+    return;
+  }
+}
+
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
-// When and to whom a leader hands its leadership over: for FAILOVER, before a stop, or because its
-// disk is full or slow. Belongs to the loop.
+// When and to whom a leader hands its leadership over: for FAILOVER, before a stop, because its
+// disk is full or slow, or because it lacks a region's backlog. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -42,6 +42,10 @@ class Succession {
   // as records that wait for it take memory. Another node's disk may be fine. REQUIRES: this node
   // leads.
   void hand_over_if_disk_is_bad();
+  // Hands leadership over if this log begins after that record: other regions could not catch up.
+  // Nothing tells whether another voter has it, so each is tried in turn, at growing intervals.
+  // REQUIRES: this node leads.
+  void hand_over_if_log_lacks(storage::Lsn backlog_from);
 
  private:
   const ClusterView& cluster_;
@@ -52,6 +56,8 @@ class Succession {
   const RecordLog& log_;
   HandOver hand_over_;
   DiskWatch disk_watch_;
+  size_t tries_for_backlog_ = 0;
+  int64_t next_try_for_backlog_us_ = 0;  // monotonic
 };
 
 }  // namespace kvorum::server

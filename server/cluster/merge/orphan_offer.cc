@@ -14,7 +14,7 @@ using storage::kNobody;
 using storage::NodeId;
 
 bool OrphanOffer::active() const {
-  return cluster_.started() && listed_ && cluster_.membership().merges() && !log_.closing();
+  return cluster_.started() && listed_ && cluster_.merges() && !log_.closing();
 }
 
 void OrphanOffer::start() {

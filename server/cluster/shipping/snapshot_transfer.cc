@@ -13,7 +13,9 @@ using storage::NodeId;
 
 namespace {
 constexpr int64_t kAskIntervalUs = 1'000'000;
-}
+// After so many failures the snapshot before the backlog may be damaged: the newest one is sent.
+constexpr int kTriesBeforeBacklog = 3;
+}  // namespace
 
 SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links,
                                    Host& host, const Options& options, const TurnClock& clock,
@@ -46,10 +48,23 @@ void SnapshotTransfer::serve() {
   }
 }
 
+// In a region a follower needs the whole backlog, or it could not lead. One that is past the
+// snapshot before it needs a newer one all the same: the log could not be read for it.
+const PublishedSnapshot* SnapshotTransfer::snapshot_for(NodeId follower, const Order& order) const {
+  const PublishedSnapshot* early = persistence_.snapshot_before_backlog();
+  const replication::Replica& replica = cluster_.replica();
+  const auto progress = replica.progress().find(follower);
+  const bool fits = early != nullptr && !order.keyspace_only &&
+                    order.failures < kTriesBeforeBacklog && progress != replica.progress().end() &&
+                    progress->second.next <= early->lsn &&
+                    replica.log().term_at(early->lsn).has_value();
+  return fits ? early : persistence_.newest_snapshot();
+}
+
 void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   if (member_links_.member_link(follower) == nullptr || clock_.monotonic_us() < order.begin_us)
     return;
-  const PublishedSnapshot* snapshot = persistence_.newest_snapshot();
+  const PublishedSnapshot* snapshot = snapshot_for(follower, order);
   const Lsn oldest = log_.wal().oldest_lsn();
   const bool useful =
       snapshot != nullptr && snapshot->lsn.next() >= oldest && snapshot->lsn >= order.at_least;
@@ -88,6 +103,7 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
     host_.log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
                                                " did not arrive: ", status.message()));
     found->second.sender = nullptr;
+    ++found->second.failures;
     found->second.begin_us = clock_.monotonic_us() + kAskIntervalUs;
     return;
   }

@@ -26,6 +26,7 @@
 namespace kvorum::server {
 
 class Persistence;
+struct PublishedSnapshot;
 
 class SnapshotTransfer {
  public:
@@ -89,8 +90,10 @@ class SnapshotTransfer {
     storage::Lsn at_least{0};
     std::unique_ptr<SnapshotSender> sender;  // null: waits for a snapshot
     int64_t begin_us = 0;                    // not before: the last one has failed
+    int failures = 0;
   };
 
+  const PublishedSnapshot* snapshot_for(storage::NodeId follower, const Order& order) const;
   void start_sending(storage::NodeId follower, Order& order);
   void finished(storage::NodeId follower, const absl::Status& status);
   void acknowledge(storage::NodeId leader, const peer::SnapshotAck& ack);

@@ -71,6 +71,9 @@ class ClusterView {
   const replication::Replica& replica() const { return *replica_; }
   storage::Term term() const { return replica_->term(); }
   const replication::Membership& membership() const { return replica_->membership(); }
+  // Orphans are merged, and not only saved. Never in a region: what others have got from it would
+  // not say that a record is an old one.
+  bool merges() const { return membership().merges() && !region_; }
   // The cluster's version; a standalone node has one too. The log, snapshots and backups contain
   // nothing that a later version introduced (storage/disk/cluster_version.h). It never falls, but a
   // node that has just started or become leader may not know the newest one before
@@ -99,7 +102,8 @@ class ClusterView {
   RecordLog& log_;
   PeerLinks links_;
   storage::Identity identity_;
-  size_t voters_ = 0;  // of membership()
+  size_t voters_ = 0;    // of membership()
+  bool region_ = false;  // RegionStatus::active, as of the last turn's end
 
  private:
   replication::Replica* replica_ = nullptr;

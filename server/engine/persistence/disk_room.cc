@@ -22,7 +22,7 @@ DiskPlan plan_disk(const DiskUse& use) {
   plan.snapshot_at = whole / 2;
   plan.excess = minus(whole / 4, plan.log_left);
   plan.low = whole / 16;
-  plan.segment_bytes = whole / 32;
+  plan.segment_bytes = (whole + use.backlog) / 32;
   // Reserve the room for the next snapshot: then others cannot take it, and a quota that the file
   // system does not tell cannot prevent it. Not while the log is short: a new node's files stay
   // small.

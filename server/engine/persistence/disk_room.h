@@ -14,6 +14,7 @@ struct DiskUse {
   uint64_t spare_held = 0;     // of these, in spare segments, which a snapshot may use
   uint64_t log_since = 0;      // log after the newest snapshot: the next one makes it superfluous
   uint64_t history = 0;        // older log and snapshots, which a restart does not need
+  uint64_t backlog = 0;        // log that a region has to keep; it is in neither of these two
   uint64_t next_snapshot = 0;  // its expected size
   uint64_t snapshot_held = 0;  // blocks that are reserved for it
 };

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/persistence/earlier_terms.h"
+#include "server/engine/persistence/region_fsync.h"
 #include "storage/keyspace/inverse.h"
 
 namespace kvorum::server {
@@ -202,12 +204,34 @@ void Loader::slice_read(Slot& slot) {
   if (!slot.more) {
     result_.log = log_->result();
     apply_committed(result_.log.commit);
+    if (holds_region(*keyspace_)) return read_earlier_terms();
     return finish(absl::OkStatus());
   }
   read_slice();  // into the other slot, while this one is applied
   for (const storage::RecordView& record : slot.slice.records()) take_record(record);
   apply_committed(slot.slice.commit());
   update_progress();
+}
+
+void Loader::read_earlier_terms() {
+  storage::LogPlan plan{settings_.directory,
+                        settings_.identity.incarnation,
+                        settings_.identity.instance,
+                        result_.log.last,
+                        {}};
+  for (const storage::RecoveredLog::Segment& segment : result_.log.segments) {
+    plan.segments.push_back({segment.number, segment.first_lsn, segment.end});
+  }
+  run_blocking(
+      [this, plan = std::move(plan)](Slot&) {
+        const absl::Status status = add_earlier_terms(host_.file_system(), plan, result_.terms);
+        if (status.ok()) return;
+        host_.log(LogLevel::kError,
+                  base::concat("ALARM: the log before the snapshot cannot be read, and other "
+                               "regions may need it: ",
+                               status.message()));
+      },
+      [this](Slot&) { finish(absl::OkStatus()); });
 }
 
 void Loader::take_record(const storage::RecordView& record) {

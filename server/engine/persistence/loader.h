@@ -45,7 +45,7 @@ class Loader {
     storage::Hlc applied_hlc{0};
     uint64_t time_ms = 0;          // time of day of the newest record; 0: there is none
     RecentRecords recent;          // the records after `applied`
-    replication::TermIndex terms;  // of the log after the snapshot
+    replication::TermIndex terms;  // of the log after the snapshot; in a region of all of it
     // Memberships in the snapshot and the log, oldest first, each with its lsn.
     std::vector<std::pair<storage::Lsn, replication::Membership>> memberships;
   };
@@ -90,6 +90,7 @@ class Loader {
   void load_log();
   void read_slice();
   void slice_read(Slot& slot);
+  void read_earlier_terms();
   void update_progress();
   void finish(const absl::Status& status);
   // Runs `work` on the background thread with the next slot, then `next` on the loop.

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/persistence/region_fsync.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/wal.h"
 
@@ -108,7 +109,7 @@ Persistence::Persistence(Host& host, const Options& options, const TurnClock& cl
       events_(std::move(events)),
       taker_(host, log, [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
       backup_(host, log),
-      retention_(host, options, clock, log, cluster),
+      retention_(host, options, clock, log, cluster, changes.regions().status),
       room_(host, options, clock, log, changes, retention_, taker_) {}
 
 Persistence::~Persistence() = default;
@@ -189,7 +190,8 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
   // With fsync everysec or never, a power cut may have lost what was acknowledged.
   const bool another_boot = result.log.kernel_boot != host_.kernel_boot();
   if (member && !newborn_ && !result.log.clean_stop && another_boot &&
-      options_.fsync != storage::FsyncPolicy::kAlways) {
+      options_.fsync != storage::FsyncPolicy::kAlways &&
+      !ended_as_region(changes_.keyspace(), result.recent)) {
     result.log.claim_unknown = true;
   }
   if (member && directory_.identity.copied) {
@@ -213,6 +215,7 @@ absl::Status Persistence::start_log(Loader::Result result) {
   absl::StatusOr<std::unique_ptr<storage::Wal>> wal = storage::Wal::start(
       files, wal_options(options_, host_, directory_), directory_.identity, result.log);
   if (!wal.ok()) return wal.status();
+  const storage::Identity found = directory_.identity;
   if ((*wal)->begun()) {
     if (absl::Status status = storage::note_log(files, directory_); !status.ok()) return status;
   } else {
@@ -222,6 +225,10 @@ absl::Status Persistence::start_log(Loader::Result result) {
   LogStart start;
   start.directory = directory_.path;
   start.identity = directory_.identity;
+  // note_log() has cleared these. A region has to know: it may lack records that it has sent.
+  const bool region = holds_region(changes_.keyspace());
+  start.identity.restored = region && found.restored;
+  start.identity.copied = region && found.copied;
   start.hard_state = result.log.hard_state;
   start.last = result.log.last;
   start.last_hlc = result.log.last_hlc;
@@ -233,6 +240,7 @@ absl::Status Persistence::start_log(Loader::Result result) {
   log_.start(changes_.keyspace(), *std::move(wal), std::move(start));
   retention_.start(std::move(result.snapshots), std::move(result.spare),
                    static_cast<int64_t>(result.time_ms));
+  update_fsync();
   draw_limit();
   last_check_us_ = clock_.monotonic_us();
   host_.log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
@@ -240,6 +248,11 @@ absl::Status Persistence::start_log(Loader::Result result) {
                                           result.log.hard_state.term.value()));
   cluster().start(std::move(result), newborn_);
   return absl::OkStatus();
+}
+
+std::shared_ptr<const PublishedSnapshot> Persistence::lend_snapshot(storage::Lsn at_least) {
+  const PublishedSnapshot* newest = retention_.newest();
+  return newest == nullptr || newest->lsn < at_least ? nullptr : retention_.lend_newest();
 }
 
 void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
@@ -256,6 +269,8 @@ void Persistence::release_keyspace(std::unique_ptr<storage::Keyspace> keyspace) 
 bool Persistence::step(SpareTime& time) {
   if (!cluster_.status.started) return false;
   retention_.tick();
+  if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
+  if (left_region_at_ != storage::Lsn{0}) update_fsync();
   const bool another_plan = room_.tick();
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
@@ -274,7 +289,7 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
   constexpr uint64_t kUnplannedBytes = 64 << 10;
   const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !log_.leading();
   if (unplanned && log_.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
-  if (room_.has_room(bytes)) return false;
+  if (room_.has_room(bytes) || retention_.snapshot_is_futile()) return false;
   // If the last plan has room, wait only until the disk is looked at again.
   if (!room_.plan_has_room(bytes)) {
     if (!freeing_room() && !(room_.plan().snapshot_helps && may_try_snapshot())) return false;
@@ -301,15 +316,20 @@ bool Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0) return false;
   if (!may_try_snapshot()) return false;
   if (writes_need_snapshot_) return true;
+  if (backlog_needs_the_room()) return false;
   if (log_.waits_for_room()) {
     return snapshot_may_free_room() || clock_.monotonic_us() - failed_us_ >= kMaxRetryUs;
   }
   const uint64_t last_bytes = retention_.newest() == nullptr ? 0 : retention_.newest()->bytes;
-  uint64_t limit = room_.plan().snapshot_at;
-  if (options_.snapshot_wal_size != 0) {
-    limit = std::min(limit, std::max(options_.snapshot_wal_size, last_bytes));
+  const auto exceeds = [this](uint64_t bytes, uint64_t limit) {
+    return bytes > limit / 100 * limit_percent_;
+  };
+  if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return true;
+  if (options_.snapshot_wal_size != 0 &&
+      exceeds(log_.wal().bytes_since(snapshot_lsn()),
+              std::max(options_.snapshot_wal_size, last_bytes))) {
+    return true;
   }
-  if (log_.wal().bytes_since(snapshot_lsn()) > limit / 100 * limit_percent_) return true;
   const auto rule_applies = [this](int64_t seconds, uint64_t changes) {
     return seconds != 0 && (retention_.newest_age_ms() - 1) / 1000 >= seconds &&
            changes_since_snapshot() >= changes;
@@ -321,8 +341,17 @@ bool Persistence::snapshot_due() const {
   return rule_applies(options_.snapshot_interval_s, options_.snapshot_changes);
 }
 
+// While a region is absent, a snapshot only shortens the next start, and the one before the backlog
+// stays beside it. That is not worth most of the room that is left.
+bool Persistence::backlog_needs_the_room() const {
+  return retention_.backlog_bytes() > retention_.bytes_to_free() &&
+         room_.log_left() / 2 < room_.snapshot_bytes() && !log_.waits_for_room() &&
+         retention_.bytes_to_free() < room_.snapshot_bytes();
+}
+
 bool Persistence::snapshot_may_free_room() const {
   if (freeing_room()) return true;
+  if (retention_.snapshot_is_futile()) return false;
   return !room_.plan_has_room(0) && room_.plan().snapshot_fits && changes_since_snapshot() > 0 &&
          may_try_snapshot();
 }
@@ -444,8 +473,25 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
 
 void Persistence::options_changed() {
   if (!cluster_.status.started) return;
-  log_.wal().set_fsync(options_.fsync);
+  update_fsync();
   log_.wal().set_retention(options_.keep_bytes);
+}
+
+// The next start decides by the log whether acknowledged records may be lost (ended_as_region). So
+// the option counts again only when the end of the region is on disk.
+void Persistence::update_fsync() {
+  storage::Wal& wal = log_.wal();
+  if (changes_.regions().status.active) {
+    if (!std::exchange(syncs_for_region_, true)) wal.request_sync();
+    left_region_at_ = storage::Lsn{0};
+  } else if (syncs_for_region_) {
+    if (left_region_at_ == storage::Lsn{0}) left_region_at_ = log_.applied().lsn;
+    if (wal.synced().lsn >= left_region_at_) {
+      syncs_for_region_ = false;
+      left_region_at_ = storage::Lsn{0};
+    }
+  }
+  wal.set_fsync(fsync_policy());
 }
 
 storage::Lsn Persistence::snapshot_lsn() const {
@@ -460,7 +506,7 @@ uint64_t Persistence::changes_since_snapshot() const {
 PersistenceFigures Persistence::figures() const {
   PersistenceFigures figures;
   figures.backup = backup_.figures();
-  figures.fsync_policy = fsync_name(options_.fsync);
+  figures.fsync_policy = fsync_name(fsync_policy());
   if (loader_ != nullptr) figures.loading = loader_->progress();
   figures.snapshot_in_progress = taker_.in_progress();
   figures.snapshot_last_ok = last_ok_;

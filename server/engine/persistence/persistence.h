@@ -70,6 +70,14 @@ class Persistence {
     const PublishedSnapshot* newest = retention_.newest();
     return newest != nullptr && newest->names_members ? newest : nullptr;
   }
+  // The same for the newest one before a region's backlog, if the log after it is still there.
+  const PublishedSnapshot* snapshot_before_backlog() const {
+    const PublishedSnapshot* snapshot = retention_.before_backlog();
+    return snapshot != nullptr && snapshot->names_members ? snapshot : nullptr;
+  }
+  // The newest finished snapshot; null if its cut is before `at_least`. Open its file in a job that
+  // is queued at once. It can then be read for as long as the result lives.
+  std::shared_ptr<const PublishedSnapshot> lend_snapshot(storage::Lsn at_least);
   // A snapshot was received from the leader.
   void snapshot_installed(PublishedSnapshot snapshot);
   // A received snapshot is of no use: its file is removed with the next old one.
@@ -96,7 +104,8 @@ class Persistence {
   bool must_wait_for_room(uint64_t bytes);
   // True while writes wait for a new snapshot, or would have to.
   bool writes_wait() const {
-    return writes_need_snapshot_ || (freeing_room() && !room_.plan_has_room(0));
+    return writes_need_snapshot_ ||
+           (freeing_room() && !room_.plan_has_room(0) && !retention_.snapshot_is_futile());
   }
   // On a full disk: true if a snapshot may free some room. Then it gets what little room there is,
   // before the log.
@@ -109,8 +118,17 @@ class Persistence {
   // (storage/log/identity.h). Calls `done` on the loop when that is durable, or has failed.
   // REQUIRES: loaded, and no earlier call is under way.
   void note_version(uint32_t version, std::function<void(const absl::Status&)> done);
-  // An option was changed.
+  // An option was changed, or RegionStatus::active.
   void options_changed();
+  // The one in force: a region always syncs.
+  storage::FsyncPolicy fsync_policy() const {
+    return syncs_for_region_ ? storage::FsyncPolicy::kAlways : options_.fsync;
+  }
+  // How much the log can still grow; UINT64_MAX until the disk has been measured. The room for a
+  // snapshot is set aside.
+  uint64_t log_room_bytes() const {
+    return room_.plan().snapshot_at == UINT64_MAX ? UINT64_MAX : room_.log_left();
+  }
 
   PersistenceFigures figures() const;
   // 40 hex digits that name the data; empty until loading begins.
@@ -123,6 +141,8 @@ class Persistence {
   absl::Status prepare_log(Loader::Result& result);
   ClusterStorage& cluster() const;
   bool snapshot_due() const;
+  bool backlog_needs_the_room() const;
+  void update_fsync();
   void draw_limit();
   // Describes a snapshot of the keyspace as it is now; nullopt: it has to wait. `another_node`: it
   // is for a backup.
@@ -157,6 +177,8 @@ class Persistence {
   RoomKeeper room_;
   bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
+  bool syncs_for_region_ = false;
+  storage::Lsn left_region_at_{0};  // syncing goes on until this record is on disk; 0: none
   bool last_ok_ = true;
   bool cancelled_ = false;        // the newest snapshot that was asked for
   uint64_t limit_percent_ = 100;  // of the length at which the log asks for the next snapshot

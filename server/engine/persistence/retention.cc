@@ -37,6 +37,9 @@ void Retention::start(std::vector<PublishedSnapshot> snapshots, storage::SpareSn
   ages_.start(earlier, std::min(log_time_ms, clock_.now_ms()), monotonic_ms());
   saved_ms_ = monotonic_ms();
   if (!earlier.empty()) saved_unix_ms_ = earlier.back().unix_ms;
+  note_backlog();
+  // The last process may have ended before it had removed what the backlog had left behind.
+  if (regions_.active) held_from_ = Lsn{0};
 }
 
 int64_t Retention::last_save_unix_ms() const {
@@ -50,6 +53,38 @@ int64_t Retention::monotonic_ms() const { return clock_.monotonic_us() / 1000; }
 void Retention::tick() {
   ages_.set_keep(keep_for_ms());
   ages_.note(log_.last().lsn, monotonic_ms());
+  note_backlog();
+  if (backlog_.from() == Lsn::max() && held_from_ == Lsn::max()) return;
+  const Lsn held_from = held().first_lsn;
+  if (held_from > held_from_) return retire();
+  held_from_ = held_from;
+}
+
+void Retention::note_backlog() {
+  backlog_.note(regions_.backlog_from,
+                {.applied = log_.applied().lsn,
+                 .safe = std::min(log_.commit().lsn, log_.wal().synced().lsn),
+                 .undone_records = log_.undone_records()});
+}
+
+const PublishedSnapshot* Retention::before_backlog() const {
+  const std::optional<size_t> base = held().base;
+  return base.has_value() ? &snapshots_[*base] : nullptr;
+}
+
+std::shared_ptr<const PublishedSnapshot> Retention::lend_newest() {
+  std::erase_if(lent_, [](const auto& each) { return each.expired(); });
+  auto snapshot = std::make_shared<const PublishedSnapshot>(*newest());
+  lent_.emplace_back(snapshot);
+  return snapshot;
+}
+
+bool Retention::is_read(const std::string& snapshot) const {
+  return cluster_->storage().sends(snapshot) ||
+         std::any_of(lent_.begin(), lent_.end(), [&snapshot](const auto& each) {
+           const auto lent = each.lock();
+           return lent != nullptr && lent->path == snapshot;
+         });
 }
 
 void Retention::add(PublishedSnapshot snapshot) {
@@ -70,12 +105,27 @@ void Retention::give_back(storage::SpareSnapshot spare) {
   spare_ = std::move(spare);
 }
 
+uint64_t Retention::bytes_between(Lsn first, Lsn end) const {
+  if (first >= end) return 0;
+  return log_.wal().bytes_since(first.previous()) - log_.wal().bytes_since(end.previous());
+}
+
 uint64_t Retention::history_bytes() const {
   if (snapshots_.empty()) return 0;
-  const storage::Wal& wal = log_.wal();
-  uint64_t bytes = wal.bytes_since(Lsn{0}) - wal.bytes_since(snapshots_.back().lsn);
-  for (const PublishedSnapshot& snapshot : snapshots_) bytes += snapshot.bytes;
-  return bytes - snapshots_.back().bytes;
+  const BacklogHold::Files kept = held();
+  uint64_t bytes = bytes_between(Lsn{1}, std::min(newest_lsn().next(), kept.first_lsn));
+  for (size_t i = 0; i + 1 < snapshots_.size(); ++i) {
+    if (!kept.keeps(i)) bytes += snapshots_[i].bytes;
+  }
+  return bytes;
+}
+
+uint64_t Retention::bytes_to_free() const {
+  return bytes_between(newest_lsn().next(), backlog_.from());
+}
+
+uint64_t Retention::backlog_bytes() const {
+  return bytes_between(snapshot_is_futile() ? held().first_lsn : backlog_.from(), Lsn::max());
 }
 
 size_t Retention::oldest_wanted(Lsn& first_lsn) const {
@@ -103,15 +153,16 @@ size_t Retention::oldest_wanted(Lsn& first_lsn) const {
 }
 
 uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) const {
-  const storage::Wal& wal = log_.wal();
+  const BacklogHold::Files kept = held();
   uint64_t freed = 0;
   while (freed < excess) {
     const Lsn behind = snapshots_[first].lsn.next();
     if (first_lsn < behind) {
-      freed += wal.bytes_since(first_lsn.previous()) - wal.bytes_since(snapshots_[first].lsn);
+      freed += bytes_between(first_lsn, std::min(behind, kept.first_lsn));
       first_lsn = behind;
     } else if (first + 1 < snapshots_.size()) {
-      freed += snapshots_[first++].bytes;
+      if (!kept.keeps(first)) freed += snapshots_[first].bytes;
+      ++first;
     } else {
       return excess - freed;
     }
@@ -121,6 +172,9 @@ uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) c
 
 void Retention::retire(uint64_t excess) {
   if (retiring_) return;  // the next snapshot will try again
+  note_backlog();
+  const BacklogHold::Files kept = held();
+  held_from_ = kept.first_lsn;
   storage::Wal& wal = log_.wal();
   size_t first = 0;
   Lsn first_lsn{1};
@@ -131,7 +185,7 @@ void Retention::retire(uint64_t excess) {
   }
   // A snapshot may be ahead of what this node has synced in its log, if other nodes have committed
   // it.
-  first_lsn = std::min(first_lsn, wal.synced().lsn.next());
+  first_lsn = std::min({first_lsn, wal.synced().lsn.next(), kept.first_lsn});
 
   auto job = std::make_shared<Job>();
   job->copy_bytes = excess_left;
@@ -141,12 +195,17 @@ void Retention::retire(uint64_t excess) {
     return std::any_of(snapshots_.begin(), snapshots_.end(),
                        [&](const PublishedSnapshot& each) { return each.path == path; });
   });
-  for (size_t i = 0; i < first; ++i) job->removed.push_back(snapshots_[i].path);
-  snapshots_.erase(snapshots_.begin(), snapshots_.begin() + static_cast<ptrdiff_t>(first));
-  // Do not overwrite one that is being sent to a follower: it is read to its end, even without its
-  // name.
-  const bool reuses = spare_.path.empty() && !job->removed.empty() &&
-                      !cluster_->storage().sends(job->removed.back());
+  size_t index = 0;
+  for (PublishedSnapshot& snapshot : std::exchange(snapshots_, {})) {
+    if (index >= first || kept.keeps(index)) {
+      snapshots_.push_back(std::move(snapshot));
+    } else {
+      job->removed.push_back(std::move(snapshot.path));
+    }
+    ++index;
+  }
+  // Do not overwrite one that is being sent: it is read to its end, even without its name.
+  const bool reuses = spare_.path.empty() && !job->removed.empty() && !is_read(job->removed.back());
   if (reuses) {
     job->reused = std::move(job->removed.back());
     job->removed.pop_back();

@@ -1,6 +1,6 @@
 // Decides which segments of the log and which snapshots are kept, removed, or overwritten next. The
-// newest snapshot always stays. Belongs to the loop; files are renamed and removed on the
-// background thread.
+// newest snapshot always stays, and so does a region's backlog. Belongs to the loop; files are
+// renamed and removed on the background thread.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +13,11 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
+#include "server/engine/persistence/backlog_hold.h"
 #include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/log_ages.h"
 #include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/region_interface.h"
 #include "storage/disk/types.h"
 #include "storage/snapshot/spare_snapshot.h"
 
@@ -24,13 +26,18 @@ namespace kvorum::server {
 class Retention {
  public:
   Retention(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-            const ClusterHandle& cluster)
-      : host_(host), options_(options), clock_(clock), log_(log), cluster_(cluster) {}
+            const ClusterHandle& cluster, const RegionStatus& regions)
+      : host_(host),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        cluster_(cluster),
+        regions_(regions) {}
 
   // `log_time_ms`: the time of day of the log's newest record.
   void start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
              int64_t log_time_ms);
-  // Notes how old the log is, for `keep-for`.
+  // Notes how old the log is, for `keep-for`, and removes what the backlog has left behind.
   void tick();
   // Adds a snapshot, which is the newest from now on. Those with the same or a later cut are of no
   // use any more.
@@ -40,6 +47,11 @@ class Retention {
   const PublishedSnapshot* newest() const {
     return snapshots_.empty() ? nullptr : &snapshots_.back();
   }
+  // The newest one before the backlog, if the log after it is still there.
+  const PublishedSnapshot* before_backlog() const;
+  // While the result lives, the snapshot's file is not overwritten: who has opened it can read it
+  // to its end, even after it has lost its name. REQUIRES: there is one.
+  std::shared_ptr<const PublishedSnapshot> lend_newest();
   // The age of the newest one, counted from the start of this process at the earliest.
   int64_t newest_age_ms() const { return monotonic_ms() - saved_ms_; }
   // When it was taken, as Unix time; without one, when this process began.
@@ -56,6 +68,12 @@ class Retention {
   void release_spares(uint64_t bytes);
   // Bytes that retire() could be asked to remove as `excess`.
   uint64_t history_bytes() const;
+  // Bytes of the log after the newest snapshot that another one makes superfluous.
+  uint64_t bytes_to_free() const;
+  // Bytes of the log that no snapshot frees, because of the backlog.
+  uint64_t backlog_bytes() const;
+  // The backlog begins before all that another snapshot could free.
+  bool snapshot_is_futile() const { return backlog_.from() <= newest_lsn().next(); }
 
   // The file that is reserved for the next snapshot. Whoever takes it overwrites it, or gives it
   // back as it was.
@@ -66,6 +84,12 @@ class Retention {
  private:
   struct Job;
 
+  storage::Lsn newest_lsn() const { return newest() == nullptr ? storage::Lsn{0} : newest()->lsn; }
+  void note_backlog();
+  BacklogHold::Files held() const { return backlog_.files(snapshots_, log_.wal().oldest_lsn()); }
+  // Of the records from `first` up to, but without, `end`.
+  uint64_t bytes_between(storage::Lsn first, storage::Lsn end) const;
+  bool is_read(const std::string& snapshot) const;
   // The index of the oldest snapshot that the options want to keep; `first_lsn`: the first record
   // that they want.
   size_t oldest_wanted(storage::Lsn& first_lsn) const;
@@ -84,7 +108,11 @@ class Retention {
   const TurnClock& clock_;
   RecordLog& log_;
   const ClusterHandle& cluster_;
+  const RegionStatus& regions_;
   LogAges ages_;
+  BacklogHold backlog_;
+  storage::Lsn held_from_ = storage::Lsn::max();  // by the backlog, at the last retirement
+  std::vector<std::weak_ptr<const PublishedSnapshot>> lent_;
   std::vector<PublishedSnapshot> snapshots_;  // oldest first
   int64_t saved_ms_ = 0;       // the newest one, or the start of this process; monotonic
   int64_t saved_unix_ms_ = 0;  // 0: there is none

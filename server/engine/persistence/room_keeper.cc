@@ -98,7 +98,8 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   use.free = usable_bytes(stats);
   use.log_held = stats.held_bytes;
   use.spare_held = stats.spare_bytes;
-  use.log_since = wal.bytes_since(last == nullptr ? storage::Lsn{0} : last->lsn);
+  use.log_since = retention_.bytes_to_free();
+  use.backlog = retention_.backlog_bytes();
   use.history = retention_.history_bytes();
   if (last != nullptr && last->lsn == next_cut_.lsn) newest_cut_ = next_cut_;
   expect_snapshot(use);

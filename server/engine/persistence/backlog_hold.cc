@@ -1,0 +1,40 @@
+#include "server/engine/persistence/backlog_hold.h"
+
+#include <algorithm>
+
+namespace kvorum::server {
+
+using storage::Lsn;
+
+void BacklogHold::note(Lsn backlog_from, const Log& log) {
+  if (unsafe_.has_value() && unsafe_->undone_records != log.undone_records) unsafe_.reset();
+  if (!unsafe_.has_value() && backlog_from > from_) {
+    unsafe_ = Move{backlog_from, log.applied, log.undone_records};
+  }
+  if (unsafe_.has_value() && unsafe_->record <= log.safe) {
+    from_ = unsafe_->to;
+    moved_at_ = unsafe_->record;
+    unsafe_.reset();
+  }
+  from_ = std::min(from_, backlog_from);
+}
+
+BacklogHold::Files BacklogHold::files(std::span<const PublishedSnapshot> snapshots,
+                                      Lsn oldest_lsn) const {
+  Files files;
+  if (from_ == Lsn::max()) return files;
+  // A log from its first record on needs no snapshot before it.
+  files.first_lsn = oldest_lsn == Lsn{1} ? oldest_lsn : from_;
+  size_t i = 0;
+  for (; i < snapshots.size() && snapshots[i].lsn < from_; ++i) {
+    if (snapshots[i].lsn.next() < oldest_lsn) continue;  // the log after it is gone
+    files.base = i;
+    files.first_lsn = snapshots[i].lsn.next();
+  }
+  // A region may lag by more than lies between two snapshots. If each were replaced before the
+  // backlog reached it, no log would ever be removed. While a region is absent, nothing moves.
+  if (i < snapshots.size() && snapshots[i].lsn < moved_at_) files.next = i;
+  return files;
+}
+
+}  // namespace kvorum::server

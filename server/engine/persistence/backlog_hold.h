@@ -1,0 +1,52 @@
+// Says which files a region's backlog keeps on the disk (docs/region-protocol.md). Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "server/engine/persistence/loader.h"
+#include "storage/disk/types.h"
+
+namespace kvorum::server {
+
+class BacklogHold {
+ public:
+  // How far the log is.
+  struct Log {
+    storage::Lsn applied{0};  // RegionStatus shows the state after this record
+    storage::Lsn safe{0};     // committed, and synced here
+    uint64_t undone_records = 0;
+  };
+  struct Files {
+    storage::Lsn first_lsn = storage::Lsn::max();  // the log stays from here on
+    // Indexes of snapshots. A follower that begins with `base` gets the whole backlog. `next` takes
+    // its place when the backlog has moved past it.
+    std::optional<size_t> base = {}, next = {};
+
+    [[nodiscard]] bool keeps(size_t snapshot) const { return snapshot == base || snapshot == next; }
+  };
+
+  // Call it often, with RegionStatus::backlog_from. A higher value counts only when the record that
+  // has brought it is safe: that may be undone, or lost in a power cut.
+  void note(storage::Lsn backlog_from, const Log& log);
+  // The first record of the backlog; Lsn::max(): there is none.
+  [[nodiscard]] storage::Lsn from() const { return from_; }
+  // `snapshots`: oldest first. `oldest_lsn`: of the log.
+  [[nodiscard]] Files files(std::span<const PublishedSnapshot> snapshots,
+                            storage::Lsn oldest_lsn) const;
+
+ private:
+  struct Move {
+    storage::Lsn to{0};
+    storage::Lsn record{0};
+    uint64_t undone_records = 0;
+  };
+
+  storage::Lsn from_ = storage::Lsn::max();
+  storage::Lsn moved_at_{0};  // the record with which from_ has last risen
+  std::optional<Move> unsafe_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,73 @@
+// Reads a region's snapshot twice, and makes the parts of a copy of it (copy_source.h). The first
+// pass finds the state of the regions and the keys that have bases; the second makes the effects.
+// Blocks on the disk; any one thread at a time.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "server/regions/joining/copy_source.h"
+#include "server/regions/joining/entry_effects.h"
+#include "storage/disk/file_system.h"
+#include "storage/snapshot/snapshot_reader.h"
+
+namespace kvorum::server {
+
+class SnapshotCopy {
+ public:
+  static constexpr size_t kPartBytes = 256 << 10;
+
+  // From now on the file needs no name. `files` outlives the result.
+  [[nodiscard]] static absl::StatusOr<std::unique_ptr<SnapshotCopy>> open(
+      storage::FileSystem& files, const std::string& path, size_t part_bytes = kPartBytes);
+
+  // Does a few parts' worth of work, and appends the parts that are finished: perhaps none. After
+  // an error it is of no use. REQUIRES: !done().
+  [[nodiscard]] absl::Status step(std::vector<std::string>& parts);
+  [[nodiscard]] bool done() const { return done_; }
+  // REQUIRES: done().
+  [[nodiscard]] const CopiedState& state() const { return state_; }
+
+ private:
+  explicit SnapshotCopy(size_t part_bytes) : part_bytes_(part_bytes) {}
+
+  absl::Status survey_some();
+  absl::Status survey_block();
+  void note_state(const storage::EncodedEntry& entry);
+  absl::Status end_survey();
+  absl::Status copy_some(std::vector<std::string>& parts);
+  // Changes the entry of a base into that of its key. Returns its database; nullopt: it is not
+  // copied.
+  std::optional<uint8_t> target_of(storage::EncodedEntry& entry) const;
+  void add_effect(std::vector<std::string>& parts);
+  absl::Status malformed(std::string_view what) const;
+
+  const size_t part_bytes_;
+  std::unique_ptr<storage::SnapshotReader> surveyed_;  // null after the first pass
+  std::unique_ptr<storage::SnapshotReader> copied_;
+  storage::SnapshotBlock block_;
+  std::string_view rest_;  // of the block, in the second pass
+  std::optional<EntryEffects> entry_;
+  std::string part_;
+
+  std::optional<storage::RegionTable> table_;
+  std::optional<storage::RegionProgress> progress_;
+  std::optional<storage::RegionMark> mark_;
+  // For each table of bases and each database: the keys with a base, or with the entry that says
+  // that they were missing. The mark may stand behind them in the file.
+  using KeysWithBases = std::array<absl::flat_hash_set<std::string>, storage::kDatabaseCount>;
+  std::array<KeysWithBases, 2> with_bases_;
+  CopiedState state_;
+  bool done_ = false;
+};
+
+}  // namespace kvorum::server
