@@ -101,6 +101,8 @@ ARROWS = {
     "tests/unit/engine/": NODE
     + ["tests/support/", "tests/unit/engine/", "tests/unit/node/node_fixture.h"],
     "tests/unit/node/": NODE + ["tests/support/", "tests/unit/node/"],
+    "tests/unit/region_storage/": NODE
+    + ["tools/", "tests/support/", "tests/unit/node/", "tests/unit/region_storage/"],
     "tests/unit/shell/": NODE + ["server/shell/", "tests/support/", "tests/unit/shell/"],
     "tests/unit/tools/": ENGINE
     + ["server/import/", "tools/", "tests/support/", "tests/unit/tools/"],

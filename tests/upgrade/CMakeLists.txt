@@ -24,11 +24,11 @@ function(upgrade_from name server)
     PROPERTIES LABELS upgrade TIMEOUT 3600 ENVIRONMENT KVORUM_EARLIER_SERVER=${server} ${ARGN})
 endfunction()
 
-# Today's server as one that knows only version 3 (storage/disk/cluster_version.h). It needs no
+# Today's server as one that knows only version 4 (storage/disk/cluster_version.h). It needs no
 # history, and cannot show that a format has changed without a new version.
 add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
                                     ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-6)
+target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-7)
 target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
 upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
 

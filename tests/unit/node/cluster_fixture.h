@@ -45,6 +45,9 @@ class ClusterHost : public TestHost {
     hung_up.push_back(peer);
   }
 
+  std::array<uint8_t, 16> kernel_boot() override { return {boots}; }
+
+  uint8_t boots = 1;  // of the machine
   std::vector<NodeId> dialling, hung_up;
   std::map<NodeId, std::string> unsent;
   std::map<NodeId, std::string> dialled;  // the address that was dialled last
@@ -133,7 +136,7 @@ class ClusterFixture : public testing::Test {
     if (member.node != nullptr) member.node->options_changed();
   }
   void open(Member& member) {
-    member.node = std::make_unique<Node>(member.options, member.host, whole_node());
+    member.node = std::make_unique<Node>(member.options, member.host, parts);
     ASSERT_TRUE(member.node->start().ok());
   }
   // Ends the process; everything that was not on disk is lost.
@@ -355,6 +358,7 @@ class ClusterFixture : public testing::Test {
     member.node->client_pause().pause(mode, now_us, now_us + 1000 * ms);
   }
 
+  NodeParts parts = whole_node();
   std::map<uint16_t, uint32_t> builds;  // by node: the newest version that an older build knows
   std::vector<std::unique_ptr<Member>> members;
   std::map<Way, Connection> connections;

@@ -94,6 +94,8 @@ std::vector<Golden> golden_effects() {
        "\x0a\x00\x08\x07\x06\x05\x04\x03\x02\x01\x0a\x09"s},
       {{.kind = EffectKind::kForgetTombstones, .stamp = {Hlc{0x0102030405060708}, NodeId{0}}},
        "\x0b\x00\x08\x07\x06\x05\x04\x03\x02\x01"s},
+      {{.kind = EffectKind::kRegionNote, .value = "\x02"}, "\x0f\x00\x01\x02"s},
+      {{.kind = EffectKind::kFlush, .database = kFirstBaseTable + 1}, "\x09\x12"s},
   };
 }
 
@@ -154,7 +156,9 @@ TEST(EffectTest, UnknownKindsAreRefused) {
 
 TEST(EffectTest, DatabasesOutOfRangeAreRefused) {
   EXPECT_TRUE(decodes("\x04\x10\x01k"s));
-  EXPECT_FALSE(decodes("\x04\x11\x01k"s));
+  EXPECT_TRUE(decodes("\x04\x12\x01k"s)) << "a table of bases";
+  EXPECT_FALSE(decodes("\x05\x11\x01k\x01l"s)) << "in which nothing is renamed";
+  EXPECT_FALSE(decodes("\x04\x13\x01k"s));
   EXPECT_FALSE(decodes("\x09\x10"s)) << "the system database is never flushed";
   EXPECT_FALSE(decodes("\x08\x10\x00"s)) << "nor swapped";
   EXPECT_FALSE(decodes("\x04\xff\x01k"s)) << "all databases is for flush alone";

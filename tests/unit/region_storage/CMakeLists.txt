@@ -1,0 +1,1 @@
+kvorum_test(region_storage_test unit kvorum_wal_parts kvorum_commands kvorum_test_support)
