@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/engine/session/session_kind.h"
+
 namespace kvorum::server {
 namespace {
 
@@ -45,7 +47,7 @@ uint64_t ClientEviction::evict_down_to(uint64_t limit, size_t (*bytes_of)(const 
   uint64_t total = 0;
   std::vector<Session*> candidates;
   const auto add = [&](Session& session) {
-    if (session.peer != storage::NodeId{0} || session.state() == SessionState::kClosed) return;
+    if (!is_client(session) || session.state() == SessionState::kClosed) return;
     const size_t bytes = bytes_of(session);
     total += bytes;
     if (!session.settings.no_evict && bytes > 0) candidates.push_back(&session);

@@ -2,6 +2,7 @@
 
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/rights.h"
 #include "server/engine/rule_table.h"
 
 namespace kvorum::server {
@@ -54,9 +55,13 @@ constexpr HoldRule kHoldRules[] = {
     // commands without an answer were not executed.
     {Verdict::kHold,
      [](const Attempt& a) {
-       return stopping(a) && !a.leads() && a.cluster().voters > 1 && !a.is(kShutsDown);
+       return stopping(a) && !a.leads() && a.cluster().voters > 1 && !a.is(kShutsDown) &&
+              !is_from_region(a.command, a.arguments);
      }},
-    {Verdict::kHold, [](const Attempt& a) { return paused(a, ClientPause::Mode::kAll); }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return paused(a, ClientPause::Mode::kAll) && !is_from_region(a.command, a.arguments);
+     }},
     // Inside MULTI a command is only queued.
     {Verdict::kRun, [](const Attempt& a) { return a.session.multi.open && !a.is(kExec); }},
     // A script might never end.

@@ -12,6 +12,7 @@
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/session/script_interface.h"
+#include "server/engine/session/session_kind.h"
 #include "server/engine/shared_options.h"
 
 namespace kvorum::server {
@@ -161,7 +162,7 @@ void Node::close_dismissed() {
   bool any = false;
   for (const auto& [id, session] : sessions_) {
     if (id >= dismissed_before_) break;
-    if (session->peer != storage::NodeId{0} || session->closing()) continue;
+    if (!is_client(*session) || session->closing()) continue;
     any = true;
     if (session->forwarding.commands != 0 || session->output.gated()) continue;
     if (session->state() == SessionState::kBlocked) continue;

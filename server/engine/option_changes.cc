@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kOutputLimits = "client-output-buffer-limit";
 
-// Besides the section [encoding]. Never a secret: their values go into the log.
+// Besides [encoding] and most of [region]. Never a secret: their values go into the log.
 constexpr std::string_view kSharedOptions[] = {
     "acl-pubsub-default",    "maxmemory",       "maxmemory-policy",      "maxmemory-samples",
     "lfu-log-factor",        "lfu-decay-time",  "min-replicas-to-write", "write-timeout-ms",
@@ -246,13 +246,14 @@ absl::Status add_output_limits(std::span<const std::string_view> words, OptionVa
 }
 
 bool is_shared(const Option& option) {
+  if (option.section == "region") return !option.secret && !concerns_sockets(option);
   return option.section == "encoding" ||
          std::find(std::begin(kSharedOptions), std::end(kSharedOptions), option.name) !=
              std::end(kSharedOptions);
 }
 
 bool concerns_sockets(const Option& option) {
-  return option.name == "port" || option.section == "tls";
+  return option.name == "port" || option.section == "tls" || option.name == "region-tls";
 }
 
 OptionChanges read_option_changes(const OptionTable& options, resp::Arguments arguments,

@@ -67,6 +67,8 @@ bool tells_of_connection_or_node(const Command& command) {
 
 Denial find_denial(Node& node, const Session& session, const Command& command,
                    resp::Arguments arguments) {
+  if (is_from_region(command, arguments)) return {};
+  if (session.regions.is_link) return {Reason::kNoLogin};
   if (session.peer != storage::NodeId{0} || is_peer_hello(command, arguments)) return {};
   if (!session.authenticated) return {command.flags & kNoAuth ? Reason::kNone : Reason::kNoLogin};
   if (!session.login.restricted) return {};

@@ -22,6 +22,12 @@ inline bool is_peer_hello(const Command& command, resp::Arguments arguments) {
          base::equal_ignoring_case(arguments[1], "hello");
 }
 
+// Another region's leader proves region-secret instead.
+inline bool is_from_region(const Command& command, resp::Arguments arguments) {
+  return (command.flags & command_flag::kFromPeers) && arguments.size() >= 2 &&
+         base::equal_ignoring_case(arguments[1], "region");
+}
+
 // True for most commands that are allowed; for the others find_denial() has to be asked.
 [[gnu::always_inline]] inline bool plainly_allowed(const Session& session, const Command& command,
                                                    resp::Arguments arguments) {

@@ -17,11 +17,17 @@ namespace kvorum::server {
 
 namespace {
 
-// True if the option, or this value of it, needs storage::kNewerOptionsVersion. In lower case.
-bool is_newer_option(std::string_view name, std::string_view value) {
-  return name == "set-max-listpack-entries" || name == "set-max-listpack-value" ||
-         name == "stream-idmp-duration" || name == "stream-idmp-maxsize" ||
-         (name == "maxmemory-policy" && value.ends_with("-lrm"));
+// The version from which every leader knows this option of the cluster, and this value of it. In
+// lower case.
+uint32_t version_with_option(std::string_view name, std::string_view value) {
+  const Option* option = OptionTable::find(name);
+  if (option != nullptr && option->section == "region" && is_shared(*option)) {
+    return storage::kRegionsVersion;
+  }
+  const bool newer = name == "set-max-listpack-entries" || name == "set-max-listpack-value" ||
+                     name == "stream-idmp-duration" || name == "stream-idmp-maxsize" ||
+                     (name == "maxmemory-policy" && value.ends_with("-lrm"));
+  return newer ? storage::kNewerOptionsVersion : storage::kSharedOptionsVersion;
 }
 
 OptionValues decode_options(std::string_view text) {
@@ -89,11 +95,12 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   const ClusterStatus& cluster = node_.cluster_status();
   const bool goes_to_leader =
       cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1;
-  if (!goes_to_leader || cluster.version >= storage::kNewerOptionsVersion) return {};
+  if (!goes_to_leader) return {};
   for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
     const std::string name = base::lower(arguments[i]);
-    if (!is_newer_option(name, base::lower(arguments[i + 1]))) continue;
-    return config_set_failure(name, needs_version(node_, "it", storage::kNewerOptionsVersion));
+    const uint32_t version = version_with_option(name, base::lower(arguments[i + 1]));
+    if (cluster.version >= version) continue;
+    return config_set_failure(name, needs_version(node_, "it", version));
   }
   return {};
 }

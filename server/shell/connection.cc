@@ -11,6 +11,7 @@
 #include "server/shell/net/threads/thread_transport.h"
 #include "server/shell/net/tls/certificate_facts.h"
 #include "server/shell/net/tls/tls_transport.h"
+#include "server/shell/pipeline_prefetch.h"
 #include "server/shell/server.h"
 
 namespace kvorum::server {
@@ -24,22 +25,10 @@ constexpr size_t kPeerReadBytes = 64 * 1024;
 constexpr size_t kReadAheadBytes = 1 << 20;
 // At most this much is copied into one write request when the socket is full.
 constexpr size_t kWriteBytes = 1 << 20;
-// The next keys of a pipeline are prefetched when so few commands are left before them.
-constexpr size_t kPrefetchDistance = 3;
 
 // A client that has closed its half of the connection and waits for replies is probed after this
 // many idle seconds.
 constexpr int kHalfClosedProbeS = 10;
-
-bool is_between_nodes(resp::Arguments arguments) {
-  return base::equal_ignoring_case(arguments[0], "replconf");
-}
-
-// The first command of another node. Anything else comes from a client.
-bool is_peer_hello(resp::Arguments arguments) {
-  return is_between_nodes(arguments) && arguments.size() >= 2 &&
-         base::equal_ignoring_case(arguments[1], "hello");
-}
 
 }  // namespace
 
@@ -105,7 +94,7 @@ inline void Connection::update_limits() {
 
 void Connection::change_limits(bool peer, bool trusted) {
   if (peer) {
-    admit_as_peer();  // once more: HELLO may have come by another name
+    admit_as(Speaker::kNode);  // once more: HELLO may have come by another name
     set_standing(Standing::kPeer);
     transport_->end_when_machine_is_silent();
   }
@@ -115,9 +104,9 @@ void Connection::change_limits(bool peer, bool trusted) {
                                : resp::kUnauthenticatedLimits);
 }
 
-// False if it may not be another node; the next turn then closes the connection.
-bool Connection::admit_as_peer() {
-  const std::string_view reason = server_.refuse_as_peer(*session_, tls_.get());
+// False if it may not be that; the next turn then closes the connection.
+bool Connection::admit_as(Speaker speaker) {
+  const std::string_view reason = server_.refuse_as(speaker, *session_, tls_.get());
   if (reason.empty()) return true;
   if (session_->output.sendable().empty() && writing_bytes_ == 0) {
     transport_->write_now(base::concat("-ERR ", reason, "\r\n"));  // best effort
@@ -332,53 +321,57 @@ void Connection::execute_buffered() {
       parser_.rewind_look_ahead();  // other connections have used the caches since
       look_ahead();
     }
-    if ((standing_ != Standing::kClient || is_between_nodes(parser_.arguments())) &&
-        !may_execute(parser_.arguments())) {
-      break;
-    }
-    update_figures();
-    if (node.execute(*session_, parser_.arguments()) == Execution::kComeAgain) {
-      command_waits_ = true;
-      break;
-    }
-    update_limits();
+    const bool usual = standing_ == Standing::kClient && !is_between_servers(parser_.arguments());
+    if (!(usual ? execute_command() : execute_checked())) break;
   }
   if (!session_->open() && parser_.buffered_bytes() > kReadAheadBytes) stop_reading();
   close_if_waiter_left();
 }
 
-// Keeps the commands of clients and those of nodes apart. False: the connection closes.
+// False: the command has to be executed again.
+[[gnu::always_inline]] inline bool Connection::execute_command() {
+  update_figures();
+  if (server_.node().execute(*session_, parser_.arguments()) == Execution::kComeAgain) {
+    command_waits_ = true;
+    return false;
+  }
+  update_limits();
+  return true;
+}
+
+// For a command that may come from another server, or make this connection one's.
+bool Connection::execute_checked() {
+  if (!may_execute(parser_.arguments()) || !execute_command()) return false;
+  if (session_->regions.is_link && standing_ != Standing::kPeer) {
+    set_standing(Standing::kPeer);
+    parser_.set_limits(server_.peer_limits());
+  }
+  return true;
+}
+
+// Keeps the commands of clients, nodes and regions apart. False: the connection closes.
 bool Connection::may_execute(resp::Arguments arguments) {
+  const Speaker speaker = speaker_of(arguments);
   if (standing_ == Standing::kPeer) {
-    if (is_between_nodes(arguments)) return true;
-    server_.log_client(LogLevel::kWarning, *session_,
-                       "closed: another node sent a client's command");
+    const bool link = session_->regions.is_link;
+    if (link ? speaker == Speaker::kRegion : speaker != Speaker::kClient) return true;
+    server_.log_client(
+        LogLevel::kWarning, *session_,
+        base::concat("closed: another ", link ? "region" : "node", " sent a client's command"));
     server_.node().protocol_error(*session_, "Protocol error: a node says nothing but REPLCONF");
     return false;
   }
-  if (is_peer_hello(arguments)) {
+  if (speaker == Speaker::kGreetingNode || speaker == Speaker::kRegion) {
     said_hello_ = true;
-    return admit_as_peer();
+    return admit_as(speaker);
   }
   if (standing_ != Standing::kUnproven) return true;
   refuse_unproven();
   return false;
 }
 
-// With more data than fits the processor's caches, a command spends most of its time waiting for
-// memory. Prefetching the keys of a pipeline lets its commands wait at the same time, not one after
-// the other.
 void Connection::look_ahead() {
-  if (standing_ != Standing::kClient || !parser_.may_show_more()) return;
-  // A follower does not look up the keys of commands that it forwards.
-  const Command* last = session_->activity.last_command;
-  if (!server_.node().log().leading() && last != nullptr &&
-      (session_->forwarding.commands != 0 || (last->flags & command_flag::kWrite))) {
-    return;
-  }
-  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  const size_t count = parser_.look_ahead(keys);
-  if (count > 0) server_.node().keyspace().prefetch(session_->database, {keys.data(), count});
+  if (standing_ == Standing::kClient) prefetch_pipeline(server_.node(), *session_, parser_);
 }
 
 size_t Connection::next_keys(std::span<std::string_view> keys) {

@@ -14,6 +14,7 @@
 #include "server/shell/net/tls/handshakes.h"
 #include "server/shell/net/tls/tls_stream.h"
 #include "server/shell/net/transport.h"
+#include "server/shell/peer_admission.h"
 
 namespace kvorum::server {
 
@@ -24,8 +25,8 @@ class ThreadTransport;
 enum class Standing : uint8_t {
   kNone,      // not open
   kClient,    // counts towards maxclients
-  kUnproven,  // would be refused as a client, but may be another node: that says REPLCONF HELLO
-  kPeer,      // another node, which has authenticated
+  kUnproven,  // would be refused as a client, but may be another node or region
+  kPeer,      // another node or another region's link, which has authenticated
 };
 
 class Connection final : private TransportEvents {
@@ -87,7 +88,7 @@ class Connection final : private TransportEvents {
   void change_limits(bool peer, bool trusted);
   bool begins_with_tls();
   void leave_to_tls();
-  bool admit_as_peer();
+  bool admit_as(Speaker speaker);
   void move_to_thread();
   void watch_for_hang_up();
   void start_reading();
@@ -104,6 +105,8 @@ class Connection final : private TransportEvents {
   void execute_waiting();
   void answer_and_go_on();
   void execute_buffered();
+  bool execute_command();
+  bool execute_checked();
   bool may_execute(resp::Arguments arguments);
   void look_ahead();
   bool is_http(resp::Arguments arguments);
@@ -132,7 +135,7 @@ class Connection final : private TransportEvents {
   std::string_view refusal_;  // why it is not served as a client; empty: it is
   bool trusted_limits_ = false;
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
-  bool said_hello_ = false;     // it has sent a node's HELLO
+  bool said_hello_ = false;     // it has greeted as another node or region
   bool queued_ = false;         // its input waits in the InputQueue
   size_t queued_bytes_ = 0;     // received since its input was last executed
   size_t room_bytes_ = 0;       // of the last input_room()

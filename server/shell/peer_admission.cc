@@ -4,14 +4,35 @@
 
 namespace kvorum::server {
 
+namespace {
+
+constexpr std::string_view kNotOpenedByNode = "this TLS connection was not opened by a node";
+
+bool opened_by_node(const TlsStream& tls) {
+  return tls.claims_to_be_node() && tls.certificate() != nullptr;
+}
+
+}  // namespace
+
+Speaker speaker_of(resp::Arguments arguments) {
+  if (!is_between_servers(arguments)) return Speaker::kClient;
+  const std::string_view word = arguments.size() >= 2 ? arguments[1] : "";
+  if (base::equal_ignoring_case(word, "region")) return Speaker::kRegion;
+  return base::equal_ignoring_case(word, "hello") ? Speaker::kGreetingNode : Speaker::kNode;
+}
+
+std::string_view region_refusal(const Options& options, const TlsStream* tls) {
+  if (tls != nullptr) return opened_by_node(*tls) ? "" : kNotOpenedByNode;
+  return options.region_tls ? "this node takes other regions only with TLS: they need region-tls"
+                            : "";
+}
+
 std::string_view peer_refusal(const Options& options, const TlsStream* tls,
                               std::vector<std::string> dialled_hosts) {
   if (tls == nullptr) {
     return options.tls_refuse_plain_peers ? "this node takes other nodes only with TLS" : "";
   }
-  if (!tls->claims_to_be_node() || tls->certificate() == nullptr) {
-    return "this TLS connection was not opened by a node";
-  }
+  if (!opened_by_node(*tls)) return kNotOpenedByNode;
   if (!options.cluster_secret.empty()) return {};
   // Without a secret only the names tell a node's certificate from a client's.
   if (const auto peers = parse_peers(options.peers); peers.ok()) {

@@ -1,19 +1,38 @@
-// What TLS demands of a connection before it may say that it is another node. The cluster's secret
-// is checked afterwards, by the cluster.
+// How other nodes and other regions are told from clients, and what TLS demands of them first.
+// Their secrets are checked afterwards, by the cluster and by the regions.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/text.h"
+#include "resp/parser.h"
 #include "server/engine/options/options.h"
 #include "server/shell/net/tls/tls_stream.h"
 
 namespace kvorum::server {
 
-// Why it may not, as a static text; empty: it may. `tls` is null for a plain connection.
-// `dialled_hosts` are those of the members, which may be others than those of the option peers.
+inline bool is_between_servers(resp::Arguments arguments) {
+  return base::equal_ignoring_case(arguments[0], "replconf");
+}
+
+// Who may say a command. A node's HELLO and a region's commands need no room among the clients.
+enum class Speaker : uint8_t { kClient, kGreetingNode, kNode, kRegion };
+Speaker speaker_of(resp::Arguments arguments);
+
+// A connection may be another node's or another region's.
+inline bool expects_other_servers(const Options& options) {
+  return options.peers.size() > 1 || !options.region_secret.empty();
+}
+
+// Why it may not be another node, as a static text; empty: it may. `tls` is null for a plain
+// connection. `dialled_hosts` are those of the members, which may be others than those of the
+// option peers.
 std::string_view peer_refusal(const Options& options, const TlsStream* tls,
                               std::vector<std::string> dialled_hosts);
+// The same for another region's link.
+std::string_view region_refusal(const Options& options, const TlsStream* tls);
 
 }  // namespace kvorum::server

@@ -18,7 +18,6 @@
 #include "server/import/directory_claim.h"
 #include "server/shell/logging.h"
 #include "server/shell/open_files.h"
-#include "server/shell/peer_admission.h"
 #include "server/shell/process_figures.h"
 #include "server/shell/start_import.h"
 
@@ -66,6 +65,7 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
                   }),
       peer_events_(node_),
       peers_(&loop_, peer_events_),
+      regions_(&loop_, node_, options.values(), certificates_),
       io_threads_(&loop_),
       thread_choice_(options, *this, io_threads_) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
@@ -148,8 +148,10 @@ void Server::upgrade_to_tls(const Session& session) {
   accepted(socket, SocketKind::kTcp, /*tls=*/true);
 }
 
-std::string_view Server::refuse_as_peer(const Session& session, const TlsStream* tls) {
-  const std::string_view reason = peer_refusal(options(), tls, peers_.dialled_hosts());
+std::string_view Server::refuse_as(Speaker speaker, const Session& session, const TlsStream* tls) {
+  const std::string_view reason = speaker == Speaker::kRegion
+                                      ? region_refusal(options(), tls)
+                                      : peer_refusal(options(), tls, peers_.dialled_hosts());
   if (!reason.empty()) handshakes_.log_failure(session.connection.address, reason);
   return reason;
 }
@@ -212,6 +214,7 @@ void Server::end_turn() {
     node_->end_turn();
   } while (!ready_.empty());
   peers_.end_turn();
+  regions_.connections().end_turn();
   io_threads_.post();
   metrics_port_->end_turn();
   ++node_->statistics().loop_turns;
@@ -242,7 +245,7 @@ void Server::serve_ready() {
 
 // Called from inside a script that takes long. The loop does not turn meanwhile: connections are
 // polled here, so no timer or finished job can reach the node, and of the messages of peers only
-// requests.
+// requests. What other regions send stays in the sockets.
 void Server::serve_while_busy(const Session& running) {
   script_busy_ = true;
   listeners_.accept_now();
@@ -253,7 +256,7 @@ void Server::serve_while_busy(const Session& running) {
   for (const auto& [id, session] : node_->sessions()) {
     auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
     const Standing standing = connection->standing();
-    if (session.get() == &running) continue;
+    if (session.get() == &running || session->regions.is_link) continue;
     if (standing != Standing::kClient && standing != Standing::kPeer) continue;
     connections.push_back(connection);
     transports.push_back(&connection->transport());
@@ -373,6 +376,7 @@ void Server::close_everything() {
     peers_.flush_now();
   }
   peers_.close();
+  regions_.connections().close();
   io_threads_.close();
   input_queue_->close();
   metrics_port_->close();
@@ -452,7 +456,7 @@ std::string_view Server::refusal(bool loopback) {
 }
 
 bool Server::make_room_for_peer() {
-  if (options().peers.size() <= 1 || script_busy_) return false;
+  if (!expects_other_servers(options()) || script_busy_) return false;
   if (unproven_.size() >= kPeerSlots) {
     Connection* oldest = unproven_.front();
     oldest->refuse_unproven();
@@ -525,7 +529,9 @@ size_t Server::peer_unsent_bytes(storage::NodeId peer) { return peers_.unsent_by
 void Server::hang_up(storage::NodeId peer) { peers_.hang_up(peer); }
 
 NetworkBytes Server::network_bytes() const {
-  return {input_bytes_ + peers_.received_bytes(), output_bytes_ + peers_.sent_bytes()};
+  const PeerConnections& regions = regions_.connections();
+  return {input_bytes_ + peers_.received_bytes() + regions.received_bytes(),
+          output_bytes_ + peers_.sent_bytes() + regions.sent_bytes()};
 }
 
 ProcessFigures Server::process_figures() {
@@ -544,9 +550,13 @@ ProcessFigures Server::process_figures() {
 void Server::options_changed() {
   look_at_open_files();
   peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
-  if (options().tls_refuse_plain_peers) {
+  regions_.follow_options();
+  if (options().tls_refuse_plain_peers || options().region_tls) {
     for (const auto& [id, session] : node_->sessions()) {
-      if (session->peer != storage::NodeId{0} && !session->connection.tls) session->close_now();
+      const bool needs_tls = session->regions.is_link ? options().region_tls
+                                                      : session->peer != storage::kNobody &&
+                                                            options().tls_refuse_plain_peers;
+      if (needs_tls && !session->connection.tls) session->close_now();
     }
   }
   settings_.options_changed(options());

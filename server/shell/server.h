@@ -32,6 +32,8 @@
 #include "server/shell/net/tls/certificate_watch.h"
 #include "server/shell/net/tls/handshakes.h"
 #include "server/shell/node_peer_events.h"
+#include "server/shell/peer_admission.h"
+#include "server/shell/region_sockets.h"
 #include "server/shell/service.h"
 #include "server/shell/system_host.h"
 #include "server/shell/thread_choice.h"
@@ -69,13 +71,13 @@ class Server : public SystemHost {
   std::string_view refusal(bool loopback);
   // A connection that would be refused as a client may still be another node: true if it may stay
   // and say so. If too many such connections are open, the oldest is closed, as it has had the most
-  // time to do so. False if there are no peers.
+  // time to do so. False if neither peers nor regions are expected.
   bool make_room_for_peer();
   // A connection to the plain port begins with a TLS handshake. If this node has a certificate,
   // that goes on with a duplicate of the socket. The caller closes the connection either way.
   void upgrade_to_tls(const Session& session);
-  // See peer_refusal(); logs the reason too.
-  std::string_view refuse_as_peer(const Session& session, const TlsStream* tls);
+  // See peer_refusal() and region_refusal(); logs the reason too.
+  std::string_view refuse_as(Speaker speaker, const Session& session, const TlsStream* tls);
   // Called before the connection's standing changes to `now`.
   void standing_changed(Connection& connection, Standing now);
   void connection_closed(Connection& connection);
@@ -98,6 +100,7 @@ class Server : public SystemHost {
   size_t peer_unsent_bytes(storage::NodeId peer) override;
   void flush_peers() override { peers_.flush_now(); }
   void hang_up(storage::NodeId peer) override;
+  RegionDialler& region_dialler() override { return regions_; }
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
   NetworkBytes network_bytes() const override;
@@ -146,6 +149,7 @@ class Server : public SystemHost {
   TlsHandshakes handshakes_;
   NodePeerEvents peer_events_;
   PeerConnections peers_;
+  RegionSockets regions_;
   IoThreads io_threads_;
   ThreadChoice thread_choice_;
   std::vector<Session*> ready_;

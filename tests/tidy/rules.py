@@ -79,6 +79,7 @@ ARROWS = {
         "server/cluster/commands/info_replication.h",
         "server/cluster/commands/sentinel_handlers.h",
         "server/regions/commands/handlers.h",
+        "server/regions/transport/region_connections.h",
     ],
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],

@@ -4,7 +4,6 @@
 
 #include <array>
 #include <cstdint>
-#include <initializer_list>
 
 #include "base/secret.h"
 #include "base/text.h"
@@ -26,7 +25,16 @@ const uint8_t* bytes_of(std::string_view text) {
   return reinterpret_cast<const uint8_t*>(text.data());
 }
 
-// HMAC-SHA-256, in hex. Each part is preceded by its length, so no byte can move to another part.
+// The HELLO as it came, with an empty secret: what encode_hello_answer() gives its sender. So the
+// proof also covers fields that only a later version knows. REQUIRES: it has a secret field.
+std::string claims_in(resp::Arguments hello) {
+  FieldWriter out(kHello, hello.size() - kVersionAt);
+  for (size_t i = kVersionAt; i < hello.size(); ++i) out.bytes(i == kSecretAt ? "" : hello[i]);
+  return out.take();
+}
+
+}  // namespace
+
 std::string mac(std::string_view secret, std::initializer_list<std::string_view> parts) {
   std::string text;
   for (const std::string_view part : parts) text += base::concat(part.size(), ":", part);
@@ -39,16 +47,6 @@ std::string mac(std::string_view secret, std::initializer_list<std::string_view>
   for (const uint8_t byte : digest) digits += hex(uint64_t{byte}).substr(14);
   return digits;
 }
-
-// The HELLO as it came, with an empty secret: what encode_hello_answer() gives its sender. So the
-// proof also covers fields that only a later version knows. REQUIRES: it has a secret field.
-std::string claims_in(resp::Arguments hello) {
-  FieldWriter out(kHello, hello.size() - kVersionAt);
-  for (size_t i = kVersionAt; i < hello.size(); ++i) out.bytes(i == kSecretAt ? "" : hello[i]);
-  return out.take();
-}
-
-}  // namespace
 
 std::string draw_nonce(Host& host) {
   const uint64_t first = host.random();

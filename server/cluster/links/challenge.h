@@ -3,6 +3,7 @@
 // version 10 put the secret itself. Belongs to the loop.
 #pragma once
 
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,9 @@
 
 namespace kvorum::server::peer {
 
+// HMAC-SHA-256, in hex. Each part is preceded by its length, so no byte can move to another part.
+[[nodiscard]] std::string mac(std::string_view secret,
+                              std::initializer_list<std::string_view> parts);
 // 128 random bits, in hex.
 [[nodiscard]] std::string draw_nonce(Host& host);
 

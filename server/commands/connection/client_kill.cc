@@ -8,6 +8,7 @@
 #include "server/commands/connection/handlers.h"
 #include "server/engine/node.h"
 #include "server/engine/session/session.h"
+#include "server/engine/session/session_kind.h"
 
 namespace kvorum::server {
 namespace {
@@ -30,7 +31,7 @@ int64_t kill_matching(CommandContext& context, const ClientFilter& filter) {
     // An id may be given twice.
     const bool dead = session == &context.session ? session->closing()
                                                   : session->state() == SessionState::kClosed;
-    if (dead || (spares_peers && session->peer != storage::NodeId{0})) continue;
+    if (dead || (spares_peers && !is_client(*session))) continue;
     kill(context, *session);
     ++killed;
   }

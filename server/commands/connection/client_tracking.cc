@@ -11,6 +11,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/session/session_kind.h"
 
 namespace kvorum::server {
 namespace {
@@ -24,7 +25,7 @@ bool read_tracking_redirect(CommandContext& context, std::string_view text, uint
   if (!read_integer(context, text, id)) return false;
   redirect = static_cast<uint64_t>(id);
   const auto row = context.node.sessions().find(redirect);
-  if (row != context.node.sessions().end() && row->second->peer == storage::NodeId{0}) return true;
+  if (row != context.node.sessions().end() && is_client(*row->second)) return true;
   constexpr std::string_view kUnknown = "ERR The client ID you want redirect to does not exist";
   const storage::NodeId member = member_with_client(context.node, redirect);
   if (member == storage::NodeId{0}) return fail_with(context, kUnknown);

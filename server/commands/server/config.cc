@@ -53,6 +53,8 @@ void config_get_command(CommandContext& context) {
   for (const Option& option : OptionTable::options()) {
     if (option.secret && context.session.login.restricted) values.erase(std::string(option.name));
   }
+  // Nobody is shown this one: it gives access to all regions.
+  if (!context.node.options().values().region_secret.empty()) values.erase("region-secret");
   for (const std::string_view pattern : context.arguments.subspan(2)) {
     if (pattern.find_first_of("*?[") == std::string_view::npos) {
       // Redis answers a plain name as the client wrote it.

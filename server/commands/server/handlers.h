@@ -75,4 +75,7 @@ void shutdown_command(CommandContext& context);
 void lolwut_command(CommandContext& context);
 void time_command(CommandContext& context);
 
+// replconf.cc
+void any_replconf_command(CommandContext& context);
+
 }  // namespace kvorum::server

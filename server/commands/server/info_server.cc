@@ -12,6 +12,7 @@
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/session.h"
+#include "server/engine/session/session_kind.h"
 
 namespace kvorum::server {
 namespace {
@@ -113,7 +114,7 @@ void write_clients_section(Node& node, InfoLines& lines) {
   size_t clients = 0, peers = 0, largest_input = 0, largest_output = 0, with_deadline = 0;
   size_t waiting = 0, subscribed = 0, watching = 0;
   for (const auto& [id, session] : node.sessions()) {
-    ++(session->peer == storage::NodeId{0} ? clients : peers);
+    ++(is_client(*session) ? clients : peers);
     largest_input = std::max(largest_input, session->connection.query_buffer_bytes);
     largest_output = std::max(largest_output, session->output.size());
     if (node.waits().counts_as_blocked(*session)) ++waiting;

@@ -213,7 +213,7 @@ constexpr Command kCommands[] = {
     {"monitor", 1, kAdmin | kNoScript | kLoading | kStale, kNoKeys, monitor_command, "server",
      "1.0.0", "", "Watch all commands as they arrive"},
     {"replconf", -1, kAdmin | kNoScript | kLoading | kStale | kAllowBusy | kFromPeers, kNoKeys,
-     replconf_command, "server", "3.0.0", "", "Internal: what nodes tell each other"},
+     any_replconf_command, "server", "3.0.0", "", "Internal: what nodes tell each other"},
     {"replicaof", 3, kAdmin | kNoScript | kStale | kNoAsyncLoading, kNoKeys, replicaof_command,
      "server", "5.0.0", "args(host-port{host port<integer>}|no-one{NO ONE})",
      "Takes NO ONE only: MEMBER says who replicates"},

@@ -27,6 +27,8 @@ struct OptionRow {
 
 std::vector<OptionRow> tls_rows();
 std::vector<OptionRow> region_rows();
+// What the names, addresses and secret of [region] have to be. OK for any other option.
+[[nodiscard]] absl::Status check_region_value(const Option& option, std::string_view text);
 // All of them, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 

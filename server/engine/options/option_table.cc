@@ -132,7 +132,9 @@ struct Setter {
       return absl::InvalidArgumentError("argument must be three numbers up to 255, such as 7.4.0");
     }
     if (option.type == OptionType::kQuorum && !replication::WriteQuorum::parse(base::lower(text))) {
-      return absl::InvalidArgumentError("argument must be majority, all or a number of nodes");
+      return absl::InvalidArgumentError(
+          base::concat("argument must be majority, all or a number of ",
+                       option.section == "region" ? "regions" : "nodes"));
     }
     values.*field = option.type == OptionType::kQuorum ? base::lower(text) : std::string(text);
     return absl::OkStatus();
@@ -244,6 +246,7 @@ std::string OptionTable::default_value(const Option& option) {
 }
 
 absl::Status OptionTable::set(const Option& option, std::string_view text) {
+  if (absl::Status status = check_region_value(option, text); !status.ok()) return status;
   return std::visit(Setter{option, text, values_}, row_of(option).field);
 }
 

@@ -3,7 +3,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/options/option_row.h"
+#include "storage/regions/region_state.h"
 
 namespace kvorum::server {
 
@@ -24,7 +27,38 @@ Option region_option(std::string_view name, OptionType type, std::string_view do
           .short_key = name.substr(std::string_view("region-").size())};
 }
 
+absl::Status check_region_addresses(std::string_view text) {
+  constexpr size_t kMaxAddresses = 256;
+  const auto addresses = base::split(text, " ,");
+  if (addresses.size() > kMaxAddresses) {
+    return absl::InvalidArgumentError(
+        base::concat("argument must be at most ", kMaxAddresses, " addresses"));
+  }
+  for (const std::string_view address : addresses) {
+    // An entry of the option peers begins with an id.
+    if (split_address(address) && address.find_first_of("=/") == std::string_view::npos) continue;
+    return absl::InvalidArgumentError(
+        base::concat("'", address.substr(0, 300), "' is not an address of the form host:port"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status check_region_value(const Option& option, std::string_view text) {
+  constexpr size_t kMaxRegionSecretBytes = 256;
+  if (option.section != "region" || text.empty()) return absl::OkStatus();
+  if (option.type == OptionType::kStringList) return check_region_addresses(text);
+  if (option.name == "region-name" && !storage::is_region_name(text)) {
+    return absl::InvalidArgumentError(
+        "argument must be at most 64 letters, digits, dots, dashes and underscores");
+  }
+  if (option.secret && text.size() > kMaxRegionSecretBytes) {
+    return absl::InvalidArgumentError(
+        base::concat("argument must be at most ", kMaxRegionSecretBytes, " bytes"));
+  }
+  return absl::OkStatus();
+}
 
 std::vector<OptionRow> region_rows() {
   using enum OptionType;

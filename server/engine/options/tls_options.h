@@ -12,6 +12,11 @@ inline bool dials_with_tls(const Options& options) {
   return options.tls_replication || options.tls_cluster;
 }
 
+// It opens TLS connections, to nodes or to regions, so it needs a certificate for that.
+inline bool opens_tls_connections(const Options& options) {
+  return dials_with_tls(options) || options.region_tls;
+}
+
 // The port that stands for this node where only one can be named; 0: it has no TCP port.
 inline int64_t main_port(const Options& options) {
   return options.port != 0 ? options.port : options.tls_port;

@@ -106,7 +106,8 @@ void ReplyGates::output_grew(Session& session, size_t bytes) {
 }
 
 void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
-  if (session.state() == SessionState::kClosed) return;
+  // Another region's link limits its own output.
+  if (session.state() == SessionState::kClosed || session.regions.is_link) return;
   session.close_now();
   ++statistics_.output_limit_disconnections;
   host_.log(LogLevel::kWarning,

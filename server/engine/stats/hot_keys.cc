@@ -4,12 +4,13 @@
 
 #include "server/engine/session/named_keys.h"
 #include "server/engine/session/session.h"
+#include "server/engine/session/session_kind.h"
 #include "server/engine/stats/command_measures.h"
 
 namespace kvorum::server {
 
 void HotKeys::add(const CommandContext& context, uint64_t duration_us, uint64_t reply_bytes) {
-  if (!active || context.session.inside.script || context.session.peer != storage::NodeId{0} ||
+  if (!active || context.session.inside.script || !is_client(context.session) ||
       (context.command.flags & command_flag::kExec)) {
     return;
   }

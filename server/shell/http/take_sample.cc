@@ -9,6 +9,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/engine/session/session_kind.h"
 #include "server/shell/http/log_counts.h"
 #include "server/shell/http/node_health.h"
 #include "server/shell/http/node_watch.h"
@@ -159,7 +160,7 @@ void sample_tls(const TlsFigures& tls, Sample& out) {
 void sample_clients(Node& node, const ProcessFigures& process, Sample& out) {
   size_t clients = 0, blocked = 0, subscribed = 0;
   for (const auto& [id, session] : node.sessions()) {
-    if (session->peer == storage::kNobody) ++clients;
+    if (is_client(*session)) ++clients;
     if (node.waits().counts_as_blocked(*session)) ++blocked;
     if (session->subscriptions.any()) ++subscribed;
   }

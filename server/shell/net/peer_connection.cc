@@ -146,11 +146,12 @@ Transport& PeerConnections::make_transport(const Peer& peer, TransportEvents& ev
   return make_tls_transport(loop_, std::make_unique<TlsStream>(tls_, hosts_[peer.id]), events);
 }
 
-void PeerConnections::use_tls(std::shared_ptr<const TlsContexts> contexts) {
+void PeerConnections::use_tls(std::shared_ptr<const TlsContexts> contexts,
+                              std::string_view reason) {
   const bool changes = (contexts == nullptr) != (tls_ == nullptr);
   tls_ = std::move(contexts);
   if (!changes) return;
-  for (const auto& [id, peer] : peers_) fail(*peer, "tls-replication has changed");
+  for (const auto& [id, peer] : peers_) fail(*peer, std::string(reason));
 }
 
 std::vector<std::string> PeerConnections::dialled_hosts() const {

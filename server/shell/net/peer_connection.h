@@ -49,8 +49,10 @@ class PeerConnections {
   void send(storage::NodeId peer, std::string head, std::shared_ptr<const std::string> body);
   size_t unsent_bytes(storage::NodeId peer) const;
   void hang_up(storage::NodeId peer);
-  // What later connections use; null: no TLS. A change between the two ends the present ones.
-  void use_tls(std::shared_ptr<const TlsContexts> contexts);
+  // What later connections use; null: no TLS. A change between the two ends the present ones,
+  // for this reason.
+  void use_tls(std::shared_ptr<const TlsContexts> contexts,
+               std::string_view reason = "tls-replication has changed");
   // For each peer that was ever dialled, the host of the last attempt.
   std::vector<std::string> dialled_hosts() const;
 

@@ -36,7 +36,7 @@ std::string_view missing_tls_option(const Options& options) {
     return options.tls_client_key_file.empty() ? "tls-client-key-file" : "tls-client-cert-file";
   }
   if (!options.tls_ca_cert_file.empty() || !options.tls_ca_cert_dir.empty()) return {};
-  if (dials_with_tls(options) || options.tls_refuse_plain_peers) {
+  if (opens_tls_connections(options) || options.tls_refuse_plain_peers) {
     return "tls-ca-cert-file or tls-ca-cert-dir, to verify the other nodes";
   }
   if (options.tls_auth_clients == "no") return {};
@@ -207,7 +207,7 @@ absl::Status set_up_dialling(TlsContexts::Side& side, const Options& options, in
                           options.tls_client_cert_file, options.tls_client_key_file,
                           options.tls_client_key_file_pass};
   if (absl::Status status = set_tls_identity(side, files, unix_s); !status.ok()) return status;
-  if (dials_with_tls(options) &&
+  if (opens_tls_connections(options) &&
       X509_check_purpose(side.certificate, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
     return tls_option_error(
         files.certificate_option,
@@ -243,10 +243,12 @@ absl::Status fill_tls_contexts(TlsContexts& contexts, const Options& options, in
 absl::StatusOr<std::shared_ptr<const TlsContexts>> load_tls_contexts(const Options& options,
                                                                      int64_t unix_s) {
   if (const std::string_view missing = missing_tls_option(options); !missing.empty()) {
-    if (options.tls_port == 0 && !dials_with_tls(options) && !options.tls_refuse_plain_peers) {
+    if (options.tls_port == 0 && !opens_tls_connections(options) &&
+        !options.tls_refuse_plain_peers) {
       return std::shared_ptr<const TlsContexts>();
     }
-    return absl::InvalidArgumentError(base::concat("TLS needs ", missing));
+    return absl::InvalidArgumentError(
+        base::concat(options.region_tls ? "region-tls: " : "", "TLS needs ", missing));
   }
   auto contexts = std::make_shared<TlsContexts>();
   const absl::Status status = fill_tls_contexts(*contexts, options, unix_s);

@@ -1,0 +1,13 @@
+// Who is at the other end of a session.
+#pragma once
+
+#include "server/engine/session/session.h"
+
+namespace kvorum::server {
+
+// False for another node of the cluster, and for another region's link.
+inline bool is_client(const Session& session) {
+  return session.peer == storage::NodeId{0} && !session.regions.is_link;
+}
+
+}  // namespace kvorum::server

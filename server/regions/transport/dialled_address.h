@@ -1,0 +1,71 @@
+// One address of another region's node: dials it again and again, proves the secret, and says why
+// there is no connection. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "resp/reply_reader.h"
+#include "server/engine/host/region_dialler.h"
+#include "server/regions/transport/proven_channel.h"
+
+namespace kvorum::server {
+
+class DialledAddress {
+ public:
+  DialledAddress(const LinkSetting& setting, RegionDialler::Slot slot, std::string address);
+  DialledAddress(const DialledAddress&) = delete;
+  DialledAddress& operator=(const DialledAddress&) = delete;
+
+  void tick();
+  // Ends its connection. Of a channel that is open, Events::closed tells `reason`.
+  void give_up(std::string_view reason);
+  // A link has ended, so this node may be about to lead: asks it often again.
+  void hurry();
+
+  // See RegionDialler::Events.
+  void connected();
+  void received(std::string_view bytes);
+  void closed(std::string_view reason);
+
+  [[nodiscard]] const std::string& address() const { return address_; }
+  // Null: there is none.
+  [[nodiscard]] const std::shared_ptr<ProvenChannel>& channel() const { return channel_; }
+  // Empty: there is none.
+  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+
+ private:
+  enum class Step : uint8_t { kIdle, kConnecting, kSaidHello, kProved, kOpen };
+
+  void begin(Step step);
+  void take(const resp::Reply& reply);
+  void prove(std::string_view challenge);
+  void check_answer(resp::Arguments unit);
+  void open();
+  void fail(std::string reason);
+  void rest();
+
+  const LinkSetting& setting_;
+  const RegionDialler::Slot slot_;
+  const std::string address_;
+  Step step_ = Step::kIdle;
+  bool has_socket_ = false;
+  resp::ReplyReader reader_;
+  std::string proof_;  // that was sent
+  std::shared_ptr<ProvenChannel> channel_;
+  std::string region_;  // of the node that has answered last; empty: not known
+  std::string trouble_;
+  // All times are TurnClock::patience_us().
+  int64_t deadline_us_ = 0;  // of the step
+  int64_t dial_at_us_ = 0;
+  int64_t paused_until_us_ = 0;  // by RegionChannel::close
+  int64_t hurries_until_us_ = 0;
+  std::string logged_;  // the trouble that was logged last
+  int64_t log_window_us_ = 0;
+  int lines_in_window_ = 0;
+};
+
+}  // namespace kvorum::server

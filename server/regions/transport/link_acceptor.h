@@ -1,0 +1,49 @@
+// The connections that other regions have opened to this node. Each is a session. Belongs to the
+// loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
+#include "server/regions/transport/proven_channel.h"
+
+namespace kvorum::server {
+
+class LinkAcceptor {
+ public:
+  explicit LinkAcceptor(const LinkSetting& setting) : setting_(setting) {}
+
+  // A command REPLCONF REGION.
+  void handle(CommandContext& context);
+  void session_closed(const Session& session);
+  // Closes the sessions that take too long to prove the secret, or to read their last bytes.
+  void tick();
+  void add_channels(std::vector<std::shared_ptr<ProvenChannel>>& channels) const;
+
+ private:
+  struct Caller {
+    Session* session = nullptr;
+    std::string challenge = {};                   // until its proof has come
+    std::shared_ptr<ProvenChannel> channel = {};  // from then until the end
+    int64_t deadline_us = 0;                      // while it has no channel
+  };
+
+  void challenge(Caller& caller, resp::Arguments unit);
+  void check_proof(Caller& caller, resp::Arguments unit, bool loaded);
+  void open(Caller& caller);
+  void refuse(Caller& caller, std::string_view reason);
+  void log_refusal(const Session& session, std::string_view reason);
+  void dismiss(Caller& caller);
+
+  const LinkSetting& setting_;
+  absl::btree_map<uint64_t, Caller> callers_;             // by the session's id
+  absl::btree_map<std::string_view, int64_t> logged_us_;  // by reason, a static text
+};
+
+}  // namespace kvorum::server

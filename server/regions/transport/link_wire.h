@@ -1,0 +1,47 @@
+// What travels on a connection between regions, and how its ends prove the secret without sending
+// it. Every unit is a RESP array of bulk strings; the dialler's begin with REPLCONF REGION.
+//
+//   dialler:  HELLO version
+//   acceptor: CHALLENGE nonce
+//   dialler:  PROOF nonce name proof
+//   acceptor: LEADER|FOLLOWER|NONE name proof     the connection stays only after LEADER
+//   both:     DATA timeout-ms bytes               see message_stream.h; no bytes: a heartbeat
+//
+// In place of any answer before the proof, the acceptor may say REFUSED reason.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <string>
+#include <string_view>
+
+#include "server/engine/options/options.h"
+
+namespace kvorum::server::link_wire {
+
+inline constexpr std::string_view kVersion = "1";
+inline constexpr std::string_view kHello = "HELLO", kChallenge = "CHALLENGE", kProof = "PROOF",
+                                  kLeader = "LEADER", kFollower = "FOLLOWER", kNone = "NONE",
+                                  kRefused = "REFUSED", kData = "DATA";
+
+inline constexpr size_t kMaxUnitBytes = 64 << 10;
+inline constexpr size_t kMaxDataBytes = kMaxUnitBytes - 128;
+
+enum class End : uint8_t { kDialler, kAcceptor };
+
+void append_unit(End from, std::initializer_list<std::string_view> fields, std::string& out);
+// A DATA unit up to its bytes. The caller appends those, and CR LF.
+void append_data_head(End from, int64_t timeout_ms, size_t bytes, std::string& out);
+
+// Covers both nonces, so it is of no use on another connection.
+[[nodiscard]] std::string proof_of_dialler(std::string_view secret, std::string_view challenge,
+                                           std::string_view nonce, std::string_view name);
+// Covers the dialler's proof. `role`: kLeader, kFollower or kNone.
+[[nodiscard]] std::string proof_of_acceptor(std::string_view secret, std::string_view diallers,
+                                            std::string_view role, std::string_view name);
+
+// How long either end waits for each step before the proof.
+[[nodiscard]] int64_t step_timeout_us(const Options& options);
+
+}  // namespace kvorum::server::link_wire

@@ -1,0 +1,117 @@
+#include "server/regions/transport/proven_channel.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "base/text.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// What waits for the socket. The rest stays in its messages, so a long one is never copied whole.
+constexpr size_t kChannelSocketBytes = 512 << 10;
+constexpr int64_t kHeartbeatsPerTimeout = 4;
+
+}  // namespace
+
+ProvenChannel::ProvenChannel(const LinkSetting& setting, link_wire::End end, std::string address,
+                             Socket socket)
+    : setting_(setting),
+      end_(end),
+      address_(std::move(address)),
+      socket_(std::move(socket)),
+      heard_us_(setting.clock.patience_us()),
+      wrote_us_(heard_us_) {}
+
+void ProvenChannel::send(std::string message) {
+  CHECK(!message.empty() && message.size() <= kMaxRegionMessageBytes) << message.size();
+  if (!ended_) outgoing_.add(std::move(message));
+}
+
+void ProvenChannel::close(int64_t pause_us) {
+  if (ended_) return;
+  const auto alive = shared_from_this();
+  flush();
+  finish(pause_us);
+}
+
+void ProvenChannel::fail(std::string_view reason) {
+  if (ended_) return;
+  const auto alive = shared_from_this();
+  finish(0);
+  setting_.events.closed(*this, reason);
+}
+
+void ProvenChannel::finish(int64_t pause_us) {
+  ended_ = true;
+  outgoing_ = {};
+  socket_.end(pause_us);
+}
+
+void ProvenChannel::receive(resp::Arguments unit) {
+  const auto alive = shared_from_this();
+  const bool is_data = unit.size() == 3 && unit[0] == link_wire::kData;
+  const int32_t timeout_ms = is_data ? base::parse_integer<int32_t>(unit[1]).value_or(0) : 0;
+  if (timeout_ms <= 0) return fail("it sends something other than data");
+  other_timeout_ms_ = timeout_ms;
+  heard_us_ = setting_.clock.patience_us();
+  std::string_view input = unit[2];
+  while (!ended_) {
+    std::string message;
+    const IncomingMessages::Result result = incoming_.next(input, message);
+    if (result == IncomingMessages::Result::kNeedMore) return;
+    if (result == IncomingMessages::Result::kBadLength) {
+      return fail("it sends a message that is empty or too long");
+    }
+    setting_.events.received(*this, std::move(message));
+  }
+}
+
+void ProvenChannel::tick() {
+  if (ended_) return;
+  const int64_t now_us = setting_.clock.patience_us();
+  const int64_t timeout_ms = setting_.options.region_timeout_ms;
+  if (std::exchange(own_timeout_ms_, timeout_ms) != timeout_ms) {
+    heard_us_ = now_us;  // the other end has not heard of this timeout yet
+    return write_units(0);
+  }
+  if (now_us - heard_us_ >= 1000 * timeout_ms) {
+    return fail(base::concat("it has been silent for ", timeout_ms, " ms"));
+  }
+  const int64_t shorter_ms =
+      other_timeout_ms_ == 0 ? timeout_ms : std::min(timeout_ms, other_timeout_ms_);
+  if (now_us - wrote_us_ >= 1000 * shorter_ms / kHeartbeatsPerTimeout &&
+      socket_.unsent_bytes() == 0) {
+    write_units(0);
+  }
+}
+
+void ProvenChannel::flush() {
+  while (!ended_ && outgoing_.bytes() > 0) {
+    const size_t unsent = socket_.unsent_bytes();
+    if (unsent > kChannelSocketBytes / 2) return;
+    write_units(std::min(outgoing_.bytes(), kChannelSocketBytes - unsent));
+    if (outgoing_.bytes() > 0) base::keep_alive();
+  }
+}
+
+// At least one unit.
+void ProvenChannel::write_units(size_t bytes) {
+  using namespace link_wire;
+  std::string units;
+  units.reserve(bytes + (bytes / kMaxDataBytes + 1) * (kMaxUnitBytes - kMaxDataBytes));
+  do {
+    const size_t count = std::min(bytes, kMaxDataBytes);
+    append_data_head(end_, setting_.options.region_timeout_ms, count, units);
+    outgoing_.take(count, units);
+    units += "\r\n";
+    bytes -= count;
+  } while (bytes > 0);
+  wrote_us_ = setting_.clock.patience_us();
+  socket_.write(std::move(units));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,78 @@
+// A connection after the proof, the same at both ends: messages, heartbeats, and the timeout.
+// Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "server/engine/host/host.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/options/options.h"
+#include "server/regions/transport/link_wire.h"
+#include "server/regions/transport/message_stream.h"
+#include "server/regions/transport/region_connections.h"
+
+namespace kvorum::server {
+
+// What all parts of the transport share. It outlives them.
+struct LinkSetting {
+  Host& host;
+  const Options& options;
+  const TurnClock& clock;
+  RegionConnections::Events events;
+  // As of the last tick.
+  std::string name = {};
+  bool leads = false;
+};
+
+class ProvenChannel final : public RegionChannel,
+                            public std::enable_shared_from_this<ProvenChannel> {
+ public:
+  // The connection, as its owner has it.
+  struct Socket {
+    std::function<size_t()> unsent_bytes;
+    std::function<void(std::string bytes)> write;
+    // Called once, however the channel ends. The owner forgets it then.
+    std::function<void(int64_t pause_us)> end;
+  };
+
+  ProvenChannel(const LinkSetting& setting, link_wire::End end, std::string address, Socket socket);
+
+  void send(std::string message) override;
+  void close(int64_t pause_us) override;
+  [[nodiscard]] bool dialled() const override { return end_ == link_wire::End::kDialler; }
+  [[nodiscard]] const std::string& address() const override { return address_; }
+
+  // --- For the owner. Those that call Events may end any channel.
+  // `unit`: without REPLCONF REGION.
+  void receive(resp::Arguments unit);
+  void tick();
+  // Gives the socket as much as it should hold.
+  void flush();
+  // Ends it, and calls Events::closed.
+  void fail(std::string_view reason);
+  // Ends it without a call to anybody: the owner is being destroyed.
+  void abandon() { ended_ = true; }
+
+ private:
+  void write_units(size_t bytes);
+  void finish(int64_t pause_us);
+
+  const LinkSetting& setting_;
+  const link_wire::End end_;
+  const std::string address_;
+  const Socket socket_;
+  OutgoingMessages outgoing_;
+  IncomingMessages incoming_{kMaxRegionMessageBytes};
+  int64_t heard_us_, wrote_us_;  // TurnClock::patience_us()
+  // Each end has its own region-timeout-ms, and tells the other. 0: not yet.
+  int64_t own_timeout_ms_ = 0, other_timeout_ms_ = 0;
+  bool ended_ = false;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,131 @@
+#include "server/regions/transport/region_connections.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/container/btree_map.h"
+#include "server/engine/node.h"
+#include "server/regions/transport/dialled_address.h"
+#include "server/regions/transport/link_acceptor.h"
+#include "server/regions/transport/proven_channel.h"
+
+namespace kvorum::server {
+
+namespace {
+
+class BothWayConnections final : public RegionConnections, private RegionDialler::Events {
+ public:
+  BothWayConnections(Node& node, RegionConnections::Events events)
+      : setting_{node.host(), node.options().values(), node.clock(), std::move(events)},
+        acceptor_(setting_),
+        secret_(setting_.options.region_secret) {}
+  ~BothWayConnections() override {
+    for (const auto& channel : channels()) channel->abandon();
+  }
+
+  void tick(std::string_view name, bool leads, const std::vector<std::string>& addresses) override {
+    leads = leads && !name.empty();
+    if (leads != setting_.leads || name != setting_.name) {
+      for (const auto& channel : channels()) channel->close(0);
+      follow({});
+      setting_.name = name;
+      setting_.leads = leads;
+    }
+    if (secret_ != setting_.options.region_secret) secret_changed();
+    acceptor_.tick();
+    if (!leads) return;
+    if (addresses != addresses_) follow(addresses);
+    for (const auto& channel : channels()) channel->tick();
+    for (const auto& [slot, dialled] : dialled_) dialled->tick();
+  }
+
+  void end_turn() override {
+    if (!setting_.leads) return;
+    for (const auto& channel : channels()) channel->flush();
+  }
+
+  void handle(CommandContext& context) override { acceptor_.handle(context); }
+  void session_closed(Session& session) override { acceptor_.session_closed(session); }
+  RegionDialler::Events& dialler_events() override { return *this; }
+
+  [[nodiscard]] std::vector<Trouble> troubles() const override {
+    std::vector<Trouble> all;
+    for (const auto& [slot, dialled] : dialled_) {
+      if (!dialled->trouble().empty()) all.push_back({dialled->address(), dialled->trouble()});
+    }
+    return all;
+  }
+
+ private:
+  using Slot = RegionDialler::Slot;
+
+  void connected(Slot slot) override {
+    if (DialledAddress* dialled = find(slot)) dialled->connected();
+  }
+  void received(Slot slot, std::string_view bytes) override {
+    if (DialledAddress* dialled = find(slot)) dialled->received(bytes);
+  }
+  void sent(Slot slot) override {
+    const DialledAddress* dialled = find(slot);
+    if (dialled != nullptr && dialled->channel() != nullptr) dialled->channel()->flush();
+  }
+  void closed(Slot slot, std::string_view reason) override {
+    if (DialledAddress* dialled = find(slot)) dialled->closed(reason);
+  }
+
+  DialledAddress* find(Slot slot) {
+    const auto found = dialled_.find(slot);
+    return found == dialled_.end() ? nullptr : found->second.get();
+  }
+
+  // A copy, as an event may end any of them.
+  [[nodiscard]] std::vector<std::shared_ptr<ProvenChannel>> channels() const {
+    std::vector<std::shared_ptr<ProvenChannel>> all;
+    acceptor_.add_channels(all);
+    for (const auto& [slot, dialled] : dialled_) {
+      if (dialled->channel() != nullptr) all.push_back(dialled->channel());
+    }
+    return all;
+  }
+
+  // Whoever has only the old secret must not keep a link.
+  void secret_changed() {
+    constexpr std::string_view kReason = "region-secret has changed";
+    secret_ = setting_.options.region_secret;
+    for (const auto& channel : channels()) channel->fail(kReason);
+    for (const auto& [slot, dialled] : dialled_) dialled->give_up(kReason);
+  }
+
+  void follow(const std::vector<std::string>& addresses) {
+    addresses_ = addresses;
+    std::vector<std::string> missing = addresses;
+    std::vector<Slot> unlisted;
+    for (const auto& [slot, dialled] : dialled_) {
+      if (std::erase(missing, dialled->address()) == 0) unlisted.push_back(slot);
+    }
+    for (const Slot slot : unlisted) {
+      dialled_[slot]->give_up("its address is no longer listed");
+      dialled_.erase(slot);
+    }
+    for (Slot slot = 1; !missing.empty(); ++slot) {
+      if (dialled_.contains(slot)) continue;
+      const std::string address = missing.front();
+      std::erase(missing, address);
+      dialled_[slot] = std::make_unique<DialledAddress>(setting_, slot, address);
+    }
+  }
+
+  LinkSetting setting_;
+  LinkAcceptor acceptor_;
+  std::string secret_;                  // that the open channels have proven
+  std::vector<std::string> addresses_;  // as dialled_ has them, perhaps with repetitions
+  absl::btree_map<Slot, std::unique_ptr<DialledAddress>> dialled_;
+};
+
+}  // namespace
+
+std::unique_ptr<RegionConnections> RegionConnections::make(Node& node, Events events) {
+  return std::make_unique<BothWayConnections>(node, std::move(events));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,32 @@
+// With more data than fits the processor's caches, a command spends most of its time waiting for
+// memory. Prefetching the keys of a pipeline lets its commands wait at the same time, not one after
+// the other. Loop thread only.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+// The next keys of a pipeline are prefetched when so few commands are left before them.
+inline constexpr size_t kPrefetchDistance = 3;
+
+// Prefetches the next keys that a client's parser shows.
+inline void prefetch_pipeline(Node& node, const Session& session, resp::Parser& parser) {
+  if (!parser.may_show_more()) return;
+  // A follower does not look up the keys of commands that it forwards.
+  const Command* last = session.activity.last_command;
+  if (!node.log().leading() && last != nullptr &&
+      (session.forwarding.commands != 0 || (last->flags & command_flag::kWrite))) {
+    return;
+  }
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  const size_t count = parser.look_ahead(keys);
+  if (count > 0) node.keyspace().prefetch(session.database, {keys.data(), count});
+}
+
+}  // namespace kvorum::server
