@@ -246,10 +246,11 @@ absl::Status DirectiveReader::apply_option(const Directive& directive, const Opt
 }
 
 // Several flags add up, and replace the list of the file. In a file a later `bind` replaces an
-// earlier one, as in Redis, but `peers` add up.
+// earlier one, as in Redis, but `peers` and the addresses of regions add up.
 absl::Status DirectiveReader::apply_list(const Directive& directive, const Option& option) {
   List& list = lists_[option.name];
-  const bool adds = directive.is_flag ? list.from_flags : option.name == "peers";
+  const bool adds =
+      directive.is_flag ? list.from_flags : option.name == "peers" || option.section == "region";
   if (!adds) list = {.text = {}, .origins = {}, .from_flags = directive.is_flag};
   const std::vector<std::string_view> words = words_of_values(directive, " \t,");
   for (const std::string_view word : words) {

@@ -278,6 +278,15 @@ TEST_F(SharedOptionsTest, AnOptionThatAnOlderLeaderWouldSkipIsRefused) {
   EXPECT_THAT(values("maxmemory"), Each("7000000"));
 }
 
+TEST_F(SharedOptionsTest, AnOptionOfRegionsIsRefusedWhileALeaderMightSkipIt) {
+  builds = {{1, storage::kRegionsVersion - 1}};
+  begin();
+  EXPECT_THAT(say(follower(), {"CONFIG", "SET", "region-name", "eu"}),
+              HasSubstr("needs version 11 of the cluster, which has 10"));
+  EXPECT_THAT(values("region-name"), Each(""));
+  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "region-secret", "s"}), kOk);
+}
+
 TEST_F(SharedOptionsTest, AFollowerWithRenamedCommandsSendsNoScriptToALeaderThatIgnoresThem) {
   builds = {{1, storage::kCommandNamesVersion - 1}};
   begin();

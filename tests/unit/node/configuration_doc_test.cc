@@ -110,7 +110,8 @@ std::string values_cell(const Option& option) {
     case OptionType::kRules:
       return "a string of numbers";
     case OptionType::kQuorum:
-      return "`majority`, `all`, a number of nodes";
+      return base::concat("`majority`, `all`, a number of ",
+                          option.section == "region" ? "regions" : "nodes");
   }
   return {};
 }

@@ -1,0 +1,1 @@
+kvorum_test(region_transport_test unit kvorum_commands kvorum_test_support)
