@@ -102,6 +102,7 @@ ARROWS = {
     "tests/unit/engine/": NODE
     + ["tests/support/", "tests/unit/engine/", "tests/unit/node/node_fixture.h"],
     "tests/unit/node/": NODE + ["tests/support/", "tests/unit/node/"],
+    "tests/unit/region_transport/": NODE + ["tests/support/", "tests/unit/region_transport/"],
     "tests/unit/shell/": NODE + ["server/shell/", "tests/support/", "tests/unit/shell/"],
     "tests/unit/tools/": ENGINE
     + ["server/import/", "tools/", "tests/support/", "tests/unit/tools/"],

@@ -28,27 +28,29 @@ ProvenChannel::ProvenChannel(const LinkSetting& setting, link_wire::End end, std
 
 void ProvenChannel::send(std::string message) {
   CHECK(!message.empty() && message.size() <= kMaxRegionMessageBytes) << message.size();
-  if (!ended_) outgoing_.add(std::move(message));
+  if (state_ == State::kOpen) outgoing_.add(std::move(message));
 }
 
+// It leaves the socket to flush(), so a destructor may call it when sessions and host are gone.
 void ProvenChannel::close(int64_t pause_us) {
-  if (ended_) return;
-  const auto alive = shared_from_this();
-  flush();
-  finish(pause_us);
+  if (state_ != State::kOpen) return;
+  state_ = State::kClosing;
+  pause_us_ = pause_us;
 }
 
 void ProvenChannel::fail(std::string_view reason) {
-  if (ended_) return;
+  if (state_ == State::kEnded) return;
   const auto alive = shared_from_this();
-  finish(0);
-  setting_.events.closed(*this, reason);
+  const bool tells = state_ == State::kOpen;
+  finish();
+  if (tells) setting_.events.closed(*this, reason);
 }
 
-void ProvenChannel::finish(int64_t pause_us) {
-  ended_ = true;
+void ProvenChannel::finish() {
+  const auto alive = shared_from_this();
+  state_ = State::kEnded;
   outgoing_ = {};
-  socket_.end(pause_us);
+  socket_.end(pause_us_);
 }
 
 void ProvenChannel::receive(resp::Arguments unit) {
@@ -59,7 +61,7 @@ void ProvenChannel::receive(resp::Arguments unit) {
   other_timeout_ms_ = timeout_ms;
   heard_us_ = setting_.clock.patience_us();
   std::string_view input = unit[2];
-  while (!ended_) {
+  while (state_ == State::kOpen) {
     std::string message;
     const IncomingMessages::Result result = incoming_.next(input, message);
     if (result == IncomingMessages::Result::kNeedMore) return;
@@ -71,7 +73,7 @@ void ProvenChannel::receive(resp::Arguments unit) {
 }
 
 void ProvenChannel::tick() {
-  if (ended_) return;
+  if (state_ != State::kOpen) return flush();
   const int64_t now_us = setting_.clock.patience_us();
   const int64_t timeout_ms = setting_.options.region_timeout_ms;
   if (std::exchange(own_timeout_ms_, timeout_ms) != timeout_ms) {
@@ -90,12 +92,13 @@ void ProvenChannel::tick() {
 }
 
 void ProvenChannel::flush() {
-  while (!ended_ && outgoing_.bytes() > 0) {
+  while (outgoing_.bytes() > 0) {
     const size_t unsent = socket_.unsent_bytes();
-    if (unsent > kChannelSocketBytes / 2) return;
+    if (unsent > kChannelSocketBytes / 2) break;
     write_units(std::min(outgoing_.bytes(), kChannelSocketBytes - unsent));
     if (outgoing_.bytes() > 0) base::keep_alive();
   }
+  if (state_ == State::kClosing) finish();
 }
 
 // At least one unit.

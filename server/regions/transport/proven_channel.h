@@ -52,16 +52,16 @@ class ProvenChannel final : public RegionChannel,
   // `unit`: without REPLCONF REGION.
   void receive(resp::Arguments unit);
   void tick();
-  // Gives the socket as much as it should hold.
+  // Gives the socket as much as it should hold, and carries out close().
   void flush();
-  // Ends it, and calls Events::closed.
+  // Ends it, and calls Events::closed unless close() has come first.
   void fail(std::string_view reason);
-  // Ends it without a call to anybody: the owner is being destroyed.
-  void abandon() { ended_ = true; }
 
  private:
+  enum class State : uint8_t { kOpen, kClosing, kEnded };
+
   void write_units(size_t bytes);
-  void finish(int64_t pause_us);
+  void finish();
 
   const LinkSetting& setting_;
   const link_wire::End end_;
@@ -72,7 +72,8 @@ class ProvenChannel final : public RegionChannel,
   int64_t heard_us_, wrote_us_;  // TurnClock::patience_us()
   // Each end has its own region-timeout-ms, and tells the other. 0: not yet.
   int64_t own_timeout_ms_ = 0, other_timeout_ms_ = 0;
-  bool ended_ = false;
+  State state_ = State::kOpen;
+  int64_t pause_us_ = 0;  // of close()
 };
 
 }  // namespace kvorum::server

@@ -19,14 +19,14 @@ class BothWayConnections final : public RegionConnections, private RegionDialler
       : setting_{node.host(), node.options().values(), node.clock(), std::move(events)},
         acceptor_(setting_),
         secret_(setting_.options.region_secret) {}
-  ~BothWayConnections() override {
-    for (const auto& channel : channels()) channel->abandon();
-  }
 
   void tick(std::string_view name, bool leads, const std::vector<std::string>& addresses) override {
     leads = leads && !name.empty();
     if (leads != setting_.leads || name != setting_.name) {
-      for (const auto& channel : channels()) channel->close(0);
+      for (const auto& channel : channels()) {
+        channel->close(0);
+        channel->flush();
+      }
       follow({});
       setting_.name = name;
       setting_.leads = leads;

@@ -321,6 +321,17 @@ TEST_F(RegionLinkTest, ClosingDeliversWhatWasSentAndPausesTheDialler) {
   EXPECT_EQ(eu.closed.size(), 1u);
 }
 
+TEST_F(RegionLinkTest, AChannelMayBeClosedWhileItsNodeIsDestroyed) {
+  link();
+  for (LinkNode* each : {&us, &eu}) {
+    each->node.reset();
+    each->opened[0]->send("to nobody");
+    each->opened[0]->close(0);
+    EXPECT_THAT(each->ready, IsEmpty());
+  }
+  EXPECT_FALSE(wires[0].hung_up);
+}
+
 TEST_F(RegionLinkTest, OnlyALeaderDialsAndOnlyWhatIsListed) {
   link();
   us.addresses.clear();
