@@ -79,6 +79,7 @@ ARROWS = {
         "server/cluster/commands/info_replication.h",
         "server/cluster/commands/sentinel_handlers.h",
         "server/regions/commands/handlers.h",
+        "server/regions/transport/region_connections.h",
     ],
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],
@@ -104,6 +105,7 @@ ARROWS = {
     "tests/unit/node/": NODE + ["tests/support/", "tests/unit/node/"],
     "tests/unit/region_storage/": NODE
     + ["tools/", "tests/support/", "tests/unit/node/", "tests/unit/region_storage/"],
+    "tests/unit/region_transport/": NODE + ["tests/support/", "tests/unit/region_transport/"],
     "tests/unit/shell/": NODE + ["server/shell/", "tests/support/", "tests/unit/shell/"],
     "tests/unit/tools/": ENGINE
     + ["server/import/", "tools/", "tests/support/", "tests/unit/tools/"],
