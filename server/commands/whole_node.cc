@@ -3,6 +3,7 @@
 #include "server/cluster/cluster_adapter.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/scripting/scripts.h"
+#include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {
 
@@ -10,7 +11,8 @@ NodeParts whole_node() {
   return {.make_cluster = make_cluster,
           .find_command = find_command,
           .make_scripts = make_scripts,
-          .describe_client = client_line};
+          .describe_client = client_line,
+          .make_regions = make_regions};
 }
 
 }  // namespace kvorum::server

@@ -37,6 +37,9 @@ constexpr std::string_view kExpiredUnlogged =
 constexpr uint64_t kMayNeedNewestUsers =
     command_flag::kShowsUsers | command_flag::kSetsUsers | command_flag::kNoAuth;
 
+constexpr uint64_t kWaitsForMajority =
+    command_flag::kSetsOptions | command_flag::kSetsUsers | command_flag::kOfRegions;
+
 // A key whose waiter could not be served stays among the unserved ones.
 bool may_write_at_timeout(Node& node, const Blocked& wait) {
   if (wait.command->flags & command_flag::kGivesRequestId) return true;  // nil is stored, too
@@ -190,6 +193,9 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
     if (const auto waits = wait_until_users_are_trusted(session, *command)) return *waits;
   }
+  if (node_.region_status().active) [[unlikely]] {
+    if (const auto waits = place_in_region(session, *command, arguments)) return *waits;
+  }
   if ((command->flags & ExpiryPiles::kMayMeetPile) &&
       meets_pile(node_, session, {*command, arguments})) {
     return come_again(session);
@@ -233,8 +239,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (recorded) basis.dependency = record.lsn;
 
   // The reply is sealed with a gate, and leaves when that opens: a write's when its record is on
-  // the disks of the write quorum (for MEMBER, CONFIG SET and ACL: of a majority), a read's when
-  // what it shows is certain.
+  // the disks of the write quorum (for MEMBER, REGION, CONFIG SET and ACL: of a majority), a read's
+  // when what it shows is certain.
   std::optional<Gate> gate;
   const Position written = recorded && writing ? record : basis.made_record;
   if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
@@ -245,12 +251,13 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
     session.last_write = written;
     session.reads.see(written);
     gate = Gate{.lsn = written.lsn, .term = written.term, .deadline_us = gates.deadline_us()};
-    if (recorded && !(command.flags & (command_flag::kSetsOptions | command_flag::kSetsUsers)))
-      wait_for_voters(node_, session, *gate);
+    if (recorded && !(command.flags & kWaitsForMajority)) wait_for_voters(node_, session, *gate);
   } else {
     if (log.leading()) gate = read_gate(node_, session, begin_us);
     if (basis.reads) session.reads.see(position_shown(node_));
   }
+  if (node_.region_status().active) [[unlikely]]
+    node_.regions().extend_gate(session, written.lsn != Lsn{0}, gate);
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
   OutputKind read_kind = OutputKind::kRead;
   if (node_.publications().any()) {
@@ -294,6 +301,15 @@ void Dispatch::end_expired_waits() {
   }
 }
 
+void Dispatch::refuse_key_waiters() {
+  for (Session* session : node_.waits().on_keys()) {
+    if (!session->awaits_key_here() || session->closing()) continue;
+    const Blocked& wait = *session->waits_for;
+    const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
+    if (!node_.regions().refusal(*session, *wait.command, arguments).empty()) run_again(*session);
+  }
+}
+
 KeyWaiters::Again Dispatch::run_again(Session& session) {
   using Again = KeyWaiters::Again;
   const Blocked& wait = *session.waits_for;
@@ -301,6 +317,9 @@ KeyWaiters::Again Dispatch::run_again(Session& session) {
   const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
   if (is_held(node_, session, command, arguments)) return Again::kNobody;
   std::string error = check_rights(node_, session, command, arguments);
+  if (error.empty() && node_.region_status().active) {
+    error = node_.regions().refusal(session, command, arguments);
+  }
   if (!error.empty()) {
     node_.waits().try_again(session, [&] { refuse(session, &command, error); });
     take_back_call(session, command);  // it counts as rejected
@@ -348,10 +367,19 @@ void Dispatch::call(CommandContext& context) {
                    std::string_view(session.output.buffer()).substr(reply_begin));
 }
 
+void Dispatch::call_inside(CommandContext& context) {
+  if (!node_.region_status().active) return call(context);
+  const std::string_view error =
+      node_.regions().refusal(context.session, context.command, context.arguments);
+  if (error.empty()) return call(context);
+  context.reply.error(error);
+  context.keys.refuse(error);
+}
+
 void Dispatch::call_if_allowed(CommandContext& context) {
   Session& session = context.session;
   const std::string error = check_rights(node_, session, context.command, context.arguments);
-  if (error.empty()) return call(context);
+  if (error.empty()) return call_inside(context);
   context.reply.error(error);
   account_for_refusal(node_.statistics(), session, &context.command, base::concat("-", error));
 }
@@ -390,6 +418,12 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
       break;
   }
   return Execution::kDone;
+}
+
+[[gnu::noinline]] std::optional<Execution> Dispatch::place_in_region(Session& session,
+                                                                     const Command& command,
+                                                                     resp::Arguments arguments) {
+  return follow(node_.regions().place(session, command, arguments), session, command);
 }
 
 // A right that was granted through another node holds here at once: before a follower says no, it

@@ -35,12 +35,17 @@ class Dispatch {
   Execution protocol_error(Session& session, std::string_view message);
   // Runs one command of a transaction, or one that stands alone: the handler, figures, slow log.
   void call(CommandContext& context);
+  // The same for one inside a script. If this region cannot run it, all of the script is taken
+  // back.
+  void call_inside(CommandContext& context);
   // The same for a command that was queued: its user may have lost a right since.
   void call_if_allowed(CommandContext& context);
   // Runs the commands again that wait for keys which have been filled, in their order.
   void serve_key_waiters();
   // The same for those whose time is over: they answer that, or what there is at the last moment.
   void end_expired_waits();
+  // Ends the waits of those that this region can run no more, with their error.
+  void refuse_key_waiters();
 
   // Answers an error in place of running the command. `command` is null if there is no such
   // command.
@@ -59,6 +64,8 @@ class Dispatch {
   // nullopt: it may go on.
   std::optional<Execution> follow(const Placement& placement, Session& session,
                                   const Command& command);
+  std::optional<Execution> place_in_region(Session& session, const Command& command,
+                                           resp::Arguments arguments);
   std::optional<Execution> deny_without_right(Session& session, const Command& command,
                                               resp::Arguments arguments);
   std::optional<Execution> wait_until_users_are_trusted(Session& session, const Command& command);

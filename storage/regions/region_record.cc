@@ -112,17 +112,16 @@ bool NoteReader::read(const RecordView& record,
   if (record.header.kind != RecordKind::kEffects) return true;
   Effect effect;
   base::LongLoop loop;
-  for (std::string_view rest = record.payload; effect.kind != EffectKind::kRegionNote;
-       loop.step()) {
-    if (rest.empty()) return true;
+  for (std::string_view rest = record.payload; !rest.empty(); loop.step()) {
     if (!decode_effect(rest, effect)) return false;
-  }
-  std::string_view note = effect.value.substr(1);
-  if (static_cast<NoteKind>(effect.value.front()) == NoteKind::kOwn) {
-    return read_own(record, note, visit);
-  }
-  for (RegionRecord arrived; !note.empty(); visit(arrived)) {
-    if (!take_region_record(note, arrived)) return false;
+    if (effect.kind != EffectKind::kRegionNote) continue;
+    std::string_view note = effect.value.substr(1);
+    if (static_cast<NoteKind>(effect.value.front()) == NoteKind::kOwn) {
+      return read_own(record, note, visit);
+    }
+    for (RegionRecord arrived; !note.empty(); visit(arrived)) {
+      if (!take_region_record(note, arrived)) return false;
+    }
   }
   return true;
 }

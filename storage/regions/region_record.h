@@ -64,7 +64,7 @@ void append_region_record(const RegionRecord& record, std::string& out);
 // The first byte of a note.
 enum class NoteKind : uint8_t {
   kOwn = kOwnNote,  // the vector and the items of this region's record; its last effect
-  kArrived = 2,     // records of other regions, whole; the first effect, before what they do
+  kArrived = 2,     // records of other regions, whole; after what they do
 };
 
 // Finds the region records in the records of a log, read in order.

@@ -81,6 +81,11 @@ std::string_view RegionTable::name_of(RegionId id) const {
   return region == nullptr ? std::string_view("?") : region->name;
 }
 
+size_t RegionTable::count() const {
+  return static_cast<size_t>(
+      std::count_if(regions.begin(), regions.end(), [](const Region& each) { return !each.gone; }));
+}
+
 std::string base_key(int database, std::string_view key, bool missing) {
   std::string name(1, static_cast<char>(database | (missing ? kMissingBaseFlag : 0)));
   base::append_long(name, key);

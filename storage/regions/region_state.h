@@ -55,6 +55,8 @@ struct RegionTable {
   // Of those that are not removed.
   [[nodiscard]] const Region* find(std::string_view name) const;
   [[nodiscard]] std::string_view name_of(RegionId id) const;
+  // Of the regions that are not gone.
+  [[nodiscard]] size_t count() const;
   [[nodiscard]] RegionId primary() const { return homes[kSystemDatabase]; }
   [[nodiscard]] bool is_shared(int database) const {
     return homes[static_cast<size_t>(database)] == kNoRegion;

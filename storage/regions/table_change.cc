@@ -44,9 +44,10 @@ bool move_homes(RegionTable& table, FieldReader& fields) {
 void complete_removals(RegionTable& table) {
   if (table.find(table.self)->removed || !removal_waits_for(table).empty()) return;
   for (Region& region : table.regions) region.gone = region.removed;
-  const RegionId heir = std::find_if(table.regions.begin(), table.regions.end(),
-                                     [](const Region& each) { return !each.removed; })
-                            ->id;
+  const RegionId heir =
+      std::find_if(table.regions.begin(), table.regions.end(), [](const Region& each) {
+        return !each.removed;
+      })->id;
   for (RegionId& home : table.homes) {
     if (home != kNoRegion && table.find(home)->gone) home = heir;
   }

@@ -197,6 +197,7 @@ void reset_command(CommandContext& context) {
   session.reply_mode = ReplyMode::kOn;
   session.name.clear();
   session.settings = {};
+  session.regions = {};
   context.node.access().logins().begin(session);
   session.writer().simple_string("RESET");
 }

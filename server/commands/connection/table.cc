@@ -3,6 +3,7 @@
 #include "server/commands/command_help.h"
 #include "server/commands/connection/handlers.h"
 #include "server/engine/session/command.h"
+#include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {
 namespace {
@@ -60,6 +61,9 @@ constexpr Command kClientSubcommands[] = {
     {"client|quorum", 3, kNoScript, kNoKeys, client_quorum_command, "connection", "7.0.0",
      "quorum(voters<integer>|MAJORITY|ALL)",
      "Choose how many nodes sync this connection's writes before the answer"},
+    {"client|regions", -2, kNoScript | kNoMulti, kNoKeys, client_regions_command, "connection",
+     "7.0.0", "quorums{read-quorum write-quorum}?",
+     "Choose how many regions this connection's reads and writes need"},
     {"client|reply", 3, kNoScript | kLoading | kStale | kRunsAhead, kNoKeys, client_reply_command,
      "connection", "3.2.0", "on_off_skip(ON|OFF|SKIP)",
      "Switch this connection's replies on or off, or skip one"},
@@ -73,7 +77,7 @@ constexpr Command kClientSubcommands[] = {
     {"client|setname", 3, kNoScript | kLoading | kStale, kNoKeys, client_setname_command,
      "connection", "2.6.9", "connection-name", "Name this connection",
      "request_policy:all_nodes response_policy:all_succeeded"},
-    {"client|token", -2, kNoScript | kNoMulti, kNoKeys, client_token_command, "connection", "7.0.0",
+    {"client|token", -2, kNoScript | kNoMulti, kNoKeys, region_token_command, "connection", "7.0.0",
      "token?", "What this connection has seen, as a token; or catch up with another's"},
     {"client|tracking", -3, kNoScript | kLoading | kStale, kNoKeys, client_tracking_command,
      "connection", "6.0.0",

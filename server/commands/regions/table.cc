@@ -13,7 +13,7 @@ constexpr uint64_t kOfOperators = kAdmin | kNoScript | kNoMulti | kOfMembers | k
 
 constexpr Command kRegionSubcommands[] = {
     {"region|conflicts", -2, kOfOperators | kKeyspaceWide, kNoKeys, region_conflicts_command,
-     "cluster", "7.0.0", "after-id<integer>? COUNT:count<integer>?",
+     "cluster", "7.0.0", "after-id<integer>? count<integer>=COUNT?",
      "The newest values that have lost against writes of other regions"},
     {"region|create", 2, kWrite | kOfOperators, kNoKeys, region_create_command, "cluster", "7.0.0",
      "", "Make this cluster the first region"},
@@ -23,8 +23,8 @@ constexpr Command kRegionSubcommands[] = {
     help_row("region|help", "cluster", "7.0.0"),
     {"region|home", 4, kWrite | kOfOperators, kNoKeys, region_home_command, "cluster", "7.0.0",
      "database name", "Hand a database, or ALL, over to another region"},
-    {"region|leave", 2, kWrite | kOfOperators, kNoKeys, region_leave_command, "cluster", "7.0.0", "",
-     "Make a removed or the last region an ordinary cluster"},
+    {"region|leave", 2, kWrite | kOfOperators, kNoKeys, region_leave_command, "cluster", "7.0.0",
+     "", "Make a removed or the last region an ordinary cluster"},
     {"region|list", 2, kOfOperators | kStale, kNoKeys, region_list_command, "cluster", "7.0.0", "",
      "Homes, links, lag, backlog and alarms of the regions"},
     {"region|remove", 3, kWrite | kOfOperators, kNoKeys, region_remove_command, "cluster", "7.0.0",

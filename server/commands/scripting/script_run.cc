@@ -74,8 +74,8 @@ bool ScriptRun::allows(const Command& command, resp::Arguments arguments) const 
 }
 
 std::string ScriptRun::refusal_of(const Command* command, resp::Arguments arguments) const {
-  static_assert(kNewestNeededVersion == 10,
-                "scripts need 6, and cannot call ACL: check newer commands here");
+  static_assert(kNewestNeededVersion == 11,
+                "scripts need 6, and cannot call ACL or REGION: check newer commands here");
   if (command == nullptr) return "ERR Unknown Redis command called from script";
   if (!arity_fits(*command, arguments.size()) || command->handler == nullptr) {
     return "ERR Wrong number of args calling Redis command from script";
@@ -116,7 +116,7 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   if (command->flags & kWrite) lacks_memory_ = false;
   // The session keeps its own protocol: pushes for the client may be made meanwhile.
   CommandContext inner{node, context_.keys, session, *command, arguments, {output, protocol_}};
-  node.dispatch().call(inner);
+  node.dispatch().call_inside(inner);
   // In a replay commands take no time, so may_continue() would measure far too late.
   if (node.clock().replays() && !stopped() && exceeds_memory_limit()) {
     context_.keys.refuse(kScriptMemoryError);

@@ -3,6 +3,7 @@
 #include "server/cluster/commands/info_replication.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/node.h"
+#include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {
 namespace {
@@ -26,6 +27,7 @@ constexpr Section kSections[] = {
     {"stats", "Stats", true, write_stats_section},
     {"replication", "Replication", true, write_replication_section},
     {"quorum", "Quorum", true, write_quorum_section},
+    {"regions", "Regions", true, write_regions_section},
     {"tls", "TLS", false, write_tls_section},
     {"cpu", "CPU", true, write_cpu_section},
     {"modules", "Modules", true, [](Node&, InfoLines&) {}},

@@ -1,6 +1,7 @@
 #include "server/engine/keys/effect_events.h"
 
 #include <string_view>
+#include <tuple>
 
 #include "server/engine/keys/expiry.h"
 #include "server/engine/options/keyspace_events.h"
@@ -8,6 +9,8 @@
 #include "storage/keyspace/changed_fields.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/regions/conflict.h"
+#include "storage/regions/region_state.h"
 
 namespace kvorum::server {
 
@@ -100,6 +103,21 @@ void notify_carried(Publications& publications, const Effect& effect, std::strin
   publications.notify('g', to_event, to, to_database);
 }
 
+// Each report that is added to the list of conflicts is an event of its key.
+void notify_conflicts(Publications& publications, const Effect& effect) {
+  if (effect.key != storage::kConflictsKey || effect.kind != EffectKind::kChange ||
+      effect.type != storage::ValueType::kList) {
+    return;
+  }
+  std::string_view rows = effect.value.substr(1);
+  std::ignore = storage::take_exchanged_range(rows, 0);
+  for (storage::Row row; storage::take_row(rows, storage::RowTail::kNothing, row);) {
+    if (const auto conflict = storage::decode_conflict(row.name)) {
+      publications.notify('g', "conflict", conflict->key, conflict->database);
+    }
+  }
+}
+
 }  // namespace
 
 void notify_effect(Publications& publications, const storage::Keyspace& keyspace,
@@ -109,6 +127,7 @@ void notify_effect(Publications& publications, const storage::Keyspace& keyspace
       effect.kind == EffectKind::kRegionNote) {
     return;
   }
+  if (effect.database == storage::kSystemDatabase) return notify_conflicts(publications, effect);
   const Entry* old = keyspace.find(effect.database, effect.key);
   if (effect.kind == EffectKind::kSet) return notify_set(publications, effect, old, unix_ms);
   if (effect.kind == EffectKind::kSplice) return notify_splice(publications, effect, old);

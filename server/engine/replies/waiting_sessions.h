@@ -53,6 +53,7 @@ class WaitingSessions {
   // Runs the session's command again by calling `run`, which may find nothing once more: then the
   // session keeps its place.
   void try_again(Session& session, const std::function<void()>& run);
+  [[nodiscard]] std::vector<Session*> on_keys() { return on_keys_.copy(); }
   // Those whose time is over. They try once more, and then answer that.
   [[nodiscard]] std::vector<Session*> expired_on_keys();
   // The session's command is being tried again, for the last time if there is nothing.

@@ -39,6 +39,7 @@ bool writes_only_options(const Session& session, const Command& command) {
 }
 
 uint32_t needed_version(const Session& session, const Command& command) {
+  if ((command.flags & kOfRegions) && (command.flags & kWrite)) return storage::kRegionsVersion;
   if (has_flag(session, command, kSetsUsers)) return storage::kUsersVersion;
   if (has_flag(session, command, kNeedsVersion6)) return storage::kSystemDatabaseVersion;
   if (has_flag(session, command, kNeedsVersion5)) return storage::kStreamsVersion;

@@ -42,7 +42,7 @@ inline bool of_scripts_or_options(const Session& session, const Command& command
 }
 // The oldest version of the cluster in which the command can run.
 uint32_t needed_version(const Session& session, const Command& command);
-inline constexpr uint32_t kNewestNeededVersion = 10;  // by any command
+inline constexpr uint32_t kNewestNeededVersion = 11;  // by any command
 // MEMBER ADD, PROMOTE, REMOVE: they change no keys, and their replies wait for a majority.
 bool changes_membership(const Command& command);
 // Reads or changes keys, or waits for what was written.

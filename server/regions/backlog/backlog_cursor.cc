@@ -66,7 +66,8 @@ bool BacklogCursor::take_slice() {
   slice_read_ = 0;
   job_->has_slice = false;
   const Lsn end = job_->slice.last.lsn;
-  if (end < std::min(log_.recent().base().lsn, log_.wal().written().lsn)) read_from_disk(end.next());
+  if (end < std::min(log_.recent().base().lsn, log_.wal().written().lsn))
+    read_from_disk(end.next());
   return true;
 }
 
@@ -75,7 +76,8 @@ void BacklogCursor::read_from_disk(Lsn first) {
   storage::LogPlan plan = log_.wal().plan(first);
   if (job_ == nullptr) {
     job_ = std::make_shared<DiskJob>();
-    job_->reader = std::make_unique<storage::LogReader>(host_.file_system(), std::move(plan), first);
+    job_->reader =
+        std::make_unique<storage::LogReader>(host_.file_system(), std::move(plan), first);
   } else {
     job_->reader->extend(std::move(plan));
   }

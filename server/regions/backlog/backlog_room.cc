@@ -29,13 +29,13 @@ void BacklogRoom::tick() {
   const Options& options = node_.options().values();
   const int64_t now_us = node_.clock().patience_us();
   if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
-  stuck_ = ledger_.region_count() > 1 &&
+  stuck_ = ledger_.table.count() > 1 &&
            now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
 
   const uint64_t used = backlog_bytes(node_);
   room_bytes_ = node_.persistence().log_room_bytes();
-  room_bytes_ -= std::min({room_bytes_, room_bytes_ / kReservePart + used / kReservePart,
-                           kMostReserveBytes});
+  room_bytes_ -=
+      std::min({room_bytes_, room_bytes_ / kReservePart + used / kReservePart, kMostReserveBytes});
   if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
     room_bytes_ = std::min(room_bytes_, limit - std::min(limit, used));
   }
@@ -71,7 +71,7 @@ std::vector<storage::RegionId> BacklogRoom::removable() const {
     }
   }
   const bool decides =
-      homes_of(table.self) == storage::kDatabaseCount || present > ledger_.region_count() / 2;
+      homes_of(table.self) == storage::kDatabaseCount || present > ledger_.table.count() / 2;
   return decides ? silent : std::vector<storage::RegionId>();
 }
 

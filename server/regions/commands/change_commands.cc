@@ -33,12 +33,14 @@ uint32_t read_own_databases(CommandContext& context, const RegionTable& table, i
     context.reply.error(refusal);
     return 0;
   }
-  if (databases == 0) context.reply.error("ERR that is shared already, and sharing cannot be undone");
+  if (databases == 0)
+    context.reply.error("ERR that is shared already, and sharing cannot be undone");
   return databases;
 }
 
 // Null after an error.
-const Region* read_region(CommandContext& context, const RegionTable& table, std::string_view name) {
+const Region* read_region(CommandContext& context, const RegionTable& table,
+                          std::string_view name) {
   const Region* const region = table.find(name);
   if (region == nullptr) context.reply.error("ERR no region has this name: see REGION LIST");
   return region;
@@ -47,26 +49,29 @@ const Region* read_region(CommandContext& context, const RegionTable& table, std
 // Empty if it can be shared.
 std::string_view unsharable_contents(const storage::Keyspace& keyspace, int database) {
   if (keyspace.hashes_with_expiring_fields(database) > 0) return "hash fields that expire";
-  const bool has_streams = keyspace.size(database) > 0 &&
-                           keyspace.table(database)->value_sizes().any(storage::ValueType::kStream);
-  return has_streams ? "streams" : "";
+  if (keyspace.size(database) == 0) return {};
+  const auto& streams = keyspace.table(database)->value_sizes().bins(storage::ValueType::kStream);
+  return streams != storage::SizeHistogram::Bins() ? "streams" : "";
 }
 
 }  // namespace
 
-std::unique_ptr<RegionInterface> make_regions(Node& node) { return std::make_unique<Regions>(node); }
+std::unique_ptr<RegionInterface> make_regions(Node& node) {
+  return std::make_unique<Regions>(node);
+}
 
 // REGION CREATE
 void region_create_command(CommandContext& context) {
   Regions& regions = regions_of(context.node);
   const Options& options = context.node.options().values();
-  if (regions.table() != nullptr) return context.reply.error("ERR this cluster is a region already");
+  if (regions.table() != nullptr)
+    return context.reply.error("ERR this cluster is a region already");
   if (!storage::is_region_name(options.region_name) || options.region_secret.empty()) {
     return context.reply.error("ERR a region needs the options region-name and region-secret");
   }
   regions.create();
-  context.node.host().log(LogLevel::kInfo, base::concat("this cluster is now the region '",
-                                                        options.region_name, "'"));
+  context.node.host().log(
+      LogLevel::kInfo, base::concat("this cluster is now the region '", options.region_name, "'"));
   context.reply.ok();
 }
 
@@ -77,12 +82,14 @@ void region_home_command(CommandContext& context) {
   const Ledger& ledger = leader->ledger();
   const Region* const home = read_region(context, ledger.table, context.arguments[3]);
   if (home == nullptr) return;
-  const uint32_t databases = read_own_databases(context, ledger.table, storage::kSystemDatabase + 1);
+  const uint32_t databases =
+      read_own_databases(context, ledger.table, storage::kSystemDatabase + 1);
   if (databases == 0) return;
   if (home->id == ledger.self()) return context.reply.ok();
   // Nobody would write these databases until it is back, or removed.
   if (ledger.progress.logged[home->id] == storage::Hlc{0} || !ledger.is_present(home->id)) {
-    return context.reply.error(base::concat("ERR region '", home->name, "' is absent, or still joining"));
+    return context.reply.error(
+        base::concat("ERR region '", home->name, "' is absent, or still joining"));
   }
   leader->note().change_table(storage::ItemKind::kHome, storage::home_text(databases, home->id));
   context.reply.ok();
@@ -126,9 +133,9 @@ void region_leave_command(CommandContext& context) {
   Regions& regions = regions_of(context.node);
   const RegionTable& table = *regions.table();
   const bool serves = regions.refusals().of_all_keys().empty();
-  const bool others = std::any_of(table.regions.begin(), table.regions.end(), [&](const Region& each) {
-    return !each.gone && each.id != table.self;
-  });
+  const bool others =
+      std::any_of(table.regions.begin(), table.regions.end(),
+                  [&](const Region& each) { return !each.gone && each.id != table.self; });
   if (serves && others) {
     return context.reply.error(
         "ERR other regions count on this one: REGION REMOVE it at one of them, or them here");

@@ -79,7 +79,8 @@ std::optional<RegionFigures> region_figures(Node& node) {
   }
   figures.backlog_bytes = backlog_bytes(node);
   figures.merging = progress.shown != progress.logged;
-  figures.bases = keyspace.size(storage::kFirstBaseTable) + keyspace.size(storage::kFirstBaseTable + 1);
+  figures.bases =
+      keyspace.size(storage::kFirstBaseTable) + keyspace.size(storage::kFirstBaseTable + 1);
   figures.conflicts = conflict_count(keyspace);
   if (leader != nullptr) add_leader_figures(*leader, figures);
   figures.alarms = regions.alarms().current();

@@ -9,8 +9,12 @@
 
 namespace kvorum::server {
 
+class InfoLines;
+
 // For NodeParts.
 std::unique_ptr<RegionInterface> make_regions(Node& node);
+
+void write_regions_section(Node& node, InfoLines& lines);
 
 void region_create_command(CommandContext& context);
 void region_home_command(CommandContext& context);

@@ -15,7 +15,8 @@ namespace kvorum::server {
   const std::string obstacle = regions.obstacle_to_joining();
   context.reply.error(base::concat(
       "ERR this cluster is no region: ",
-      obstacle.empty() ? "REGION CREATE makes it the first one, region-join a further one" : obstacle));
+      obstacle.empty() ? "REGION CREATE makes it the first one, region-join a further one"
+                       : obstacle));
   return true;
 }
 

@@ -22,10 +22,13 @@ void write_field(resp::ReplyWriter& reply, std::string_view name, std::string_vi
   reply.bulk(text);
 }
 
-template <std::integral Number>
-void write_field(resp::ReplyWriter& reply, std::string_view name, Number number) {
+void write_field(resp::ReplyWriter& reply, std::string_view name, int64_t number) {
   reply.bulk(name);
-  reply.integer(static_cast<int64_t>(std::min<Number>(number, INT64_MAX & std::numeric_limits<Number>::max())));
+  reply.integer(number);
+}
+
+void write_field(resp::ReplyWriter& reply, std::string_view name, uint64_t number) {
+  write_field(reply, name, static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)));
 }
 
 void write_field(resp::ReplyWriter& reply, std::string_view name, const std::vector<int>& numbers) {
@@ -84,7 +87,8 @@ void write_lost_value(resp::ReplyWriter& reply, const storage::Conflict& conflic
   if (type == ValueType::kString) return reply.bulk(conflict.value);
   const storage::Elements rows = storage::inline_elements(type, 0, conflict.value);
   if (conflict.element.has_value()) {
-    return conflict.value.empty() ? reply.bulk("") : write_row_tail(reply, type, rows.begin().row());
+    return conflict.value.empty() ? reply.bulk("")
+                                  : write_row_tail(reply, type, rows.begin().row());
   }
   const bool pairs = type == ValueType::kHash || type == ValueType::kSortedSet;
   reply.array(rows.size() * (pairs ? 2 : 1));
@@ -111,7 +115,8 @@ void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table,
   refused ? reply.null() : reply.bulk(table.name_of(conflict.winner.region));
   reply.bulk("winner-stamp");
   refused ? reply.null() : reply.bulk(stamp_in_words(conflict.winner.hlc));
-  write_field(reply, "type", conflict.type ? kTypeNames[static_cast<size_t>(*conflict.type)] : "none");
+  write_field(reply, "type",
+              conflict.type ? kTypeNames[static_cast<size_t>(*conflict.type)] : "none");
   reply.bulk("value");
   write_lost_value(reply, conflict);
   write_field(reply, "truncated", int64_t{conflict.truncated ? 1 : 0});
@@ -180,7 +185,8 @@ void region_digest_command(CommandContext& context) {
     digest += storage::database_digest(static_cast<size_t>(database), sum, keyspace.size(database));
   }
   std::string text(16, '0');
-  for (size_t i = text.size(); i > 0; --i, digest >>= 4) text[i - 1] = "0123456789abcdef"[digest & 15];
+  for (size_t i = text.size(); i > 0; --i, digest >>= 4)
+    text[i - 1] = "0123456789abcdef"[digest & 15];
   context.reply.bulk(text);
 }
 

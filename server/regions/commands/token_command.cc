@@ -32,7 +32,8 @@ struct RegionToken {
 };
 
 uint32_t federation_number(const storage::RegionTable& table) {
-  return storage::crc32c({reinterpret_cast<const char*>(table.federation.data()), table.federation.size()});
+  return storage::crc32c(
+      {reinterpret_cast<const char*>(table.federation.data()), table.federation.size()});
 }
 
 std::string encode_region_token(const RegionToken& token) {
@@ -65,18 +66,23 @@ void block_for_token(CommandContext& context, std::string_view timeout_error,
   Node& node = context.node;
   if (finish(context.session)) return;
   auto blocked = std::make_unique<Blocked>();
-  blocked->deadline_us = node.clock().monotonic_us() + 1000 * node.options().values().write_timeout_ms;
+  blocked->deadline_us =
+      node.clock().monotonic_us() + 1000 * node.options().values().write_timeout_ms;
   blocked->try_finish = std::move(finish);
-  blocked->on_timeout = [timeout_error](Session& session) { session.writer().error(timeout_error); };
+  blocked->on_timeout = [timeout_error](Session& session) {
+    session.writer().error(timeout_error);
+  };
   node.waits().block(context.session, std::move(blocked));
 }
 
 // Null, after answering why, if this node's region does not serve.
 const storage::RegionTable* serving_table(Node& node, Session& session) {
   const Regions& regions = regions_of(node);
-  if (regions.table() != nullptr && regions.refusals().of_all_keys().empty()) return regions.table();
-  session.writer().error(regions.table() == nullptr ? "ERR the token is of a region, and this cluster is none"
-                                                    : regions.refusals().of_all_keys());
+  if (regions.table() != nullptr && regions.refusals().of_all_keys().empty())
+    return regions.table();
+  session.writer().error(regions.table() == nullptr
+                             ? "ERR the token is of a region, and this cluster is none"
+                             : regions.refusals().of_all_keys());
   return nullptr;
 }
 
@@ -135,17 +141,20 @@ class TokenWait {
 
 void take_region_token(CommandContext& context) {
   const std::optional<RegionToken> token = decode_region_token(context.arguments[2]);
-  if (!token.has_value()) return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
+  if (!token.has_value())
+    return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
   const storage::RegionTable* const table = serving_table(context.node, context.session);
   if (table == nullptr) return;
   if (token->federation != federation_number(*table)) {
     return context.reply.error("ERR the token is of a region that has nothing to do with this one");
   }
   if (token->region != table->self) {
-    return block_for_token(context, "TRYAGAIN What the token names has not come to this region in time. Ask again.",
-                           TokenWait(context.node, token->vector));
+    return block_for_token(
+        context, "TRYAGAIN What the token names has not come to this region in time. Ask again.",
+        TokenWait(context.node, token->vector));
   }
-  const std::array<std::string_view, 3> local = {context.arguments[0], context.arguments[1], token->local};
+  const std::array<std::string_view, 3> local = {context.arguments[0], context.arguments[1],
+                                                 token->local};
   CommandContext inner = context;
   inner.arguments = local;
   client_token_command(inner);
@@ -158,8 +167,9 @@ void region_token_command(CommandContext& context) {
   if (context.arguments.size() == 3 && context.arguments[2].starts_with(kRegionTokenPrefix)) {
     take_region_token(context);
   } else if (context.arguments.size() == 2 && context.node.region_status().active) {
-    block_for_token(context, "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.",
-                    [&node = context.node](Session& session) { return give_region_token(node, session); });
+    block_for_token(
+        context, "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.",
+        [&node = context.node](Session& session) { return give_region_token(node, session); });
   } else {
     client_token_command(context);
   }

@@ -92,8 +92,10 @@ void client_regions_command(CommandContext& context) {
   const Options& options = context.node.options().values();
   if (context.arguments.size() == 2) {
     context.reply.array(2);
-    context.reply.bulk(own.read_quorum ? WriteQuorum(*own.read_quorum).text() : options.region_read_quorum);
-    context.reply.bulk(own.write_quorum ? WriteQuorum(*own.write_quorum).text() : options.region_write_quorum);
+    context.reply.bulk(own.read_quorum ? WriteQuorum(*own.read_quorum).text()
+                                       : options.region_read_quorum);
+    context.reply.bulk(own.write_quorum ? WriteQuorum(*own.write_quorum).text()
+                                        : options.region_write_quorum);
     return;
   }
   if (context.arguments.size() != 4) return reply_subcommand_syntax(context);

@@ -32,7 +32,8 @@ bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
   constexpr uint32_t kOfClients = (1U << storage::kDatabaseCount) - 1;
   constexpr uint64_t kLongestString = uint64_t{4} << 30;
   const uint32_t tables = tables_changed_by(effect);
-  return tables != 0 && (tables & ~(kOfClients & ~shared)) == 0 && effect.length <= kLongestString &&
+  return tables != 0 && (tables & ~(kOfClients & ~shared)) == 0 &&
+         effect.length <= kLongestString &&
          (effect.database < storage::kDatabaseCount || effect.kind == EffectKind::kFlush);
 }
 

@@ -25,7 +25,8 @@ Placement Quorums::place(Session& session, bool writes) {
   using Kind = Placement::Kind;
   const auto [read, write] = quorum_sizes(node_.options().values(), session, ledger_.table);
   if (read == 1 && write == 1) return {};
-  if (node_.cluster_status().members > 1) return {Kind::kRefused, std::string(kQuorumsNeedSingleNodes)};
+  if (node_.cluster_status().members > 1)
+    return {Kind::kRefused, std::string(kQuorumsNeedSingleNodes)};
   const size_t linked = links_.all().size();
   if (writes && 1 + linked < write) {
     session.regions.round = 0;

@@ -119,7 +119,8 @@ void RegionLeader::follow_table() {
     table.stage = verdict->stage;
     ledger_.save_table();
     node_.log().seal();
-  } else if (table.stage == RegionStage::kCatchingUp && ledger_.progress.shown.covers(table.copied)) {
+  } else if (table.stage == RegionStage::kCatchingUp &&
+             ledger_.progress.shown.covers(table.copied)) {
     table.stage = RegionStage::kMember;
     ledger_.save_table();
     note_.open();
@@ -141,7 +142,8 @@ void RegionLeader::beat() {
   const int64_t now_us = node_.clock().monotonic_us();
   const bool has_news = ledger_.data_lsn() != beat_data_lsn_ || beat_was_merging_;
   const int64_t idle_us = std::min(kIdleUs, 250 * node_.options().values().region_timeout_ms);
-  if (beat_us_ != 0 && now_us - beat_us_ < (has_news ? std::min(kSoonUs, idle_us) : idle_us)) return;
+  if (beat_us_ != 0 && now_us - beat_us_ < (has_news ? std::min(kSoonUs, idle_us) : idle_us))
+    return;
   note_.open();
   node_.log().seal();
   ledger_.add_checkpoint();
@@ -180,7 +182,8 @@ void RegionLeader::note_resume() {
     const storage::Checkpoint* const place = ledger_.checkpoint_for(vector_of(region.id));
     if (place != nullptr && (resume == nullptr || place->lsn < resume->lsn)) resume = place;
   }
-  if (resume == nullptr || resume->lsn <= std::max(ledger_.mark.resume.lsn, ledger_.mark.floor.lsn)) return;
+  if (resume == nullptr || resume->lsn <= std::max(ledger_.mark.resume.lsn, ledger_.mark.floor.lsn))
+    return;
   ledger_.mark.resume = *resume;
   ledger_.save_mark();
   node_.log().seal();

@@ -12,7 +12,8 @@ RegionRefusals::RegionRefusals(const storage::RegionTable& table, bool restored)
   constexpr std::string_view kWayOut =
       ". Use another region; REGION LEAVE makes this one an ordinary cluster";
   if (restored) {
-    of_all_keys_ = base::concat("REMOVED This cluster was restored from the data of a region", kWayOut);
+    of_all_keys_ =
+        base::concat("REMOVED This cluster was restored from the data of a region", kWayOut);
   } else if (table.stage == RegionStage::kRemoved) {
     of_all_keys_ = base::concat("REMOVED This region was removed", kWayOut);
   } else if (table.stage == RegionStage::kRolledBack) {
@@ -27,11 +28,13 @@ RegionRefusals::RegionRefusals(const storage::RegionTable& table, bool restored)
     } else if (home == storage::kNoRegion || home == table.self) {
       continue;
     } else if (database == storage::kSystemDatabase) {
-      of_database_[database] = base::concat(
-          "READONLY Users and functions are written in the primary region, '", table.name_of(home), "'");
+      of_database_[database] =
+          base::concat("READONLY Users and functions are written in the primary region, '",
+                       table.name_of(home), "'");
     } else {
-      of_database_[database] = base::concat("READONLY Database ", database,
-                                            " is written in its home region, '", table.name_of(home), "'");
+      of_database_[database] =
+          base::concat("READONLY Database ", database, " is written in its home region, '",
+                       table.name_of(home), "'");
     }
     refused_ |= 1U << database;
   }

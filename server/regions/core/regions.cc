@@ -23,7 +23,8 @@ namespace {
 
 // Not those of operators: they have to work when nothing else does.
 bool is_about_data(const Command& command) {
-  if (command.flags & (kOfMembers | kOfRegions | kOfScripts | kSetsOptions | kSetsUsers)) return false;
+  if (command.flags & (kOfMembers | kOfRegions | kOfScripts | kSetsOptions | kSetsUsers))
+    return false;
   return has_keys(command) || (command.flags & (kWrite | kScript)) || reads(command);
 }
 
@@ -80,8 +81,9 @@ void Regions::refresh() {
     table_ = storage::decode_region_table(table_bytes_);
   }
   const storage::Region* const self = table_ ? table_->find(table_->self) : nullptr;
-  const bool restored = self != nullptr && (self->incarnation != node_.log().identity().incarnation ||
-                                            (node_.cluster_status().only_voter && lacks_backlog()));
+  const bool restored =
+      self != nullptr && (self->incarnation != node_.log().identity().incarnation ||
+                          (node_.cluster_status().only_voter && lacks_backlog()));
   RegionStatus& status = node_.keys().changes().regions().status;
   if (std::exchange(restored_, restored) != restored || table_changed) {
     status = {.active = table_.has_value()};
@@ -104,11 +106,12 @@ bool Regions::lacks_backlog() const {
 }
 
 RegionLeader* Regions::leader() {
-  const bool wanted =
-      table_.has_value() && node_.log().leading() && !restored_ && table_->stage <= RegionStage::kMember;
+  const bool wanted = table_.has_value() && node_.log().leading() && !restored_ &&
+                      table_->stage <= RegionStage::kMember;
   if (leader_ != nullptr && (!wanted || !leader_->is_current())) leader_ = nullptr;
   if (leader_ == nullptr && wanted) {
-    leader_ = std::make_unique<RegionLeader>(node_, *table_, alarms_, round_, [this] { refresh(); });
+    leader_ =
+        std::make_unique<RegionLeader>(node_, *table_, alarms_, round_, [this] { refresh(); });
   }
   return leader_.get();
 }
@@ -175,7 +178,8 @@ std::string Regions::obstacle_to_joining() const {
 
 void Regions::begin_joining() {
   if (const std::string obstacle = obstacle_to_joining(); !obstacle.empty()) {
-    return alarms_.raise("join", base::concat("this cluster does not join, though region-join is set: ", obstacle));
+    return alarms_.raise(
+        "join", base::concat("this cluster does not join, though region-join is set: ", obstacle));
   }
   alarms_.end("join");
   set_system_key(storage::kRegionTableKey, encode(storage::RegionTable()));
@@ -208,9 +212,10 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
   if (!is_about_data(session, outer)) return {};
   if (!refusals_.of_all_keys().empty()) return refusals_.of_all_keys();
   // What a transaction or a script contains is asked about when it runs.
-  const Command& command = outer.flags & kGivesRequestId
-                               ? without_request_id(node_.commands(), session, {outer, arguments}).command
-                               : outer;
+  const Command& command =
+      outer.flags & kGivesRequestId
+          ? without_request_id(node_.commands(), session, {outer, arguments}).command
+          : outer;
   if (!(command.flags & kWrite) || (command.flags & (kScript | kGivesRequestId)) ||
       (&command != &outer && is_retry(node_.keyspace(), session, {outer, arguments}))) {
     return {};
@@ -273,10 +278,10 @@ bool Regions::change(const Effect& effect) {
     return change_at_home(effect);
   }
   bool emptied = false;
-  const std::string_view error = share_effect(
-      effect, node_.keyspace(), status, keys.room_in_record(),
-      {[&](const storage::SharedChange& each) { emptied |= change_shared(each); },
-       [&](const Effect& each) { emptied |= change_at_home(each); }});
+  const std::string_view error =
+      share_effect(effect, node_.keyspace(), status, keys.room_in_record(),
+                   {[&](const storage::SharedChange& each) { emptied |= change_shared(each); },
+                    [&](const Effect& each) { emptied |= change_at_home(each); }});
   if (!error.empty()) keys.refuse(error);
   return emptied;
 }
@@ -296,7 +301,8 @@ bool Regions::change_shared(storage::SharedChange change) {
 
 void Regions::check_size() {
   if (leader_->note().travelling_bytes() > storage::kMaxTravellingBytes) {
-    node_.keys().refuse("ERR the changes would be larger than 600 MiB, the most that regions exchange at once");
+    node_.keys().refuse(
+        "ERR the changes would be larger than 600 MiB, the most that regions exchange at once");
   }
 }
 
@@ -311,7 +317,8 @@ void Regions::record_ends(bool sealed) {
 
 bool Regions::tick() {
   const Options& options = node_.options().values();
-  if (!table_.has_value() && !options.region_join.empty() && node_.may_remove_keys()) begin_joining();
+  if (!table_.has_value() && !options.region_join.empty() && node_.may_remove_keys())
+    begin_joining();
   if (table_.has_value()) refresh();  // the log may have turned out to be too short
   std::vector<std::string> addresses;
   std::string name;
@@ -334,7 +341,9 @@ bool Regions::tick() {
   return leader_->busy() && !leader_->pausing();
 }
 
-bool Regions::tick_wanted() const { return leader_ != nullptr && (leader_->busy() || leader_->pausing()); }
+bool Regions::tick_wanted() const {
+  return leader_ != nullptr && (leader_->busy() || leader_->pausing());
+}
 
 void Regions::end_turn() {
   if (leader() != nullptr) leader_->end_turn();

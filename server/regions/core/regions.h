@@ -77,6 +77,8 @@ class Regions final : public RegionInterface {
 };
 
 // REQUIRES: the node was made with make_regions().
-[[nodiscard]] inline Regions& regions_of(Node& node) { return static_cast<Regions&>(node.regions()); }
+[[nodiscard]] inline Regions& regions_of(Node& node) {
+  return static_cast<Regions&>(node.regions());
+}
 
 }  // namespace kvorum::server

@@ -41,7 +41,7 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
     id_ = known->id;
     return std::nullopt;
   }
-  if (ledger_.region_count() >= storage::kMaxRegions ||
+  if (ledger_.table.count() >= storage::kMaxRegions ||
       table.regions.back().id == storage::RegionId::max()) {
     return refuse("there are ", storage::kMaxRegions, " regions already");
   }
@@ -64,8 +64,9 @@ bool CopyGiver::all_know_it() {
       continue;
     }
     if (!ledger_.is_present(region.id)) {
-      alarms_.raise("join", base::concat("region '", joiner_.name, "' cannot finish joining while '",
-                                         region.name, "' is absent"));
+      alarms_.raise("join",
+                    base::concat("region '", joiner_.name, "' cannot finish joining while '",
+                                 region.name, "' is absent"));
     }
     return false;
   }
@@ -91,9 +92,10 @@ std::optional<Refusal> CopyGiver::step(bool may_write) {
                                         "' has failed: ", source_->status().message())};
   }
   if (const std::optional<CopiedState>& state = source_->finished()) {
-    channel_.send(link::encode(link::CopyEnd{state->cut, state->table, state->progress, state->mark}));
-    node_.host().log(LogLevel::kInfo, base::concat("region '", joiner_.name, "' was sent its copy, ",
-                                                   sent_bytes_, " bytes"));
+    channel_.send(
+        link::encode(link::CopyEnd{state->cut, state->table, state->progress, state->mark}));
+    node_.host().log(LogLevel::kInfo, base::concat("region '", joiner_.name,
+                                                   "' was sent its copy, ", sent_bytes_, " bytes"));
     finished_ = true;
     source_ = nullptr;
   }

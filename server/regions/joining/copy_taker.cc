@@ -90,15 +90,14 @@ bool CopyTaker::finish(link::CopyEnd end) {
   const storage::VersionVector& begin = end.mark.floor.vector;
   ledger_.progress = {.logged = begin, .shown = begin, .heard = {}};
   const storage::Hlc now = node_.log().open(node_.clock().now_ms());
-  ledger_.mark = {.settled = end.mark.settled,
-                  .floor = {node_.log().next().lsn, now, begin},
-                  .resume = {}};
+  ledger_.mark = {
+      .settled = end.mark.settled, .floor = {node_.log().next().lsn, now, begin}, .resume = {}};
   ledger_.mark.unchanged_until.fill(now);
   ledger_.save_progress();
   ledger_.save_mark();
   ledger_.save_table();
-  node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' has its copy, ", taken_bytes_,
-                                                 " bytes, and catches up"));
+  node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' has its copy, ",
+                                                 taken_bytes_, " bytes, and catches up"));
   return true;
 }
 

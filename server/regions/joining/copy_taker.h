@@ -23,8 +23,8 @@ class CopyTaker {
   [[nodiscard]] bool add(const link::CopyPart& part);
   void add(link::CopyEnd end) { end_ = std::move(end); }
   [[nodiscard]] bool has_work() const { return !parts_.empty() || end_.has_value(); }
-  // Makes one record. After the last one the ledger's stage is kCatchingUp. Returns why the link has
-  // to end, if it has.
+  // Makes one record. After the last one the ledger's stage is kCatchingUp. Returns why the link
+  // has to end, if it has.
   [[nodiscard]] std::optional<link::Refusal> step();
 
  private:

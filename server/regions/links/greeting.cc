@@ -11,10 +11,11 @@ std::optional<Refusal> judge_greeting(const storage::RegionTable& table, bool ta
                                       const link::Hello& ours, const link::Hello& theirs) {
   using Cause = Refusal::Cause;
   const auto refuse = [&](Cause cause, const auto&... parts) {
-    return Refusal{cause,
-                   base::concat("'", ours.name, "' does not link with '", theirs.name, "': ", parts...)};
+    return Refusal{cause, base::concat("'", ours.name, "' does not link with '", theirs.name,
+                                       "': ", parts...)};
   };
-  if (theirs.version < storage::kRegionsVersion) return refuse(Cause::kOther, "its version is too old");
+  if (theirs.version < storage::kRegionsVersion)
+    return refuse(Cause::kOther, "its version is too old");
   if (ours.id == storage::kNoRegion || theirs.id == storage::kNoRegion) {
     if (ours.id == theirs.id) return refuse(Cause::kOther, "both are waiting to join");
     if (table.stage != storage::RegionStage::kCatchingUp) return std::nullopt;

@@ -27,7 +27,8 @@ std::optional<uint64_t> KeyCheck::digest_at_rest(uint8_t database, std::string_v
 
 std::optional<Check::Key> KeyCheck::tick(KeyCheckCounts& counts) {
   constexpr int64_t kIntervalUs = 1'000'000;
-  if (question_.has_value() && shows(question_->has)) answer(*std::exchange(question_, std::nullopt));
+  if (question_.has_value() && shows(question_->has))
+    answer(*std::exchange(question_, std::nullopt));
   if (answer_.has_value() && shows(answer_->has)) {
     return judge(*std::exchange(answer_, std::nullopt), counts);
   }
@@ -47,7 +48,8 @@ void KeyCheck::ask(KeyCheckCounts& counts) {
   size_t bytes = 0;
   // Begins anywhere, or links that are often lost would never get to the end.
   if (!cursor_.has_value()) cursor_ = node_.host().random() >> 32;
-  for (size_t i = 0, ends = 0; i < kKeysAtOnce && bytes < kBytesAtOnce && ends < storage::kDatabaseCount; ++i) {
+  for (size_t i = 0, ends = 0;
+       i < kKeysAtOnce && bytes < kBytesAtOnce && ends < storage::kDatabaseCount; ++i) {
     cursor_ = keyspace.scan(database_, *cursor_, 1, [&](const storage::Entry& entry) {
       if (entry.key().size() > kLongestKey) return;
       const auto digest = digest_at_rest(database_, entry.key(), asked_until_);

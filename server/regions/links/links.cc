@@ -29,7 +29,7 @@ Links::Links(const Parts& parts)
       hlc_at_start_(parts.node.log().last_hlc()),
       began_us_(parts.node.clock().patience_us()),
       unconfirmed_(parts.node.log().identity().copied && parts.node.cluster_status().only_voter &&
-                   parts.ledger.is_member() && parts.ledger.region_count() > 1) {}
+                   parts.ledger.is_member() && parts.ledger.table.count() > 1) {}
 
 Links::~Links() {
   for (const auto& contact : contacts_) contact->channel->close(0);
@@ -50,13 +50,22 @@ Link* Links::find(RegionId region) const {
 
 bool Links::wanted(std::string_view name) const {
   return std::none_of(contacts_.begin(), contacts_.end(), [&](const auto& each) {
-    return !each->ended && (each->taker != nullptr || (each->link != nullptr && each->theirs->name == name));
+    return !each->ended &&
+           (each->taker != nullptr || (each->link != nullptr && each->theirs->name == name));
   });
 }
 
 bool Links::any_behind() const {
   return std::any_of(links_.begin(), links_.end(),
                      [](const Link* each) { return each->queue().behind(); });
+}
+
+bool Links::is_joining(RegionId region) const {
+  return parts_.ledger.progress.logged[region] == storage::Hlc{0} &&
+         (find(region) != nullptr ||
+          std::any_of(contacts_.begin(), contacts_.end(), [region](const auto& each) {
+            return !each->ended && each->giver != nullptr && each->giver->id() == region;
+          }));
 }
 
 // --- Beginning and ending.
@@ -82,7 +91,8 @@ void Links::opened(std::shared_ptr<RegionChannel> channel) {
 void Links::greeted(Contact& contact, link::Hello theirs) {
   Ledger& ledger = parts_.ledger;
   const link::Hello& hello = contact.theirs.emplace(std::move(theirs));
-  if (const auto refusal = judge_greeting(ledger.table, ledger.table_committed(), contact.ours, hello)) {
+  if (const auto refusal =
+          judge_greeting(ledger.table, ledger.table_committed(), contact.ours, hello)) {
     return refuse(contact, *refusal);
   }
   // Both ends keep the same one of two: that of a newer leader, or else the one with the lower lot.
@@ -135,8 +145,9 @@ void Links::closed(RegionChannel& channel, std::string_view reason) {
   Contact* const contact = find(channel);
   if (contact == nullptr) return;
   if (contact->link != nullptr) {
-    parts_.node.host().log(LogLevel::kWarning, base::concat("the link with region '",
-                                                            contact->theirs->name, "' is lost: ", reason));
+    parts_.node.host().log(
+        LogLevel::kWarning,
+        base::concat("the link with region '", contact->theirs->name, "' is lost: ", reason));
   }
   end(*contact, 0);
 }
@@ -144,7 +155,8 @@ void Links::closed(RegionChannel& channel, std::string_view reason) {
 void Links::refuse(Contact& contact, const Refusal& refusal) {
   contact.channel->send(link::encode(refusal));
   if (refusal.cause != Refusal::Cause::kNotYet) {
-    parts_.alarms.raise(base::concat("link ", contact.theirs ? contact.theirs->name : ""), refusal.text);
+    parts_.alarms.raise(base::concat("link ", contact.theirs ? contact.theirs->name : ""),
+                        refusal.text);
   }
   end(contact, pause_after(refusal));
 }
@@ -187,8 +199,9 @@ void Links::received(RegionChannel& channel, std::string message) {
   if (contact == nullptr) return;
   std::optional<link::Message> decoded = link::decode(message);
   if (!decoded.has_value() || !pass_on(*contact, *decoded, std::move(message))) {
-    refuse(*contact, {.text = base::concat("'", contact->ours.name, "' has got a malformed message from ",
-                                           channel.address())});
+    refuse(*contact,
+           {.text = base::concat("'", contact->ours.name, "' has got a malformed message from ",
+                                 channel.address())});
   }
 }
 
@@ -204,7 +217,8 @@ bool Links::pass_on(Contact& contact, link::Message& message, std::string bytes)
     if (status != nullptr) contact.giver->acknowledged(status->taken_bytes);
     return status != nullptr;
   } else if (contact.taker != nullptr) {
-    if (const auto* const part = std::get_if<link::CopyPart>(&message)) return contact.taker->add(*part);
+    if (const auto* const part = std::get_if<link::CopyPart>(&message))
+      return contact.taker->add(*part);
     auto* const copy_end = std::get_if<link::CopyEnd>(&message);
     if (copy_end != nullptr) contact.taker->add(std::move(*copy_end));
     return copy_end != nullptr;
@@ -247,18 +261,19 @@ void Links::check_sender(Contact& contact) {
       verdict_ = {RegionStage::kRolledBack, lost(ours, theirs)};
       return refuse(contact, {.text = lost(ours, theirs)});
     case Fault::kForked:
-      return refuse(contact,
-                    {.text = base::concat("'", ours, "' and '", theirs, "' have different records of '",
-                                          parts_.ledger.table.name_of(sender.forked()),
-                                          "', which was rolled back: remove it and one of the two")});
+      return refuse(contact, {.text = base::concat(
+                                  "'", ours, "' and '", theirs, "' have different records of '",
+                                  parts_.ledger.table.name_of(sender.forked()),
+                                  "', which was rolled back: remove it and one of the two")});
     case Fault::kUnreadable:
       // The mark may have passed the cursor, if they got those records from elsewhere.
       if (absl::IsNotFound(sender.status()) &&
           parts_.node.log().wal().oldest_lsn() <= parts_.node.region_status().backlog_from) {
         return end(contact, 0);
       }
-      return refuse(contact, {.text = base::concat("the leader of '", ours, "' cannot read its backlog: ",
-                                                   sender.status().message())});
+      return refuse(contact, {.text = base::concat(
+                                  "the leader of '", ours,
+                                  "' cannot read its backlog: ", sender.status().message())});
   }
 }
 
@@ -293,8 +308,8 @@ void Links::tick(bool takes) {
   std::erase_if(contacts_, [](const auto& each) { return each->ended; });
   const Ledger& ledger = parts_.ledger;
   const int64_t now_us = parts_.node.clock().patience_us();
-  bool changed =
-      absl::erase_if(slow_until_us_, [now_us](const auto& each) { return each.second <= now_us; }) > 0;
+  bool changed = absl::erase_if(slow_until_us_,
+                                [now_us](const auto& each) { return each.second <= now_us; }) > 0;
   size_t started = 0;
   for (Link* each : links_) {
     for (const RegionId region : each->overdue(takes)) {
@@ -304,16 +319,16 @@ void Links::tick(bool takes) {
     if (each->sender().started()) ++started;
     if (!ledger.is_member() || unconfirmed_) continue;
     if (const auto key = each->key_check().tick(key_checks_)) {
-      parts_.alarms.raise("differing keys",
-                          base::concat("the key '", key->name, "' of database ", int{key->database},
-                                       " differs between this region and '",
-                                       ledger.table.name_of(each->region()),
-                                       "': write it again, or let one of them join anew"));
+      parts_.alarms.raise(
+          "differing keys",
+          base::concat("the key '", key->name, "' of database ", int{key->database},
+                       " differs between this region and '", ledger.table.name_of(each->region()),
+                       "': write it again, or let one of them join anew"));
     }
   }
   if (changed) list_links();
   const bool waited = now_us - began_us_ > 1000 * parts_.node.options().values().region_timeout_ms;
-  if (started + 1 >= ledger.region_count() || (started > 0 && waited)) unconfirmed_ = false;
+  if (started + 1 >= ledger.table.count() || (started > 0 && waited)) unconfirmed_ = false;
 }
 
 }  // namespace kvorum::server

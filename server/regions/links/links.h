@@ -48,6 +48,8 @@ class Links {
   [[nodiscard]] const std::vector<Link*>& all() const { return links_; }
   [[nodiscard]] Link* find(storage::RegionId region) const;
   [[nodiscard]] bool any_behind() const;
+  // It has made no record yet, but gets its copy or catches up.
+  [[nodiscard]] bool is_joining(storage::RegionId region) const;
   // Ends it with an alarm at both ends.
   void refuse(const Link& link, std::string text);
   // Call it when the table has changed: nothing more may be taken from a removed region.

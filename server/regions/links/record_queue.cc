@@ -50,7 +50,8 @@ const storage::RegionRecord* RecordQueue::next(const storage::VersionVector& log
       continue;
     }
     const Batch& batch = batches_.front();
-    std::string_view rest = std::string_view(batch.message).substr(batch.message.size() - batch.unread);
+    std::string_view rest =
+        std::string_view(batch.message).substr(batch.message.size() - batch.unread);
     const char kind = rest.front();
     rest.remove_prefix(1);
     if (kind == link::Records::kRecord) {

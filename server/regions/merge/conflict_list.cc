@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/keys/effect_events.h"
+#include "server/regions/state/shown_effect.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/values/collection.h"
 
@@ -68,9 +68,9 @@ void ConflictList::report_overwritten(const storage::SharedChange& winner, const
   if (entry != nullptr && entry->type() != effect.type) return;  // the winner is refused
   conflict.element = element->name;
   const bool takes = effect.value.front() == static_cast<char>(storage::CollectionChange::kTake);
-  const storage::Elements elements =
-      entry == nullptr ? storage::inline_elements(effect.type, 0, {})
-                       : entry->elements_by_name(node_.keyspace().hash_seed());
+  const storage::Elements elements = entry == nullptr
+                                         ? storage::inline_elements(effect.type, 0, {})
+                                         : entry->elements_by_name(node_.keyspace().hash_seed());
   const storage::Elements::Place place = elements.find(element->name);
   if (place.at_end()) {
     if (!takes) report(conflict, nullptr, nullptr);
@@ -125,12 +125,11 @@ void ConflictList::save() {
   const storage::Keyspace& keyspace = node_.keyspace();
   const auto apply = [this](storage::EffectKind kind, ValueType type, std::string_view key,
                             std::string_view value) {
-    const storage::Effect effect{
-        .kind = kind, .database = storage::kSystemDatabase, .type = type, .key = key, .value = value};
-    if (node_.publications().wants_events()) {
-      notify_effect(node_.publications(), node_.keyspace(), effect, node_.clock().now_ms());
-    }
-    node_.keys().changes().apply_here(effect);
+    show_effect(node_, {.kind = kind,
+                        .database = storage::kSystemDatabase,
+                        .type = type,
+                        .key = key,
+                        .value = value});
   };
   apply(storage::EffectKind::kSet, ValueType::kString, storage::kConflictCountKey,
         std::to_string(conflict_count(keyspace) + std::exchange(added_, 0)));

@@ -32,7 +32,8 @@ bool ConflictWatch::read_backlog(TimeSlice& time) {
       },
       [&time] { return time.over(); });
   // A backlog that cannot be read stops the rebuild too, which says so.
-  if (stop == BacklogCursor::Stop::kAtEnd || stop == BacklogCursor::Stop::kFailed) cursor_ = nullptr;
+  if (stop == BacklogCursor::Stop::kAtEnd || stop == BacklogCursor::Stop::kFailed)
+    cursor_ = nullptr;
   return stop == BacklogCursor::Stop::kEnough;
 }
 

@@ -34,7 +34,8 @@ bool is_plain_add(const SharedChange& change) {
          change.effect.value.size() <= kMostDigits;
 }
 
-History::History(const KeyChanges& changes, const Bases& bases, RegionId self, Hlc floor, Refused refused)
+History::History(const KeyChanges& changes, const Bases& bases, RegionId self, Hlc floor,
+                 Refused refused)
     : changes_(changes),
       bases_(bases),
       self_(self),

@@ -70,8 +70,8 @@ class History {
   // A change of this region, with this stamp, does nothing in its place among the others.
   using Refused = std::function<void(const Key& key, storage::Hlc stamp)>;
 
-  History(const KeyChanges& changes, const Bases& bases, storage::RegionId self,
-          storage::Hlc floor, Refused refused);
+  History(const KeyChanges& changes, const Bases& bases, storage::RegionId self, storage::Hlc floor,
+          Refused refused);
 
   // Forgets everything. `from_bases`: until follow_clients(), new keys begin with their bases and
   // are dirty.
@@ -133,7 +133,7 @@ class History {
     storage::ExpiryMs time_ms = 0;
     Key* key = nullptr;
     uint64_t previous = kNoIndex;  // of its key, in this queue
-    std::string item = {};  // empty: an overwrite
+    std::string item = {};         // empty: an overwrite
     bool plain_add = false;
   };
   struct Queue {

@@ -49,7 +49,8 @@ void MarkMover::write_base(const History::Key& key) {
   if (base == nullptr) return apply({.kind = EffectKind::kSet, .database = table_, .key = name_});
   const auto write = [this](const storage::Effect& effect) { apply(effect); };
   std::vector<storage::SharedChange> changes;
-  if (base->value_bytes() > kWrittenWholeBytes && keyspace.find(key.database, key.name) != nullptr) {
+  if (base->value_bytes() > kWrittenWholeBytes &&
+      keyspace.find(key.database, key.name) != nullptr) {
     apply({.kind = EffectKind::kCopy,
            .database = key.database,
            .other_database = table_,

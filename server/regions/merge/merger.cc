@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/keys/effect_events.h"
+#include "server/regions/state/shown_effect.h"
 
 namespace kvorum::server {
 
@@ -26,7 +26,7 @@ constexpr std::string_view kLongValueName = "long value";
 // Where no other region is left, and all that came is shown, no change can be late.
 bool needs_backlog(const Node& node, const Ledger& ledger) {
   return node.region_status().shared != 0 &&
-         (ledger.region_count() > 1 || ledger.progress.shown != ledger.progress.logged);
+         (ledger.table.count() > 1 || ledger.progress.shown != ledger.progress.logged);
 }
 
 bool is_small_counter(const Entry* entry) {
@@ -70,7 +70,8 @@ bool Merger::change(SharedChange change) {
   const Entry* const entry = keyspace.find(database, change.effect.key);
   const bool due = entry != nullptr && entry->expires_by(now_ms);
   change.seen_expiry_ms = entry == nullptr || due ? 0 : entry->expiry_ms();
-  const bool frees = change.kind == ChangeKind::kDeleteIfDue || change.kind == ChangeKind::kEvictIfDue;
+  const bool frees =
+      change.kind == ChangeKind::kDeleteIfDue || change.kind == ChangeKind::kEvictIfDue;
   if (due && !frees) node_.publications().notify('x', "expired", change.effect.key, database);
   stage(change, entry);
   bool changed = false, noted = false, emptied = false;
@@ -155,7 +156,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
   if (change.kind == ChangeKind::kOverwrite && newest) {
     history_.add_shown_overwrite(key, stamp);
     if (change.effect.kind == EffectKind::kSet || node_.keyspace().find(database, key.name)) {
-      show(change.effect);
+      show_effect(node_, change.effect);
     }
   } else if (change.kind == ChangeKind::kOverwrite) {
     history_.add_overwrite(key, stamp, change);
@@ -167,7 +168,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
       storage::resolve(change, record.time_ms, entry, node_.keyspace().hash_seed(),
                        [&](const Effect& effect) {
                          if (!std::exchange(changed, true)) bases_.save(database, entry);
-                         show(effect);
+                         show_effect(node_, effect);
                        });
     } else {
       history_.make_dirty(key);
@@ -191,14 +192,6 @@ void Merger::end_arrivals() {
 
 // --- Showing.
 
-void Merger::show(const Effect& effect) {
-  Publications& events = node_.publications();
-  if (events.wants_events()) notify_effect(events, node_.keyspace(), effect, node_.clock().now_ms());
-  if (node_.keys().changes().apply_here(effect)) {
-    events.notify('g', "del", effect.key, effect.database);
-  }
-}
-
 bool Merger::show_replayed(History::Key& key) {
   const History::Replayed replayed = history_.replay(key);
   const Entry* const entry = node_.keyspace().find(key.database, key.name);
@@ -208,7 +201,7 @@ bool Merger::show_replayed(History::Key& key) {
       !storage::diff_values(entry, replayed.value.get(), replayed.changes, {key.database, key.name},
                             seed, [&](const Effect& effect) {
                               if (!std::exchange(changed, true)) bases_.save(key.database, entry);
-                              show(effect);
+                              show_effect(node_, effect);
                             })) {
     if (!long_value_.has_value()) {
       mover_ = nullptr;  // it uses the spare table too
@@ -259,11 +252,11 @@ bool Merger::write_long_value(TimeSlice& time) {
       storage::diff_values(keyspace.find(copy.database, copy.key), replayed.value.get(),
                            replayed.changes, copy, keyspace.hash_seed(), write)) {
     bases_.save(key.database, keyspace.find(key.database, key.name));
-    show({.kind = EffectKind::kCopy,
-          .database = copy.database,
-          .other_database = key.database,
-          .key = copy.key,
-          .other_key = key.name});
+    show_effect(node_, {.kind = EffectKind::kCopy,
+                        .database = copy.database,
+                        .other_database = key.database,
+                        .key = copy.key,
+                        .other_key = key.name});
     history_.make_clean(key);
   }
   history_.release(key);
@@ -283,7 +276,7 @@ bool Merger::work(bool behind, TimeSlice& time) {
     if (folded) more |= move_mark(time);
   }
   conflicts_.save();
-  if (node_.log().record_open()) node_.publications().publish(node_.log().seal());
+  seal_shown_effects(node_);
   return history_.reclaim() || more;
 }
 
@@ -363,7 +356,8 @@ bool Merger::move_mark(TimeSlice& time) {
   move_work_us_ += node_.host().stopwatch_us() - begin_us;
   if (!moved) return true;
   mover_ = nullptr;
-  next_move_us_ = now_us + std::clamp(kPartOfTime * move_work_us_, kMoveIntervalUs, 2 * kMoveIntervalUs);
+  next_move_us_ =
+      now_us + std::clamp(kPartOfTime * move_work_us_, kMoveIntervalUs, 2 * kMoveIntervalUs);
   return false;
 }
 

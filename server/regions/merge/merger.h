@@ -55,7 +55,7 @@ class Merger {
   // A change of the open record. It enters the history when that is sealed.
   struct Staged {
     History::Key* key = nullptr;
-    std::string item;             // empty: an overwrite
+    std::string item;  // empty: an overwrite
     bool plain_add = false;
     std::optional<storage::EntryPtr> before;
   };
@@ -71,8 +71,6 @@ class Merger {
   bool rebuild(bool behind, TimeSlice& time);
   [[nodiscard]] bool commutes(const History::Key& key, const storage::SharedChange& change,
                               const storage::Entry* entry) const;
-  // Applies an effect that clients see, with its keyspace events.
-  void show(const storage::Effect& effect);
   // False: the value is too long for that.
   bool show_replayed(History::Key& key);
   bool show_dirty(bool behind, TimeSlice& time);

@@ -30,7 +30,8 @@ bool overwrites_key(const SharedChange& change) {
 template <class Visit>
 void for_each_named_row(const SharedChange& change, const Visit& visit) {
   const storage::Effect& effect = change.effect;
-  if (effect.kind != storage::EffectKind::kChange || effect.type == storage::ValueType::kList) return;
+  if (effect.kind != storage::EffectKind::kChange || effect.type == storage::ValueType::kList)
+    return;
   const bool puts = effect.value.front() == static_cast<char>(storage::CollectionChange::kPut);
   const storage::RowTail tail = puts ? storage::row_tail(effect.type) : storage::RowTail::kNothing;
   base::LongLoop loop;
@@ -121,7 +122,8 @@ bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
   if (shard.stamps.empty()) return false;
   Hlc until = horizon;
   if (too_many) {
-    until = std::max(until, Hlc{shard.oldest.value() + (newest_.value() - shard.oldest.value()) / 4});
+    until =
+        std::max(until, Hlc{shard.oldest.value() + (newest_.value() - shard.oldest.value()) / 4});
   }
   if (shard.oldest > until) return false;
   bool forgot_early = false;

@@ -66,7 +66,8 @@ BacklogCursor::Stop Rebuild::read(RegionId origin, Source& source, TimeSlice& ti
         if (record.stamp > ledger_.mark.settled) feed(record);
       },
       [&] {
-        return time.over() || source.fed >= newest || history_.memory_bytes() > bytes + kBytesAtOnce;
+        return time.over() || source.fed >= newest ||
+               history_.memory_bytes() > bytes + kBytesAtOnce;
       });
 }
 

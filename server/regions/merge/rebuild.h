@@ -1,6 +1,6 @@
 // Fills the history anew from the bases and the backlog, nearly in the order of the stamps, and
-// follows the records that arrive meanwhile. What lies before the present regions' newest records is
-// folded at once, so memory does not grow with the backlog. Belongs to the loop.
+// follows the records that arrive meanwhile. What lies before the present regions' newest records
+// is folded at once, so memory does not grow with the backlog. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +19,10 @@ class Rebuild {
  public:
   enum class State : uint8_t {
     kWorks,
-    kWaits,     // for the disk, or for the records of a region that is behind
-    kDone,      // the history has all of the log; from now on the caller adds to it
-    kTooLate,   // a change is older than what was folded: begin anew
-    kFailed,    // see status()
+    kWaits,    // for the disk, or for the records of a region that is behind
+    kDone,     // the history has all of the log; from now on the caller adds to it
+    kTooLate,  // a change is older than what was folded: begin anew
+    kFailed,   // see status()
   };
 
   // Resets the history. REQUIRES: the ledger knows this region's newest record, if it makes any.

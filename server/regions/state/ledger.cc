@@ -67,11 +67,6 @@ bool Ledger::change_table(storage::ItemKind kind, std::string_view text, storage
   return true;
 }
 
-size_t Ledger::region_count() const {
-  return static_cast<size_t>(std::count_if(table.regions.begin(), table.regions.end(),
-                                           [](const Region& each) { return !each.gone; }));
-}
-
 // --- What this region has.
 
 VersionVector Ledger::vector() const {
@@ -170,14 +165,15 @@ void Ledger::add_checkpoint() {
     checkpoints_ = std::move(thinned);
   }
   const RecordLog& log = node_.log();
-  checkpoints_.push_back({{log.last().lsn, log.last_hlc(), vector()}, node_.clock().monotonic_us()});
+  checkpoints_.push_back(
+      {{log.last().lsn, log.last_hlc(), vector()}, node_.clock().monotonic_us()});
 }
 
 const Checkpoint* Ledger::settled_checkpoint() const {
   const Hlc until = horizon();
-  const auto after =
-      std::partition_point(checkpoints_.begin(), checkpoints_.end(),
-                           [until](const TimedCheckpoint& each) { return each.place.hlc <= until; });
+  const auto after = std::partition_point(
+      checkpoints_.begin(), checkpoints_.end(),
+      [until](const TimedCheckpoint& each) { return each.place.hlc <= until; });
   return after == checkpoints_.begin() ? nullptr : &std::prev(after)->place;
 }
 

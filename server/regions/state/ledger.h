@@ -34,8 +34,6 @@ class Ledger {
 
   [[nodiscard]] storage::RegionId self() const { return table.self; }
   [[nodiscard]] bool is_member() const { return table.stage == storage::RegionStage::kMember; }
-  // Not counting those that are gone.
-  [[nodiscard]] size_t region_count() const;
   [[nodiscard]] bool table_committed() const { return table_lsn_ <= node_.log().commit().lsn; }
 
   // --- What this region has.
@@ -58,13 +56,20 @@ class Ledger {
   // --- What the others have.
   // A record of it has arrived within region-timeout-ms, or this leader is younger than that.
   [[nodiscard]] bool is_present(storage::RegionId region) const;
+  // The same, and that record was not for an earlier leader.
+  [[nodiscard]] bool was_heard(storage::RegionId region) const {
+    return heard_us_.contains(region) && progress.logged[region] != storage::Hlc{0} &&
+           is_present(region);
+  }
   [[nodiscard]] int64_t silent_us(storage::RegionId region) const;
   // What the records of the region tell that it has.
   [[nodiscard]] storage::VersionVector known_of(storage::RegionId region) const;
   // Every region shows all records up to this stamp, and has said so.
   [[nodiscard]] storage::Hlc horizon() const { return horizon_of(/*only_present=*/false); }
   // The same, if the absent regions did not count.
-  [[nodiscard]] storage::Hlc horizon_of_present() const { return horizon_of(/*only_present=*/true); }
+  [[nodiscard]] storage::Hlc horizon_of_present() const {
+    return horizon_of(/*only_present=*/true);
+  }
   // No record up to this stamp can come from a region that is present.
   [[nodiscard]] storage::Hlc arrived_until() const;
 

@@ -40,7 +40,7 @@ void OwnNote::record_ends(bool sealed) {
   if (!std::exchange(open_, false)) return;
   if (sealed) {
     note_.assign(1, storage::kOwnNote);
-    if (items_.empty() || ledger_.region_count() == ledger_.table.regions.size()) {
+    if (items_.empty() || ledger_.table.count() == ledger_.table.regions.size()) {
       ledger_.progress.shown.append_to(note_);
     } else {
       // The entries of regions that are gone change no more: the empty records tell them.

@@ -49,9 +49,9 @@ void append_fields(const Refusal& refusal, std::string& out) {
 
 Refusal take_refusal(FieldReader& fields) {
   constexpr size_t kLongestText = 1024;
-  return {static_cast<Refusal::Cause>(
-              fields.number(static_cast<uint8_t>(Refusal::Cause::kRolledBack))),
-          std::string(fields.text().substr(0, kLongestText))};
+  return {
+      static_cast<Refusal::Cause>(fields.number(static_cast<uint8_t>(Refusal::Cause::kRolledBack))),
+      std::string(fields.text().substr(0, kLongestText))};
 }
 
 void append_fields(const Start& start, std::string& out) {
@@ -77,7 +77,8 @@ void append_fields(const Records& records, std::string& out) {
 }
 
 Records take_records(FieldReader& fields) {
-  return {fields.number(), storage::Hlc{fields.number(kHighestStamp)}, fields.flag(), fields.text()};
+  return {fields.number(), storage::Hlc{fields.number(kHighestStamp)}, fields.flag(),
+          fields.text()};
 }
 
 void append_fields(const Status& status, std::string& out) {

@@ -19,8 +19,8 @@ std::optional<int64_t> SharedExpiry::ahead_ms(storage::RegionId region) const {
 int64_t SharedExpiry::free_until_ms() const {
   // The regions take turns, so that a key is mostly freed by one change, not by one of each.
   constexpr int64_t kTurnMs = 1000;
-  const bool young = node_.clock().patience_us() - began_us_ <
-                     1000 * node_.options().values().region_timeout_ms;
+  const bool young =
+      node_.clock().patience_us() - began_us_ < 1000 * node_.options().values().region_timeout_ms;
   int64_t behind_ms = 0, turns = 0;
   for (const storage::Region& region : ledger_.table.regions) {
     if (region.removed || region.id == ledger_.self()) continue;
