@@ -95,6 +95,11 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
           judge_greeting(ledger.table, ledger.table_committed(), contact.ours, hello)) {
     return refuse(contact, *refusal);
   }
+  // Only the joiner knows where it wants to join.
+  const bool joins = contact.ours.id == storage::kNoRegion;
+  if (joins != (hello.id == storage::kNoRegion) && joins != contact.channel->dialled()) {
+    return end(contact, kLongLinkPauseUs);
+  }
   // Both ends keep the same one of two: that of a newer leader, or else the one with the lower lot.
   for (const auto& other : contacts_) {
     if (other.get() == &contact || other->ended || !other->theirs.has_value()) continue;
@@ -109,7 +114,7 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
   if (hello.id == storage::kNoRegion) {
     contact.giver = std::make_unique<CopyGiver>(parts_.node, ledger, parts_.note, parts_.alarms,
                                                 *contact.channel, hello);
-  } else if (contact.ours.id == storage::kNoRegion) {
+  } else if (joins) {
     contact.taker =
         std::make_unique<CopyTaker>(parts_.node, ledger, *contact.channel, contact.ours.name);
   } else {

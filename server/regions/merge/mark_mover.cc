@@ -6,7 +6,7 @@ namespace kvorum::server {
 
 using storage::EffectKind;
 
-MarkMover::MarkMover(Node& node, Ledger& ledger, const Bases& bases, History& history,
+MarkMover::MarkMover(Node& node, Ledger& ledger, const Bases& bases, ChangeHistory& history,
                      storage::Checkpoint to, uint64_t number)
     : node_(node),
       ledger_(ledger),
@@ -28,7 +28,7 @@ bool MarkMover::step(TimeSlice& time) {
       steps = kPieceBytes;
       continue;
     }
-    const History::Key* const key = history_.next(walk_);
+    const ChangeHistory::Key* const key = history_.next(walk_);
     if (key == nullptr) {
       move();
       return true;
@@ -41,7 +41,7 @@ bool MarkMover::step(TimeSlice& time) {
   return false;
 }
 
-void MarkMover::write_base(const History::Key& key) {
+void MarkMover::write_base(const ChangeHistory::Key& key) {
   constexpr uint64_t kWrittenWholeBytes = 512;
   const storage::Keyspace& keyspace = node_.keyspace();
   const storage::Entry* const base = history_.before(key);

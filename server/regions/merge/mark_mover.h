@@ -8,7 +8,7 @@
 #include <string>
 
 #include "server/engine/node.h"
-#include "server/regions/merge/history.h"
+#include "server/regions/merge/change_history.h"
 #include "server/regions/state/ledger.h"
 #include "storage/regions/value_pieces.h"
 
@@ -16,9 +16,9 @@ namespace kvorum::server {
 
 class MarkMover {
  public:
-  // `number`: see History::Walk. REQUIRES: the history is folded up to the checkpoint, and no
+  // `number`: see ChangeHistory::Walk. REQUIRES: the history is folded up to the checkpoint, and no
   // further while this lives.
-  MarkMover(Node& node, Ledger& ledger, const Bases& bases, History& history,
+  MarkMover(Node& node, Ledger& ledger, const Bases& bases, ChangeHistory& history,
             storage::Checkpoint to, uint64_t number);
 
   // Adds to the open record, or opens one. True: the mark has moved.
@@ -26,15 +26,15 @@ class MarkMover {
 
  private:
   void apply(const storage::Effect& effect);
-  void write_base(const History::Key& key);
+  void write_base(const ChangeHistory::Key& key);
   void move();
 
   Node& node_;
   Ledger& ledger_;
-  History& history_;
+  ChangeHistory& history_;
   const storage::Checkpoint to_;
   const uint8_t table_;
-  History::Walk walk_;
+  ChangeHistory::Walk walk_;
   // A large base that differs too much from its key, and its name in the table.
   std::optional<storage::ValuePieces> pieces_;
   std::string name_;

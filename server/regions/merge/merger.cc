@@ -46,7 +46,7 @@ Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
       conflicts_(node, ledger, note, alarms, needs_backlog(node, ledger)),
       history_(node.keys().changes(), bases_, ledger.self(),
                node.region_status().shared == 0 ? ledger.mark.settled : node.log().last_hlc(),
-               [this](const History::Key& key, Hlc stamp) {
+               [this](const ChangeHistory::Key& key, Hlc stamp) {
                  conflicts_.note_refused(key.database, key.name, stamp);
                }),
       must_rebuild_(needs_backlog(node, ledger)),
@@ -89,7 +89,7 @@ bool Merger::change(SharedChange change) {
 
 void Merger::stage(const SharedChange& change, const Entry* entry) {
   if (must_rebuild_) return;  // it will be read from the log
-  History::Key& key = history_.key(change.effect.database, change.effect.key);
+  ChangeHistory::Key& key = history_.key(change.effect.database, change.effect.key);
   Staged& staged = staged_.emplace_back();
   staged.key = &key;
   const bool overwrites = change.kind == ChangeKind::kOverwrite;
@@ -116,7 +116,7 @@ void Merger::record_ends(bool sealed) {
   const auto time_ms = static_cast<storage::ExpiryMs>(node_.log().time_ms());
   base::LongLoop loop;
   for (Staged& each : staged_) {
-    History::Key& key = *each.key;
+    ChangeHistory::Key& key = *each.key;
     key.staged.reset();
     if (each.item.empty()) {
       history_.add_shown_overwrite(key, stamp);
@@ -137,7 +137,7 @@ bool Merger::takes_arrivals() const {
          (!must_rebuild_ || node_.clock().monotonic_us() - began_us_ > kMergerPatienceUs);
 }
 
-bool Merger::commutes(const History::Key& key, const SharedChange& change,
+bool Merger::commutes(const ChangeHistory::Key& key, const SharedChange& change,
                       const Entry* entry) const {
   constexpr uint32_t kMostAdds = 1 << 26;
   return is_plain_add(change) && key.other_than_adds == 0 && key.changes < kMostAdds &&
@@ -151,7 +151,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
   const SharedChange& change = item.change;
   const uint8_t database = change.effect.database;
   const RegionStamp stamp{record.stamp, record.origin};
-  History::Key& key = history_.key(database, change.effect.key);
+  ChangeHistory::Key& key = history_.key(database, change.effect.key);
   const bool newest = stamp >= key.newest, was_dirty = key.dirty();
   if (change.kind == ChangeKind::kOverwrite && newest) {
     history_.add_shown_overwrite(key, stamp);
@@ -180,7 +180,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
 
 void Merger::end_arrivals() {
   uint64_t replayed = 0;
-  for (History::Key* key : late_) {
+  for (ChangeHistory::Key* key : late_) {
     if (!key->dirty() || replayed + key->changes > kChangesReplayedAtOnce) continue;
     replayed += key->changes;
     show_replayed(*key);
@@ -192,8 +192,8 @@ void Merger::end_arrivals() {
 
 // --- Showing.
 
-bool Merger::show_replayed(History::Key& key) {
-  const History::Replayed replayed = history_.replay(key);
+bool Merger::show_replayed(ChangeHistory::Key& key) {
+  const ChangeHistory::Replayed replayed = history_.replay(key);
   const Entry* const entry = node_.keyspace().find(key.database, key.name);
   const uint64_t seed = node_.keyspace().hash_seed();
   bool changed = false;
@@ -218,7 +218,7 @@ bool Merger::show_dirty(bool behind, TimeSlice& time) {
   const int64_t now_us = node_.clock().monotonic_us();
   if (long_value_.has_value()) return write_long_value(time);
   if (history_.any_dirty() && behind && now_us - clean_us_ < kMergerPatienceUs) return false;
-  while (History::Key* const key = history_.next_dirty()) {
+  while (ChangeHistory::Key* const key = history_.next_dirty()) {
     // fold() shortens its changes first, as far as it can.
     if (key->changes > kChangesReplayedAtOnce && !std::exchange(hot_, true)) return true;
     const size_t steps = 4 + key->changes, bytes = node_.log().open_bytes();
@@ -244,10 +244,11 @@ bool Merger::write_long_value(TimeSlice& time) {
   while (long_value_->pieces.write_some(copy, kPieceBytes, write)) {
     if (time.over(kPieceBytes)) return true;
   }
-  History::Key& key = history_.key(long_value_->database, long_value_->key);
+  ChangeHistory::Key& key = history_.key(long_value_->database, long_value_->key);
   long_value_.reset();
   const storage::Keyspace& keyspace = node_.keyspace();
-  const History::Replayed replayed = key.dirty() ? history_.replay(key) : History::Replayed();
+  const ChangeHistory::Replayed replayed =
+      key.dirty() ? history_.replay(key) : ChangeHistory::Replayed();
   if (replayed.value != nullptr &&
       storage::diff_values(keyspace.find(copy.database, copy.key), replayed.value.get(),
                            replayed.changes, copy, keyspace.hash_seed(), write)) {

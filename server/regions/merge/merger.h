@@ -10,8 +10,8 @@
 
 #include "server/engine/node.h"
 #include "server/regions/merge/bases.h"
+#include "server/regions/merge/change_history.h"
 #include "server/regions/merge/conflict_watch.h"
-#include "server/regions/merge/history.h"
 #include "server/regions/merge/mark_mover.h"
 #include "server/regions/merge/rebuild.h"
 #include "server/regions/state/alarms.h"
@@ -54,7 +54,7 @@ class Merger {
  private:
   // A change of the open record. It enters the history when that is sealed.
   struct Staged {
-    History::Key* key = nullptr;
+    ChangeHistory::Key* key = nullptr;
     std::string item;  // empty: an overwrite
     bool plain_add = false;
     std::optional<storage::EntryPtr> before;
@@ -69,10 +69,10 @@ class Merger {
   void stage(const storage::SharedChange& change, const storage::Entry* entry);
   void begin_rebuild();
   bool rebuild(bool behind, TimeSlice& time);
-  [[nodiscard]] bool commutes(const History::Key& key, const storage::SharedChange& change,
+  [[nodiscard]] bool commutes(const ChangeHistory::Key& key, const storage::SharedChange& change,
                               const storage::Entry* entry) const;
   // False: the value is too long for that.
-  bool show_replayed(History::Key& key);
+  bool show_replayed(ChangeHistory::Key& key);
   bool show_dirty(bool behind, TimeSlice& time);
   bool write_long_value(TimeSlice& time);
   bool fold(TimeSlice& time);
@@ -85,9 +85,9 @@ class Merger {
   RegionAlarms& alarms_;
   Bases bases_;
   ConflictWatch conflicts_;
-  History history_;
+  ChangeHistory history_;
   std::vector<Staged> staged_;
-  std::vector<History::Key*> late_;  // that the open record's arrivals have made dirty
+  std::vector<ChangeHistory::Key*> late_;  // that the open record's arrivals have made dirty
   bool must_rebuild_;
   std::unique_ptr<Rebuild> rebuild_;
   std::optional<LongValue> long_value_;

@@ -8,7 +8,7 @@ namespace kvorum::server {
 using storage::Hlc;
 using storage::RegionId;
 
-Rebuild::Rebuild(Node& node, const Ledger& ledger, History& history)
+Rebuild::Rebuild(Node& node, const Ledger& ledger, ChangeHistory& history)
     : node_(node), ledger_(ledger), history_(history) {
   history_.reset(ledger.mark.settled, /*from_bases=*/true);
 }
@@ -79,7 +79,7 @@ void Rebuild::feed(const storage::RegionRecord& record) {
     if (item.kind != storage::ItemKind::kChange) continue;
     too_late_ |= record.stamp <= history_.floor();
     if (too_late_) return;
-    History::Key& key = history_.key(item.change.effect.database, item.change.effect.key);
+    ChangeHistory::Key& key = history_.key(item.change.effect.database, item.change.effect.key);
     if (item.change.kind == storage::ChangeKind::kOverwrite) {
       history_.add_overwrite(key, stamp, item.change);
     } else {

@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
-#include "server/regions/merge/history.h"
+#include "server/regions/merge/change_history.h"
 #include "server/regions/state/ledger.h"
 
 namespace kvorum::server {
@@ -26,7 +26,7 @@ class Rebuild {
   };
 
   // Resets the history. REQUIRES: the ledger knows this region's newest record, if it makes any.
-  Rebuild(Node& node, const Ledger& ledger, History& history);
+  Rebuild(Node& node, const Ledger& ledger, ChangeHistory& history);
 
   // `max_bytes`: up to which the history may hold changes that cannot be folded yet.
   State step(size_t max_bytes, TimeSlice& time);
@@ -46,7 +46,7 @@ class Rebuild {
 
   Node& node_;
   const Ledger& ledger_;
-  History& history_;
+  ChangeHistory& history_;
   absl::btree_map<storage::RegionId, Source> sources_;
   bool too_late_ = false;
   absl::Status status_;

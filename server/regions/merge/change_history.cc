@@ -1,4 +1,4 @@
-#include "server/regions/merge/history.h"
+#include "server/regions/merge/change_history.h"
 
 #include <algorithm>
 
@@ -16,7 +16,7 @@ using storage::SharedChange;
 namespace {
 
 // With the slot in the map, and a small value before.
-constexpr size_t kBytesPerKey = sizeof(History::Key) + 96;
+constexpr size_t kBytesPerKey = sizeof(ChangeHistory::Key) + 96;
 constexpr size_t kBytesPerChange = 80;
 
 SharedChange change_in(std::string_view bytes) {
@@ -34,8 +34,8 @@ bool is_plain_add(const SharedChange& change) {
          change.effect.value.size() <= kMostDigits;
 }
 
-History::History(const KeyChanges& changes, const Bases& bases, RegionId self, Hlc floor,
-                 Refused refused)
+ChangeHistory::ChangeHistory(const KeyChanges& changes, const Bases& bases, RegionId self,
+                             Hlc floor, Refused refused)
     : changes_(changes),
       bases_(bases),
       self_(self),
@@ -44,7 +44,7 @@ History::History(const KeyChanges& changes, const Bases& bases, RegionId self, H
       before_(changes.keyspace().hash_seed()),
       work_(changes.keyspace().hash_seed()) {}
 
-void History::reset(Hlc floor, bool from_bases) {
+void ChangeHistory::reset(Hlc floor, bool from_bases) {
   floor_ = floor;
   from_bases_ = from_bases;
   bytes_ = 0;
@@ -56,7 +56,7 @@ void History::reset(Hlc floor, bool from_bases) {
 
 // --- Adding.
 
-History::Key& History::key(uint8_t database, std::string_view name) {
+ChangeHistory::Key& ChangeHistory::key(uint8_t database, std::string_view name) {
   if (const auto known = keys_.find(Name{database, name}); known != keys_.end()) {
     return *known->second;
   }
@@ -80,7 +80,7 @@ History::Key& History::key(uint8_t database, std::string_view name) {
 
 // A dirty key keeps its value. But keys that came and went must leave nothing, or memory would
 // grow with the backlog.
-void History::release(Key& key) {
+void ChangeHistory::release(Key& key) {
   if (key.changes > 0) return;
   const bool stays =
       key.dirty() &&
@@ -98,16 +98,16 @@ void History::release(Key& key) {
   keys_.erase(keys_.find(Name{key.database, key.name}));
 }
 
-void History::set_before(Key& key, storage::EntryPtr value) {
+void ChangeHistory::set_before(Key& key, storage::EntryPtr value) {
   key.has_before = true;
   before_.add(key.database, std::move(value));
 }
 
-void History::drop_before(Key& key) {
+void ChangeHistory::drop_before(Key& key) {
   if (std::exchange(key.has_before, false)) before_.erase(key.database, key.name);
 }
 
-History::Order History::append(Key& key, RegionStamp stamp, Change change) {
+ChangeHistory::Order ChangeHistory::append(Key& key, RegionStamp stamp, Change change) {
   Queue& queue = queues_[stamp.region];
   const uint64_t index = queue.first + queue.changes.size();
   auto* const last = std::find_if(key.last.begin(), key.last.end(),
@@ -127,18 +127,18 @@ History::Order History::append(Key& key, RegionStamp stamp, Change change) {
   return {stamp, index};
 }
 
-void History::add(Key& key, RegionStamp stamp, storage::ExpiryMs time_ms, std::string item,
-                  bool plain_add) {
+void ChangeHistory::add(Key& key, RegionStamp stamp, storage::ExpiryMs time_ms, std::string item,
+                        bool plain_add) {
   append(key, stamp, {.time_ms = time_ms, .item = std::move(item), .plain_add = plain_add});
 }
 
-void History::add_shown_overwrite(Key& key, RegionStamp stamp) {
+void ChangeHistory::add_shown_overwrite(Key& key, RegionStamp stamp) {
   key.overwritten = append(key, stamp, {});
   drop_before(key);
   make_clean(key);
 }
 
-void History::add_overwrite(Key& key, RegionStamp stamp, const SharedChange& change) {
+void ChangeHistory::add_overwrite(Key& key, RegionStamp stamp, const SharedChange& change) {
   const Order order = append(key, stamp, {});
   if (order < key.overwritten) return;
   key.overwritten = order;
@@ -149,13 +149,13 @@ void History::add_overwrite(Key& key, RegionStamp stamp, const SharedChange& cha
 
 // --- Dirty keys.
 
-void History::make_dirty(Key& key) {
+void ChangeHistory::make_dirty(Key& key) {
   if (key.dirty()) return;
   key.dirty_at = dirty_.size();
   dirty_.push_back(&key);
 }
 
-void History::make_clean(Key& key) {
+void ChangeHistory::make_clean(Key& key) {
   if (!key.dirty()) return;
   dirty_.back()->dirty_at = key.dirty_at;
   dirty_[key.dirty_at] = dirty_.back();
@@ -163,7 +163,7 @@ void History::make_clean(Key& key) {
   key.dirty_at = Key::kClean;
 }
 
-History::Key* History::next_dirty() {
+ChangeHistory::Key* ChangeHistory::next_dirty() {
   while (dirty_.empty() && any_folded_dirty()) {
     std::vector<std::string> names;
     dirty_cursor_ = before_.keyspace().scan(
@@ -174,7 +174,7 @@ History::Key* History::next_dirty() {
   return dirty_.empty() ? nullptr : dirty_.back();
 }
 
-std::vector<std::pair<History::Order, const History::Change*>> History::in_order(
+std::vector<std::pair<ChangeHistory::Order, const ChangeHistory::Change*>> ChangeHistory::in_order(
     const Key& key) const {
   std::vector<std::pair<Order, const Change*>> found;
   for (const auto& [region, last] : key.last) {
@@ -194,13 +194,13 @@ std::vector<std::pair<History::Order, const History::Change*>> History::in_order
   return found;
 }
 
-std::vector<SharedChange> History::changes_of(const Key& key) const {
+std::vector<SharedChange> ChangeHistory::changes_of(const Key& key) const {
   std::vector<SharedChange> changes;
   for (const auto& [order, change] : in_order(key)) changes.push_back(change_in(change->item));
   return changes;
 }
 
-History::Replayed History::replay(const Key& key) {
+ChangeHistory::Replayed ChangeHistory::replay(const Key& key) {
   Replayed result;
   work_.add(key.database, copy_of_entry(before(key), key.name));
   base::LongLoop loop;
@@ -218,7 +218,7 @@ History::Replayed History::replay(const Key& key) {
 
 // --- Forgetting.
 
-bool History::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
+bool ChangeHistory::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
   while (bytes_ > keep_bytes || keep_bytes == 0) {
     std::pair<const RegionId, Queue>* oldest = nullptr;
     for (auto& each : queues_) {
@@ -236,7 +236,7 @@ bool History::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
   return true;
 }
 
-void History::fold_first(RegionId region, Queue& queue) {
+void ChangeHistory::fold_first(RegionId region, Queue& queue) {
   const Change& change = queue.changes.front();
   Key& key = *change.key;
   floor_ = std::max(floor_, change.stamp);
@@ -254,7 +254,7 @@ void History::fold_first(RegionId region, Queue& queue) {
   release(key);
 }
 
-const History::Key* History::next(Walk& walk) {
+const ChangeHistory::Key* ChangeHistory::next(Walk& walk) {
   for (auto& [region, queue] : queues_) {
     uint64_t& index = walk.next[region];
     for (index = std::max(index, queue.first); index < queue.first + queue.changes.size();) {
@@ -265,7 +265,7 @@ const History::Key* History::next(Walk& walk) {
   return nullptr;
 }
 
-bool History::reclaim() {
+bool ChangeHistory::reclaim() {
   constexpr size_t kEntriesAtOnce = 4096;
   if (keys_.empty()) keys_.rehash(0);
   const bool more = before_.reclaim(kEntriesAtOnce);

@@ -25,7 +25,7 @@
 
 namespace kvorum::server {
 
-class History {
+class ChangeHistory {
  public:
   // Where a change stands among all: by its record, then by its place in its region's queue.
   struct Order {
@@ -70,8 +70,8 @@ class History {
   // A change of this region, with this stamp, does nothing in its place among the others.
   using Refused = std::function<void(const Key& key, storage::Hlc stamp)>;
 
-  History(const KeyChanges& changes, const Bases& bases, storage::RegionId self, storage::Hlc floor,
-          Refused refused);
+  ChangeHistory(const KeyChanges& changes, const Bases& bases, storage::RegionId self,
+                storage::Hlc floor, Refused refused);
 
   // Forgets everything. `from_bases`: until follow_clients(), new keys begin with their bases and
   // are dirty.
