@@ -267,6 +267,7 @@ bool Regions::change(const Effect& effect) {
     return travels ? change_at_home(effect) : keys.changes().apply_here(effect);
   }
   const uint32_t databases = tables_changed_by(effect);
+  if (databases == 0) return keys.changes().apply_here(effect);
   if (const std::string_view error = refusals_.of_writing(databases); !error.empty()) {
     keys.refuse(error);
     return false;

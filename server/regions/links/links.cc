@@ -203,14 +203,14 @@ void Links::received(RegionChannel& channel, std::string message) {
   Contact* const contact = find(channel);
   if (contact == nullptr) return;
   std::optional<link::Message> decoded = link::decode(message);
-  if (!decoded.has_value() || !pass_on(*contact, *decoded, std::move(message))) {
+  if (!decoded.has_value() || !pass_on(*contact, *decoded, message)) {
     refuse(*contact,
            {.text = base::concat("'", contact->ours.name, "' has got a malformed message from ",
                                  channel.address())});
   }
 }
 
-bool Links::pass_on(Contact& contact, link::Message& message, std::string bytes) {
+bool Links::pass_on(Contact& contact, link::Message& message, std::string& bytes) {
   auto* const hello = std::get_if<link::Hello>(&message);
   if ((hello != nullptr) == contact.theirs.has_value()) return false;
   const auto* const status = std::get_if<link::Status>(&message);

@@ -83,8 +83,8 @@ class Links {
   [[nodiscard]] Contact* find(const RegionChannel& channel) const;
   void greeted(Contact& contact, link::Hello theirs);
   void refused(Contact& contact, const link::Refusal& refusal);
-  // False: it has no place here.
-  bool pass_on(Contact& contact, link::Message& message, std::string bytes);
+  // False: it has no place here. `message` points into `bytes`, which may be taken.
+  bool pass_on(Contact& contact, link::Message& message, std::string& bytes);
   void check_sender(Contact& contact);
   void refuse(Contact& contact, const link::Refusal& refusal);
   void end(Contact& contact, int64_t pause_us);
