@@ -16,6 +16,10 @@ add_executable(kvorum_canned canned_server.cc)
 target_link_libraries(kvorum_canned PRIVATE kvorum_load_parts)
 set_target_properties(kvorum_canned PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
+# Delays and cuts the links between regions, for scripts/bench and for tests.
+add_executable(kvorum_link_proxy link_proxy.cc)
+set_target_properties(kvorum_link_proxy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
 add_subdirectory(unit)
 add_test(NAME load_truth_test
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/load_truth_test.py

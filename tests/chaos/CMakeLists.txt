@@ -26,7 +26,20 @@ if(NOT KVORUM_SANITIZE)
   add_test(NAME chaos.over_tls COMMAND kvorum_chaos --tls)
   set_tests_properties(chaos.nothing_acknowledged_is_lost chaos.over_tls
                        PROPERTIES LABELS chaos TIMEOUT 1200 COST 1000)
+
+  # KVORUM_REGION_CHAOS_SECONDS says how long these last.
+  set(across_regions
+      ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/regions/run.py --server
+      $<TARGET_FILE:kvorum-server> --proxy $<TARGET_FILE:kvorum_link_proxy> --clock
+      $<TARGET_FILE:kvorum_shifted_clock>)
+  add_test(NAME chaos.three_regions COMMAND ${across_regions})
+  add_test(NAME chaos.leaderless COMMAND ${across_regions} --leaderless)
+  set_tests_properties(chaos.three_regions chaos.leaderless PROPERTIES LABELS chaos TIMEOUT 1200
+                                                                       COST 500)
 endif()
+add_test(NAME chaos_test.region_verdict
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/regions/verdict_test.py)
+set_tests_properties(chaos_test.region_verdict PROPERTIES LABELS integration TIMEOUT 300)
 
 add_executable(chaos_test ${chaos_tests})
 target_compile_options(chaos_test PRIVATE -O0)

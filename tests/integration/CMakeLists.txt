@@ -67,3 +67,12 @@ add_test(NAME configure_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py
                  ${CMAKE_SOURCE_DIR})
 set_tests_properties(configure_test PROPERTIES LABELS integration TIMEOUT 300)
+
+foreach(class IN ITEMS Tls ClusterInUse Join Garbage Misconfiguration)
+  add_test(NAME regions.${class} COMMAND ${Python3_EXECUTABLE} -B
+                                         ${CMAKE_CURRENT_SOURCE_DIR}/regions_test.py ${class})
+  set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server>
+               KVORUM_LINK_PROXY=$<TARGET_FILE:kvorum_link_proxy>)
+  set_tests_properties(regions.${class} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT
+                                                   "${programs}")
+endforeach()
