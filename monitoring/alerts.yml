@@ -134,3 +134,54 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps denying access ({{ $labels.reason }})"
+
+      # A region without a link of its own is fine while its records come through others.
+      - alert: KvorumRegionUnreachable
+        expr: max by (job, other) (kvorum_region_reachable) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has no link that leads to the region {{ $labels.other }}"
+
+      - alert: KvorumRegionBehind
+        expr: max by (job, other) (kvorum_region_lag_seconds and kvorum_region_reachable == 1) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The region {{ $labels.other }} is {{ $value | humanizeDuration }} behind
+            {{ $labels.job }}
+
+      - alert: KvorumRegionBacklogFillsUp
+        expr: >-
+          min by (job) (kvorum_region_backlog_room_seconds) < 4 * 3600
+          and on (job) kvorum_region_lag_seconds > 60
+          or min by (job) (kvorum_region_backlog_room_bytes) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The backlog of {{ $labels.job }} will be full within four hours; bring the absent region
+            back, or remove it
+
+      - alert: KvorumRegionsDiffer
+        expr: max by (job) (kvorum_region_differing_keys_total) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Keys of {{ $labels.job }} differ from another region's; its log names them"
+
+      - alert: KvorumRegionClock
+        expr: max by (job, other) (abs(kvorum_region_clock_offset_seconds)) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The clocks of {{ $labels.job }} and the region {{ $labels.other }} are
+            {{ $value | humanizeDuration }} apart
+
+      - alert: KvorumRegionAlarm
+        expr: max by (job) (kvorum_region_alarms) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has an alarm about regions; its leader's status page says which"

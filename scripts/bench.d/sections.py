@@ -34,6 +34,7 @@ class Scale:
     counted_requests: int = 200_000
     failovers: int = 20
     missed_records: int = 1_000_000
+    absence_writes: int = 5_000_000
     election_minutes: float = 10
     cache_seconds: float = 20
     pause_rounds: int = 5
@@ -45,7 +46,7 @@ class Scale:
                      growth_keys=1_000_000, repeats=2, snapshot_pairs=2, baseline_ms=2_000,
                      counted_requests=50_000, failovers=5, missed_records=100_000,
                      election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1,
-                     type_requests=9_600)
+                     type_requests=9_600, absence_writes=300_000)
 
 
 @dataclass

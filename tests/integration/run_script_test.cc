@@ -1,4 +1,4 @@
-// scripts/run as a newcomer uses it: three nodes, two more, Ctrl-C.
+// scripts/run as a newcomer uses it: three nodes, two more, Ctrl-C; and regions.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -18,6 +18,7 @@ namespace kvorum::integration {
 namespace {
 
 using ::testing::HasSubstr;
+using ::testing::MatchesRegex;
 
 constexpr int kNodes = 5;
 
@@ -35,12 +36,13 @@ int free_ports(int count) {
 
 class Script {
  public:
-  Script(const TemporaryDirectory& directory, int port, const std::string& nodes, bool tls = false)
+  Script(const TemporaryDirectory& directory, int port, const std::string& nodes,
+         const std::vector<std::string>& more = {})
       : output_(directory.file("output-" + nodes)) {
     std::vector<std::string> words = {
         KVORUM_RUN_SCRIPT, "--port", std::to_string(port), "--data", directory.file("data"),
         "--nodes",         nodes};
-    if (tls) words.emplace_back("--tls");
+    words.insert(words.end(), more.begin(), more.end());
     process_ =
         std::make_unique<Process>(words, Process::Environment{}, output_, output_ + "-error");
   }
@@ -104,7 +106,7 @@ TEST(RunScriptTest, ThreeNodesBecomeFiveAndNothingIsLeftRunning) {
 TEST(RunScriptTest, WithTlsOnlyClientsWithItsCertificatesAreServed) {
   const TemporaryDirectory directory;
   const int port = free_ports(3);
-  Script script(directory, port, "3", /*tls=*/true);
+  Script script(directory, port, "3", {"--tls"});
   ASSERT_TRUE(script.serves()) << script.output();
   const std::string files = directory.file("data/tls/");
   EXPECT_EQ(run_program({"/usr/bin/redis-cli", "--tls", "--cacert", files + "ca.crt", "--cert",
@@ -113,6 +115,39 @@ TEST(RunScriptTest, WithTlsOnlyClientsWithItsCertificatesAreServed) {
                 .output,
             "OK\n");
   EXPECT_EQ(Client::connect(port)->ask({"PING"}), "(closed)");
+  EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
+}
+
+TEST(RunScriptTest, RegionsAreSharedAndASecondStartGoesOnWithOneMore) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(6);
+  int visits = 0;
+  for (const int regions : {2, 3}) {
+    std::filesystem::remove(directory.file("output-2"));
+    Script script(directory, port, "2", {"--regions", std::to_string(regions)});
+    ASSERT_TRUE(script.serves()) << script.output();
+    const int end = port + 2 * regions;
+    for (int each = port; each < end; ++each, ++visits) {
+      EXPECT_THAT(Client::connect(each)->ask({"INCR", "visits"}), MatchesRegex("[0-9]+"));
+    }
+    for (int each = port; each < end; ++each) {
+      EXPECT_TRUE(eventually([&] {
+        return Client::connect(each)->ask({"GET", "visits"}) == std::to_string(visits);
+      })) << each;
+    }
+    EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
+  }
+}
+
+TEST(RunScriptTest, LeaderlessNodesReadEachOthersWritesAtOnce) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(kNodes);
+  Script script(directory, port, "1", {"--leaderless"});
+  ASSERT_TRUE(script.serves()) << script.output();
+  EXPECT_THAT(Client::connect(port)->ask({"CLIENT", "REGIONS"}), HasSubstr("majority"));
+  for (int node = 0; node < kNodes; ++node) {
+    EXPECT_EQ(Client::connect(port + node)->ask({"INCR", "visits"}), std::to_string(node + 1));
+  }
   EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
 }
 

@@ -148,6 +148,20 @@ def leader_among(nodes: list[Node]) -> Node:
     return eventually(leaders, "one leader, and all are ready")[0]
 
 
+def two_regions(test: unittest.TestCase, *flags: str) -> tuple[Node, Node]:
+    """Single nodes with the regions' options. Only the first is started, and is no region yet."""
+    eu, us = (Node(test, "--region-name", name, "--region-secret", SECRET, *flags)
+              for name in ("eu", "us"))
+    us.flags += ["--region-join", f"127.0.0.1:{eu.port}"]
+    return eu.start().wait_ready(), us
+
+
+def create_and_share(first: Node) -> None:
+    for words in (["CREATE"], ["SHARE", "0"]):
+        reply = first.command("REGION", *words)
+        assert reply.body == b"OK", reply.show()
+
+
 def metric_names(text: str) -> set[str]:
     """In a query, a document or the lines of /metrics; a histogram's series count as one."""
     names = re.findall(r"\b(?:kvorum|process)_[a-z_]+\b", text)

@@ -10,14 +10,13 @@ import unittest
 from pathlib import Path
 
 from browser import Browser
-from nodes import SECRET, cluster, end, eventually, leader_among
+from nodes import SECRET, cluster, create_and_share, end, eventually, leader_among, two_regions
 
 MARKUP = "<img/src=x/onerror=alert(1)>"
 
 
-class Page(unittest.TestCase):
+class InBrowser(unittest.TestCase):
     def setUp(self):
-        self.nodes = [node.start() for node in cluster(self, name=MARKUP, data="<i>\udcff")]
         self.browser = Browser(self)
         self.browser.set_screen(1280, "light")
 
@@ -69,7 +68,10 @@ class Page(unittest.TestCase):
             if event["method"] == "Network.requestWillBeSent":
                 self.assertTrue(event["params"]["request"]["url"].startswith(origins), event)
 
+
+class Page(InBrowser):
     def test_an_operator_watches_a_failover_and_a_restart(self):
+        self.nodes = [node.start() for node in cluster(self, name=MARKUP, data="<i>\udcff")]
         old = leader_among(self.nodes)
         others = [node for node in self.nodes if node is not old]
         self.use(old)
@@ -114,6 +116,32 @@ class Page(unittest.TestCase):
         self.wait_for("#state", "not ready: no leader")
         self.wait_for("#alarms li", "There is no leader")
         self.picture("no-leader")
+        self.check_events()
+
+
+class RegionsPage(InBrowser):
+    def test_the_section_appears_in_a_region_and_shows_an_absence(self):
+        eu, us = self.nodes = two_regions(self, "--region-timeout-ms", "1000")
+        self.browser.call("Page.navigate", url=f"http://127.0.0.1:{eu.http_port}/")
+        self.wait_for("#state", "ready")
+        self.assertEqual(self.browser.texts("#regions"), [])
+        create_and_share(eu)
+        us.start().wait_ready()
+        self.wait_for("#region-rows tr", "eu\t1–15\tthis region")
+        self.wait_for("#region-rows tr", "us\tnone\tup\tagrees")
+        self.assertEqual(self.browser.texts("#region-figures dd")[:2], ["eu", "0"])
+        self.check_layouts()
+        end(us.process)
+        self.wait_for("#region-rows tr", "us\tnone\tdown, silent for")
+        self.picture("region-absent")
+
+        # A node takes no such name, so the answer is changed on its way to the page.
+        status = json.loads(eu.get("/status.json")[1])
+        status["region"].update(name=MARKUP, primary=MARKUP, alarms=[MARKUP])
+        self.browser.evaluate(f"fetch = async () => Response.json({json.dumps(status)})")
+        for selector in ("#alarms li", "#region-rows td", "#region-figures dd"):
+            self.wait_for(selector, MARKUP)
+        self.assertEqual(self.browser.texts("main img"), [])
         self.check_events()
 
 

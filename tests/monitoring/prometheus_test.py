@@ -6,8 +6,8 @@ import subprocess
 import unittest
 from urllib.parse import urlencode
 
-from nodes import (ROOT, cluster, end, eventually, free_port, get, leader_among, metric_names,
-                   temporary_directory)
+from nodes import (ROOT, cluster, create_and_share, end, eventually, free_port, get, leader_among,
+                   metric_names, temporary_directory, two_regions)
 
 ALERTS = ROOT / "monitoring/alerts.yml"
 DASHBOARD = ROOT / "monitoring/grafana-dashboard.json"
@@ -41,6 +41,13 @@ HEALTHY = {
     "kvorum_max_clients": "100x120",
     'kvorum_access_denied_total reason="auth"': "0+1x120",
     "kvorum_tls_certificate_expiry_timestamp_seconds": "9000000x120",
+    'kvorum_region_reachable other="us"': "1x120",
+    'kvorum_region_lag_seconds other="us"': "0.2x120",
+    'kvorum_region_clock_offset_seconds other="us"': "-0.1x120",
+    "kvorum_region_backlog_room_bytes": "1000x120",
+    "kvorum_region_backlog_room_seconds": "90000x120",
+    "kvorum_region_differing_keys_total": "0x120",
+    "kvorum_region_alarms": "0x120",
 }
 # What differs from that, and the one alert that has to fire.
 CASES = [
@@ -64,6 +71,16 @@ CASES = [
     ({"kvorum_connected_clients": "95x120"}, "KvorumClientsNearLimit"),
     ({'kvorum_access_denied_total reason="auth"': "0+600x120"}, "KvorumAccessDenied"),
     ({"kvorum_tls_certificate_expiry_timestamp_seconds": "90000x120"}, "KvorumCertificateExpires"),
+    ({'kvorum_region_reachable other="us"': "0x120",
+      'kvorum_region_lag_seconds other="us"': "0+60x120"}, "KvorumRegionUnreachable"),
+    ({'kvorum_region_lag_seconds other="us"': "90x120"}, "KvorumRegionBehind"),
+    ({"kvorum_region_backlog_room_seconds": "600x120"}, None),  # a burst of writes
+    ({"kvorum_region_backlog_room_seconds": "600x120",
+      'kvorum_region_lag_seconds other="us"': "0x117 90x2"}, "KvorumRegionBacklogFillsUp"),
+    ({"kvorum_region_backlog_room_bytes": "0x120"}, "KvorumRegionBacklogFillsUp"),
+    ({"kvorum_region_differing_keys_total": "1x120"}, "KvorumRegionsDiffer"),
+    ({'kvorum_region_clock_offset_seconds other="us"': "-60x120"}, "KvorumRegionClock"),
+    ({"kvorum_region_alarms": "1x120"}, "KvorumRegionAlarm"),
 ]
 
 
@@ -94,7 +111,7 @@ class Rules(unittest.TestCase):
         self.assertEqual(result.returncode, 0, result.stdout)
 
 
-class RealCluster(unittest.TestCase):
+class Scraped(unittest.TestCase):
     def start_prometheus(self, nodes):
         directory = temporary_directory(self)
         targets = [f"127.0.0.1:{node.http_port}" for node in nodes]
@@ -131,6 +148,8 @@ class RealCluster(unittest.TestCase):
         for alarms in re.findall(r'alarm=~?"([^"]+)"', query):
             self.assertLessEqual(set(alarms.split("|")), set(self.api("label/alarm/values")))
 
+
+class RealCluster(Scraped):
     def test_every_query_finds_data_and_a_killed_node_raises_alerts(self):
         nodes = cluster(self, name='a"b\\c')
         key, certificate = (str(nodes[0].directory / name) for name in ("key.pem", "cert.pem"))
@@ -155,6 +174,8 @@ class RealCluster(unittest.TestCase):
         panels = {panel["title"]: [target["expr"] for target in panel["targets"]]
                   for panel in dashboard["panels"] if panel["type"] != "row"}
         for query in sum(panels.values(), []):
+            if "kvorum_region" in query:
+                continue
             eventually(lambda: has_data(query), query, timeout_s=20)
             self.check_selectors(query)
         self.assertEqual(self.values(panels["Leader"][0]), [nodes.index(leader) + 1])
@@ -169,7 +190,8 @@ class RealCluster(unittest.TestCase):
 
         for rule in self.api("rules")["groups"][0]["rules"]:
             self.assertEqual((rule["name"], rule["health"]), (rule["name"], "ok"))
-            self.check_selectors(rule["query"])
+            if "kvorum_region" not in rule["query"]:
+                self.check_selectors(rule["query"])
         self.assertEqual(self.values('ALERTS{alertstate="firing"}'), [])
         for node in nodes:
             if node is not nodes[nodes.index(leader) - 1]:
@@ -179,6 +201,35 @@ class RealCluster(unittest.TestCase):
                                       for alert in self.api("alerts")["alerts"]
                                       if alert["state"] == "firing"}, "alerts", timeout_s=120)
         self.assertEqual(self.values(panels["Nodes not ready"][0]), [3])
+
+
+class RealRegions(Scraped):
+    def test_every_query_about_regions_finds_data_and_an_absence_raises_alerts(self):
+        eu, us = two_regions(self, "--region-backlog-limit", "100mb")
+        create_and_share(eu)
+        us.start().wait_ready()
+        self.start_prometheus([eu])
+
+        def has_data(query):
+            eu.command("SET", "key", "x" * 10_000)
+            return self.values(query)
+
+        queries = [target["expr"] for panel in json.loads(DASHBOARD.read_text())["panels"]
+                   for target in panel.get("targets", []) if "kvorum_region" in target["expr"]]
+        for query in queries:
+            if "room_seconds" not in query:
+                eventually(lambda: has_data(query), query, timeout_s=20)
+        result = promtool("check", "metrics", text=eu.get("/metrics")[1])
+        self.assertEqual((result.returncode, result.stdout), (0, ""))
+        self.assertEqual(self.values('ALERTS{alertname=~"KvorumRegion.*"}'), [])
+        self.assertEqual(us.stop(), 0)
+        eventually(lambda: has_data('ALERTS{alertname="KvorumRegionUnreachable",other="us"}'),
+                   "the alert is pending")
+        eventually(lambda: all(has_data(query) for query in queries if "room_seconds" in query),
+                   "the backlog grows")
+        rules = [rule["query"] for rule in self.api("rules")["groups"][0]["rules"]]
+        for name in metric_names(" ".join(rule for rule in rules if "kvorum_region" in rule)):
+            self.assertTrue(self.values(f"count_over_time({name}[5m])"), name)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/regions/commands/figures.h"
 #include "server/shell/http/node_watch.h"
 
 namespace kvorum::server {
@@ -41,6 +42,17 @@ bool lacks_write_quorum(const Cluster& cluster) {
                                 cluster.membership().write_quorum.needed(cluster.voters());
 }
 
+// In these states commands on keys are refused.
+std::string_view why_region_is_not_ready(Node& node) {
+  const std::optional<RegionFigures> region =
+      node.region_status().active ? region_figures(node) : std::nullopt;
+  if (!region.has_value() || region->state == "member") return {};
+  if (region->state == "joining") return "its region is joining";
+  if (region->state == "removed") return "its region was removed";
+  if (region->state == "restored") return "its region was restored from a backup";
+  return "its region has lost records";
+}
+
 }  // namespace
 
 std::string_view why_not_ready(Node& node) {
@@ -48,6 +60,7 @@ std::string_view why_not_ready(Node& node) {
   if (node.shut_down().in_progress()) return "stopping";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
   if (cluster.removed()) return "no longer a member";
+  if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;
   // The only voter still serves reads, and there is no other node to send clients to.
   if (node.log().disk_full()) return cluster.leads_alone() ? "" : "the disk is full";
   if (!cluster.leads() && cluster.ready_link(cluster.leader()) == nullptr) return "no leader";

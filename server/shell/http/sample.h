@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "server/engine/stats/latency.h"
+#include "server/regions/commands/figures.h"
 
 namespace kvorum::server {
 
@@ -70,6 +71,7 @@ struct Sample {
   Durations commits, fsyncs;
   std::vector<MemberSample> members;
   std::vector<AlarmSample> alarms;
+  std::optional<RegionFigures> region;
 
   template <class Number>
   void add(std::string_view name, Number value, std::string_view help, MetricLabels labels = {}) {

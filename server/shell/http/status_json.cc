@@ -28,6 +28,31 @@ nlohmann::json member_json(const MemberSample& member) {
   return out;
 }
 
+nlohmann::json other_region_json(const OtherRegionFigures& other) {
+  nlohmann::json out;
+  out["name"] = readable_name(other.name);
+  out["state"] = other.state;
+  out["homes"] = other.homes;
+  out["link"] = other.link;
+  out["silent_ms"] = other.silent_ms;
+  out["lag_ms"] = other.lag_ms;
+  out["clock_ahead_ms"] = other.clock_ahead_ms;
+  return out;
+}
+
+nlohmann::json region_json(const RegionFigures& region) {
+  nlohmann::json out;
+  out["name"] = readable_name(region.name);
+  out["state"] = region.state;
+  out["primary"] = readable_name(region.primary);
+  out["homes"] = region.homes;
+  out["shared"] = region.shared;
+  out["others"] = out["alarms"] = nlohmann::json::array();
+  for (const auto& other : region.others) out["others"].push_back(other_region_json(other));
+  for (const std::string& alarm : region.alarms) out["alarms"].push_back(readable_name(alarm));
+  return out;
+}
+
 nlohmann::json point_json(const History::Point& point) {
   nlohmann::json out;
   out["time"] = point.unix_ms;
@@ -73,6 +98,7 @@ std::string status_json(const Sample& sample, const History& history, std::strin
   for (const AlarmSample& alarm : sample.alarms) {
     if (alarm.raised) out["alarms"].push_back(std::string(alarm.text));
   }
+  if (sample.region.has_value()) out["region"] = region_json(*sample.region);
   for (const History::Point& point : history.points()) out["history"].push_back(point_json(point));
   return out.dump();
 }

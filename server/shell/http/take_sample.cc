@@ -12,6 +12,7 @@
 #include "server/shell/http/log_counts.h"
 #include "server/shell/http/node_health.h"
 #include "server/shell/http/node_watch.h"
+#include "server/shell/http/sample_region.h"
 
 namespace kvorum::server {
 
@@ -290,6 +291,8 @@ Sample take_sample(Node& node, const NodeWatch& watch) {
   }
   sample_cluster(node, watch, out);
   sample_members(out);
+  if (node.loaded()) out.region = region_figures(node);
+  if (out.region.has_value()) sample_region(*out.region, cluster_of(node).leads(), out);
   sample_commands(node.statistics(), out);
   sample_access(node.statistics(), out);
   sample_tls(process.tls, out);

@@ -90,6 +90,50 @@ function showList(id, rows) {
     element("div", "", element("dt", "", name), element("dd", "", value))));
 }
 
+// [0, 1, 2, 5] is "0–2, 5".
+function databases(numbers) {
+  const firsts = numbers.filter((each) => !numbers.includes(each - 1));
+  const lasts = numbers.filter((each) => !numbers.includes(each + 1));
+  return firsts.map((first, i) => (first === lasts[i] ? first : `${first}–${lasts[i]}`)).join(", ") || "none";
+}
+
+function regionRow({ name, state, homes, link, silent_ms, lag_ms, clock_ahead_ms }) {
+  const [text, kind] =
+    link === undefined ? ["this region", ""]
+    : link === "down" ? [`down, silent for ${age(silent_ms / 1000)}`, "bad"]
+    : link === "unknown" ? ["–", ""]
+    : [link, "good"];
+  const span = (ms) => (ms === 0 ? "none" : ms < 120_000 ? latency(ms / 1000) : age(ms / 1000));
+  const clock =
+    link !== "up" ? "–"
+    : Math.abs(clock_ahead_ms) < 1000 ? "agrees"
+    : `${span(Math.abs(clock_ahead_ms))} ${clock_ahead_ms > 0 ? "ahead" : "behind"}`;
+  return element("tr", "",
+    element("td", "", state === "member" ? name : `${name} (${state})`),
+    element("td", "", databases(homes)),
+    element("td", kind, text),
+    element("td", "", clock),
+    element("td", "", link === undefined || link === "unknown" ? "–" : span(lag_ms)));
+}
+
+function showRegions({ region, figures, role }) {
+  byId("regions").hidden = !region;
+  if (!region) return;
+  setText("regions-note", role === "leader" ? "" : "the leader's page has the links");
+  setChildren("region-rows", [region, ...region.others].map(regionRow));
+  const lasts = figures.kvorum_region_backlog_room_seconds;
+  showList("region-figures", [
+    ["Primary", region.primary || "–"],
+    ["Shared databases", databases(region.shared)],
+    ["Backlog", bytes(figures.kvorum_region_backlog_bytes)],
+    ["Room for it", bytes(figures.kvorum_region_backlog_room_bytes) + (lasts === undefined ? "" : `, ${age(lasts)}`)],
+    ["Merging", ["no", "yes"][figures.kvorum_region_merging] ?? "–"],
+    ["History", bytes(figures.kvorum_region_history_bytes)],
+    ["Conflicts", whole(figures.kvorum_region_conflicts_total)],
+    ["Differing keys", whole(figures.kvorum_region_differing_keys_total)],
+  ]);
+}
+
 function showFigures({ figures, data_dir, errors, time }) {
   const limit = figures.kvorum_memory_max_bytes;
   showList("memory", [
@@ -161,8 +205,10 @@ async function refresh() {
   nodeId = answer.figures.kvorum_node_id;
   answeredAt = Date.now();
   showHeader(answer);
-  setChildren("alarms", answer.alarms.map((text) => element("li", "notice", text)));
+  const alarms = [...answer.alarms, ...(answer.region?.alarms ?? [])];
+  setChildren("alarms", alarms.map((text) => element("li", "notice", text)));
   showMembers(answer);
+  showRegions(answer);
   showFigures(answer);
   showHistory(answer);
 }
