@@ -155,7 +155,6 @@ groups:
       - alert: KvorumRegionBacklogFillsUp
         expr: >-
           min by (job) (kvorum_region_backlog_room_seconds) < 4 * 3600
-          and on (job) kvorum_region_lag_seconds > 60
           or min by (job) (kvorum_region_backlog_room_bytes) == 0
         for: 1m
         labels: {severity: critical}

@@ -111,6 +111,8 @@ def absence(bench: Bench) -> list[Row]:
         pair.settle()
         pair.cut_and_wait()
         write(bench, pair.far, keys // 10, workload="set", keys=keys, seed=2).results()
+        wait_until(lambda: info(pair.near)["region_backlog_room_seconds"] != "-1",
+                   "the room is estimated")
         load = write(bench, pair.near, bench.scale.absence_writes, workload="set", keys=keys)
         writes, said_s, lasts_s = watch_backlog(pair.near, load)
         backlog_mib = int(info(pair.near)["region_backlog_bytes"]) / MIB

@@ -155,7 +155,8 @@ class Garbage(RegionsTest):
             for _ in range(100):
                 noise = [chance.randbytes(chance.randrange(1, 300)) for _ in range(4)]
                 word = chance.choice([b"HELLO", b"PROOF", b"DATA", noise[3]])
-                command = encode_command([b"REGIONLINK", word, *noise[:chance.randrange(4)]])
+                command = chance.choice([b"", b"REPLCONF REGION HELLO 1\r\n"]) + encode_command(
+                    [b"REPLCONF", b"REGION", word, *noise[:chance.randrange(4)]])
                 garbage = chance.choice([noise[0], command, command + noise[0], command[:-3]])
                 for region in (eu, us):
                     with socket.create_connection(("127.0.0.1", region.nodes[0].port)) as stranger:

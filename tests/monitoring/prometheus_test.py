@@ -74,9 +74,7 @@ CASES = [
     ({'kvorum_region_reachable other="us"': "0x120",
       'kvorum_region_lag_seconds other="us"': "0+60x120"}, "KvorumRegionUnreachable"),
     ({'kvorum_region_lag_seconds other="us"': "90x120"}, "KvorumRegionBehind"),
-    ({"kvorum_region_backlog_room_seconds": "600x120"}, None),  # a burst of writes
-    ({"kvorum_region_backlog_room_seconds": "600x120",
-      'kvorum_region_lag_seconds other="us"': "0x117 90x2"}, "KvorumRegionBacklogFillsUp"),
+    ({"kvorum_region_backlog_room_seconds": "600x120"}, "KvorumRegionBacklogFillsUp"),
     ({"kvorum_region_backlog_room_bytes": "0x120"}, "KvorumRegionBacklogFillsUp"),
     ({"kvorum_region_differing_keys_total": "1x120"}, "KvorumRegionsDiffer"),
     ({'kvorum_region_clock_offset_seconds other="us"': "-60x120"}, "KvorumRegionClock"),
