@@ -144,7 +144,8 @@ TEST(RunScriptTest, LeaderlessNodesReadEachOthersWritesAtOnce) {
   const int port = free_ports(kNodes);
   Script script(directory, port, "1", {"--leaderless"});
   ASSERT_TRUE(script.serves()) << script.output();
-  EXPECT_THAT(Client::connect(port)->ask({"CLIENT", "REGIONS"}), HasSubstr("majority"));
+  const auto quorum = Client::connect(port)->command({"CONFIG", "GET", "region-write-quorum"});
+  EXPECT_EQ(quorum.value().elements.at(1).text, "majority");
   for (int node = 0; node < kNodes; ++node) {
     EXPECT_EQ(Client::connect(port + node)->ask({"INCR", "visits"}), std::to_string(node + 1));
   }
