@@ -79,6 +79,7 @@ ARROWS = {
         "server/cluster/commands/info_replication.h",
         "server/cluster/commands/sentinel_handlers.h",
         "server/regions/commands/handlers.h",
+        "server/regions/transport/region_connections.h",
     ],
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],
@@ -91,6 +92,7 @@ ARROWS = {
     "tests/unit/lua/": ["base/", "lua/", "tests/unit/lua/"],
     "tests/unit/resp/": ["base/", "resp/", "tests/unit/resp/"],
     "tests/unit/storage/": ["base/", "storage/", "tests/support/", "tests/unit/storage/"],
+    "tests/unit/regions/": ["base/", "storage/", "tests/support/", "tests/unit/regions/"],
     "tests/unit/replication/": [
         "base/",
         "replication/",
@@ -101,6 +103,9 @@ ARROWS = {
     "tests/unit/engine/": NODE
     + ["tests/support/", "tests/unit/engine/", "tests/unit/node/node_fixture.h"],
     "tests/unit/node/": NODE + ["tests/support/", "tests/unit/node/"],
+    "tests/unit/region_storage/": NODE
+    + ["tools/", "tests/support/", "tests/unit/node/", "tests/unit/region_storage/"],
+    "tests/unit/region_transport/": NODE + ["tests/support/", "tests/unit/region_transport/"],
     "tests/unit/shell/": NODE + ["server/shell/", "tests/support/", "tests/unit/shell/"],
     "tests/unit/tools/": ENGINE
     + ["server/import/", "tools/", "tests/support/", "tests/unit/tools/"],
