@@ -321,9 +321,10 @@ void Links::tick(bool takes) {
     if (const auto key = each->key_check().tick(key_checks_)) {
       parts_.alarms.raise(
           "differing keys",
-          base::concat("the key '", key->name, "' of database ", int{key->database},
+          base::concat("a key of database ", int{key->database},
                        " differs between this region and '", ledger.table.name_of(each->region()),
-                       "': write it again, or let one of them join anew"));
+                       "': write it again, or let one of them join anew"),
+          RegionAlarms::kUsualUs, base::concat("; it is '", key->name, "'"));
     }
   }
   if (changed) list_links();

@@ -6,7 +6,8 @@
 
 namespace kvorum::server {
 
-void RegionAlarms::raise(std::string_view subject, std::string text, int64_t lasts_us) {
+void RegionAlarms::raise(std::string_view subject, std::string text, int64_t lasts_us,
+                         std::string_view only_logged) {
   constexpr int64_t kRepeatUs = 60'000'000;
   const int64_t now_us = clock_.monotonic_us();
   absl::erase_if(alarms_, [now_us](const auto& each) {
@@ -18,7 +19,7 @@ void RegionAlarms::raise(std::string_view subject, std::string text, int64_t las
   alarm.until_us = now_us + lasts_us;
   if (!added && now_us < alarm.next_line_us) return;
   alarm.next_line_us = now_us + kRepeatUs;
-  host_.log(LogLevel::kError, base::concat("ALARM: ", alarm.text));
+  host_.log(LogLevel::kError, base::concat("ALARM: ", alarm.text, only_logged));
 }
 
 void RegionAlarms::end(std::string_view subject) {

@@ -15,14 +15,16 @@ namespace kvorum::server {
 
 class RegionAlarms {
  public:
+  static constexpr int64_t kUsualUs = 3'000'000;
+
   RegionAlarms(Host& host, const TurnClock& clock) : host_(host), clock_(clock) {}
 
-  void raise(std::string_view subject, std::string text, int64_t lasts_us = kUsualUs);
+  void raise(std::string_view subject, std::string text, int64_t lasts_us = kUsualUs,
+             std::string_view only_logged = {});  // such as a key: the status page shows `text`
   void end(std::string_view subject);
   [[nodiscard]] std::vector<std::string> current() const;
 
  private:
-  static constexpr int64_t kUsualUs = 3'000'000;
   struct Alarm {
     std::string text;
     int64_t until_us = 0, next_line_us = 0;  // monotonic

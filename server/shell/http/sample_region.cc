@@ -43,16 +43,16 @@ void sample_region(const RegionFigures& region, bool leads, Sample& out) {
            {"primary", region.primary}});
   for (const OtherRegionFigures& other : region.others) sample_other_region(other, leads, out);
   out.add("kvorum_region_backlog_bytes", region.backlog_bytes, "Log kept for other regions.");
+  out.add("kvorum_region_bases", region.bases, "Earlier values of shared keys that are kept.");
+  out.add("kvorum_region_conflicts_total", region.conflicts, "Conflicts in all regions.");
+  out.add("kvorum_region_alarms", region.alarms.size(), "Alarms about regions that are raised.");
+  if (!leads || region.state != "member") return;
   out.add("kvorum_region_backlog_room_bytes", region.backlog_room_bytes,
           "By how much the backlog may still grow.");
   if (region.backlog_room_s >= 0) {
     out.add("kvorum_region_backlog_room_seconds", region.backlog_room_s,
             "How long that room lasts; missing while the backlog does not grow.");
   }
-  out.add("kvorum_region_bases", region.bases, "Earlier values of shared keys that are kept.");
-  out.add("kvorum_region_conflicts_total", region.conflicts, "Conflicts in all regions.");
-  out.add("kvorum_region_alarms", region.alarms.size(), "Alarms about regions that are raised.");
-  if (!leads) return;
   out.add("kvorum_region_merging", region.merging,
           "1 while changes have arrived that clients do not see yet.");
   out.add("kvorum_region_history_bytes", region.history_bytes,
