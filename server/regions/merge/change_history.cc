@@ -49,8 +49,7 @@ void ChangeHistory::reset(Hlc floor, bool from_bases) {
   from_bases_ = from_bases;
   bytes_ = 0;
   dirty_.clear();
-  queues_.clear();
-  keys_.clear();
+  discarded_.emplace_back(std::exchange(keys_, {}), std::exchange(queues_, {}));
   before_.clear();
 }
 
@@ -267,9 +266,25 @@ const ChangeHistory::Key* ChangeHistory::next(Walk& walk) {
 
 bool ChangeHistory::reclaim() {
   constexpr size_t kEntriesAtOnce = 4096;
-  if (keys_.empty()) keys_.rehash(0);
-  const bool more = before_.reclaim(kEntriesAtOnce);
-  return work_.reclaim(kEntriesAtOnce) || more;
+  constexpr size_t kKeptSlots = 4096;
+  if (keys_.empty() && keys_.capacity() > kKeptSlots) keys_.rehash(0);
+  bool more = before_.reclaim(kEntriesAtOnce);
+  more |= work_.reclaim(kEntriesAtOnce);
+  if (discarded_.empty()) return more;
+  // Every key goes with its last change.
+  auto& [keys, queues] = discarded_.back();
+  for (size_t left = kEntriesAtOnce; left > 0 && !queues.empty(); --left) {
+    std::deque<Change>& changes = queues.begin()->second.changes;
+    if (changes.empty()) {
+      queues.erase(queues.begin());
+      continue;
+    }
+    Key& key = *changes.front().key;
+    if (--key.changes == 0) keys.erase(keys.find(Name{key.database, key.name}));
+    changes.pop_front();
+  }
+  if (queues.empty()) discarded_.pop_back();
+  return true;
 }
 
 }  // namespace kvorum::server

@@ -141,6 +141,9 @@ class ChangeHistory {
     uint64_t first = 0;  // the index of the front
   };
 
+  using Keys = absl::flat_hash_map<Name, std::unique_ptr<Key>>;  // the names point into the keys
+  using Queues = absl::btree_map<storage::RegionId, Queue>;
+
   Order append(Key& key, storage::RegionStamp stamp, Change change);
   [[nodiscard]] std::vector<std::pair<Order, const Change*>> in_order(const Key& key) const;
   void fold_first(storage::RegionId region, Queue& queue);
@@ -153,8 +156,9 @@ class ChangeHistory {
   storage::Hlc floor_;
   bool from_bases_ = false;
   size_t bytes_ = 0;
-  absl::flat_hash_map<Name, std::unique_ptr<Key>> keys_;  // the names point into the keys
-  absl::btree_map<storage::RegionId, Queue> queues_;
+  Keys keys_;
+  Queues queues_;
+  std::deque<std::pair<Keys, Queues>> discarded_;  // by reset(), for reclaim()
   std::vector<Key*> dirty_;
   ScratchKeyspace before_, work_;
   uint64_t dirty_cursor_ = 0;  // in kDirtyNames

@@ -50,10 +50,7 @@ class ScratchKeyspace {
     }
   }
   // True while there is more.
-  bool reclaim(size_t max_entries) {
-    keyspace_.release_pool();
-    return keyspace_.reclaim(max_entries);
-  }
+  bool reclaim(size_t max_entries) { return keyspace_.reclaim(max_entries); }
 
  private:
   storage::Keyspace keyspace_;
