@@ -16,6 +16,7 @@ sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[2] / "redis-tests"))
 
 import contents  # noqa: E402
+import region_sample  # noqa: E402
 import samples  # noqa: E402
 from nodes import Broken, Node, clock_at, running, settle  # noqa: E402
 
@@ -139,7 +140,7 @@ def check_every_version_has_samples(server):
     with tempfile.TemporaryDirectory() as work, running([Node(server, Path(work) / "d")]) as node:
         newest = int(node.info()["newest_version"])
     for version in range(1, newest + 1):
-        for kind in samples.DIRECTORIES:
+        for kind in region_sample.kinds(version):
             for path in samples.archive(version, kind), samples.expected_contents(version, kind):
                 if not path.exists():
                     raise Broken(f"{path} is missing: see tests/promises/README.md")
@@ -155,6 +156,10 @@ def main():
         print(f"version {version}, {kind}", flush=True)
         with tempfile.TemporaryDirectory() as work, samples.own_ports(int(version)):
             Sample(programs, int(version), kind, Path(work)).check()
+    if int(version) >= region_sample.SINCE:
+        print(f"version {version}, {region_sample.KIND}", flush=True)
+        with tempfile.TemporaryDirectory() as work, samples.own_ports(int(version)):
+            region_sample.check(*programs, int(version), Path(work))
 
 
 if __name__ == "__main__":

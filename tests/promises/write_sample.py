@@ -15,6 +15,7 @@ sys.dont_write_bytecode = True
 sys.path.append(str(HERE.parents[1] / "redis-tests"))
 
 import contents  # noqa: E402
+import region_sample  # noqa: E402
 import samples  # noqa: E402
 from nodes import Broken, Node, clock_at, running, settle, text, wait_until  # noqa: E402
 
@@ -96,18 +97,37 @@ def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
     return entry
 
 
+def pack(work: Path, names: Sequence[str]) -> None:
+    with tarfile.open(work / "archive", "w:xz") as archive:
+        for name in names:
+            archive.add(work / name, name, filter=anonymous)
+
+
+def write_regions(arguments: argparse.Namespace, version: int, work: Path) -> None:
+    clock = clock_at(samples.WRITTEN_AT, arguments.clock, work / "clock")
+    region_sample.write(arguments.server, version, work, clock)
+    pack(work, region_sample.NAMES)
+    clock = clock_at(samples.READ_AT, arguments.clock, work / "clock")
+    lines, others = region_sample.read(arguments.server, version, work, clock)
+    if lines != others:
+        raise Broken(f"the regions differ: {sorted(set(lines) ^ set(others))}")
+    keep(arguments, version, region_sample.KIND, work, lines)
+
+
 def write_sample(arguments: argparse.Namespace, version: int, kind: str, work: Path) -> None:
     names = samples.DIRECTORIES[kind]
     directories = [work / name for name in names]
     clock = clock_at(samples.WRITTEN_AT, arguments.clock, work / "clock")
     write(samples.nodes_on(arguments.server, version, directories, clock), version, kind,
           work / "backup")
-    with tarfile.open(work / "archive", "w:xz") as archive:
-        for name in [*names, "backup"]:
-            archive.add(work / name, name, filter=anonymous)
-
+    pack(work, [*names, "backup"])
     clock = clock_at(samples.READ_AT, arguments.clock, work / "clock")
     lines = read(samples.nodes_on(arguments.server, version, directories, clock), version, kind)
+    keep(arguments, version, kind, work, lines)
+
+
+def keep(arguments: argparse.Namespace, version: int, kind: str, work: Path,
+         lines: Sequence[str]) -> None:
     if errors := [line for line in lines if contents.ARROW + "-" in line]:
         raise Broken(f"the build cannot read what it wrote: {errors}")
     heading = f"# What the build of commit {arguments.commit} answered on this sample."
@@ -130,12 +150,15 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as work:
         with running([Node(arguments.server, Path(work) / "data")]) as node:
             version = node.version()
-    for kind in samples.DIRECTORIES:
+    for kind in region_sample.kinds(version):
         if samples.archive(version, kind).exists():
             sys.exit(f"{samples.archive(version, kind)} exists: remove it if it is not released")
     for kind in samples.DIRECTORIES:
         with tempfile.TemporaryDirectory() as work, samples.own_ports(version):
             write_sample(arguments, version, kind, Path(work))
+    if version >= region_sample.SINCE:
+        with tempfile.TemporaryDirectory() as work, samples.own_ports(version):
+            write_regions(arguments, version, Path(work))
 
 
 if __name__ == "__main__":
