@@ -42,7 +42,14 @@ bool move_homes(RegionTable& table, FieldReader& fields) {
 
 // All open removals end together: a removed region may pass on the records of another one.
 void complete_removals(RegionTable& table) {
-  if (table.find(table.self)->removed || !removal_waits_for(table).empty()) return;
+  if (table.find(table.self)->removed) return;
+  for (const Region& removed : table.regions) {
+    for (const Region& remaining : table.regions) {
+      if (removed.removed && !removed.gone && !remaining.removed &&
+          !has_confirmed(removed, remaining.id))
+        return;
+    }
+  }
   for (Region& region : table.regions) region.gone = region.removed;
   const RegionId heir =
       std::find_if(table.regions.begin(), table.regions.end(), [](const Region& each) {
@@ -97,20 +104,6 @@ std::vector<RegionId> unconfirmed_removals(const RegionTable& table) {
   std::vector<RegionId> ids;
   for (const Region& region : table.regions) {
     if (region.removed && !has_confirmed(region, table.self)) ids.push_back(region.id);
-  }
-  return ids;
-}
-
-std::vector<RegionId> removal_waits_for(const RegionTable& table) {
-  std::vector<RegionId> ids;
-  for (const Region& remaining : table.regions) {
-    const auto lacks_its_word = [&remaining](const Region& each) {
-      return each.removed && !each.gone && !has_confirmed(each, remaining.id);
-    };
-    if (!remaining.removed &&
-        std::any_of(table.regions.begin(), table.regions.end(), lacks_its_word)) {
-      ids.push_back(remaining.id);
-    }
   }
   return ids;
 }

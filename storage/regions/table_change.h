@@ -28,7 +28,5 @@ namespace kvorum::storage {
 
 // The removed regions of which this one has not said so yet.
 [[nodiscard]] std::vector<RegionId> unconfirmed_removals(const RegionTable& table);
-// The remaining regions that a removal still waits for.
-[[nodiscard]] std::vector<RegionId> removal_waits_for(const RegionTable& table);
 
 }  // namespace kvorum::storage
