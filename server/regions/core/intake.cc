@@ -44,7 +44,7 @@ Link* Intake::next_link() {
   storage::Hlc stamp = storage::Hlc::max();
   for (Link* link : links_.all()) {
     const RegionRecord* const record = link->queue().next(ledger_.progress.logged);
-    if (record != nullptr && record->stamp < stamp) {
+    if (record != nullptr && record->stamp < stamp && merger_.takes(*record)) {
       oldest = link;
       stamp = record->stamp;
     } else if (link->queue().malformed()) {

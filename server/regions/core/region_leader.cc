@@ -179,7 +179,7 @@ void RegionLeader::note_resume() {
   const storage::Checkpoint* resume = nullptr;
   for (const storage::Region& region : ledger_.table.regions) {
     if (region.removed || region.id == ledger_.self() || !ledger_.is_present(region.id)) continue;
-    const storage::Checkpoint* const place = ledger_.checkpoint_for(vector_of(region.id));
+    const storage::Checkpoint* const place = ledger_.checkpoint_for(ledger_.known_of(region.id));
     if (place != nullptr && (resume == nullptr || place->lsn < resume->lsn)) resume = place;
   }
   if (resume == nullptr || resume->lsn <= std::max(ledger_.mark.resume.lsn, ledger_.mark.floor.lsn))
@@ -192,14 +192,19 @@ void RegionLeader::note_resume() {
 void RegionLeader::watch_others() {
   constexpr int64_t kClockToleranceMs = 2000, kLastsUs = 600'000;
   const storage::RegionTable& table = ledger_.table;
+  const bool removes =
+      std::any_of(table.regions.begin(), table.regions.end(),
+                  [](const storage::Region& each) { return each.removed && !each.gone; });
   for (const storage::Region& region : table.regions) {
     if (region.removed || region.id == table.self) continue;
     if (!ledger_.is_present(region.id) && !links_.is_joining(region.id)) {
-      alarms_.raise(base::concat("absent ", region.name),
-                    base::concat("no record of region '", region.name, "' has arrived for ",
-                                 duration_in_words(ledger_.silent_us(region.id) / 1'000'000),
-                                 ": it is down, or no path of links leads to it"),
-                    kLastsUs);
+      alarms_.raise(
+          base::concat("absent ", region.name),
+          base::concat("no record of region '", region.name, "' has arrived for ",
+                       duration_in_words(ledger_.silent_us(region.id) / 1'000'000),
+                       ": it is down, or no path of links leads to it",
+                       removes ? "; a removal waits for it, unless it is removed too" : ""),
+          kLastsUs);
     }
     // A time that has waited behind records looks like a clock that is behind.
     const Link* const link = links_.find(region.id);

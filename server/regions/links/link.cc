@@ -4,7 +4,7 @@ namespace kvorum::server {
 
 using storage::RegionId;
 
-Link::Link(Node& node, const Ledger& ledger, const Merger& merger, RegionChannel& channel,
+Link::Link(Node& node, Ledger& ledger, const Merger& merger, RegionChannel& channel,
            RegionId region)
     : node_(node),
       ledger_(ledger),
@@ -20,8 +20,7 @@ void Link::ask_for_records(std::vector<RegionId> direct) {
   channel_.send(link::encode(link::Start{queue_.restart(), ledger_.vector(), std::move(direct)}));
 }
 
-std::vector<RegionId> Link::overdue(bool takes) {
-  constexpr int64_t kLongestWaitUs = 1'000'000;
+std::vector<RegionId> Link::overdue(bool takes, int64_t longest_us) {
   const int64_t now_us = node_.clock().patience_us();
   std::vector<RegionId> lacking;
   storage::VersionVector progress;
@@ -33,7 +32,7 @@ std::vector<RegionId> Link::overdue(bool takes) {
   if (std::exchange(awaited_progress_, progress) != progress || lacking.empty() || !takes) {
     progress_us_ = now_us;
   }
-  if (now_us - progress_us_ < kLongestWaitUs) lacking.clear();
+  if (now_us - progress_us_ < longest_us) lacking.clear();
   return lacking;
 }
 
@@ -45,7 +44,7 @@ void Link::received(const link::Status& status) {
   if (status.answers <= newest_answer_) return;
   newest_answer_ = status.answers;
   if (answers_.size() == kMostAnswers) answers_.pop_back();
-  answers_.emplace_back(status.answers, status.committed).second.erase(ledger_.self());
+  answers_.emplace_back(status.answers, status.shown).second.erase(ledger_.self());
 }
 
 uint64_t Link::answered_round() {
@@ -59,13 +58,13 @@ uint64_t Link::answered_round() {
 void Link::send_status(uint64_t round) {
   constexpr int64_t kLongestPauseUs = 1'000'000;
   const int64_t now_us = node_.clock().patience_us();
-  const storage::VersionVector& committed = *ledger_.committed();
+  const auto& [committed, shown] = *ledger_.committed();
   if (sent_.time_ms != 0 && now_us - sent_us_ < kLongestPauseUs && sent_.asks == round &&
       sent_.answers == their_round_ && sent_.taken_bytes == queue_.taken_bytes() &&
-      sent_.committed == committed) {
+      sent_.committed == committed && sent_.shown == shown) {
     return;
   }
-  sent_ = {committed, queue_.taken_bytes(), node_.clock().now_ms(), round, their_round_};
+  sent_ = {committed, shown, queue_.taken_bytes(), node_.clock().now_ms(), round, their_round_};
   sent_us_ = now_us;
   channel_.send(link::encode(sent_));
 }

@@ -15,7 +15,7 @@ namespace kvorum::server {
 
 class Link {
  public:
-  Link(Node& node, const Ledger& ledger, const Merger& merger, RegionChannel& channel,
+  Link(Node& node, Ledger& ledger, const Merger& merger, RegionChannel& channel,
        storage::RegionId region);
 
   [[nodiscard]] storage::RegionId region() const { return region_; }
@@ -27,9 +27,9 @@ class Link {
 
   // Asks for their records, or anew if the regions differ whose own links need not be repeated.
   void ask_for_records(std::vector<storage::RegionId> direct);
-  // The regions whose records it has awaited in vain for too long. `takes`: this region has been
+  // The regions whose records it has awaited in vain for so long. `takes`: this region has been
   // taking records.
-  [[nodiscard]] std::vector<storage::RegionId> overdue(bool takes);
+  [[nodiscard]] std::vector<storage::RegionId> overdue(bool takes, int64_t longest_us);
 
   void received(const link::Status& status);
   // Sends a status if there is news. `round`: this region's newest, for read quorums.

@@ -313,11 +313,15 @@ void Links::tick(bool takes) {
   std::erase_if(contacts_, [](const auto& each) { return each->ended; });
   const Ledger& ledger = parts_.ledger;
   const int64_t now_us = parts_.node.clock().patience_us();
-  bool changed = absl::erase_if(slow_until_us_,
-                                [now_us](const auto& each) { return each.second <= now_us; }) > 0;
+  // Asking anew costs a sender that is far behind much: it has to find its place in the backlog.
+  constexpr int64_t kLongestWaitUs = 1'000'000, kLongestWaitBehindUs = 10'000'000;
+  const bool behind = any_behind();
+  const auto is_over = [&](const auto& each) { return !behind && each.second <= now_us; };
+  bool changed = absl::erase_if(slow_until_us_, is_over) > 0;
   size_t started = 0;
   for (Link* each : links_) {
-    for (const RegionId region : each->overdue(takes)) {
+    for (const RegionId region :
+         each->overdue(takes, behind ? kLongestWaitBehindUs : kLongestWaitUs)) {
       slow_until_us_[region] = now_us + kHeldAgainstUs;
       changed = true;
     }

@@ -12,6 +12,8 @@ void RecordSender::start(link::Start start) {
   said_behind_.reset();
   unconfirmed_.clear();
   cursor_ = nullptr;
+  // It may have been under way for long, while newer records of theirs came by another path.
+  if (start_.has[to_] < ledger_.progress.logged[to_]) start_.has.raise(ledger_.known_of(to_));
   storage::VersionVector has = start_.has;
   has.raise(to_, Hlc::max());
   const storage::Checkpoint* const from = ledger_.checkpoint_for(has);
@@ -22,19 +24,18 @@ void RecordSender::start(link::Start start) {
   } else {
     cursor_ = std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), *from);
     passed_ = from->vector;
-    passed_.erase(to_);
   }
 }
 
 void RecordSender::acknowledged(const link::Status& status) {
   taken_bytes_ = status.taken_bytes;
-  committed_ = status.committed;
-  start_.has.raise(committed_);
+  shown_ = status.shown;
+  start_.has.raise(status.committed);
   confirm();
 }
 
 void RecordSender::confirm() {
-  for (; !unconfirmed_.empty() && committed_.covers(unconfirmed_.front().second);
+  for (; !unconfirmed_.empty() && shown_.covers(unconfirmed_.front().second);
        unconfirmed_.pop_front()) {
     confirmed_ = std::max(confirmed_, unconfirmed_.front().first);
   }
@@ -43,6 +44,7 @@ void RecordSender::confirm() {
 bool RecordSender::step(TimeSlice& time) {
   constexpr size_t kMessageBytes = size_t{256} << 10;
   constexpr size_t kMostUnconfirmed = 4096;
+  constexpr uint64_t kBytesBetweenPlaces = uint64_t{8} << 20;
   if (!started() || fault_ != Fault::kNone) return false;
   const storage::Lsn before = cursor_->position(), commit = node_.log().commit().lsn;
   const auto has_room = [this] { return sent_bytes_ < taken_bytes_ + link::kWindowBytes; };
@@ -58,17 +60,27 @@ bool RecordSender::step(TimeSlice& time) {
   }
   if (stop == BacklogCursor::Stop::kFailed) fault_ = Fault::kUnreadable;
   if (fault_ != Fault::kNone) return false;
+  if (unnoted_bytes_ > kBytesBetweenPlaces) {
+    unnoted_bytes_ = 0;
+    ledger_.note_passed(cursor_->position(), passed_);
+  }
   if (cursor_->position() != before || (unconfirmed_.empty() && confirmed_ < before)) {
     if (unconfirmed_.size() == kMostUnconfirmed) unconfirmed_.pop_back();
-    unconfirmed_.emplace_back(cursor_->position(), passed_);
+    storage::VersionVector& needed =
+        unconfirmed_.emplace_back(cursor_->position(), storage::VersionVector()).second;
+    for (const auto& [origin, stamp] : passed_) {
+      if (origin == ledger_.self()) needed.raise(origin, stamp);
+      if (origin != to_) needed.raise(origin, std::min(stamp, ledger_.progress.shown[origin]));
+    }
     confirm();
   }
   return stop == BacklogCursor::Stop::kEnough && has_room();
 }
 
 void RecordSender::pass(const storage::RegionRecord& record) {
-  if (record.origin == to_ || fault_ != Fault::kNone) return;
   passed_.raise(record.origin, record.stamp);
+  unnoted_bytes_ += record.bytes.size();
+  if (record.origin == to_ || fault_ != Fault::kNone) return;
   const Hlc has = start_.has[record.origin];
   if (record.stamp <= has) return;
   if (record.previous != has) {

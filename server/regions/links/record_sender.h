@@ -29,7 +29,7 @@ class RecordSender {
     kUnreadable,       // see status()
   };
 
-  RecordSender(Node& node, const Ledger& ledger, RegionChannel& channel, storage::RegionId to)
+  RecordSender(Node& node, Ledger& ledger, RegionChannel& channel, storage::RegionId to)
       : node_(node), ledger_(ledger), channel_(channel), to_(to) {}
 
   void start(link::Start start);
@@ -38,7 +38,7 @@ class RecordSender {
   bool step(TimeSlice& time);
 
   [[nodiscard]] bool started() const { return cursor_ != nullptr; }
-  // They have committed all region records of this log up to here.
+  // They show, and have committed, all that this region showed at this place in its log.
   [[nodiscard]] storage::Lsn confirmed() const { return confirmed_; }
   // After one it sends nothing more.
   [[nodiscard]] Fault fault() const { return fault_; }
@@ -52,14 +52,15 @@ class RecordSender {
   void confirm();
 
   Node& node_;
-  const Ledger& ledger_;
+  Ledger& ledger_;
   RegionChannel& channel_;
   const storage::RegionId to_;
   link::Start start_;  // `has` grows with what is sent
   std::unique_ptr<BacklogCursor> cursor_;
-  storage::VersionVector passed_;   // all that the cursor has read, but their own records
+  storage::VersionVector passed_;   // all that the cursor has read
   storage::VersionVector awaited_;  // left out since the last record that was sent
-  storage::VersionVector committed_;
+  storage::VersionVector shown_;    // by them
+  uint64_t unnoted_bytes_ = 0;      // read since the ledger was last told of a place
   std::string entries_;
   storage::Hlc newest_{0};
   std::optional<bool> said_behind_;

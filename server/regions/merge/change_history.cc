@@ -44,9 +44,9 @@ ChangeHistory::ChangeHistory(const KeyChanges& changes, const Bases& bases, Regi
       before_(changes.keyspace().hash_seed()),
       work_(changes.keyspace().hash_seed()) {}
 
-void ChangeHistory::reset(Hlc floor, bool from_bases) {
+void ChangeHistory::reset(Hlc floor) {
   floor_ = floor;
-  from_bases_ = from_bases;
+  from_bases_ = true;
   bytes_ = 0;
   dirty_.clear();
   discarded_.emplace_back(std::exchange(keys_, {}), std::exchange(queues_, {}));
@@ -120,15 +120,28 @@ ChangeHistory::Order ChangeHistory::append(Key& key, RegionStamp stamp, Change c
   change.key = &key;
   key.newest = std::max(key.newest, stamp);
   ++key.changes;
-  if (!change.plain_add && !change.item.empty()) ++key.other_than_adds;
-  bytes_ += kBytesPerChange + change.item.size();
+  if (!change.kept.plain_add && !change.kept.item.empty()) ++key.other_than_adds;
+  bytes_ += kBytesPerChange + change.kept.item.size() + change.kept.held_bytes;
   queue.changes.push_back(std::move(change));
   return {stamp, index};
 }
 
-void ChangeHistory::add(Key& key, RegionStamp stamp, storage::ExpiryMs time_ms, std::string item,
-                        bool plain_add) {
-  append(key, stamp, {.time_ms = time_ms, .item = std::move(item), .plain_add = plain_add});
+// A large value is shared with the live key, until a change frees that.
+ChangeHistory::Kept ChangeHistory::to_keep(const SharedChange& change, std::string item,
+                                           const storage::Entry* entry) {
+  const bool frees = change.kind == storage::ChangeKind::kDeleteIfDue ||
+                     change.kind == storage::ChangeKind::kEvictIfDue ||
+                     change.kind == storage::ChangeKind::kKeepExpiry;
+  const bool due = entry != nullptr && entry->expiry_ms() != 0 && change.seen_expiry_ms == 0;
+  const bool held =
+      entry != nullptr && (frees || due || entry->value_bytes() <= storage::kMaxInlineValueBytes);
+  return {std::move(item), is_plain_add(change), held ? entry->value_bytes() : 0};
+}
+
+void ChangeHistory::add(Key& key, RegionStamp stamp, storage::ExpiryMs time_ms, Kept change) {
+  // The value before is kept once, however many changes follow.
+  if (key.changes > 0 && change.held_bytes <= storage::kMaxInlineValueBytes) change.held_bytes = 0;
+  append(key, stamp, {.time_ms = time_ms, .kept = std::move(change)});
 }
 
 void ChangeHistory::add_shown_overwrite(Key& key, RegionStamp stamp) {
@@ -138,7 +151,7 @@ void ChangeHistory::add_shown_overwrite(Key& key, RegionStamp stamp) {
 }
 
 void ChangeHistory::add_overwrite(Key& key, RegionStamp stamp, const SharedChange& change) {
-  const Order order = append(key, stamp, {});
+  const Order order = append(key, stamp, {.kept = {.held_bytes = change.effect.value.size()}});
   if (order < key.overwritten) return;
   key.overwritten = order;
   key.has_before = true;
@@ -195,7 +208,7 @@ std::vector<std::pair<ChangeHistory::Order, const ChangeHistory::Change*>> Chang
 
 std::vector<SharedChange> ChangeHistory::changes_of(const Key& key) const {
   std::vector<SharedChange> changes;
-  for (const auto& [order, change] : in_order(key)) changes.push_back(change_in(change->item));
+  for (const auto& [order, change] : in_order(key)) changes.push_back(change_in(change->kept.item));
   return changes;
 }
 
@@ -204,11 +217,11 @@ ChangeHistory::Replayed ChangeHistory::replay(const Key& key) {
   work_.add(key.database, copy_of_entry(before(key), key.name));
   base::LongLoop loop;
   for (const auto& [order, change] : in_order(key)) {
-    result.changes.push_back(change_in(change->item));
+    result.changes.push_back(change_in(change->kept.item));
     if (!work_.apply(result.changes.back(), change->time_ms) && order.stamp.region == self_) {
       refused_(key, order.stamp.hlc);
     }
-    loop.step_over(change->item.size());
+    loop.step_over(change->kept.item.size());
   }
   result.value = copy_of_entry(work_.find(key.database, key.name), key.name);
   work_.erase(key.database, key.name);
@@ -228,7 +241,7 @@ bool ChangeHistory::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
       }
     }
     if (oldest == nullptr) break;
-    const size_t bytes = oldest->second.changes.front().item.size();
+    const size_t bytes = oldest->second.changes.front().kept.item.size();
     fold_first(oldest->first, oldest->second);
     if (time.over(1 + bytes / 256)) return false;
   }
@@ -242,12 +255,13 @@ void ChangeHistory::fold_first(RegionId region, Queue& queue) {
   // A clean key's last change needs no applying: clients see the result.
   const bool counts = Order{{change.stamp, region}, queue.first} > key.overwritten;
   if (counts && (key.changes > 1 || key.dirty()) &&
-      !before_.apply(change_in(change.item), change.time_ms) && region == self_ && key.dirty()) {
+      !before_.apply(change_in(change.kept.item), change.time_ms) && region == self_ &&
+      key.dirty()) {
     refused_(key, change.stamp);
   }
-  if (!change.plain_add && !change.item.empty()) --key.other_than_adds;
+  if (!change.kept.plain_add && !change.kept.item.empty()) --key.other_than_adds;
   --key.changes;
-  bytes_ -= kBytesPerChange + change.item.size();
+  bytes_ -= kBytesPerChange + change.kept.item.size() + change.kept.held_bytes;
   queue.changes.pop_front();
   ++queue.first;
   release(key);

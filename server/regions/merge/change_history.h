@@ -55,6 +55,16 @@ class ChangeHistory {
     uint64_t visit = 0;  // for Walk
   };
 
+  // A change as it is kept.
+  struct Kept {
+    std::string item = {};    // empty: an overwrite
+    bool plain_add = false;   // see is_plain_add()
+    uint64_t held_bytes = 0;  // of a value that only the history may keep alive
+  };
+  // `item`: the change's bytes. `entry`: what clients see before it.
+  [[nodiscard]] static Kept to_keep(const storage::SharedChange& change, std::string item,
+                                    const storage::Entry* entry);
+
   // What a key's changes make of the value before them. Valid until the history changes.
   struct Replayed {
     storage::EntryPtr value;
@@ -73,9 +83,8 @@ class ChangeHistory {
   ChangeHistory(const KeyChanges& changes, const Bases& bases, storage::RegionId self,
                 storage::Hlc floor, Refused refused);
 
-  // Forgets everything. `from_bases`: until follow_clients(), new keys begin with their bases and
-  // are dirty.
-  void reset(storage::Hlc floor, bool from_bases);
+  // Forgets everything. Until follow_clients(), new keys begin with their bases and are dirty.
+  void reset(storage::Hlc floor);
   void follow_clients() { from_bases_ = false; }
 
   [[nodiscard]] storage::Hlc floor() const { return floor_; }
@@ -93,10 +102,9 @@ class ChangeHistory {
   [[nodiscard]] const storage::Entry* before(const Key& key) const {
     return before_.find(key.database, key.name);
   }
-  // A change but an overwrite. `item`: its bytes.
+  // A change but an overwrite.
   // REQUIRES: key.has_before; the stamp is above the floor, and its region's newest.
-  void add(Key& key, storage::RegionStamp stamp, storage::ExpiryMs time_ms, std::string item,
-           bool plain_add);
+  void add(Key& key, storage::RegionStamp stamp, storage::ExpiryMs time_ms, Kept change);
   // An overwrite that is the key's newest change, and that clients see.
   void add_shown_overwrite(Key& key, storage::RegionStamp stamp);
   // Any other overwrite. Makes the key dirty, unless it is overwritten later.
@@ -133,8 +141,7 @@ class ChangeHistory {
     storage::ExpiryMs time_ms = 0;
     Key* key = nullptr;
     uint64_t previous = kNoIndex;  // of its key, in this queue
-    std::string item = {};         // empty: an overwrite
-    bool plain_add = false;
+    Kept kept = {};
   };
   struct Queue {
     std::deque<Change> changes;

@@ -1,6 +1,7 @@
 #include "server/regions/merge/conflict_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/text.h"
 
@@ -11,19 +12,23 @@ using storage::ItemKind;
 
 ConflictWatch::ConflictWatch(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
                              bool reads_backlog)
-    : node_(node),
-      ledger_(ledger),
-      alarms_(alarms),
-      own_writes_(ledger.self(), node.keyspace().hash_seed()),
-      list_(node, note) {
-  if (reads_backlog) {
-    cursor_ =
-        std::make_unique<BacklogCursor>(node.host(), node.log(), ledger.self(), ledger.mark.floor);
+    : node_(node), ledger_(ledger), alarms_(alarms), list_(node, note) {
+  if (!reads_backlog) {
+    own_writes_ = std::make_unique<OwnWrites>(ledger.self(), node.keyspace().hash_seed());
+    return;
   }
+  reads_end_ = ledger.mark.resume.lsn > ledger.mark.floor.lsn;
+  known_after_ = ledger.mark.resume.vector[ledger.self()];
+  begin_reading(reads_end_ ? ledger.mark.resume : ledger.mark.floor);
+}
+
+void ConflictWatch::begin_reading(const storage::Checkpoint& from) {
+  read_writes_ = std::make_unique<OwnWrites>(ledger_.self(), node_.keyspace().hash_seed());
+  cursor_ = std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), from);
 }
 
 bool ConflictWatch::read_backlog(TimeSlice& time) {
-  if (ready()) return false;
+  if (cursor_ == nullptr) return false;
   const BacklogCursor::Stop stop = cursor_->read(
       node_.log().last().lsn,
       [&](const storage::RegionRecord& record) {
@@ -31,10 +36,15 @@ bool ConflictWatch::read_backlog(TimeSlice& time) {
         time.over(1 + record.items.size() / 256);
       },
       [&time] { return time.over(); });
-  // A backlog that cannot be read stops the rebuild too, which says so.
-  if (stop == BacklogCursor::Stop::kAtEnd || stop == BacklogCursor::Stop::kFailed)
-    cursor_ = nullptr;
-  return stop == BacklogCursor::Stop::kEnough;
+  if (stop == BacklogCursor::Stop::kEnough || stop == BacklogCursor::Stop::kWaits) {
+    return stop == BacklogCursor::Stop::kEnough;
+  }
+  // If the backlog cannot be read, the links and the rebuild say so.
+  if (stop == BacklogCursor::Stop::kAtEnd || !ready()) own_writes_ = std::move(read_writes_);
+  read_writes_ = nullptr;
+  cursor_ = nullptr;
+  if (std::exchange(reads_end_, false)) begin_reading(ledger_.mark.floor);
+  return true;
 }
 
 void ConflictWatch::remember(const storage::RegionRecord& record) {
@@ -43,34 +53,35 @@ void ConflictWatch::remember(const storage::RegionRecord& record) {
   base::LongLoop loop;
   for (std::string_view items = record.items; storage::take_item(items, item); loop.step()) {
     if (item.kind == ItemKind::kChange && own) {
-      own_writes_.stage(item.change);
+      read_writes_->stage(item.change);
     } else if (item.kind == ItemKind::kChange) {
-      own_writes_.note_arrived(item.change, record, [](const storage::Row*, Hlc) {});
+      read_writes_->note_arrived(item.change, record, [](const storage::Row*, Hlc) {});
     } else if (item.kind == ItemKind::kConflict && own) {
       const std::optional<storage::Conflict> conflict = storage::decode_conflict(item.text);
       if (conflict.has_value() && conflict->winner.region == storage::kNoRegion) {
-        own_writes_.take_refused(conflict->database, conflict->key, conflict->loser.hlc);
+        read_writes_->take_refused(conflict->database, conflict->key, conflict->loser.hlc);
       }
     }
   }
-  own_writes_.add_staged(record.stamp);
+  read_writes_->add_staged(record.stamp);
 }
 
 void ConflictWatch::record_ends(bool sealed) {
-  if (!sealed) return own_writes_.drop_staged();
-  own_writes_.add_staged(node_.log().open(node_.clock().now_ms()));
+  if (!ready()) return;
+  if (!sealed) return own_writes_->drop_staged();
+  own_writes_->add_staged(node_.log().open(node_.clock().now_ms()));
 }
 
 void ConflictWatch::note_arrived(const storage::RegionRecord& record, const storage::Item& item) {
   if (item.kind == ItemKind::kConflict) return list_.add(item.text);
-  own_writes_.note_arrived(item.change, record, [&](const storage::Row* element, Hlc own) {
+  own_writes_->note_arrived(item.change, record, [&](const storage::Row* element, Hlc own) {
     list_.report_overwritten(item.change, element, {own, ledger_.self()},
                              {record.stamp, record.origin});
   });
 }
 
 void ConflictWatch::note_refused(uint8_t database, std::string_view key, Hlc stamp) {
-  if (ledger_.is_member() && own_writes_.take_refused(database, key, stamp)) {
+  if (ready() && own_writes_->take_refused(database, key, stamp)) {
     list_.report_refused(database, key, {stamp, ledger_.self()});
   }
 }
@@ -79,7 +90,11 @@ void ConflictWatch::tick() {
   constexpr size_t kLeastBytes = size_t{16} << 20;
   const size_t most_bytes = std::max({kLeastBytes, node_.options().values().region_history_memory,
                                       node_.keyspace().live_bytes() / 2});
-  if (own_writes_.forget_some(ledger_.horizon(), most_bytes)) {
+  bool forgets_early = false;
+  for (OwnWrites* writes : {own_writes_.get(), read_writes_.get()}) {
+    forgets_early |= writes != nullptr && writes->forget_some(ledger_.horizon(), most_bytes);
+  }
+  if (forgets_early) {
     alarms_.raise("conflicts",
                   "so much was written while a region is absent that conflicts of the oldest of "
                   "these writes will not be listed; region-history-memory is the limit");

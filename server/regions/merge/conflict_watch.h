@@ -24,13 +24,18 @@ class ConflictWatch {
                 bool reads_backlog);
 
   // Nothing may arrive before this is true.
-  [[nodiscard]] bool ready() const { return cursor_ == nullptr; }
+  [[nodiscard]] bool ready() const { return own_writes_ != nullptr; }
+  // False: it may overwrite changes so old that they have not been read yet. REQUIRES: ready().
+  [[nodiscard]] bool can_judge(const storage::RegionRecord& record) const {
+    return cursor_ == nullptr || record.items.empty() ||
+           record.seen[ledger_.self()] >= known_after_;
+  }
   // True: there is more to read at once.
   bool read_backlog(TimeSlice& time);
 
   // A change of the open record; it counts when that is sealed.
   void note_own(const storage::SharedChange& change) {
-    if (ready()) own_writes_.stage(change);
+    if (ready()) own_writes_->stage(change);
   }
   void record_ends(bool sealed);
   // Call these before the key changes. They may add to the open record, or open one.
@@ -40,17 +45,22 @@ class ConflictWatch {
   void save() { list_.save(); }
 
   void tick();
-  [[nodiscard]] size_t memory_bytes() const { return own_writes_.memory_bytes(); }
+  [[nodiscard]] size_t memory_bytes() const { return ready() ? own_writes_->memory_bytes() : 0; }
 
  private:
+  void begin_reading(const storage::Checkpoint& from);
   void remember(const storage::RegionRecord& record);
 
   Node& node_;
   const Ledger& ledger_;
   RegionAlarms& alarms_;
-  OwnWrites own_writes_;
   ConflictList list_;
+  // After an absence has begun, the backlog is read twice: its end for the regions that are
+  // present, and then all of it.
+  std::unique_ptr<OwnWrites> own_writes_, read_writes_;
   std::unique_ptr<BacklogCursor> cursor_;
+  storage::Hlc known_after_{0};
+  bool reads_end_ = false;
 };
 
 }  // namespace kvorum::server

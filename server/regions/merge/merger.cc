@@ -10,9 +10,9 @@ namespace kvorum::server {
 
 using storage::ChangeKind;
 using storage::Effect;
-using storage::EffectKind;
 using storage::Entry;
 using storage::Hlc;
+using storage::RegionId;
 using storage::RegionStamp;
 using storage::SharedChange;
 
@@ -21,18 +21,24 @@ namespace {
 // So many changes are replayed in about five milliseconds.
 constexpr uint32_t kChangesReplayedAtOnce = 20'000;
 constexpr int64_t kMergerPatienceUs = 1'000'000;
-constexpr std::string_view kLongValueName = "long value";
 
-// Where no other region is left, and all that came is shown, no change can be late.
-bool needs_backlog(const Node& node, const Ledger& ledger) {
-  return node.region_status().shared != 0 &&
-         (ledger.table.count() > 1 || ledger.progress.shown != ledger.progress.logged);
+// Where no other region is left, no change can be late.
+bool may_have_late_changes(const Node& node, const Ledger& ledger) {
+  return node.region_status().shared != 0 && ledger.table.count() > 1;
 }
 
 bool is_small_counter(const Entry* entry) {
   constexpr size_t kMostDigits = 18;
   return entry == nullptr || (entry->type() == storage::ValueType::kString &&
                               entry->expiry_ms() == 0 && entry->string().size() <= kMostDigits);
+}
+
+bool is_among(const std::vector<RegionId>& regions, RegionId region) {
+  return std::find(regions.begin(), regions.end(), region) != regions.end();
+}
+
+void add_once(std::vector<RegionId>& regions, RegionId region) {
+  if (!is_among(regions, region)) regions.push_back(region);
 }
 
 }  // namespace
@@ -43,15 +49,26 @@ Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
       note_(note),
       alarms_(alarms),
       bases_(node.keys().changes(), ledger.mark),
-      conflicts_(node, ledger, note, alarms, needs_backlog(node, ledger)),
-      history_(node.keys().changes(), bases_, ledger.self(),
-               node.region_status().shared == 0 ? ledger.mark.settled : node.log().last_hlc(),
-               [this](const ChangeHistory::Key& key, Hlc stamp) {
-                 conflicts_.note_refused(key.database, key.name, stamp);
-               }),
-      must_rebuild_(needs_backlog(node, ledger)),
+      conflicts_(node, ledger, note, alarms, may_have_late_changes(node, ledger)),
+      replayer_(node, bases_),
+      history_(make_history(node.region_status().shared == 0 ? ledger.mark.settled
+                                                             : node.log().last_hlc())),
+      spare_(make_history(Hlc{0})),
+      must_rebuild_(may_have_late_changes(node, ledger)),
       began_us_(node.clock().monotonic_us()),
-      clean_us_(began_us_) {}
+      clean_us_(began_us_) {
+  for (const auto& [region, stamp] : ledger.progress.logged) {
+    if (ledger.progress.shown[region] < stamp) held_.push_back(region);
+  }
+  must_rebuild_ |= !held_.empty();
+}
+
+std::unique_ptr<ChangeHistory> Merger::make_history(Hlc floor) {
+  return std::make_unique<ChangeHistory>(node_.keys().changes(), bases_, ledger_.self(), floor,
+                                         [this](const ChangeHistory::Key& key, Hlc stamp) {
+                                           conflicts_.note_refused(key.database, key.name, stamp);
+                                         });
+}
 
 // --- This region's changes.
 
@@ -62,7 +79,6 @@ bool Merger::change(SharedChange change) {
   note_.open();
   conflicts_.note_own(change);
   if (change.kind == ChangeKind::kOverwrite) {
-    change.seen_expiry_ms = 0;
     stage(change, nullptr);
     return note_.apply_as_item(change.effect, tag, 0);
   }
@@ -70,9 +86,9 @@ bool Merger::change(SharedChange change) {
   const Entry* const entry = keyspace.find(database, change.effect.key);
   const bool due = entry != nullptr && entry->expires_by(now_ms);
   change.seen_expiry_ms = entry == nullptr || due ? 0 : entry->expiry_ms();
-  const bool frees =
-      change.kind == ChangeKind::kDeleteIfDue || change.kind == ChangeKind::kEvictIfDue;
-  if (due && !frees) node_.publications().notify('x', "expired", change.effect.key, database);
+  if (due && change.kind != ChangeKind::kDeleteIfDue && change.kind != ChangeKind::kEvictIfDue) {
+    node_.publications().notify('x', "expired", change.effect.key, database);
+  }
   stage(change, entry);
   bool changed = false, noted = false, emptied = false;
   storage::resolve(change, now_ms, entry, keyspace.hash_seed(), [&](const Effect& effect) {
@@ -88,14 +104,14 @@ bool Merger::change(SharedChange change) {
 }
 
 void Merger::stage(const SharedChange& change, const Entry* entry) {
-  if (must_rebuild_) return;  // it will be read from the log
-  ChangeHistory::Key& key = history_.key(change.effect.database, change.effect.key);
+  ChangeHistory::Key& key = history_->key(change.effect.database, change.effect.key);
   Staged& staged = staged_.emplace_back();
   staged.key = &key;
   const bool overwrites = change.kind == ChangeKind::kOverwrite;
   if (!overwrites) {
-    storage::append_item(change, staged.item);
-    staged.plain_add = is_plain_add(change);
+    std::string item;
+    storage::append_item(change, item);
+    staged.change = ChangeHistory::to_keep(change, std::move(item), entry);
     if (!key.staged.value_or(key.has_before)) staged.before = copy_of_entry(entry, key.name);
   }
   key.staged = !overwrites;
@@ -109,7 +125,7 @@ void Merger::record_ends(bool sealed) {
     std::erase_if(staged_, [](const Staged& each) {
       return !std::exchange(each.key->staged, std::nullopt).has_value();
     });
-    for (const Staged& each : staged_) history_.release(*each.key);
+    for (const Staged& each : staged_) history_->release(*each.key);
     return staged_.clear();
   }
   const RegionStamp stamp{node_.log().open(node_.clock().now_ms()), ledger_.self()};
@@ -118,11 +134,11 @@ void Merger::record_ends(bool sealed) {
   for (Staged& each : staged_) {
     ChangeHistory::Key& key = *each.key;
     key.staged.reset();
-    if (each.item.empty()) {
-      history_.add_shown_overwrite(key, stamp);
+    if (each.change.item.empty()) {
+      history_->add_shown_overwrite(key, stamp);
     } else {
-      if (each.before.has_value()) history_.set_before(key, *std::move(each.before));
-      history_.add(key, stamp, time_ms, std::move(each.item), each.plain_add);
+      if (each.before.has_value()) history_->set_before(key, *std::move(each.before));
+      history_->add(key, stamp, time_ms, std::move(each.change));
     }
     loop.step();
   }
@@ -131,7 +147,8 @@ void Merger::record_ends(bool sealed) {
 
 // --- Those of other regions.
 
-// A rebuild mostly takes milliseconds. Waiting for it keeps arriving transactions whole.
+// A new leader's rebuild mostly takes milliseconds. Waiting for it keeps arriving transactions
+// whole.
 bool Merger::takes_arrivals() const {
   return conflicts_.ready() &&
          (!must_rebuild_ || node_.clock().monotonic_us() - began_us_ > kMergerPatienceUs);
@@ -141,152 +158,125 @@ bool Merger::commutes(const ChangeHistory::Key& key, const SharedChange& change,
                       const Entry* entry) const {
   constexpr uint32_t kMostAdds = 1 << 26;
   return is_plain_add(change) && key.other_than_adds == 0 && key.changes < kMostAdds &&
-         is_small_counter(entry) && is_small_counter(history_.before(key));
+         is_small_counter(entry) && is_small_counter(history_->before(key));
 }
 
 void Merger::arrive(const storage::RegionRecord& record, const storage::Item& item) {
   conflicts_.note_arrived(record, item);
-  if (item.kind != storage::ItemKind::kChange || must_rebuild_) return;
-  if (record.stamp <= history_.floor()) return begin_rebuild();
+  if (item.kind != storage::ItemKind::kChange || is_among(held_, record.origin)) return;
+  if (record.stamp <= history_->floor()) {
+    held_.push_back(record.origin);
+    must_rebuild_ = true;
+    mover_ = nullptr;
+    return;
+  }
   const SharedChange& change = item.change;
   const uint8_t database = change.effect.database;
   const RegionStamp stamp{record.stamp, record.origin};
-  ChangeHistory::Key& key = history_.key(database, change.effect.key);
-  const bool newest = stamp >= key.newest, was_dirty = key.dirty();
+  ChangeHistory::Key& key = history_->key(database, change.effect.key);
+  const bool newest = stamp >= key.newest;
   if (change.kind == ChangeKind::kOverwrite && newest) {
-    history_.add_shown_overwrite(key, stamp);
-    if (change.effect.kind == EffectKind::kSet || node_.keyspace().find(database, key.name)) {
+    history_->add_shown_overwrite(key, stamp);
+    if (change.effect.kind == storage::EffectKind::kSet ||
+        node_.keyspace().find(database, key.name) != nullptr) {
       show_effect(node_, change.effect);
     }
   } else if (change.kind == ChangeKind::kOverwrite) {
-    history_.add_overwrite(key, stamp, change);
+    history_->add_overwrite(key, stamp, change);
   } else if (stamp >= key.overwritten.stamp) {
     const Entry* const entry = node_.keyspace().find(database, key.name);
-    if (!key.has_before) history_.set_before(key, copy_of_entry(entry, key.name));
-    if (!was_dirty && (newest || commutes(key, change, entry))) {
-      bool changed = false;
-      storage::resolve(change, record.time_ms, entry, node_.keyspace().hash_seed(),
-                       [&](const Effect& effect) {
-                         if (!std::exchange(changed, true)) bases_.save(database, entry);
-                         show_effect(node_, effect);
-                       });
-    } else {
-      history_.make_dirty(key);
-    }
-    history_.add(key, stamp, record.time_ms, base::copy_of_long(item.bytes), is_plain_add(change));
+    if (!key.has_before) history_->set_before(key, copy_of_entry(entry, key.name));
+    if (!key.dirty() && !newest && !commutes(key, change, entry)) history_->make_dirty(key);
+    history_->add(key, stamp, record.time_ms,
+                  ChangeHistory::to_keep(change, base::copy_of_long(item.bytes), entry));
+    bool changed = false;
+    const auto apply = [&](const Effect& effect) {
+      if (!std::exchange(changed, true)) bases_.save(database, entry);
+      show_effect(node_, effect);
+    };
+    if (!key.dirty())
+      storage::resolve(change, record.time_ms, entry, node_.keyspace().hash_seed(), apply);
   }
-  if (key.dirty() && !was_dirty) late_.push_back(&key);
+  const std::pair late(&key, record.origin);
+  if (key.dirty() && (late_.empty() || late_.back() != late)) late_.push_back(late);
 }
 
 void Merger::end_arrivals() {
   uint64_t replayed = 0;
-  for (ChangeHistory::Key* key : late_) {
-    if (!key->dirty() || replayed + key->changes > kChangesReplayedAtOnce) continue;
-    replayed += key->changes;
-    show_replayed(*key);
+  for (const auto& [key, origin] : late_) {
+    if (key->dirty() && !replayer_.writes_long_value() &&
+        replayed + key->changes <= kChangesReplayedAtOnce) {
+      replayed += key->changes;
+      show(*key);
+    }
+    if (key->dirty()) add_once(unshown_, origin);
   }
   late_.clear();
   conflicts_.save();
-  if (!merging()) ledger_.progress.shown = ledger_.progress.logged;
+  raise_shown();
 }
 
 // --- Showing.
 
-bool Merger::show_replayed(ChangeHistory::Key& key) {
-  const ChangeHistory::Replayed replayed = history_.replay(key);
-  const Entry* const entry = node_.keyspace().find(key.database, key.name);
-  const uint64_t seed = node_.keyspace().hash_seed();
-  bool changed = false;
-  if (!storage::same_value(entry, replayed.value.get(), seed) &&
-      !storage::diff_values(entry, replayed.value.get(), replayed.changes, {key.database, key.name},
-                            seed, [&](const Effect& effect) {
-                              if (!std::exchange(changed, true)) bases_.save(key.database, entry);
-                              show_effect(node_, effect);
-                            })) {
-    if (!long_value_.has_value()) {
-      mover_ = nullptr;  // it uses the spare table too
-      long_value_ = LongValue{key.database, key.name, storage::ValuePieces(*replayed.value, seed)};
-    }
-    return false;
+bool Merger::show(ChangeHistory::Key& key) {
+  constexpr uint32_t kChangesOfLongReplay = 512;
+  replays_are_long_ |= key.changes > kChangesOfLongReplay;
+  if (replayer_.show(*history_, key)) return true;
+  mover_ = nullptr;  // it uses the spare table too
+  return false;
+}
+
+bool Merger::raise_shown() {
+  if (!history_->any_dirty()) unshown_.clear();
+  bool raised = false;
+  for (const auto& [region, stamp] : ledger_.progress.logged) {
+    if (is_among(held_, region) || is_among(unshown_, region)) continue;
+    raised |= ledger_.progress.shown[region] < stamp;
+    ledger_.progress.shown.raise(region, stamp);
   }
-  history_.make_clean(key);
-  return true;
+  return raised;
 }
 
 // While a link is behind, its next changes would make the same keys dirty again.
 bool Merger::show_dirty(bool behind, TimeSlice& time) {
   const int64_t now_us = node_.clock().monotonic_us();
-  if (long_value_.has_value()) return write_long_value(time);
-  if (history_.any_dirty() && behind && now_us - clean_us_ < kMergerPatienceUs) return false;
-  while (ChangeHistory::Key* const key = history_.next_dirty()) {
-    // fold() shortens its changes first, as far as it can.
-    if (key->changes > kChangesReplayedAtOnce && !std::exchange(hot_, true)) return true;
+  if (replayer_.writes_long_value()) {
+    replayer_.write_long_value(*history_, time);
+    return true;
+  }
+  if (history_->any_dirty() && behind && now_us - clean_us_ < kMergerPatienceUs) return false;
+  while (ChangeHistory::Key* const key = history_->next_dirty()) {
+    if (key->changes > 4 * kChangesReplayedAtOnce && !std::exchange(folds_for_replay_, true)) {
+      fold_until_ = ledger_.arrived_until(held_);
+      return true;
+    }
+    folds_for_replay_ = false;
     const size_t steps = 4 + key->changes, bytes = node_.log().open_bytes();
-    if (!show_replayed(*key)) return true;
-    history_.release(*key);
+    if (!show(*key)) return true;
+    history_->release(*key);
     if (time.over(steps + (node_.log().open_bytes() - bytes) / 256)) break;
   }
-  if (history_.any_dirty()) return true;
-  hot_ = false;
+  if (history_->any_dirty()) return true;
   clean_us_ = now_us;
-  if (ledger_.progress.shown != ledger_.progress.logged) {
-    ledger_.progress.shown = ledger_.progress.logged;
-    ledger_.save_progress();
-  }
+  if (raise_shown()) ledger_.save_progress();
   return false;
-}
-
-// Nothing is folded meanwhile. So the key's changes still include all that the copy lacks.
-bool Merger::write_long_value(TimeSlice& time) {
-  constexpr size_t kPieceBytes = size_t{128} << 10;
-  const storage::EffectTarget copy{bases_.spare_table(), kLongValueName};
-  const auto write = [this](const Effect& effect) { node_.keys().changes().apply_here(effect); };
-  while (long_value_->pieces.write_some(copy, kPieceBytes, write)) {
-    if (time.over(kPieceBytes)) return true;
-  }
-  ChangeHistory::Key& key = history_.key(long_value_->database, long_value_->key);
-  long_value_.reset();
-  const storage::Keyspace& keyspace = node_.keyspace();
-  const ChangeHistory::Replayed replayed =
-      key.dirty() ? history_.replay(key) : ChangeHistory::Replayed();
-  if (replayed.value != nullptr &&
-      storage::diff_values(keyspace.find(copy.database, copy.key), replayed.value.get(),
-                           replayed.changes, copy, keyspace.hash_seed(), write)) {
-    bases_.save(key.database, keyspace.find(key.database, key.name));
-    show_effect(node_, {.kind = EffectKind::kCopy,
-                        .database = copy.database,
-                        .other_database = key.database,
-                        .key = copy.key,
-                        .other_key = key.name});
-    history_.make_clean(key);
-  }
-  history_.release(key);
-  write({.kind = EffectKind::kFlush, .database = copy.database});
-  return true;
 }
 
 // --- Work between the commands.
 
 bool Merger::work(bool behind, TimeSlice& time) {
-  bool more = conflicts_.read_backlog(time);
-  if (must_rebuild_ && conflicts_.ready()) more |= rebuild(behind, time);
-  if (!must_rebuild_) {
-    const bool folded = fold(time);
-    more |= !folded;
-    if (folded || !hot_) more |= show_dirty(behind, time);
-    if (folded) more |= move_mark(time);
-  }
+  const bool folded = fold(time);
+  bool more = !folded;
+  if (folded || !folds_for_replay_) more |= show_dirty(behind, time);
+  if (folded && !must_rebuild_) more |= move_mark(time);
   conflicts_.save();
   seal_shown_effects(node_);
-  return history_.reclaim() || more;
-}
-
-void Merger::begin_rebuild() {
-  must_rebuild_ = true;
-  rebuild_ = nullptr;
-  mover_ = nullptr;
-  long_value_.reset();
-  late_.clear();
+  more |= conflicts_.read_backlog(time);
+  if (must_rebuild_ && conflicts_.ready()) more |= rebuild(behind, time);
+  conflicts_.save();
+  seal_shown_effects(node_);
+  more |= history_->reclaim();
+  return spare_->reclaim() || more;
 }
 
 size_t Merger::most_history_bytes() const {
@@ -300,11 +290,13 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
   if (now_us < next_rebuild_us_ || (ledger_.is_member() && ledger_.newest_own() == Hlc{0})) {
     return false;
   }
-  if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(node_, ledger_, history_);
+  // A new leader's has turned out long, and may never be needed.
+  const bool needless = held_.empty() && now_us - began_us_ > 2 * kMergerPatienceUs;
+  if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
   const size_t limit = node_.options().values().region_history_memory;
   const Rebuild::State state =
       rebuild_->step(behind ? limit : (limit + most_history_bytes()) / 2, time);
-  if (state == Rebuild::State::kWorks || state == Rebuild::State::kWaits) {
+  if (!needless && (state == Rebuild::State::kWorks || state == Rebuild::State::kWaits)) {
     return state == Rebuild::State::kWorks;
   }
   if (state == Rebuild::State::kFailed) {
@@ -312,34 +304,47 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
                                           "backlog cannot be read here: ",
                                           rebuild_->status().message()));
     next_rebuild_us_ = now_us + kMergerPatienceUs;
+  } else if (state == Rebuild::State::kDone) {
+    std::swap(history_, spare_);
+    history_->follow_clients();
+    replayer_.give_up_long_value();
+    for (const RegionId region : std::exchange(held_, {})) add_once(unshown_, region);
   }
+  must_rebuild_ = state != Rebuild::State::kDone && !needless;
   rebuild_ = nullptr;
-  if (state == Rebuild::State::kDone) {
-    must_rebuild_ = false;
-    history_.follow_clients();
-  }
-  return state != Rebuild::State::kFailed;
+  spare_->reset(Hlc{0});
+  return true;
 }
 
-// Folding beyond the horizon keeps the mark from moving until the horizon has followed. Beyond the
-// present regions it costs a rebuild.
+// What is folded beyond the horizon keeps the mark from moving until the horizon has followed, so
+// that is done in rounds. What is folded beyond a region's newest record may cost a rebuild.
 bool Merger::fold(TimeSlice& time) {
-  if (history_.memory_bytes() > most_history_bytes()) {
+  constexpr int64_t kRoundUs = 1'500'000, kRoundWithoutMarkUs = 100'000;
+  if (history_->memory_bytes() > most_history_bytes()) {
     mover_ = nullptr;
-    long_value_.reset();
-    if (!history_.fold(Hlc::max(), most_history_bytes(), time)) return false;
+    replayer_.give_up_long_value();
+    if (!history_->fold(Hlc::max(), most_history_bytes(), time)) return false;
   }
-  if (mover_ != nullptr || long_value_.has_value()) return true;
+  if (mover_ != nullptr || replayer_.writes_long_value()) return true;
+  const int64_t now_us = node_.clock().monotonic_us();
+  const size_t limit = node_.options().values().region_history_memory;
+  if (now_us >= next_fold_us_ && (replays_are_long_ || history_->memory_bytes() > limit)) {
+    replays_are_long_ = false;
+    fold_until_ = ledger_.arrived_until(held_);
+    next_fold_us_ =
+        now_us + (held_.empty() && ledger_.all_present() ? kRoundUs : kRoundWithoutMarkUs);
+  }
   const storage::Checkpoint* const settled = ledger_.settled_checkpoint();
-  if (settled != nullptr && !history_.fold(settled->hlc, 0, time)) return false;
-  const size_t keep_bytes = hot_ ? 0 : node_.options().values().region_history_memory;
-  return history_.fold(hot_ ? ledger_.arrived_until() : ledger_.horizon_of_present(), keep_bytes,
-                       time);
+  if (!history_->fold(std::max(fold_until_, settled == nullptr ? Hlc{0} : settled->hlc), 0, time)) {
+    return false;
+  }
+  fold_until_ = Hlc{0};
+  return true;
 }
 
 bool Merger::move_mark(TimeSlice& time) {
-  constexpr int64_t kMoveIntervalUs = 1'000'000, kPartOfTime = 50;
-  if (history_.any_folded_dirty() || long_value_.has_value()) {
+  constexpr int64_t kMoveIntervalUs = 1'000'000;
+  if (history_->any_folded_dirty() || replayer_.writes_long_value()) {
     mover_ = nullptr;
     return false;
   }
@@ -347,25 +352,18 @@ bool Merger::move_mark(TimeSlice& time) {
   if (mover_ == nullptr) {
     if (now_us < next_move_us_) return false;
     const storage::Checkpoint* const to = ledger_.settled_checkpoint();
-    if (to == nullptr || history_.floor() > to->hlc) return false;
-    if (!history_.fold(to->hlc, 0, time) || history_.any_folded_dirty()) return true;
-    mover_ = std::make_unique<MarkMover>(node_, ledger_, bases_, history_, *to, ++moves_);
-    move_work_us_ = 0;
+    if (to == nullptr || history_->floor() > to->hlc) return false;
+    if (!history_->fold(to->hlc, 0, time) || history_->any_folded_dirty()) return true;
+    mover_ = std::make_unique<MarkMover>(node_, ledger_, bases_, *history_, *to, ++moves_);
   }
-  const int64_t begin_us = node_.host().stopwatch_us();
-  const bool moved = mover_->step(time);
-  move_work_us_ += node_.host().stopwatch_us() - begin_us;
-  if (!moved) return true;
+  if (!mover_->step(time)) return true;
   mover_ = nullptr;
-  next_move_us_ =
-      now_us + std::clamp(kPartOfTime * move_work_us_, kMoveIntervalUs, 2 * kMoveIntervalUs);
+  next_move_us_ = now_us + kMoveIntervalUs;
   return false;
 }
 
-void Merger::tick() { conflicts_.tick(); }
-
 bool Merger::is_settled(uint8_t database, std::string_view key) const {
-  return !merging() && history_.floor() <= ledger_.horizon() && !history_.contains(database, key);
+  return !merging() && history_->floor() <= ledger_.horizon() && !history_->contains(database, key);
 }
 
 }  // namespace kvorum::server

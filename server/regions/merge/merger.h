@@ -14,10 +14,10 @@
 #include "server/regions/merge/conflict_watch.h"
 #include "server/regions/merge/mark_mover.h"
 #include "server/regions/merge/rebuild.h"
+#include "server/regions/merge/replayer.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/state/own_note.h"
-#include "storage/regions/value_pieces.h"
 
 namespace kvorum::server {
 
@@ -30,51 +30,47 @@ class Merger {
   void record_ends(bool sealed);
 
   // --- Those of other regions, into the open record.
-  // False: nothing may arrive yet, as this leader is still reading the backlog.
+  // False: nothing may arrive yet, or not this one, as this leader is still reading the backlog.
   [[nodiscard]] bool takes_arrivals() const;
+  [[nodiscard]] bool takes(const storage::RegionRecord& record) const {
+    return conflicts_.can_judge(record);
+  }
   // REQUIRES: the item is a valid change or conflict.
   void arrive(const storage::RegionRecord& record, const storage::Item& item);
-  // After the last one of a record of the log. Sets RegionProgress::shown if it can; the caller
-  // saves that.
+  // After the last one of a record of the log. Raises RegionProgress::shown; the caller saves that.
   void end_arrivals();
 
   // Rebuilds, shows what is not shown yet, folds, and moves the mark. Leaves no record open.
   // `behind`: a link has much more to bring. True: there is more to do at once.
   bool work(bool behind, TimeSlice& time);
-  void tick();
+  void tick() { conflicts_.tick(); }
 
   // Clients may not see all changes that have arrived.
-  [[nodiscard]] bool merging() const { return must_rebuild_ || history_.any_dirty(); }
+  [[nodiscard]] bool merging() const { return !held_.empty() || history_->any_dirty(); }
   // All regions have all changes of the key that this one has.
   [[nodiscard]] bool is_settled(uint8_t database, std::string_view key) const;
   [[nodiscard]] size_t memory_bytes() const {
-    return history_.memory_bytes() + conflicts_.memory_bytes();
+    return history_->memory_bytes() + spare_->memory_bytes() + conflicts_.memory_bytes();
   }
 
  private:
   // A change of the open record. It enters the history when that is sealed.
   struct Staged {
     ChangeHistory::Key* key = nullptr;
-    std::string item;  // empty: an overwrite
-    bool plain_add = false;
+    ChangeHistory::Kept change;
     std::optional<storage::EntryPtr> before;
   };
-  // A large value that is written to the spare table first, as it takes more than one record.
-  struct LongValue {
-    uint8_t database = 0;
-    std::string key;
-    storage::ValuePieces pieces;
-  };
 
+  [[nodiscard]] std::unique_ptr<ChangeHistory> make_history(storage::Hlc floor);
   void stage(const storage::SharedChange& change, const storage::Entry* entry);
-  void begin_rebuild();
-  bool rebuild(bool behind, TimeSlice& time);
   [[nodiscard]] bool commutes(const ChangeHistory::Key& key, const storage::SharedChange& change,
                               const storage::Entry* entry) const;
-  // False: the value is too long for that.
-  bool show_replayed(ChangeHistory::Key& key);
+  // False: the value is too long for that, and takes several records.
+  bool show(ChangeHistory::Key& key);
+  // True if RegionProgress::shown has changed.
+  bool raise_shown();
+  bool rebuild(bool behind, TimeSlice& time);
   bool show_dirty(bool behind, TimeSlice& time);
-  bool write_long_value(TimeSlice& time);
   bool fold(TimeSlice& time);
   bool move_mark(TimeSlice& time);
   [[nodiscard]] size_t most_history_bytes() const;
@@ -85,18 +81,25 @@ class Merger {
   RegionAlarms& alarms_;
   Bases bases_;
   ConflictWatch conflicts_;
-  ChangeHistory history_;
+  Replayer replayer_;
+  // A rebuild fills the spare one, which then takes the other's place.
+  std::unique_ptr<ChangeHistory> history_, spare_;
   std::vector<Staged> staged_;
-  std::vector<ChangeHistory::Key*> late_;  // that the open record's arrivals have made dirty
+  // The dirty keys that the open record's arrivals have changed, and whose changes those are.
+  std::vector<std::pair<ChangeHistory::Key*, storage::RegionId>> late_;
+  // Regions whose changes are kept from history_, as one was too old: they wait for the rebuild.
+  std::vector<storage::RegionId> held_;
+  // Regions with changes of dirty keys.
+  std::vector<storage::RegionId> unshown_;
   bool must_rebuild_;
   std::unique_ptr<Rebuild> rebuild_;
-  std::optional<LongValue> long_value_;
   std::unique_ptr<MarkMover> mover_;
   uint64_t moves_ = 0;
-  bool hot_ = false;  // a dirty key has too many changes to replay them at once
+  storage::Hlc fold_until_{0};  // if that is beyond the horizon
+  bool replays_are_long_ = false, folds_for_replay_ = false;
   // Monotonic.
   const int64_t began_us_;
-  int64_t clean_us_, next_move_us_ = 0, next_rebuild_us_ = 0, move_work_us_ = 0;
+  int64_t clean_us_, next_fold_us_ = 0, next_move_us_ = 0, next_rebuild_us_ = 0;
 };
 
 }  // namespace kvorum::server

@@ -10,7 +10,7 @@ using storage::RegionId;
 
 Rebuild::Rebuild(Node& node, const Ledger& ledger, ChangeHistory& history)
     : node_(node), ledger_(ledger), history_(history) {
-  history_.reset(ledger.mark.settled, /*from_bases=*/true);
+  history_.reset(ledger.mark.settled);
 }
 
 Hlc Rebuild::fed_horizon() const {
@@ -83,8 +83,8 @@ void Rebuild::feed(const storage::RegionRecord& record) {
     if (item.change.kind == storage::ChangeKind::kOverwrite) {
       history_.add_overwrite(key, stamp, item.change);
     } else {
-      history_.add(key, stamp, record.time_ms, base::copy_of_long(item.bytes),
-                   is_plain_add(item.change));
+      history_.add(key, stamp, record.time_ms,
+                   ChangeHistory::to_keep(item.change, base::copy_of_long(item.bytes), nullptr));
     }
   }
 }

@@ -37,13 +37,17 @@ void Ledger::save_table() {
   saved_();
 }
 
-void Ledger::save_progress() { save(storage::kRegionProgressKey, encode(progress)); }
+void Ledger::save_progress() {
+  save(storage::kRegionProgressKey, encode(progress));
+  vector_changed_ = true;
+}
 
 void Ledger::save_mark() {
   save(storage::kRegionMarkKey, encode(mark));
   while (!checkpoints_.empty() && checkpoints_.front().place.lsn <= mark.floor.lsn) {
     checkpoints_.pop_front();
   }
+  passed_.erase(passed_.begin(), passed_.upper_bound(mark.floor.lsn));
   saved_();
 }
 
@@ -80,7 +84,6 @@ void Ledger::note_own(Hlc stamp, bool has_items) {
   if (has_items || newest_own_ == Hlc{0}) {
     data_vector_.raise(self(), stamp);
     data_lsn_ = node_.log().next().lsn;
-    newest_own_data_ = stamp;
   }
   newest_own_ = stamp;
   vector_changed_ = true;
@@ -92,7 +95,6 @@ void Ledger::note_arrived(const storage::RegionRecord& record) {
   heard.seen.raise(record.seen);
   heard.time_ms = record.time_ms;
   heard_us_[record.origin] = node_.clock().patience_us();
-  vector_changed_ = true;
   if (record.items.empty()) return;
   data_vector_.raise(record.origin, record.stamp);
   data_lsn_ = node_.log().next().lsn;
@@ -102,11 +104,13 @@ void Ledger::follow_commit() {
   // A member's vector is not whole until it knows its own newest record.
   if (is_member() && newest_own_ == Hlc{0}) return;
   const RecordLog& log = node_.log();
-  if (std::exchange(vector_changed_, false)) uncommitted_.emplace_back(log.last().lsn, vector());
+  if (std::exchange(vector_changed_, false)) {
+    uncommitted_.emplace_back(log.last().lsn, Committed{vector(), progress.shown})
+        .second.shown.raise(self(), newest_own_);
+  }
   for (; !uncommitted_.empty() && uncommitted_.front().first <= log.commit().lsn;
        uncommitted_.pop_front()) {
     committed_ = std::move(uncommitted_.front().second);
-    knows_committed_ = true;
   }
 }
 
@@ -128,31 +132,35 @@ VersionVector Ledger::known_of(RegionId region) const {
   return has;
 }
 
-Hlc Ledger::horizon_of(bool only_present) const {
-  const auto left_out = [&](const Region& region) {
-    return only_present && region.id != self() && !is_present(region.id);
-  };
+Hlc Ledger::horizon() const {
   Hlc horizon = newest_own_;
   for (const Region& region : table.regions) {
-    if (region.gone || left_out(region)) continue;
+    if (region.gone) continue;
     VersionVector has = region.id == self() ? progress.shown : known_of(region.id);
     if (region.id == self()) has.raise(self(), newest_own_);
     for (const Region& origin : table.regions) {
       const bool has_all_for_good = origin.gone && has[origin.id] >= progress.logged[origin.id];
-      if (!has_all_for_good && !left_out(origin)) horizon = std::min(horizon, has[origin.id]);
+      if (!has_all_for_good) horizon = std::min(horizon, has[origin.id]);
     }
   }
   return horizon;
 }
 
-Hlc Ledger::arrived_until() const {
-  Hlc horizon = node_.log().last_hlc();
+Hlc Ledger::arrived_until(std::span<const RegionId> aside) const {
+  Hlc until = node_.log().last_hlc();
   for (const Region& region : table.regions) {
-    if (region.id != self() && !region.gone && is_present(region.id)) {
-      horizon = std::min(horizon, progress.logged[region.id]);
+    if (region.id != self() && !region.gone && is_present(region.id) &&
+        std::find(aside.begin(), aside.end(), region.id) == aside.end()) {
+      until = std::min(until, progress.logged[region.id]);
     }
   }
-  return horizon;
+  return until;
+}
+
+bool Ledger::all_present() const {
+  return std::all_of(table.regions.begin(), table.regions.end(), [this](const Region& each) {
+    return each.id == self() || each.gone || is_present(each.id);
+  });
 }
 
 // --- Places in the log.
@@ -160,13 +168,25 @@ Hlc Ledger::arrived_until() const {
 void Ledger::add_checkpoint() {
   constexpr size_t kMaxCheckpoints = 4096;
   if (checkpoints_.size() >= kMaxCheckpoints) {
-    std::deque<TimedCheckpoint> thinned;
-    for (size_t i = 0; i < checkpoints_.size(); i += 2) thinned.push_back(checkpoints_[i]);
-    checkpoints_ = std::move(thinned);
+    // The newest quarter stays, and another quarter evenly spread over the time before.
+    constexpr auto kQuarter = static_cast<ptrdiff_t>(kMaxCheckpoints / 4);
+    const auto newest = checkpoints_.end() - kQuarter;
+    const int64_t spacing_us = 1 + (newest->made_us - checkpoints_.front().made_us) / kQuarter;
+    int64_t next_us = INT64_MIN;
+    const auto too_near = [&](const TimedCheckpoint& each) {
+      if (each.made_us < next_us) return true;
+      next_us = each.made_us + spacing_us;
+      return false;
+    };
+    checkpoints_.erase(std::remove_if(checkpoints_.begin(), newest, too_near), newest);
   }
   const RecordLog& log = node_.log();
   checkpoints_.push_back(
       {{log.last().lsn, log.last_hlc(), vector()}, node_.clock().monotonic_us()});
+}
+
+void Ledger::note_passed(storage::Lsn lsn, const VersionVector& vector) {
+  passed_[lsn] = {lsn, Hlc{0}, vector};
 }
 
 const Checkpoint* Ledger::settled_checkpoint() const {
@@ -181,14 +201,21 @@ const Checkpoint* Ledger::checkpoint_for(const VersionVector& has) const {
   const auto after = std::partition_point(
       checkpoints_.begin(), checkpoints_.end(),
       [&has](const TimedCheckpoint& each) { return has.covers(each.place.vector); });
-  if (after != checkpoints_.begin()) return &std::prev(after)->place;
-  if (mark.resume.lsn > mark.floor.lsn && has.covers(mark.resume.vector)) return &mark.resume;
-  return has.covers(mark.floor.vector) ? &mark.floor : nullptr;
+  const Checkpoint* best = after == checkpoints_.begin() ? nullptr : &std::prev(after)->place;
+  const auto consider = [&](const Checkpoint& place) {
+    const bool better = (best == nullptr || place.lsn > best->lsn) && has.covers(place.vector);
+    if (better) best = &place;
+    return better;
+  };
+  consider(mark.floor);
+  if (mark.resume.lsn > mark.floor.lsn) consider(mark.resume);
+  for (auto each = passed_.rbegin(); each != passed_.rend() && !consider(each->second);) ++each;
+  return best;
 }
 
 int64_t Ledger::lag_ms(const VersionVector& has) const {
   const Hlc own = has[self()];
-  if (own >= newest_own_data_) return 0;
+  if (own >= data_vector_[self()]) return 0;
   const auto lacked =
       std::partition_point(checkpoints_.begin(), checkpoints_.end(),
                            [own](const TimedCheckpoint& each) { return each.place.hlc <= own; });

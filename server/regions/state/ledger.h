@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -43,10 +45,12 @@ class Ledger {
   // As of the newest record with items, and that record's place.
   [[nodiscard]] const storage::VersionVector& data_vector() const { return data_vector_; }
   [[nodiscard]] storage::Lsn data_lsn() const { return data_lsn_; }
+  // Both with this region's own entry.
+  struct Committed {
+    storage::VersionVector logged, shown;
+  };
   // Null until a record of this leader is committed.
-  [[nodiscard]] const storage::VersionVector* committed() const {
-    return knows_committed_ ? &committed_ : nullptr;
-  }
+  [[nodiscard]] const Committed* committed() const { return committed_ ? &*committed_ : nullptr; }
   // The open record is one of this region's.
   void note_own(storage::Hlc stamp, bool has_items);
   void note_arrived(const storage::RegionRecord& record);
@@ -65,17 +69,16 @@ class Ledger {
   // What the records of the region tell that it has.
   [[nodiscard]] storage::VersionVector known_of(storage::RegionId region) const;
   // Every region shows all records up to this stamp, and has said so.
-  [[nodiscard]] storage::Hlc horizon() const { return horizon_of(/*only_present=*/false); }
-  // The same, if the absent regions did not count.
-  [[nodiscard]] storage::Hlc horizon_of_present() const {
-    return horizon_of(/*only_present=*/true);
-  }
-  // No record up to this stamp can come from a region that is present.
-  [[nodiscard]] storage::Hlc arrived_until() const;
+  [[nodiscard]] storage::Hlc horizon() const;
+  // No record up to this stamp can come from a region that is present, those named aside.
+  [[nodiscard]] storage::Hlc arrived_until(std::span<const storage::RegionId> aside = {}) const;
+  [[nodiscard]] bool all_present() const;
 
   // --- Places in the log.
   // After the newest record, which is one of this region's.
   void add_checkpoint();
+  // A reader of the backlog has passed this place. So the next one need not begin at the floor.
+  void note_passed(storage::Lsn lsn, const storage::VersionVector& vector);
   // The newest one that is not after the horizon; null: none since the mark.
   [[nodiscard]] const storage::Checkpoint* settled_checkpoint() const;
   // The newest one before which a region with this vector lacks nothing; null: it lacks records
@@ -91,18 +94,19 @@ class Ledger {
   };
 
   void save(std::string_view key, std::string_view value);
-  [[nodiscard]] storage::Hlc horizon_of(bool only_present) const;
 
   Node& node_;
   const std::function<void()> saved_;
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_
   absl::btree_map<storage::RegionId, int64_t> heard_us_;
-  storage::Hlc newest_own_{0}, newest_own_data_{0};
-  storage::VersionVector data_vector_, committed_;
+  storage::Hlc newest_own_{0};
+  storage::VersionVector data_vector_;
+  std::optional<Committed> committed_;
   storage::Lsn data_lsn_, table_lsn_;
-  bool knows_committed_ = false, vector_changed_ = true;
-  std::deque<std::pair<storage::Lsn, storage::VersionVector>> uncommitted_;
-  std::deque<TimedCheckpoint> checkpoints_;  // after the floor
+  bool vector_changed_ = true;
+  std::deque<std::pair<storage::Lsn, Committed>> uncommitted_;
+  std::deque<TimedCheckpoint> checkpoints_;                    // after the floor
+  absl::btree_map<storage::Lsn, storage::Checkpoint> passed_;  // the same; without stamps
 };
 
 }  // namespace kvorum::server

@@ -83,6 +83,7 @@ Records take_records(FieldReader& fields) {
 
 void append_fields(const Status& status, std::string& out) {
   status.committed.append_to(out);
+  status.shown.append_to(out);
   append_varint(status.taken_bytes, out);
   append_varint(static_cast<uint64_t>(status.time_ms), out);
   append_varint(status.asks, out);
@@ -91,7 +92,11 @@ void append_fields(const Status& status, std::string& out) {
 
 Status take_status(FieldReader& fields) {
   constexpr int64_t kLatestMs = int64_t{1} << 48;
-  return {VersionVector::take(fields), fields.number(), fields.number(kLatestMs), fields.number(),
+  return {VersionVector::take(fields),
+          VersionVector::take(fields),
+          fields.number(),
+          fields.number(kLatestMs),
+          fields.number(),
           fields.number()};
 }
 

@@ -60,9 +60,10 @@ struct Records {
 
 struct Status {
   storage::VersionVector committed = {};
+  storage::VersionVector shown = {};  // of that, what clients see: quorums go by this
   uint64_t taken_bytes = 0;  // of all Records and CopyPart so far, as their `entries` and `effects`
   int64_t time_ms = 0;
-  // Read quorums: the sender's newest round, and the receiver's that `committed` answers.
+  // Read quorums: the sender's newest round, and the receiver's that `shown` answers.
   uint64_t asks = 0, answers = 0;
 };
 

@@ -1,0 +1,42 @@
+// Gives a dirty key the value that its changes make, by logging the difference. A long value that
+// differs too much is written to the spare table of bases first, over several records, and then
+// takes the key's place at once. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/engine/node.h"
+#include "server/regions/merge/bases.h"
+#include "server/regions/merge/change_history.h"
+#include "storage/regions/value_pieces.h"
+
+namespace kvorum::server {
+
+class Replayer {
+ public:
+  Replayer(Node& node, Bases& bases) : node_(node), bases_(bases) {}
+
+  // These add to the open record, or open one.
+  // False: the key stays dirty, and writes_long_value() is true.
+  bool show(ChangeHistory& history, ChangeHistory::Key& key);
+  // REQUIRES: writes_long_value(), and the history has folded nothing since that became true.
+  void write_long_value(ChangeHistory& history, TimeSlice& time);
+
+  [[nodiscard]] bool writes_long_value() const { return long_value_.has_value(); }
+  void give_up_long_value() { long_value_.reset(); }
+
+ private:
+  struct LongValue {
+    uint8_t database = 0;
+    std::string key;
+    storage::ValuePieces pieces;
+  };
+
+  Node& node_;
+  Bases& bases_;
+  std::optional<LongValue> long_value_;
+};
+
+}  // namespace kvorum::server
