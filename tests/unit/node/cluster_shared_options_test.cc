@@ -278,6 +278,17 @@ TEST_F(SharedOptionsTest, AnOptionThatAnOlderLeaderWouldSkipIsRefused) {
   EXPECT_THAT(values("maxmemory"), Each("7000000"));
 }
 
+TEST_F(SharedOptionsTest, OptionsOfRegionsHoldOnEveryNodeExceptTheSecret) {
+  begin();
+  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "region-sources", "a:1,b:2", "region-secret", "s"}),
+            kOk);
+  EXPECT_THAT(values("region-sources"), Each("a:1 b:2"));
+  EXPECT_EQ(follower().options.values().region_secret, "s");
+  EXPECT_EQ(leader()->options.values().region_secret, "");
+  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "region-sources", ""}), kOk);
+  EXPECT_THAT(values("region-sources"), Each(""));
+}
+
 TEST_F(SharedOptionsTest, AnOptionOfRegionsIsRefusedWhileALeaderMightSkipIt) {
   builds = {{1, storage::kRegionsVersion - 1}};
   begin();
