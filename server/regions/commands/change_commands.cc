@@ -5,7 +5,6 @@
 #include "server/engine/arguments.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
-#include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"
 #include "storage/regions/table_change.h"
 
@@ -143,14 +142,7 @@ void region_leave_command(CommandContext& context) {
   if (serves && regions.leader() != nullptr && regions.leader()->merger().merging()) {
     return context.reply.error("TRYAGAIN Changes of other regions are still being merged");
   }
-  const bool has_part_of_copy = table.stage < storage::RegionStage::kMember;
   regions.leave();
-  if (has_part_of_copy) {
-    context.keys.change({.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases});
-    context.keys.change({.kind = storage::EffectKind::kDelete,
-                         .database = storage::kSystemDatabase,
-                         .key = storage::kFunctionsKey});
-  }
   context.node.host().log(LogLevel::kWarning, "this cluster is no region any more");
   context.reply.ok();
 }

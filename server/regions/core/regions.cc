@@ -68,7 +68,13 @@ RegionConnections::Events Regions::connection_events() {
 // --- What the log says.
 
 void Regions::refresh() {
-  const std::string_view table_bytes = system_string(node_.keyspace(), storage::kRegionTableKey);
+  std::string_view table_bytes = system_string(node_.keyspace(), storage::kRegionTableKey);
+  // Until its copy begins, a joiner logs nothing. So it is one from its first command on.
+  std::string of_joiner;
+  if (table_bytes.empty() && !node_.options().values().region_join.empty() &&
+      obstacle_to_joining().empty()) {
+    table_bytes = of_joiner = encode(storage::RegionTable());
+  }
   if (table_bytes.empty() && table_bytes_.empty()) return;
   const std::string_view mark_bytes = system_string(node_.keyspace(), storage::kRegionMarkKey);
   if (mark_bytes != mark_bytes_) {
@@ -146,6 +152,11 @@ void Regions::create() {
 
 void Regions::leave() {
   leader_ = nullptr;
+  if (table_->stage < RegionStage::kMember) {  // it has only part of a copy
+    node_.keys().changes().apply_here(
+        {.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
+    set_system_key(storage::kFunctionsKey, {});
+  }
   for (const std::string_view key :
        {storage::kRegionTableKey, storage::kRegionProgressKey, storage::kRegionMarkKey,
         storage::kConflictsKey, storage::kConflictCountKey}) {
@@ -159,7 +170,7 @@ void Regions::leave() {
 
 std::string Regions::obstacle_to_joining() const {
   const Options& options = node_.options().values();
-  if (options.region_join.empty() || table_.has_value()) return {};
+  if (options.region_join.empty()) return {};
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
   if (node_.cluster_status().version < storage::kRegionsVersion) {
@@ -174,19 +185,6 @@ std::string Regions::obstacle_to_joining() const {
   const bool has_functions =
       node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
   return has_functions ? "it has functions, and only an empty cluster can join" : "";
-}
-
-void Regions::begin_joining() {
-  if (const std::string obstacle = obstacle_to_joining(); !obstacle.empty()) {
-    return alarms_.raise(
-        "join", base::concat("this cluster does not join, though region-join is set: ", obstacle));
-  }
-  alarms_.end("join");
-  set_system_key(storage::kRegionTableKey, encode(storage::RegionTable()));
-  refresh();
-  node_.log().seal();
-  node_.host().log(LogLevel::kInfo, base::concat("this cluster asks to join as region '",
-                                                 node_.options().values().region_name, "'"));
 }
 
 // --- Commands.
@@ -318,9 +316,14 @@ void Regions::record_ends(bool sealed) {
 
 bool Regions::tick() {
   const Options& options = node_.options().values();
-  if (!table_.has_value() && !options.region_join.empty() && node_.may_remove_keys())
-    begin_joining();
-  if (table_.has_value()) refresh();  // the log may have turned out to be too short
+  // The options may have changed, or the log may have turned out to be too short.
+  if (node_.loaded() && (table_.has_value() || !options.region_join.empty())) refresh();
+  if (!table_.has_value() && !options.region_join.empty() && node_.log().leading()) {
+    alarms_.raise("join", base::concat("this cluster does not join, though region-join is set: ",
+                                       obstacle_to_joining()));
+  } else if (table_.has_value()) {
+    alarms_.end("join");
+  }
   std::vector<std::string> addresses;
   std::string name;
   if (table_.has_value() && table_->stage <= RegionStage::kMember && !restored_) {

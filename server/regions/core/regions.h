@@ -29,7 +29,7 @@ class Regions final : public RegionInterface {
   RegionLeader* leader();
   [[nodiscard]] const RegionAlarms& alarms() const { return alarms_; }
   RegionConnections& connections() { return *connections_; }
-  // Why the option region-join has no effect; empty: it is not set, or has.
+  // Why the option region-join does not make this cluster a region; empty: it is not set, or does.
   [[nodiscard]] std::string obstacle_to_joining() const;
 
   // Both add to the open record, or open one. REQUIRES: this node leads.
@@ -60,7 +60,6 @@ class Regions final : public RegionInterface {
   [[nodiscard]] std::string_view refusal_of_any_write();
   bool change_at_home(const storage::Effect& effect);
   void check_size();
-  void begin_joining();
   void set_system_key(std::string_view key, std::string_view value);
 
   Node& node_;

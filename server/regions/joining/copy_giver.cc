@@ -64,7 +64,7 @@ bool CopyGiver::all_know_it() {
       continue;
     }
     if (!ledger_.is_present(region.id)) {
-      alarms_.raise("join",
+      alarms_.raise("joiner",
                     base::concat("region '", joiner_.name, "' cannot finish joining while '",
                                  region.name, "' is absent"));
     }

@@ -37,6 +37,8 @@ bool CopyTaker::add(const link::CopyPart& part) {
 
 // The users stay until the copy replaces them: without any, the node would be open to everybody.
 void CopyTaker::clear_data() {
+  ledger_.save_table();
+  node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' is getting its copy"));
   KeyChanges& changes = node_.keys().changes();
   changes.apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
   for (const std::string_view key :
