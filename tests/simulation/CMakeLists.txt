@@ -6,7 +6,8 @@ list(FILTER simulation_sources EXCLUDE REGEX "_test\\.cc$|_main\\.cc$")
 
 if(KVORUM_FUZZ)
   # The simulated machines alone, without the checkers, which know only the simulator's own clients.
-  list(FILTER simulation_sources INCLUDE REGEX "/simulated_(connection|host|network|node)\\.cc$")
+  list(FILTER simulation_sources INCLUDE REGEX
+       "/simulated_(connection|host|network|node|region_dialler)\\.cc$")
 endif()
 
 add_compile_options(-O1)
@@ -22,7 +23,7 @@ if(KVORUM_FUZZ)
   return()
 endif()
 
-kvorum_program(kvorum_simulator simulator_main.cc kvorum_simulation)
+kvorum_program(kvorum_simulator simulator_main.cc kvorum_region_simulation)
 
 add_executable(simulation_test ${simulation_tests})
 target_compile_options(simulation_test PRIVATE -O0) # they spend their time in the library
@@ -48,3 +49,5 @@ gtest_discover_tests(
   DISCOVERY_MODE PRE_TEST
   DISCOVERY_TIMEOUT 60
   PROPERTIES LABELS simulation TIMEOUT 3600)
+
+add_subdirectory(regions)

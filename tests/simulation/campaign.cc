@@ -23,7 +23,8 @@ double seconds_since(Clock::time_point start) {
 
 }  // namespace
 
-std::string replay_command(uint64_t seed) {
+std::string replay_command(uint64_t seed, const std::string& flag) {
+  if (!flag.empty()) return base::concat("kvorum_simulator ", flag, " --seed ", seed, " --print");
   return base::concat("kvorum_simulator --first ", seed, " --seeds 1 --trace");
 }
 
@@ -42,11 +43,12 @@ CampaignResult run_campaign(const CampaignOptions& options,
   const Clock::time_point start = Clock::now();
   for (uint64_t seed = options.first; seed < options.first + options.seeds; ++seed) {
     std::snprintf(abort_text, sizeof(abort_text), "\nfailed: seed %llu: a CHECK; replay: %s\n",
-                  static_cast<unsigned long long>(seed), replay_command(seed).c_str());
-    Result result = simulate(seed, options.print);
+                  static_cast<unsigned long long>(seed),
+                  replay_command(seed, options.flag).c_str());
+    Result result = options.simulate(seed, options.print);
     const bool repeats = options.repeat_every != 0 && seed % options.repeat_every == 0;
     if (repeats && result.failure.empty() &&
-        simulate(seed, /*print=*/false).trace_hash != result.trace_hash) {
+        options.simulate(seed, /*print=*/false).trace_hash != result.trace_hash) {
       result.failure = "the same seed has gone another way the second time";
     }
     ++total.seeds;
@@ -56,6 +58,7 @@ CampaignResult run_campaign(const CampaignOptions& options,
     total.events += result.events;
     total.undecided += result.undecided;
     total.faults.add(result.faults);
+    for (const auto& [name, times] : result.met) total.met[name] += times;
     total.real_seconds = seconds_since(start);
     if (!result.failure.empty()) total.failures.emplace_back(seed, result.failure);
     progress(total);
@@ -70,6 +73,14 @@ std::vector<std::string> missed_faults(const FaultCounters& faults) {
   std::vector<std::string> missed;
   for (size_t i = 0; i < kFaultCount; ++i) {
     if (faults.struck[i] == 0) missed.emplace_back(kFaultNames[i]);
+  }
+  return missed;
+}
+
+std::vector<std::string> missed_events(const std::map<std::string, uint64_t>& met) {
+  std::vector<std::string> missed;
+  for (const auto& [name, times] : met) {
+    if (times == 0) missed.push_back(name);
   }
   return missed;
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,9 @@ struct CampaignOptions {
   bool print = false;          // each seed's events
   uint64_t repeat_every = 50;  // runs every so many-th seed twice, and compares; 0: never
   bool stop_at_failure = true;
+  // The kind of world, and the simulator's flag that chooses it.
+  Result (*simulate)(uint64_t seed, bool print) = simulation::simulate;
+  std::string flag;
 };
 
 struct CampaignResult {
@@ -26,6 +30,7 @@ struct CampaignResult {
   double virtual_seconds = 0, real_seconds = 0;
   uint64_t operations = 0, records = 0, events = 0, undecided = 0;
   FaultCounters faults;
+  std::map<std::string, uint64_t> met;
 
   double speed() const { return real_seconds > 0 ? virtual_seconds / real_seconds : 0; }
 };
@@ -38,9 +43,11 @@ CampaignResult run_campaign(const CampaignOptions& options,
 inline constexpr uint64_t kSeedsThatMeetEverything = 200;
 // The kinds of fault that never struck.
 std::vector<std::string> missed_faults(const FaultCounters& faults);
+// The same for Result::met.
+std::vector<std::string> missed_events(const std::map<std::string, uint64_t>& met);
 
 // The command line that replays a seed.
-std::string replay_command(uint64_t seed);
+std::string replay_command(uint64_t seed, const std::string& flag = "");
 // A failed CHECK ends the process: from now on it first prints the seed that was running.
 void announce_seed_on_abort();
 

@@ -12,7 +12,7 @@ namespace kvorum::simulation {
 using storage::NodeId;
 
 SimulatedHost::SimulatedHost(World& world, SimulatedNode& machine, uint64_t seed)
-    : world_(world), machine_(machine), random_(seed) {
+    : world_(world), machine_(machine), random_(seed), region_dialler_(world, machine) {
   newest = machine.build();
 }
 
@@ -93,7 +93,7 @@ void SimulatedHost::dial(NodeId peer, const std::string&) {
       node_->peer_closed(peer, reason);
     });
   };
-  *id = world_.network.dial(machine_.id(), peer.value(), std::move(end));
+  *id = world_.network.dial(machine_.id(), machine_.cluster_offset + peer.value(), std::move(end));
   links_[peer] = *id;
 }
 

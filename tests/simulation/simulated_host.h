@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "tests/simulation/simulated_network.h"
+#include "tests/simulation/simulated_region_dialler.h"
 #include "tests/support/random.h"
 #include "tests/support/test_host.h"
 
@@ -42,6 +43,7 @@ class SimulatedHost final : public server::TestHost {
                     std::shared_ptr<const std::string> body) override;
   size_t peer_unsent_bytes(storage::NodeId peer) override;
   void hang_up(storage::NodeId peer) override;
+  server::RegionDialler& region_dialler() override { return region_dialler_; }
   int64_t soon_us() const override;
 
   // --- For the machine.
@@ -73,6 +75,7 @@ class SimulatedHost final : public server::TestHost {
   server::Node* node_ = nullptr;
   std::array<LaneState, 2> lanes_;
   std::map<storage::NodeId, SimulatedNetwork::ConnectionId> links_;
+  SimulatedRegionDialler region_dialler_;
 };
 
 }  // namespace kvorum::simulation

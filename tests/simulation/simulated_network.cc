@@ -69,6 +69,7 @@ bool SimulatedNetwork::blocked(Endpoint from, Endpoint to) const {
 
 int64_t SimulatedNetwork::latency_us(Endpoint from, Endpoint to) {
   int64_t latency_us = parameters_.latency_us + random_.around(parameters_.jitter_us);
+  if (distance_us_) latency_us += distance_us_(from, to);
   if (slow_.empty()) return latency_us;
   for (const Endpoint end : {from, to}) {
     const auto slow = slow_.find(end);

@@ -50,6 +50,10 @@ class SimulatedNetwork {
   using Watcher = std::function<void(Endpoint from, Endpoint to, std::string_view bytes)>;
   void watch(Watcher watcher) { watcher_ = std::move(watcher); }
 
+  // How much longer than usual the way from one endpoint to another takes.
+  using Distance = std::function<int64_t(Endpoint from, Endpoint to)>;
+  void set_distance(Distance distance_us) { distance_us_ = std::move(distance_us); }
+
   ConnectionId dial(Endpoint from, Endpoint to, ConnectionEnd end);
   void send(ConnectionId id, Side side, std::string bytes);
   size_t unsent_bytes(ConnectionId id, Side side) const;
@@ -135,6 +139,7 @@ class SimulatedNetwork {
   std::map<Endpoint, bool> off_;
   std::map<Endpoint, uint64_t> bytes_;
   Watcher watcher_;
+  Distance distance_us_;
   ConnectionId next_ = 1;
   bool message_faults_ = true;
 };

@@ -77,6 +77,8 @@ class SimulatedNode {
   bool needs_repair = false;
   // What a scenario has put into the configuration of a standalone node, or of a spare beside it.
   std::function<void(server::Options&)> configure;
+  // In a world of several clusters, node n of this machine's cluster has the endpoint offset + n.
+  Endpoint cluster_offset = 0;
 
   // --- For host and connections.
   // At the next turn of the process; never, if it ends before.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -34,6 +35,8 @@ struct Result {
   uint64_t records = 0;    // committed
   uint64_t undecided = 0;  // partitions whose history was too complex to check
   FaultCounters faults;
+  // Of a world of regions: how often each thing has happened that a campaign has to meet.
+  std::map<std::string, uint64_t> met;
 };
 
 class Simulation final : public Observer {

@@ -1,7 +1,9 @@
 // Runs seeds of the cluster simulator; docs/testing.md says what that proves.
 //
-//   kvorum_simulator [--first SEED] [--seeds N] [--seconds S] [--trace] [--quiet] [--keep-going]
+//   kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] [--seconds S]
+//                    [--trace | --print] [--quiet] [--keep-going]
 //
+// With --regions each seed is a world of several regions. --seed runs that one alone.
 // Prints a line for every failed seed, with the command that replays it, then a summary. Exit code
 // 0 only if every seed passed and, of 200 or more, every kind of fault has struck.
 #include <cstdio>
@@ -10,6 +12,7 @@
 #include <string>
 
 #include "tests/simulation/campaign.h"
+#include "tests/simulation/regions/region_simulation.h"
 
 namespace {
 
@@ -28,8 +31,14 @@ Arguments parse(int count, char** values) {
   for (int i = 1; i < count; ++i) {
     const std::string name = values[i];
     const bool has_value = i + 1 < count;
-    if (name == "--trace") {
+    if (name == "--trace" || name == "--print") {
       arguments.campaign.print = true;
+    } else if (name == "--regions") {
+      arguments.campaign.simulate = kvorum::simulation::simulate_regions;
+      arguments.campaign.flag = name;
+    } else if (name == "--seed" && has_value) {
+      arguments.campaign.first = std::strtoull(values[++i], nullptr, 10);
+      arguments.campaign.seeds = 1;
     } else if (name == "--quiet") {
       arguments.quiet = true;
     } else if (name == "--keep-going") {
@@ -49,7 +58,11 @@ Arguments parse(int count, char** values) {
 
 void print_summary(const CampaignResult& result) {
   std::printf("faults:");
-  for (size_t i = 0; i < kvorum::simulation::kFaultCount; ++i) {
+  for (const auto& [name, times] : result.met) {
+    std::printf("%s %s %llu", name == result.met.begin()->first ? "" : ",", name.c_str(),
+                static_cast<unsigned long long>(times));
+  }
+  for (size_t i = 0; result.met.empty() && i < kvorum::simulation::kFaultCount; ++i) {
     std::printf("%s %s %llu", i == 0 ? "" : ",",
                 std::string(kvorum::simulation::kFaultNames[i]).c_str(),
                 static_cast<unsigned long long>(result.faults.struck[i]));
@@ -71,8 +84,8 @@ int main(int count, char** values) {
   const Arguments arguments = parse(count, values);
   if (!arguments.valid) {
     std::fprintf(stderr,
-                 "usage: kvorum_simulator [--first SEED] [--seeds N] [--seconds S] [--trace] "
-                 "[--quiet] [--keep-going]\n");
+                 "usage: kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] "
+                 "[--seconds S] [--trace | --print] [--quiet] [--keep-going]\n");
     return 2;
   }
   kvorum::simulation::announce_seed_on_abort();
@@ -85,14 +98,17 @@ int main(int count, char** values) {
         for (; failures < so_far.failures.size(); ++failures) {
           const auto& [seed, what] = so_far.failures[failures];
           std::printf("failed: seed %llu: %s\nreplay: %s\n", static_cast<unsigned long long>(seed),
-                      what.c_str(), kvorum::simulation::replay_command(seed).c_str());
+                      what.c_str(),
+                      kvorum::simulation::replay_command(seed, arguments.campaign.flag).c_str());
         }
         std::fflush(stdout);
       });
   print_summary(result);
   bool passed = result.failures.empty();
   if (result.seeds >= kvorum::simulation::kSeedsThatMeetEverything) {
-    for (const std::string& name : kvorum::simulation::missed_faults(result.faults)) {
+    const auto missed = result.met.empty() ? kvorum::simulation::missed_faults(result.faults)
+                                           : kvorum::simulation::missed_events(result.met);
+    for (const std::string& name : missed) {
       std::printf("failed: no seed has met: %s\n", name.c_str());
       passed = false;
     }

@@ -1,0 +1,186 @@
+// Regions that write shared keys at once, and merge what they have missed.
+#include <gmock/gmock.h>
+
+#include <string>
+
+#include "tests/simulation/regions/region_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+TEST(RegionMergingTest, LocalWritesGoOnDuringACutAndAreAllKept) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  EXPECT_EQ(story.ask(kA, "INCRBY n 3"), "3");
+  EXPECT_EQ(story.ask(kA, "RPUSH list first"), "1");
+  EXPECT_EQ(story.ask(kA, "SET name lost"), "OK");
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kB, "INCRBY n 4"), "4");
+  EXPECT_EQ(story.ask(kB, "RPUSH list second"), "1");
+  EXPECT_EQ(story.ask(kB, "SET name won"), "OK");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "MGET n name"), "[7 won]");
+  EXPECT_EQ(story.ask(kB, "LRANGE list 0 -1"), "[first second]");
+  EXPECT_EQ(story.figures(kB).conflicts, 1u);
+  EXPECT_THAT(story.ask(kB, "REGION CONFLICTS"), HasSubstr("value lost"));
+}
+
+TEST(RegionMergingTest, WritesThatChangeNothingLocallyWinAgainstEarlierOnes) {
+  RegionScenario story({1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "SADD set stays"), "1");
+  EXPECT_EQ(story.await(kB, "SCARD set", "1"), "1");
+  story.isolate(kB);
+  EXPECT_EQ(story.ask(kA, "SREM set stays"), "1");
+  EXPECT_EQ(story.ask(kA, "SADD set goes"), "1");
+  EXPECT_EQ(story.ask(kA, "SET key goes"), "OK");
+  story.run_ms(100);
+  EXPECT_EQ(story.ask(kB, "SADD set stays"), "0");
+  EXPECT_EQ(story.ask(kB, "SREM set goes"), "0");
+  EXPECT_EQ(story.ask(kB, "DEL key"), "0");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "SMEMBERS set"), "[stays]");
+  EXPECT_EQ(story.ask(kA, "GET key"), "nil");
+}
+
+TEST(RegionMergingTest, ARenewalThatArrivesLateBringsTheKeyBack) {
+  RegionScenario story({1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "SET session data PX 1000"), "OK");
+  EXPECT_EQ(story.await(kB, "GET session", "data"), "data");
+  story.isolate(kB);
+  EXPECT_EQ(story.ask(kB, "EXPIRE session 3600"), "1");
+  EXPECT_TRUE(story.eventually([&] { return story.site(kA).log().contents()[0].empty(); }));
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "GET session"), "data");
+}
+
+TEST(RegionMergingTest, AWriteWinsAgainstItsCauseFromAClockThatIsAhead) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.site(kA).set_clocks(3'600'000'000);
+  EXPECT_EQ(story.ask(kA, "SET key cause"), "OK");
+  EXPECT_EQ(story.await(kB, "GET key", "cause"), "cause");
+  EXPECT_EQ(story.ask(kB, "SET key effect"), "OK");
+  EXPECT_TRUE(story.eventually([&] { return !story.alarms(kB).empty(); }));
+  EXPECT_THAT(story.alarms(kB), HasSubstr("clock"));
+  story.site(kA).set_clocks(0);
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "GET key"), "effect");
+  EXPECT_EQ(story.figures(kA).conflicts, 0u);
+}
+
+// Each round adds 1 to `n`, and an element to the list and to the hash.
+void write_rounds(RegionScenario& story, size_t site, int first, int rounds) {
+  RegionClient client = story.client(site);
+  for (int round = first; round < first + rounds; ++round) {
+    const std::string name = base::concat(story.site(site).name(), round);
+    client.send({"INCR", "n"});
+    client.send({"RPUSH", "list", name});
+    client.send({"HSET", "hash", name, "1"});
+    client.send({"SET", base::concat("key", round), name});
+  }
+  for (int i = 0; i < 4 * rounds; ++i) ASSERT_THAT(client.answer(), testing::Not(StartsWith("-")));
+}
+
+TEST(RegionMergingTest, ALongAbsenceIsMergedFromTheLogThoughLeadersFailMeanwhile) {
+  RegionScenario story({3, 3}, [](RegionPlan& plan) {
+    for (SitePlan& site : plan.sites) site.history_bytes = 1024;
+    plan.recent_bytes = 1024;
+    plan.world.segment_bytes = 4096;
+    plan.world.snapshot_wal_bytes = 16 << 10;
+  });
+  story.form();
+  write_rounds(story, kA, 0, 20);
+  EXPECT_EQ(story.await(kB, "GET n", "20"), "20");
+  story.isolate(kB);
+  for (int first = 20; first < 120; first += 20) {
+    for (const size_t site : {kA, kB}) write_rounds(story, site, first, 20);
+    story.run_ms(400);
+  }
+  // This follower gets the backlog only with a snapshot, and may have to lead.
+  SimulatedNode& wiped = *story.site(kA).nodes()[story.node(kA).leads() ? 1 : 0];
+  wiped.crash();
+  wiped.wipe();
+  wiped.start();
+  ASSERT_TRUE(story.eventually([&] { return !wiped.needs_repair; }));
+  story.reconnect();
+  for (const size_t site : {kA, kB}) {
+    const auto merges = [&] { return story.site(site).log().merging(); };
+    if (story.federation().run_until(merges, 3'000'000, /*poll_us=*/0)) story.fail_over(site);
+  }
+  story.expect_agreement();
+  EXPECT_GT(story.site(kA).log().long_merges(), 0u);
+  EXPECT_EQ(story.ask(kA, "MGET n key119"), "[220 b119]");
+  EXPECT_EQ(story.ask(kB, "LLEN list"), "220");
+  EXPECT_EQ(story.ask(kB, "HLEN hash"), "220");
+}
+
+TEST(RegionMergingTest, APushInAnotherRegionWakesABlockedPop) {
+  RegionScenario story({1, 3});
+  story.form();
+  RegionClient waiter = story.client(kB);
+  EXPECT_EQ(waiter.ask("BLPOP jobs 0", 300), "silence");
+  EXPECT_EQ(story.ask(kA, "RPUSH jobs first second"), "2");
+  EXPECT_EQ(waiter.answer(), "[jobs first]");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "LRANGE jobs 0 -1"), "[second]");
+}
+
+void make_leaderless(RegionPlan& plan) {
+  plan.layout = Layout::kLeaderless;
+  plan.read_quorum = plan.write_quorum = {"majority", 3};
+}
+
+TEST(RegionQuorumTest, AnyTwoOfFiveMayBeDownAndThreeMayNot) {
+  RegionScenario story({1, 1, 1, 1, 1}, make_leaderless);
+  story.form();
+  int count = 0;
+  for (size_t first = 0; first < 5; ++first) {
+    const size_t second = (first + 1 + first % 2) % 5, asked = (second + 1) % 5;
+    for (const size_t down : {first, second}) story.node(down).crash();
+    const std::string before = count == 0 ? "nil" : std::to_string(count);
+    EXPECT_EQ(story.await(asked, "GET n", before), before);
+    EXPECT_EQ(story.ask(asked, "INCR n"), std::to_string(++count));
+    for (const size_t down : {first, second}) story.node(down).start();
+  }
+  story.run_ms(1000);
+  for (const size_t down : {kA, kB, kC}) story.node(down).crash();
+  story.run_ms(2000);
+  EXPECT_THAT(story.ask(kD, "GET n"), testing::ContainsRegex("^-(TRYAGAIN|NOREPLICAS)"));
+  RegionClient client = story.client(kD);
+  EXPECT_EQ(client.ask("CLIENT REGIONS 1 majority"), "OK");
+  EXPECT_THAT(client.ask("INCR n"), StartsWith("-NOREPLICAS"));
+  EXPECT_EQ(client.ask("CLIENT REGIONS 1 1"), "OK");
+  EXPECT_EQ(client.ask("INCR n"), "6");
+  for (const size_t down : {kA, kB, kC}) story.node(down).start();
+  story.expect_agreement();
+}
+
+TEST(RegionQuorumTest, ATokenWaitsInAnotherRegionAndWaitCountsWhoHasTheWrite) {
+  RegionScenario story({1, 1, 3});
+  story.form();
+  story.isolate(kC);
+  RegionClient writer = story.client(kA);
+  EXPECT_EQ(writer.ask("SET key new"), "OK");
+  EXPECT_EQ(writer.ask("REGION WAIT 2 500"), "1");
+  const Words take_token = {"CLIENT", "TOKEN", writer.ask("CLIENT TOKEN")};
+  // Either the token or the read has to wait.
+  const auto read_with_token = [&] {
+    RegionClient reader = story.client(kC);
+    const std::string taken = reader.ask(take_token);
+    return taken == "OK" ? reader.ask("GET key") : taken;
+  };
+  EXPECT_THAT(read_with_token(), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(story.ask(kC, "GET key"), "nil");
+  story.reconnect();
+  EXPECT_EQ(writer.ask("REGION WAIT 2 9000"), "2");
+  EXPECT_EQ(read_with_token(), "new");
+}
+
+}  // namespace
+}  // namespace kvorum::simulation

@@ -1,0 +1,117 @@
+// Regions that are removed: by the operator, or because the backlog is full.
+#include <gmock/gmock.h>
+
+#include <string>
+
+#include "tests/simulation/regions/region_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::StartsWith;
+
+TEST(RegionRemovalTest, ARemovalWaitsForTheRegionThatHasMoreOfTheRemovedOnesRecords) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "REGION HOME 3 c"), "OK");
+  EXPECT_EQ(story.await(kC, "INCR n", "1", 3), "1");
+  EXPECT_EQ(story.await(kA, "GET n", "1", 3), "1");
+  story.isolate(kA);
+  EXPECT_EQ(story.ask(kC, "INCR n", 3), "2");
+  EXPECT_EQ(story.await(kB, "GET n", "2", 3), "2");
+  story.node(kC).power_cut();
+  story.site(kC).leaves = true;
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE c"), "OK");
+  story.run_ms(5000);
+  EXPECT_THAT(story.ask(kA, "INCR n", 3), StartsWith("-READONLY"));
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "INCR n", 3), "3");
+}
+
+TEST(RegionRemovalTest, ARemovedPrimaryServesNoKeysUntilItLeaves) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  story.isolate(kA);
+  story.site(kA).leaves = true;
+  EXPECT_EQ(story.ask(kA, "SET key lost"), "OK");
+  story.run_ms(2000);
+  EXPECT_EQ(story.ask(kC, "REGION REMOVE a"), "OK");
+  EXPECT_EQ(story.await(kB, "SET key 1", "OK", 3), "OK");
+  story.expect_agreement();
+  EXPECT_EQ(story.figures(kC).primary, "b");
+  EXPECT_EQ(story.ask(kB, "GET key"), "nil");
+  EXPECT_THAT(story.await(kA, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
+  story.outsider(kA);
+  EXPECT_EQ(story.ask(kA, "REGION LEAVE"), "OK");
+  EXPECT_EQ(story.ask(kA, "GET key"), "lost");
+  EXPECT_EQ(story.ask(kA, "SETRANGE key 0 c"), "4");
+}
+
+TEST(RegionRemovalTest, TwoAbsentRegionsHaveToBeRemovedBoth) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "REGION HOME 3 b"), "OK");
+  for (const size_t site : {kB, kC}) {
+    story.node(site).power_cut();
+    story.site(site).leaves = true;
+  }
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE b"), "OK");
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kA, "SET key 1", 3), StartsWith("-READONLY"));
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE c"), "OK");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "SET key 1", 3), "OK");
+}
+
+// Writes for up to 20 seconds; the first reply that is not OK, or OK.
+std::string fill_backlog(RegionScenario& story, size_t site) {
+  RegionClient client = story.client(site);
+  std::string reply = client.ask("CONFIG SET region-backlog-limit 100kb");
+  for (int i = 0; i < 100 && reply == "OK"; ++i) {
+    reply = client.ask(Words{"SET", "key", base::concat(i, std::string(10'000, 'x'))});
+    story.run_ms(200);
+  }
+  return reply;
+}
+
+TEST(RegionBacklogTest, AtTheLimitWritesAreRefusedUntilItIsRaised) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  EXPECT_THAT(fill_backlog(story, kA), StartsWith("-BACKLOG"));
+  EXPECT_THAT(story.ask(kA, "INCR n"), StartsWith("-BACKLOG"));
+  EXPECT_EQ(story.ask(kA, "EXISTS key n"), "1");
+  EXPECT_THAT(story.alarms(kA), testing::HasSubstr("backlog"));
+  EXPECT_EQ(story.ask(kA, "CONFIG SET region-backlog-limit 100mb"), "OK");
+  EXPECT_EQ(story.await(kA, "INCR n", "1"), "1");
+  story.expect_agreement();
+}
+
+TEST(RegionBacklogTest, AtTheLimitWritesAreRefusedUntilTheAbsentRegionReturns) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  EXPECT_THAT(fill_backlog(story, kB), StartsWith("-BACKLOG"));
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kB, "INCR n"), "1");
+}
+
+TEST(RegionBacklogTest, OnlyAMajorityRemovesAnAbsentRegionByItself) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  for (const size_t site : {kA, kB, kC}) {
+    EXPECT_EQ(story.ask(site, "CONFIG SET region-auto-remove yes"), "OK");
+  }
+  story.isolate(kC);
+  story.site(kC).leaves = true;
+  EXPECT_THAT(fill_backlog(story, kC), StartsWith("-BACKLOG"));
+  EXPECT_EQ(story.figures(kC).others.size(), 2u);
+  // A write may be refused until the removal is complete.
+  fill_backlog(story, kA);
+  EXPECT_EQ(story.await(kA, "INCR n", "1"), "1");
+  story.expect_agreement();
+  EXPECT_THAT(story.await(kC, "GET n", "-REMOVED"), StartsWith("-REMOVED"));
+}
+
+}  // namespace
+}  // namespace kvorum::simulation

@@ -1,0 +1,134 @@
+#include "tests/simulation/regions/site.h"
+
+#include <array>
+
+#include "server/cluster/core/cluster_of.h"
+
+namespace kvorum::simulation {
+
+namespace {
+
+constexpr std::array<const char*, kMostSites> kSiteNames = {"a", "b", "c", "d", "e"};
+// More than the changes of any seed need.
+constexpr uint64_t kAmpleHistoryBytes = 32 << 20;
+constexpr int64_t kNodeCheckIntervalUs = 1'000'000;
+
+}  // namespace
+
+Site::Site(World& world, const RegionPlan& plan, size_t index, RecordBook& book)
+    : leaves(plan.sites[index].victim),
+      world_(world),
+      plan_(plan),
+      index_(index),
+      name_(kSiteNames.at(index)),
+      log_(world, book, name_, plan.sites[index].history_bytes >= kAmpleHistoryBytes) {
+  for (int node = 1; node <= plan.sites[index].nodes; ++node) {
+    nodes_.push_back(std::make_unique<SimulatedNode>(world, endpoint_of(index, node)));
+    nodes_.back()->cluster_offset = endpoint_of(index, 0);
+    nodes_.back()->configure = [this, node](server::Options& options) { configure(node, options); };
+    nodes_.back()->clock().set_drift(0, world.random.between(-200, 200));
+  }
+  set_clocks(0);
+}
+
+void Site::add_addresses(size_t site, std::vector<std::string>& addresses) const {
+  for (int node = 1; node <= plan_.sites[site].nodes; ++node) {
+    addresses.push_back(address_of(endpoint_of(site, node)));
+  }
+}
+
+void Site::configure(int node, server::Options& options) const {
+  const SitePlan& site = plan_.sites[index_];
+  options.id = node;
+  options.backlog_size = plan_.recent_bytes;
+  if (site.nodes > 1) {
+    options.cluster_id = "cluster-" + name_;
+    options.cluster_secret = kClusterSecret;
+    for (int peer = 1; peer <= site.nodes; ++peer) {
+      options.peers.push_back(base::concat(peer, "=", address_of(endpoint_of(index_, peer))));
+    }
+  }
+  options.region_name = name_;
+  options.region_secret = "what the regions prove to each other";
+  options.region_timeout_ms = plan_.region_timeout_ms;
+  options.region_history_memory = site.history_bytes;
+  options.region_read_quorum = plan_.read_quorum.word;
+  options.region_write_quorum = plan_.write_quorum.word;
+  for (size_t other = 0; other < plan_.sites.size(); ++other) {
+    if (plan_.linked(index_, other) && (plan_.both_dial || other < index_)) {
+      add_addresses(other, options.region_sources);
+    }
+  }
+  // Left out afterwards, or every region would have a link with the first one.
+  if (index_ != 0 && !log_.member()) add_addresses(0, options.region_join);
+  if (adjust) adjust(options);
+}
+
+SimulatedNode& Site::any_node(Random& random) const { return *nodes_[random.below(nodes_.size())]; }
+
+SimulatedNode* Site::leader() const {
+  SimulatedNode* best = nullptr;
+  for (const auto& each : nodes_) {
+    if (!each->leads()) continue;
+    if (best == nullptr || each->node()->log().term() > best->node()->log().term()) {
+      best = each.get();
+    }
+  }
+  return best;
+}
+
+std::optional<server::RegionFigures> Site::figures() const {
+  SimulatedNode* leading = leader();
+  return leading == nullptr ? std::nullopt : server::region_figures(*leading->node());
+}
+
+void Site::start() {
+  started_ = true;
+  for (const auto& each : nodes_) each->restart_after(world_.random.between(0, 20'000));
+}
+
+void Site::set_clocks(int64_t ahead_us) {
+  for (const auto& each : nodes_) {
+    each->clock().set_wall_offset(world_.now_us(), ahead_us + world_.random.between(-9000, 9000));
+  }
+}
+
+bool Site::nodes_are_checked() const { return checked_us_.size() == nodes_.size(); }
+
+void Site::process_ends(SimulatedNode& machine) {
+  commits_.process_ends();
+  checked_us_.erase(machine.id());
+}
+
+void Site::input_handled(SimulatedNode& machine) {
+  if (!follows_) return;
+  commits_.follow(machine, [this](const storage::RecordView& record) { log_.committed(record); });
+}
+
+void Site::turn_ended(SimulatedNode& machine) {
+  if (!follows_ || !machine.loaded()) return;
+  input_handled(machine);
+  check_node(machine);
+  if (machine.needs_repair) {
+    const replication::Replica& replica = cluster_of(*machine.node()).replica();
+    machine.needs_repair = !replica.is_voter() || replica.doubtful() ||
+                           machine.node()->log().wal().synced().lsn < committed().lsn;
+  }
+}
+
+// Also the bases and the regions' state, which snapshots, undo and recovery have to keep.
+void Site::check_node(SimulatedNode& machine) {
+  if (machine.node()->log().applied() != committed()) return;
+  const auto [checked, first] = checked_us_.emplace(machine.id(), world_.now_us());
+  if (!first && world_.now_us() < checked->second + kNodeCheckIntervalUs) return;
+  checked->second = world_.now_us();
+  const storage::ModelContents held = storage::contents_of(machine.node()->keyspace());
+  for (size_t table = 0; table < held.size(); ++table) {
+    if (held[table] == log_.contents()[table]) continue;
+    return world_.fail("node ", machine.id(), " does not hold what its log says up to lsn ",
+                       committed().lsn.value(), ", in table ", table, ": ",
+                       first_difference(held[table], log_.contents()[table]));
+  }
+}
+
+}  // namespace kvorum::simulation

@@ -1,0 +1,81 @@
+// The machines of one region, their configuration, and the checkers of what they commit.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/regions/commands/figures.h"
+#include "tests/simulation/regions/commit_reader.h"
+#include "tests/simulation/regions/region_checker.h"
+#include "tests/simulation/regions/region_plan.h"
+#include "tests/simulation/simulated_node.h"
+
+namespace kvorum::simulation {
+
+// The ids of nodes repeat: node n of site s has the endpoint 10 * (s + 1) + n.
+[[nodiscard]] constexpr Endpoint endpoint_of(size_t site, int node) {
+  return static_cast<Endpoint>(10 * (site + 1)) + static_cast<Endpoint>(node);
+}
+[[nodiscard]] constexpr size_t site_of(Endpoint machine) { return machine / 10 - 1; }
+
+class Site {
+ public:
+  Site(World& world, const RegionPlan& plan, size_t index, RecordBook& book);
+  Site(const Site&) = delete;
+  Site& operator=(const Site&) = delete;
+
+  [[nodiscard]] size_t index() const { return index_; }
+  [[nodiscard]] const std::string& name() const { return name_; }
+  [[nodiscard]] const std::vector<std::unique_ptr<SimulatedNode>>& nodes() const { return nodes_; }
+  [[nodiscard]] SimulatedNode& any_node(Random& random) const;
+  // Of the highest term; null: no node believes to lead.
+  [[nodiscard]] SimulatedNode* leader() const;
+  // The leader's.
+  [[nodiscard]] std::optional<server::RegionFigures> figures() const;
+  [[nodiscard]] RegionChecker& log() { return log_; }
+  [[nodiscard]] const RegionChecker& log() const { return log_; }
+  [[nodiscard]] storage::Position committed() const { return commits_.last(); }
+
+  // All sites but the first then join by themselves.
+  void start();
+  [[nodiscard]] bool started() const { return started_; }
+  void set_clocks(int64_t ahead_us);
+  // Every node has shown the committed contents since the last call of distrust_nodes().
+  [[nodiscard]] bool nodes_are_checked() const;
+  void distrust_nodes() { checked_us_.clear(); }
+  // Its nodes are no longer compared with the log: a scenario has replaced their disks.
+  void stop_following() { follows_ = false; }
+
+  // --- What the observer is told.
+  void process_ends(SimulatedNode& machine);
+  void input_handled(SimulatedNode& machine);
+  void turn_ended(SimulatedNode& machine);
+
+  // It is not expected to agree with the others in the end.
+  bool leaves = false;
+  // What a scenario changes in the configuration of its nodes.
+  std::function<void(server::Options&)> adjust;
+
+ private:
+  void configure(int node, server::Options& options) const;
+  void add_addresses(size_t site, std::vector<std::string>& addresses) const;
+  void check_node(SimulatedNode& machine);
+
+  World& world_;
+  const RegionPlan& plan_;
+  const size_t index_;
+  const std::string name_;
+  bool started_ = false, follows_ = true;
+  std::vector<std::unique_ptr<SimulatedNode>> nodes_;
+  CommitReader commits_;
+  RegionChecker log_;
+  std::map<Endpoint, int64_t> checked_us_;  // when each process was last compared with the log
+};
+
+}  // namespace kvorum::simulation
