@@ -89,12 +89,19 @@ const resp::Reply& conflict_field(const resp::Reply& map, std::string_view name)
   return kMissing;
 }
 
+// "milliseconds-counter"
+storage::Hlc hlc_in(const std::string& text) {
+  const auto ms = base::parse_integer<uint64_t>(text.substr(0, text.find('-')));
+  const auto counter = base::parse_integer<uint64_t>(text.substr(text.find('-') + 1));
+  return storage::Hlc{ms.value_or(0) << storage::kHlcLogicBits | counter.value_or(0)};
+}
+
 ListedConflict read_conflict(Federation& federation, const resp::Reply& map) {
   const auto stamp = [&](std::string_view name, std::string_view number) {
-    const auto hlc = base::parse_integer<uint64_t>(reply_text(&conflict_field(map, number)));
     for (const Site& site : federation.sites()) {
       if (site.name() != conflict_field(map, name).text) continue;
-      return storage::RegionStamp{storage::Hlc{hlc.value_or(0)}, site.log().table().self};
+      return storage::RegionStamp{hlc_in(conflict_field(map, number).text),
+                                  site.log().table().self};
     }
     return storage::RegionStamp{};
   };

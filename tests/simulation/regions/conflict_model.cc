@@ -84,23 +84,21 @@ void ConflictModel::made(const MadeRecord& record) {
     for (const ConflictPlace& place : places_changed_by(change)) {
       Memory& memory = memory_[place];
       memory.change = record.stamp;
-      if (overwrites_place(change, place)) memory = {record.stamp, record.stamp, false};
+      if (overwrites_place(change, place)) memory.overwrite = record.stamp;
     }
   });
 }
 
 void ConflictModel::arrived(const std::vector<const MadeRecord*>& batch,
-                            const storage::ModelContents& shown, bool exact) {
+                            const storage::ModelContents& shown, bool merging) {
   // What these keys show in the middle of a batch is the product's choice.
   std::set<ConflictPlace> changed;
   for (const MadeRecord* record : batch) {
-    if (exact) judged_.insert(record->stamp);
     record->for_each_change([&](const SharedChange& change) {
-      const bool first = changed.insert(whole_key_of(change)).second;
+      const bool known = changed.insert(whole_key_of(change)).second && !merging;
       for (const ConflictPlace& place : places_changed_by(change)) {
         if (!overwrites_place(change, place) || !memory_.contains(place)) continue;
-        memory_[place].unsure |= !exact;
-        overwritten(place, *record, first ? differs(change, place, shown) : Differs::kPerhaps);
+        overwritten(place, *record, known ? differs(change, place, shown) : Differs::kPerhaps);
       }
     });
   }
@@ -127,12 +125,14 @@ ConflictModel::Differs ConflictModel::differs(const SharedChange& winner,
 void ConflictModel::overwritten(const ConflictPlace& place, const MadeRecord& winner,
                                 Differs value) {
   const Memory memory = memory_.at(place);
-  if (!memory.unsure && memory.overwrite > winner.stamp) return;
-  if (!memory.unsure) memory_.erase(place);
+  const auto key = memory_.find({place.database, place.key, std::nullopt});
+  if (memory.overwrite > winner.stamp) return;
+  if (key != memory_.end() && key->second.overwrite > winner.stamp) return;
+  memory_.erase(place);
   if (winner.seen[memory.change.region] >= memory.change.hlc || value == Differs::kNo) return;
   const ListedConflict conflict{place, memory.change, winner.stamp};
   possible_.insert(conflict);
-  if (!memory.unsure && value == Differs::kYes) required_.insert(conflict);
+  if (value == Differs::kYes) required_.insert(conflict);
 }
 
 std::string ConflictModel::objection(const ListedConflict& conflict) const {
@@ -152,7 +152,7 @@ std::string ConflictModel::objection(const ListedConflict& conflict) const {
   if (winner->second.seen[conflict.loser.region] >= conflict.loser.hlc) {
     return "the winner had seen the change";
   }
-  if (judged_.contains(conflict.winner) && !possible_.contains(conflict)) {
+  if (!possible_.contains(conflict)) {
     return "the loser showed the same value, had overwritten it later, or had lost it before";
   }
   return {};

@@ -38,10 +38,10 @@ class ConflictModel {
   explicit ConflictModel(const RecordBook& book) : book_(book) {}
 
   void made(const MadeRecord& record);
-  // Records that are logged in one. `shown`: the contents before them. `exact`: the region has
-  // remembered everything and is in no long merge, so it has to find every conflict.
+  // Records that are logged in one. `shown`: the contents before them. `merging`: they lag
+  // behind the log, so it is not known which values are other ones.
   void arrived(const std::vector<const MadeRecord*>& batch, const storage::ModelContents& shown,
-               bool exact);
+               bool merging);
 
   [[nodiscard]] const std::set<ListedConflict>& required() const { return required_; }
   // Why a conflict that this region has lost is none; empty: it may be one.
@@ -50,7 +50,6 @@ class ConflictModel {
  private:
   struct Memory {
     storage::RegionStamp change, overwrite;  // the newest of this region
-    bool unsure = false;                     // an overwrite that was not judged may have ended it
   };
   enum class Differs : uint8_t { kNo, kYes, kPerhaps };
 
@@ -64,7 +63,6 @@ class ConflictModel {
   const RecordBook& book_;
   std::map<ConflictPlace, Memory> memory_;
   std::set<ListedConflict> required_, possible_;
-  std::set<storage::RegionStamp> judged_;  // records that have arrived while it was exact
 };
 
 }  // namespace kvorum::simulation

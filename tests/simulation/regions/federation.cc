@@ -22,6 +22,10 @@ Site* Federation::find(storage::RegionId id) {
   return nullptr;
 }
 
+void Federation::process_started(SimulatedNode& machine) {
+  static_cast<SimulatedHost&>(machine.node()->host()).us_per_look = plan_.us_per_look;
+}
+
 void Federation::process_ends(SimulatedNode& machine) {
   site(site_of(machine.id())).process_ends(machine);
 }

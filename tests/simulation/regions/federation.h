@@ -53,7 +53,7 @@ class Federation final : public Observer {
   [[nodiscard]] const std::map<std::string, uint64_t>& met() const { return met_; }
 
  private:
-  void process_started(SimulatedNode&) override {}
+  void process_started(SimulatedNode& machine) override;
   void process_ends(SimulatedNode& machine) override;
   void disk_wiped(SimulatedNode&) override {}
   void input_handled(SimulatedNode& machine) override;

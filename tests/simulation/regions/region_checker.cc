@@ -31,12 +31,8 @@ std::vector<size_t> databases_written_by(const storage::Effect& effect) {
 
 }  // namespace
 
-RegionChecker::RegionChecker(World& world, RecordBook& book, std::string name, bool remembers_all)
-    : world_(world),
-      book_(book),
-      name_(std::move(name)),
-      remembers_all_(remembers_all),
-      conflicts_(book) {}
+RegionChecker::RegionChecker(World& world, RecordBook& book, std::string name)
+    : world_(world), book_(book), name_(std::move(name)), conflicts_(book) {}
 
 void RegionChecker::committed(const storage::RecordView& record) {
   lsn_ = record.header.lsn;
@@ -97,7 +93,7 @@ void RegionChecker::read_note(const storage::RecordView& record, const State& ne
     if (const MadeRecord* known = arrived(each, record.header.stamp.hlc)) batch.push_back(known);
   });
   if (!whole) fail("its note is malformed");
-  conflicts_.arrived(batch, contents_, remembers_all_ && !merging() && !next.merging());
+  conflicts_.arrived(batch, contents_, merging() || !member());
 }
 
 void RegionChecker::made(const storage::RegionRecord& record) {
@@ -177,7 +173,8 @@ void RegionChecker::check_chain(const MadeRecord& record) {
 void RegionChecker::check_progress() {
   for (const storage::Region& region : table().regions) {
     if (region.id == table().self || region.gone) continue;
-    if (state_.progress.logged[region.id] == has_[region.id]) continue;
+    const Hlc named = std::max(state_.progress.logged[region.id], table().copied[region.id]);
+    if (named == has_[region.id]) continue;
     fail("its progress names ", describe({state_.progress.logged[region.id], region.id}),
          ", and its log ends with ", describe({has_[region.id], region.id}));
   }

@@ -19,8 +19,7 @@ namespace kvorum::simulation {
 
 class RegionChecker {
  public:
-  // `remembers_all`: its region-history-memory is large.
-  RegionChecker(World& world, RecordBook& book, std::string name, bool remembers_all);
+  RegionChecker(World& world, RecordBook& book, std::string name);
 
   void committed(const storage::RecordView& record);
   // Compares the contents with the replay, unless the region is no member or is merging. That also
@@ -65,7 +64,6 @@ class RegionChecker {
   World& world_;
   RecordBook& book_;
   const std::string name_;
-  const bool remembers_all_;
   bool judges_ = true;
   storage::Lsn lsn_{0};
   storage::ModelContents contents_;

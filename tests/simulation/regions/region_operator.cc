@@ -57,7 +57,7 @@ void RegionOperator::join(const std::vector<size_t>& sites) {
 // The link over which it has joined is not one of the topology.
 void RegionOperator::forget_primary(const Site& site) {
   joined_[site.index()] = true;
-  for (const auto& node : site.nodes()) tell(*node, {"CONFIG", "SET", "region-join", ""});
+  for (const auto& node : site.nodes()) tell(*node, site.address_update());
 }
 
 void RegionOperator::share() {
@@ -65,6 +65,25 @@ void RegionOperator::share() {
   for (int database = 0; plan_.layout == Layout::kShared && database <= kLedgerDatabase;
        ++database) {
     demand({"REGION", "SHARE", std::to_string(database)});
+  }
+}
+
+void RegionOperator::tidy_sources() {
+  for (Site& site : federation_.sites()) {
+    if (site.leaves || !site.started()) continue;
+    for (const Site& other : federation_.sites()) {
+      if (other.leaves || !other.started()) site.unlisted.insert(other.index());
+    }
+    for (const auto& node : site.nodes()) {
+      std::optional<resp::Reply> reply;
+      for (int attempt = 0; attempt < 100 && (!reply.has_value() || reply->text != "OK");
+           ++attempt) {
+        if (attempt > 0) federation_.run_for(kOperatorLookUs);
+        RequestLine& line = federation_.connect(node->id(), /*patience_us=*/3'000'000);
+        reply = federation_.ask(line, site.address_update());
+        line.close();
+      }
+    }
   }
 }
 

@@ -22,6 +22,9 @@ class RegionOperator {
   // As the plan's layout says.
   void share();
 
+  // Takes the sites that have left, or were never started, out of the others' sources.
+  void tidy_sources();
+
   // Begins the plan's changes, and goes on with each until it is made.
   void start();
   void stop_handing_over() { hands_over_ = false; }

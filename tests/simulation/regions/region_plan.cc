@@ -83,6 +83,7 @@ RegionPlan RegionPlan::draw(uint64_t seed) {
   plan.write_quorum = plan.draw_quorum(random);
   plan.region_timeout_ms = random.between(1000, 2500);
   plan.recent_bytes = random.pick(std::array<uint64_t, 3>{1 << 10, 32 << 10, 16 << 20});
+  if (random.one_in(2)) plan.us_per_look = 5000;
   plan.clash_one_in = random.pick(std::array<uint64_t, 3>{0, 30, 4});
   if (plan.world.window_bytes > 64 << 10 && random.one_in(20)) plan.huge_values = 2;
   return plan;

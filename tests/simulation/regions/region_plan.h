@@ -81,6 +81,8 @@ struct RegionPlan {
   QuorumChoice read_quorum, write_quorum;
   int64_t region_timeout_ms = 1000;
   uint64_t recent_bytes = 16 << 20;  // backlog-size
+  // By which the loop's stopwatch advances at each look: long work is then cut into more slices.
+  int64_t us_per_look = 50;
 
   int64_t removal_after_us = 0;       // of faults
   bool victims_are_lost = false;      // they are cut off for good before their removal

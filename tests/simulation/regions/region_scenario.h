@@ -163,6 +163,7 @@ class RegionScenario {
 
   void expect_agreement() {
     reconnect();
+    operator_.tidy_sources();
     demand_agreement(federation_);
   }
 

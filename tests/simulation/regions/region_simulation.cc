@@ -24,6 +24,7 @@ class RegionSimulation {
     print_plan();
     set_up();
     if (!world_.verdict.failed()) strike_and_heal();
+    if (!world_.verdict.failed()) operator_.tidy_sources();
     if (!world_.verdict.failed()) demand_writes();
     if (!world_.verdict.failed()) demand_agreement(federation_);
     if (!world_.verdict.failed()) judge_ledger();

@@ -77,7 +77,6 @@ void expect_no_link_after_going_back(RegionScenario& story, const RegionScenario
   EXPECT_EQ(story.ask(kA, "GET n"), "1");
   EXPECT_EQ(story.ask(kA, "REGION REMOVE b"), "OK");
   story.node(kB).crash();
-  EXPECT_EQ(story.client(kA).ask(Words{"CONFIG", "SET", "region-sources", ""}), "OK");
   story.expect_agreement();
 }
 
@@ -106,10 +105,9 @@ TEST(RegionMistakeTest, RecordsTakeAnyPathAndWithoutOneThereIsAnAlarm) {
   EXPECT_EQ(story.ask(kB, "INCR n"), "2");
   EXPECT_THAT(await_alarm(story, kB, "region c"), HasSubstr("region c"));
   EXPECT_EQ(story.ask(kC, "GET n"), "1");
-  for (const auto& [site, other] : {std::pair(kB, kC), std::pair(kC, kB)}) {
-    const std::string address = address_of(story.node(other).id());
-    EXPECT_EQ(story.ask(site, "CONFIG SET region-sources " + address), "OK");
-  }
+  story.site(kB).adjust = [](server::Options& options) {
+    options.region_sources = {address_of(endpoint_of(kC, 1))};
+  };
   story.expect_agreement();
   EXPECT_EQ(story.ask(kC, "GET n"), "2");
 }

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "absl/strings/str_join.h"
 #include "server/cluster/core/cluster_of.h"
 
 namespace kvorum::simulation {
@@ -9,8 +10,6 @@ namespace kvorum::simulation {
 namespace {
 
 constexpr std::array<const char*, kMostSites> kSiteNames = {"a", "b", "c", "d", "e"};
-// More than the changes of any seed need.
-constexpr uint64_t kAmpleHistoryBytes = 32 << 20;
 constexpr int64_t kNodeCheckIntervalUs = 1'000'000;
 
 }  // namespace
@@ -21,7 +20,7 @@ Site::Site(World& world, const RegionPlan& plan, size_t index, RecordBook& book)
       plan_(plan),
       index_(index),
       name_(kSiteNames.at(index)),
-      log_(world, book, name_, plan.sites[index].history_bytes >= kAmpleHistoryBytes) {
+      log_(world, book, name_) {
   for (int node = 1; node <= plan.sites[index].nodes; ++node) {
     nodes_.push_back(std::make_unique<SimulatedNode>(world, endpoint_of(index, node)));
     nodes_.back()->cluster_offset = endpoint_of(index, 0);
@@ -55,6 +54,7 @@ void Site::configure(int node, server::Options& options) const {
   options.region_read_quorum = plan_.read_quorum.word;
   options.region_write_quorum = plan_.write_quorum.word;
   for (size_t other = 0; other < plan_.sites.size(); ++other) {
+    if (unlisted.contains(other)) continue;
     if (plan_.linked(index_, other) && (plan_.both_dial || other < index_)) {
       add_addresses(other, options.region_sources);
     }
@@ -85,6 +85,14 @@ std::optional<server::RegionFigures> Site::figures() const {
 void Site::start() {
   started_ = true;
   for (const auto& each : nodes_) each->restart_after(world_.random.between(0, 20'000));
+}
+
+std::vector<std::string> Site::address_update() const {
+  server::Options options;
+  configure(1, options);
+  return {"CONFIG",         "SET",
+          "region-sources", absl::StrJoin(options.region_sources, " "),
+          "region-join",    absl::StrJoin(options.region_join, " ")};
 }
 
 void Site::set_clocks(int64_t ahead_us) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,8 @@ class Site {
   // All sites but the first then join by themselves.
   void start();
   [[nodiscard]] bool started() const { return started_; }
+  // The CONFIG SET that tells a running node whom a restarted one would dial.
+  [[nodiscard]] std::vector<std::string> address_update() const;
   void set_clocks(int64_t ahead_us);
   // Every node has shown the committed contents since the last call of distrust_nodes().
   [[nodiscard]] bool nodes_are_checked() const;
@@ -59,6 +62,8 @@ class Site {
 
   // It is not expected to agree with the others in the end.
   bool leaves = false;
+  // Sites that are no longer among its sources.
+  std::set<size_t> unlisted;
   // What a scenario changes in the configuration of its nodes.
   std::function<void(server::Options&)> adjust;
 
