@@ -129,9 +129,9 @@ void ConflictModel::overwritten(const ConflictPlace& place, const MadeRecord& wi
   if (memory.overwrite > winner.stamp) return;
   if (key != memory_.end() && key->second.overwrite > winner.stamp) return;
   memory_.erase(place);
-  if (winner.seen[memory.change.region] >= memory.change.hlc || value == Differs::kNo) return;
+  if (winner.seen[memory.change.region] >= memory.change.hlc) return;
   const ListedConflict conflict{place, memory.change, winner.stamp};
-  possible_.insert(conflict);
+  (value == Differs::kNo ? same_value_ : possible_).insert(conflict);
   if (value == Differs::kYes) required_.insert(conflict);
 }
 
@@ -152,10 +152,10 @@ std::string ConflictModel::objection(const ListedConflict& conflict) const {
   if (winner->second.seen[conflict.loser.region] >= conflict.loser.hlc) {
     return "the winner had seen the change";
   }
-  if (!possible_.contains(conflict)) {
-    return "the loser showed the same value, had overwritten it later, or had lost it before";
-  }
-  return {};
+  if (possible_.contains(conflict)) return {};
+  return same_value_.contains(conflict)
+             ? "the loser showed the same value"
+             : "the loser had overwritten it later, or had lost it before";
 }
 
 // The change was accepted where it was made, so an earlier one must have arrived afterwards.

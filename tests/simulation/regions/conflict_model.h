@@ -63,6 +63,7 @@ class ConflictModel {
   const RecordBook& book_;
   std::map<ConflictPlace, Memory> memory_;
   std::set<ListedConflict> required_, possible_;
+  std::set<ListedConflict> same_value_;  // they would be conflicts, if the values differed
 };
 
 }  // namespace kvorum::simulation

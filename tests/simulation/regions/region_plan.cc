@@ -9,7 +9,6 @@ namespace {
 void draw_machines(Parameters& p, Random& random) {
   p.nodes = 1;
   p.duration_us = random.between(3000, 8000) * 1000;
-  p.heal_us = 60'000'000;
   p.write_timeout_ms = random.between(700, 2000);
   p.client_timeout_us = random.between(1000, 4000) * 1000;
   p.segment_bytes = random.pick(std::array<uint64_t, 4>{4 << 10, 16 << 10, 64 << 10, 1 << 20});

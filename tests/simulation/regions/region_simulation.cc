@@ -86,8 +86,18 @@ class RegionSimulation {
              std::all_of(clients_.begin(), clients_.end(), [](auto& each) { return each.idle(); });
     };
     if (!federation_.run_until(calm, plan_.world.heal_us)) {
-      world_.fail("healed, and still a region has not joined, or cannot be removed");
+      world_.fail("healed, and still a region has not joined, or cannot be removed", states());
     }
+  }
+
+  std::string states() {
+    std::string text;
+    for (const Site& site : federation_.sites()) {
+      const server::RegionFigures figures = site.figures().value_or(server::RegionFigures());
+      text += base::concat("; ", site.name(), ": ", figures.state);
+      for (const std::string& alarm : figures.alarms) text += base::concat(" (", alarm, ")");
+    }
+    return text;
   }
 
   // Every region that stays serves again: it writes a shared database, or reads a foreign one.

@@ -88,12 +88,13 @@ TEST(RegionRefusalTest, ASharedDatabaseRefusesWhatCannotBeMerged) {
   for (const char* command :
        {"SETRANGE key 0 x", "BITFIELD key SET u8 0 1", "INCRBYFLOAT key 1.5",
         "HINCRBYFLOAT hash field 1.5", "LSET list 0 b", "LINSERT list BEFORE a b",
-        "XADD stream * f v", "HEXPIRE hash 100 FIELDS 1 field", "SWAPDB 0 3", "FLUSHALL"}) {
+        "XADD stream * f v", "HEXPIRE hash 100 FIELDS 1 field", "SWAPDB 0 3"}) {
     EXPECT_THAT(client.ask(command), StartsWith("-ERR")) << command;
   }
   for (const char* command : {"COPY stream stream DB 0", "MOVE stream 0", "REGION SHARE 3"}) {
     EXPECT_THAT(story.ask(kA, command, kHomed), StartsWith("-ERR")) << command;
   }
+  EXPECT_THAT(story.ask(kB, "FLUSHALL"), StartsWith("-READONLY"));
   EXPECT_EQ(client.ask("REGION DIGEST"), digest);
 }
 

@@ -47,6 +47,20 @@ TEST(RegionMergingTest, WritesThatChangeNothingLocallyWinAgainstEarlierOnes) {
   EXPECT_EQ(story.ask(kA, "GET key"), "nil");
 }
 
+TEST(RegionMergingTest, EqualValuesThatAreWrittenAtOnceAreNoConflict) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_EQ(story.ask(site, "SET string same"), "OK");
+    EXPECT_EQ(story.ask(site, "SADD set same"), "1");
+    EXPECT_EQ(story.ask(site, "SUNIONSTORE union set"), "1");
+    story.run_ms(100);
+  }
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "REGION CONFLICTS"), "[]");
+}
+
 TEST(RegionMergingTest, ARenewalThatArrivesLateBringsTheKeyBack) {
   RegionScenario story({1, 1});
   story.form();

@@ -24,7 +24,7 @@ TEST(RegionMistakeTest, ASecondRegionOfOneNameDoesNotJoin) {
   EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
   story.outsider(kC).adjust = [](server::Options& options) { options.region_name = "b"; };
   story.site(kC).start();
-  EXPECT_THAT(await_alarm(story, kC, "name"), HasSubstr("name"));
+  EXPECT_THAT(await_alarm(story, kC, "cannot join"), HasSubstr("has that name"));
   EXPECT_THAT(story.ask(kC, "GET key"), StartsWith("-LOADING"));
   EXPECT_TRUE(story.site(kC).log().contents()[0].empty());
   EXPECT_EQ(story.site(kA).log().table().regions.size(), 2u);
@@ -37,7 +37,7 @@ TEST(RegionMistakeTest, AJoinerWithAWrongSecretGetsNothingUntilThatIsCorrected) 
   EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
   story.site(kB).adjust = [](server::Options& options) { options.region_secret = "another one"; };
   story.site(kB).start();
-  EXPECT_THAT(await_alarm(story, kB, "secret"), HasSubstr("secret"));
+  EXPECT_THAT(await_alarm(story, kB, "no link"), HasSubstr("region-secret"));
   EXPECT_THAT(story.ask(kB, "GET key"), StartsWith("-LOADING"));
   EXPECT_EQ(story.site(kA).log().table().regions.size(), 1u);
   story.site(kB).adjust = nullptr;
@@ -54,7 +54,7 @@ TEST(RegionMistakeTest, ARegionOfAnotherFederationGetsNoLink) {
   EXPECT_EQ(story.await(kC, "REGION CREATE", "OK"), "OK");
   EXPECT_EQ(story.ask(kC, "SET theirs 1"), "OK");
   EXPECT_EQ(story.ask(kA, "SET ours 1"), "OK");
-  EXPECT_THAT(await_alarm(story, kC, "REGION CREATE"), HasSubstr("REGION CREATE"));
+  EXPECT_THAT(await_alarm(story, kC, "does not link"), HasSubstr("REGION CREATE"));
   EXPECT_EQ(story.await(kB, "KEYS *", "[ours]"), "[ours]");
   EXPECT_EQ(story.ask(kC, "KEYS *"), "[theirs]");
 }
@@ -103,7 +103,7 @@ TEST(RegionMistakeTest, RecordsTakeAnyPathAndWithoutOneThereIsAnAlarm) {
   EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
   story.node(kA).crash();
   EXPECT_EQ(story.ask(kB, "INCR n"), "2");
-  EXPECT_THAT(await_alarm(story, kB, "region c"), HasSubstr("region c"));
+  EXPECT_THAT(await_alarm(story, kB, "no path"), HasSubstr("region 'c'"));
   EXPECT_EQ(story.ask(kC, "GET n"), "1");
   story.site(kB).adjust = [](server::Options& options) {
     options.region_sources = {address_of(endpoint_of(kC, 1))};
