@@ -95,6 +95,11 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
           judge_greeting(ledger.table, ledger.table_committed(), contact.ours, hello)) {
     return refuse(contact, *refusal);
   }
+  // Only the joiner knows where it wants to join.
+  const bool joins = contact.ours.id == storage::kNoRegion;
+  if (joins != (hello.id == storage::kNoRegion) && joins != contact.channel->dialled()) {
+    return end(contact, kLongLinkPauseUs);
+  }
   // Both ends keep the same one of two: that of a newer leader, or else the one with the lower lot.
   for (const auto& other : contacts_) {
     if (other.get() == &contact || other->ended || !other->theirs.has_value()) continue;
@@ -109,7 +114,7 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
   if (hello.id == storage::kNoRegion) {
     contact.giver = std::make_unique<CopyGiver>(parts_.node, ledger, parts_.note, parts_.alarms,
                                                 *contact.channel, hello);
-  } else if (contact.ours.id == storage::kNoRegion) {
+  } else if (joins) {
     contact.taker =
         std::make_unique<CopyTaker>(parts_.node, ledger, *contact.channel, contact.ours.name);
   } else {
@@ -198,14 +203,14 @@ void Links::received(RegionChannel& channel, std::string message) {
   Contact* const contact = find(channel);
   if (contact == nullptr) return;
   std::optional<link::Message> decoded = link::decode(message);
-  if (!decoded.has_value() || !pass_on(*contact, *decoded, std::move(message))) {
+  if (!decoded.has_value() || !pass_on(*contact, *decoded, message)) {
     refuse(*contact,
            {.text = base::concat("'", contact->ours.name, "' has got a malformed message from ",
                                  channel.address())});
   }
 }
 
-bool Links::pass_on(Contact& contact, link::Message& message, std::string bytes) {
+bool Links::pass_on(Contact& contact, link::Message& message, std::string& bytes) {
   auto* const hello = std::get_if<link::Hello>(&message);
   if ((hello != nullptr) == contact.theirs.has_value()) return false;
   const auto* const status = std::get_if<link::Status>(&message);
@@ -321,9 +326,10 @@ void Links::tick(bool takes) {
     if (const auto key = each->key_check().tick(key_checks_)) {
       parts_.alarms.raise(
           "differing keys",
-          base::concat("the key '", key->name, "' of database ", int{key->database},
+          base::concat("a key of database ", int{key->database},
                        " differs between this region and '", ledger.table.name_of(each->region()),
-                       "': write it again, or let one of them join anew"));
+                       "': write it again, or let one of them join anew"),
+          RegionAlarms::kUsualUs, base::concat("; it is '", key->name, "'"));
     }
   }
   if (changed) list_links();
