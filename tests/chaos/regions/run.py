@@ -95,6 +95,7 @@ def finish(regions, clients):
     for client in clients:
         client.finishing.set()
     wait_for(lambda: not any(client.is_alive() for client in clients), "every write is answered")
+    say("the clients have finished")
     check_running(regions, clients)
 
 

@@ -8,16 +8,19 @@ READERS = {b"string": ["GET"], b"hash": ["HGETALL"], b"set": ["SMEMBERS"],
 
 def read_out(node):
     """All keys of database 0 with their values, and their expiries."""
-    keys = node.ask("KEYS", "*")
-    types = node.ask_all(*(["TYPE", key] for key in keys))
-    values = node.ask_all(*([READERS[kind][0], key, *READERS[kind][1:]]
-                            for key, kind in zip(keys, types)))
+    def ask_alone(commands):
+        return node.ask_all(["CLIENT", "REGIONS", 1, 1], *commands)[1:]
+
+    (keys,) = ask_alone([["KEYS", "*"]])
+    types = ask_alone(["TYPE", key] for key in keys)
+    values = ask_alone([READERS[kind][0], key, *READERS[kind][1:]]
+                       for key, kind in zip(keys, types))
     contents = {}
     for key, kind, value in zip(keys, types, values):
         if kind in (b"hash", b"zset"):
             value = dict(zip(value[::2], value[1::2]))
         contents[key] = set(value) if kind == b"set" else value
-    return contents, dict(zip(keys, node.ask_all(*(["PEXPIRETIME", key] for key in keys))))
+    return contents, dict(zip(keys, ask_alone(["PEXPIRETIME", key] for key in keys)))
 
 
 def wrong_sums(contents, ledgers):
