@@ -154,7 +154,8 @@ bool may_name_database(EffectKind kind, uint8_t database) {
   if (database < kDatabaseCount) return true;
   if (database >= kFirstBaseTable && database < kTableCount) {
     return (kind >= EffectKind::kSet && kind <= EffectKind::kDelete) || kind == EffectKind::kCopy ||
-           kind == EffectKind::kFlush || kind == EffectKind::kChange;
+           kind == EffectKind::kFlush || kind == EffectKind::kChange ||
+           kind == EffectKind{kSpliceWithEventKind};
   }
   if (kind == EffectKind::kFlush) return database == kAllDatabases;
   return database == kSystemDatabase &&
