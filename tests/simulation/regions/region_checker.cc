@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
-
 namespace kvorum::simulation {
 
 namespace {
@@ -39,7 +37,7 @@ void RegionChecker::committed(const storage::RecordView& record) {
   if (record.header.kind != storage::RecordKind::kEffects) return;
   std::vector<storage::Effect> effects;
   for (std::string_view rest = record.payload; !rest.empty();) {
-    CHECK(storage::decode_effect(rest, effects.emplace_back()));
+    if (!storage::decode_effect(rest, effects.emplace_back())) return fail("it does not decode");
   }
   State next = state_after(effects);
   if (judges_ && next.table.self != storage::kNoRegion) read_note(record, next);

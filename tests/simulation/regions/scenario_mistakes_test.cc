@@ -87,6 +87,18 @@ TEST(RegionMistakeTest, ARegionThatIsRestoredFromABackupActsAsRemoved) {
   expect_no_link_after_going_back(story, story.copy_files(kB, "/backup"), "restored");
 }
 
+TEST(RegionMistakeTest, TheOnlyRegionIsRestoredByLeavingAndCreatingAnew) {
+  RegionScenario story({1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+  EXPECT_EQ(story.ask(kA, "BACKUP /backup"), "OK");
+  story.restart_with(kA, story.copy_files(kA, "/backup"));
+  EXPECT_THAT(story.ask(kA, "GET key"), StartsWith("-REMOVED"));
+  EXPECT_EQ(story.ask(kA, "REGION LEAVE"), "OK");
+  EXPECT_EQ(story.ask(kA, "REGION CREATE"), "OK");
+  EXPECT_EQ(story.ask(kA, "INCR key"), "2");
+}
+
 TEST(RegionMistakeTest, ARegionThatIsRolledBackByACopyOfItsDiskStops) {
   RegionScenario story({1, 1});
   story.form();
