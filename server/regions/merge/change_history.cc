@@ -4,7 +4,9 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "base/prefetch.h"
 #include "storage/regions/region_record.h"
+#include "storage/values/digest.h"
 
 namespace kvorum::server {
 
@@ -55,15 +57,36 @@ void ChangeHistory::reset(Hlc floor) {
 
 // --- Adding.
 
+uint64_t ChangeHistory::hash_of(uint8_t database, std::string_view name) const {
+  return storage::hash_key(name, before_.keyspace().hash_seed() + database);
+}
+
+ChangeHistory::Key* ChangeHistory::find(uint64_t hash, uint8_t database,
+                                        std::string_view name) const {
+  const auto first = keys_.find(hash);
+  Key* key = first == keys_.end() ? nullptr : first->second.get();
+  while (key != nullptr && (key->database != database || key->name != name))
+    key = key->same_hash.get();
+  return key;
+}
+
+void ChangeHistory::erase(Keys& keys, Key& key) {
+  const auto first = keys.find(key.hash);
+  std::unique_ptr<Key>* owner = &first->second;
+  while (owner->get() != &key) owner = &(*owner)->same_hash;
+  *owner = std::move(key.same_hash);
+  if (first->second == nullptr) keys.erase(first);
+}
+
 ChangeHistory::Key& ChangeHistory::key(uint8_t database, std::string_view name) {
-  if (const auto known = keys_.find(Name{database, name}); known != keys_.end()) {
-    return *known->second;
-  }
+  const uint64_t hash = hash_of(database, name);
+  if (Key* const known = find(hash, database, name)) return *known;
   auto made = std::make_unique<Key>();
   Key& key = *made;
+  key.hash = hash;
   key.database = database;
-  key.name = base::copy_of_long(name);
-  keys_.emplace(Name{database, key.name}, std::move(made));
+  base::append_long(key.name, name);
+  key.same_hash = std::exchange(keys_[hash], std::move(made));
   bytes_ += kBytesPerKey + key.name.size();
   if (any_folded_dirty()) {
     const std::string folded = storage::base_key(database, key.name);
@@ -94,7 +117,7 @@ void ChangeHistory::release(Key& key) {
   }
   make_clean(key);
   bytes_ -= kBytesPerKey + key.name.size();
-  keys_.erase(keys_.find(Name{key.database, key.name}));
+  erase(keys_, key);
 }
 
 void ChangeHistory::set_before(Key& key, storage::EntryPtr value) {
@@ -249,6 +272,13 @@ bool ChangeHistory::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
 }
 
 void ChangeHistory::fold_first(RegionId region, Queue& queue) {
+  // The keys were last used a round trip ago, and have left the processor's caches.
+  constexpr size_t kAhead = 8, kCacheLineBytes = 64;
+  if (queue.changes.size() > 2 * kAhead) {
+    const char* const later = reinterpret_cast<const char*>(queue.changes[2 * kAhead].key);
+    for (size_t at = 0; at < sizeof(Key); at += kCacheLineBytes) base::prefetch(later + at);
+    keys_.prefetch(queue.changes[kAhead].key->hash);
+  }
   const Change& change = queue.changes.front();
   Key& key = *change.key;
   floor_ = std::max(floor_, change.stamp);
@@ -294,7 +324,7 @@ bool ChangeHistory::reclaim() {
       continue;
     }
     Key& key = *changes.front().key;
-    if (--key.changes == 0) keys.erase(keys.find(Name{key.database, key.name}));
+    if (--key.changes == 0) erase(keys, key);
     changes.pop_front();
   }
   if (queues.empty()) discarded_.pop_back();

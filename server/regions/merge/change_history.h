@@ -39,8 +39,10 @@ class ChangeHistory {
     [[nodiscard]] bool dirty() const { return dirty_at != kClean; }
 
     static constexpr size_t kClean = SIZE_MAX;
-    uint8_t database = 0;
+    uint64_t hash = 0;
+    std::unique_ptr<Key> same_hash;  // the next one with that hash
     std::string name;
+    uint8_t database = 0;
     // The value before its changes is kept. If not, it has none after `overwritten`, and what
     // clients see is that value.
     bool has_before = false;
@@ -90,7 +92,7 @@ class ChangeHistory {
   [[nodiscard]] storage::Hlc floor() const { return floor_; }
   [[nodiscard]] size_t memory_bytes() const { return bytes_; }
   [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
-    return keys_.contains(Name{database, key});
+    return find(hash_of(database, key), database, key) != nullptr;
   }
 
   // --- Adding.
@@ -131,7 +133,6 @@ class ChangeHistory {
   bool reclaim();
 
  private:
-  using Name = std::pair<uint8_t, std::string_view>;
   static constexpr uint64_t kNoIndex = UINT64_MAX;
   // The table of before_ that names the dirty keys without changes, by base_key().
   static constexpr uint8_t kDirtyNames = storage::kFirstBaseTable;
@@ -148,9 +149,12 @@ class ChangeHistory {
     uint64_t first = 0;  // the index of the front
   };
 
-  using Keys = absl::flat_hash_map<Name, std::unique_ptr<Key>>;  // the names point into the keys
+  using Keys = absl::flat_hash_map<uint64_t, std::unique_ptr<Key>>;  // by hash
   using Queues = absl::btree_map<storage::RegionId, Queue>;
 
+  [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view name) const;
+  [[nodiscard]] Key* find(uint64_t hash, uint8_t database, std::string_view name) const;
+  static void erase(Keys& keys, Key& key);
   Order append(Key& key, storage::RegionStamp stamp, Change change);
   [[nodiscard]] std::vector<std::pair<Order, const Change*>> in_order(const Key& key) const;
   void fold_first(storage::RegionId region, Queue& queue);

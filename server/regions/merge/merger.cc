@@ -344,6 +344,7 @@ bool Merger::fold(TimeSlice& time) {
 
 bool Merger::move_mark(TimeSlice& time) {
   constexpr int64_t kMoveIntervalUs = 1'000'000;
+  constexpr size_t kManyBases = 10'000;
   if (history_->any_folded_dirty() || replayer_.writes_long_value()) {
     mover_ = nullptr;
     return false;
@@ -356,9 +357,13 @@ bool Merger::move_mark(TimeSlice& time) {
     if (!history_->fold(to->hlc, 0, time) || history_->any_folded_dirty()) return true;
     mover_ = std::make_unique<MarkMover>(node_, ledger_, bases_, *history_, *to, ++moves_);
   }
+  const size_t bases = node_.keyspace().size(ledger_.mark.base_table);
   if (!mover_->step(time)) return true;
   mover_ = nullptr;
-  next_move_us_ = now_us + kMoveIntervalUs;
+  // After each move, every busy key saves its base again.
+  const int64_t longer_us =
+      std::min(4 * kMoveIntervalUs, 800 * node_.options().values().region_timeout_ms);
+  next_move_us_ = now_us + kMoveIntervalUs + (bases > kManyBases ? longer_us : 0);
   return false;
 }
 

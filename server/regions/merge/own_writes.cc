@@ -52,24 +52,40 @@ uint64_t OwnWrites::hash_of(uint8_t database, std::string_view key) const {
 void OwnWrites::stage(const SharedChange& change) {
   if (only_frees(change)) return;
   const uint64_t key = hash_of(change.effect.database, change.effect.key);
-  staged_.emplace_back(key, overwrites_key(change));
+  waiting_.push_back({.hash = key, .overwrites = overwrites_key(change)});
   for_each_named_row(change, [&](const storage::Row& row) {
-    staged_.emplace_back(storage::hash_key(row.name, key), change.kind == ChangeKind::kElements);
+    waiting_.push_back({.hash = storage::hash_key(row.name, key),
+                        .overwrites = change.kind == ChangeKind::kElements});
   });
 }
 
 void OwnWrites::add_staged(Hlc stamp) {
-  base::LongLoop loop;
-  for (const auto& [hash, overwrites] : staged_) {
-    Shard& shard = shard_of(hash);
-    const auto [row, added] = shard.stamps.try_emplace(hash);
-    row->second.changed = newest_ = stamp;
-    if (overwrites) row->second.overwritten = stamp;
-    shard.oldest = std::min(shard.oldest, stamp);
-    if (added) ++entries_;
-    loop.step();
+  constexpr size_t kMostWaiting = size_t{1} << 16;
+  for (auto each = waiting_.rbegin(); each != waiting_.rend() && each->stamp == Hlc{0}; ++each) {
+    each->stamp = stamp;
   }
-  staged_.clear();
+  if (waiting_.size() > kMostWaiting) enter_waiting();
+}
+
+void OwnWrites::drop_staged() {
+  while (!waiting_.empty() && waiting_.back().stamp == Hlc{0}) waiting_.pop_back();
+}
+
+void OwnWrites::enter_waiting() {
+  constexpr size_t kAhead = 8;
+  for (base::LongLoop loop; !waiting_.empty(); waiting_.pop_front(), loop.step()) {
+    if (waiting_.size() > kAhead) {
+      const uint64_t later = waiting_[kAhead].hash;
+      shard_of(later).stamps.prefetch(later);
+    }
+    const Write& write = waiting_.front();
+    Shard& shard = shard_of(write.hash);
+    const auto [row, added] = shard.stamps.try_emplace(write.hash);
+    row->second.changed = newest_ = write.stamp;
+    if (write.overwrites) row->second.overwritten = write.stamp;
+    shard.oldest = std::min(shard.oldest, write.stamp);
+    if (added) ++entries_;
+  }
 }
 
 std::optional<Hlc> OwnWrites::overwrite(uint64_t hash, const storage::RegionRecord& record) {
@@ -87,13 +103,15 @@ std::optional<Hlc> OwnWrites::overwrite(uint64_t hash, const storage::RegionReco
 
 void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
                              Lost lost) {
-  if (entries_ == 0 || only_frees(change)) return;
+  if (only_frees(change) || (!overwrites_key(change) && change.kind != ChangeKind::kElements))
+    return;
+  enter_waiting();
+  if (entries_ == 0) return;
   const uint64_t key = hash_of(change.effect.database, change.effect.key);
   if (overwrites_key(change)) {
     if (const auto own = overwrite(key, record)) lost(nullptr, *own);
     return;
   }
-  if (change.kind != ChangeKind::kElements) return;
   const auto whole = shard_of(key).stamps.find(key);
   if (whole != shard_of(key).stamps.end() &&
       RegionStamp{whole->second.overwritten, self_} > RegionStamp{record.stamp, record.origin}) {
@@ -105,6 +123,7 @@ void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRe
 }
 
 bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) {
+  enter_waiting();
   const uint64_t hash = hash_of(database, key);
   auto& stamps = shard_of(hash).stamps;
   const auto row = stamps.find(hash);
@@ -116,6 +135,7 @@ bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) 
 }
 
 bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
+  while (!waiting_.empty() && waiting_.front().stamp <= horizon) waiting_.pop_front();
   if (entries_ == 0) return false;
   const bool too_many = memory_bytes() > max_bytes;
   Shard& shard = shards_[next_shard_++ % kShards];
@@ -138,6 +158,6 @@ bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
   return forgot_early;
 }
 
-size_t OwnWrites::memory_bytes() const { return entries_ * kBytesPerOwnWrite; }
+size_t OwnWrites::memory_bytes() const { return (entries_ + waiting_.size()) * kBytesPerOwnWrite; }
 
 }  // namespace kvorum::server

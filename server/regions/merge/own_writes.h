@@ -6,10 +6,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
@@ -30,7 +29,7 @@ class OwnWrites {
   // The changes of one record of this region count together, or not at all.
   void stage(const storage::SharedChange& change);
   void add_staged(storage::Hlc stamp);
-  void drop_staged() { staged_.clear(); }
+  void drop_staged();
   // Calls `lost` for each change of this region that the arriving one overwrites without having
   // seen it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
@@ -49,6 +48,11 @@ class OwnWrites {
     storage::Hlc changed{0}, overwritten{0};
     storage::Hlc reported{0};  // a refusal of the changes up to here
   };
+  struct Write {
+    uint64_t hash = 0;
+    storage::Hlc stamp{0};  // 0: it is staged
+    bool overwrites = false;
+  };
   // Many small tables, so that none takes long to grow or to sweep.
   struct Shard {
     absl::flat_hash_map<uint64_t, Stamps> stamps;
@@ -58,13 +62,16 @@ class OwnWrites {
 
   [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view key) const;
   Shard& shard_of(uint64_t hash) { return shards_[hash % kShards]; }
+  void enter_waiting();
   // The own change that loses, if one does.
   std::optional<storage::Hlc> overwrite(uint64_t hash, const storage::RegionRecord& record);
 
   const storage::RegionId self_;
   const uint64_t hash_seed_;
   std::array<Shard, kShards> shards_;
-  std::vector<std::pair<uint64_t, bool>> staged_;  // hash, and whether it is overwritten
+  // They enter the tables only when those are needed, or after they have waited for long: many at a
+  // time, so that the waits for memory overlap.
+  std::deque<Write> waiting_;
   size_t entries_ = 0, next_shard_ = 0;
   storage::Hlc newest_{0};
 };
