@@ -76,7 +76,7 @@ void LedgerClient::forget_session() {
 
 void LedgerClient::move() {
   const Site& next = federation_.site(random_.below(plan_.sites.size()));
-  if (!next.open_to_clients()) return think();
+  if (!next.started()) return think();
   if (!line_.is_open() || random_.one_in(4)) return enter_in_region(next, "");
   line_.ask({"CLIENT", "TOKEN"}, [this, &next](const resp::Reply* reply) {
     const std::string token = fate_of(reply) == Fate::kDone ? reply->text : "";

@@ -131,7 +131,7 @@ void RandomLoad::start() {
 void RandomLoad::connect(Client& client) {
   do {
     client.site = &federation_.site(random_.below(plan_.sites.size()));
-  } while (!client.site->open_to_clients());
+  } while (!client.site->started());
   client.line.open(client.site->any_node(random_).id());
   select(client);
 }

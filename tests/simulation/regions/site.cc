@@ -87,11 +87,6 @@ void Site::start() {
   for (const auto& each : nodes_) each->restart_after(world_.random.between(0, 20'000));
 }
 
-bool Site::open_to_clients() const {
-  const storage::ModelDatabase& system = log_.contents()[storage::kSystemDatabase];
-  return index_ == 0 || system.contains(std::string(storage::kRegionTableKey));
-}
-
 std::vector<std::string> Site::address_update() const {
   server::Options options;
   configure(1, options);

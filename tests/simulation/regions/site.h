@@ -46,8 +46,6 @@ class Site {
   // All sites but the first then join by themselves.
   void start();
   [[nodiscard]] bool started() const { return started_; }
-  // A joiner takes writes until it has asked to join, and is then no longer empty.
-  [[nodiscard]] bool open_to_clients() const;
   // The CONFIG SET that tells a running node whom a restarted one would dial.
   [[nodiscard]] std::vector<std::string> address_update() const;
   void set_clocks(int64_t ahead_us);
