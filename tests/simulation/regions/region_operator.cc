@@ -137,7 +137,9 @@ void RegionOperator::remove(Site& victim) {
   Site& asked = federation_.site(random_.below(plan_.sites.size()));
   if (asked.leaves || !asked.log().member()) return;
   if (asked.log().table().find(victim.name()) == nullptr) return;
-  if (plan_.victims_are_lost) federation_.isolate(victim, Federation::kForEver);
+  // One that has no copy yet would ask again, and be admitted with another id.
+  const bool asks_to_join = victim.log().table().self == storage::kNoRegion;
+  if (plan_.victims_are_lost || asks_to_join) federation_.isolate(victim, Federation::kForEver);
   tell(asked.any_node(random_), {"REGION", "REMOVE", victim.name()});
 }
 

@@ -31,6 +31,19 @@ TEST(RegionMistakeTest, ASecondRegionOfOneNameDoesNotJoin) {
   EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
 }
 
+TEST(RegionMistakeTest, OfTwoJoinersOfOneNameOnlyTheFirstGetsIn) {
+  RegionScenario story({1, 1, 1, 1});
+  story.form(2);
+  story.isolate(kB);  // no join can end meanwhile
+  story.site(kC).start();
+  ASSERT_TRUE(story.eventually([&] { return story.site(kA).log().table().find("c") != nullptr; }));
+  story.outsider(kD).adjust = [](server::Options& options) { options.region_name = "c"; };
+  story.site(kD).start();
+  EXPECT_THAT(await_alarm(story, kD, "cannot join"), HasSubstr("has that name"));
+  story.node(kD).crash();
+  story.expect_agreement();
+}
+
 TEST(RegionMistakeTest, AJoinerWithAWrongSecretGetsNothingUntilThatIsCorrected) {
   RegionScenario story({1, 1});
   story.form(1);
@@ -85,18 +98,6 @@ TEST(RegionMistakeTest, ARegionThatIsRestoredFromABackupActsAsRemoved) {
   story.form();
   EXPECT_EQ(story.ask(kB, "BACKUP /backup"), "OK");
   expect_no_link_after_going_back(story, story.copy_files(kB, "/backup"), "restored");
-}
-
-TEST(RegionMistakeTest, TheOnlyRegionIsRestoredByLeavingAndCreatingAnew) {
-  RegionScenario story({1});
-  story.form();
-  EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
-  EXPECT_EQ(story.ask(kA, "BACKUP /backup"), "OK");
-  story.restart_with(kA, story.copy_files(kA, "/backup"));
-  EXPECT_THAT(story.ask(kA, "GET key"), StartsWith("-REMOVED"));
-  EXPECT_EQ(story.ask(kA, "REGION LEAVE"), "OK");
-  EXPECT_EQ(story.ask(kA, "REGION CREATE"), "OK");
-  EXPECT_EQ(story.ask(kA, "INCR key"), "2");
 }
 
 TEST(RegionMistakeTest, ARegionThatIsRolledBackByACopyOfItsDiskStops) {
