@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "server/regions/state/shown_effect.h"
 #include "server/regions/state/stored_state.h"
+#include "storage/keyspace/entry_access.h"
+#include "storage/regions/value_diff.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -31,10 +33,16 @@ bool append_reported_row(const Row& row, ValueType type, size_t most_bytes, std:
   return part.value.size() == row.value.size();
 }
 
-bool writes_what_is_there(const storage::Effect& winner, const Entry* entry) {
-  if (winner.kind == storage::EffectKind::kDelete) return entry == nullptr;
-  return entry != nullptr && entry->type() == ValueType::kString &&
-         winner.type == ValueType::kString && entry->string() == winner.value;
+// The expiry does not count.
+bool writes_what_is_there(const storage::Effect& winner, const Entry* entry, uint64_t hash_seed) {
+  if (winner.kind == storage::EffectKind::kDelete || entry == nullptr) {
+    return winner.kind == storage::EffectKind::kDelete && entry == nullptr;
+  }
+  if (entry->type() != winner.type || entry->value_bytes() != winner.value.size()) return false;
+  if (entry->type() == ValueType::kString) return entry->string() == winner.value;
+  const storage::EntryPtr written = storage::EntryAccess::make_of_type(
+      {winner.key, winner.type, /*raw=*/true, entry->expiry_ms(), {}}, winner.value, hash_seed);
+  return storage::same_value(entry, written.get(), hash_seed);
 }
 
 }  // namespace
@@ -62,7 +70,8 @@ void ConflictList::report_overwritten(const storage::SharedChange& winner, const
   storage::Conflict conflict{
       .database = effect.database, .key = effect.key, .loser = loser_stamp, .winner = winner_stamp};
   if (element == nullptr) {
-    if (!writes_what_is_there(effect, entry)) report(conflict, entry, nullptr);
+    if (!writes_what_is_there(effect, entry, node_.keyspace().hash_seed()))
+      report(conflict, entry, nullptr);
     return;
   }
   if (entry != nullptr && entry->type() != effect.type) return;  // the winner is refused
