@@ -12,7 +12,7 @@ from sections import CONNECTIONS, Bench
 from servers import BenchError, Server
 
 MIB = 1 << 20
-PROBE_RATE = 500
+PROBE_RATE = 100  # so low that a request finds a free connection, and waits only for itself
 SLOWEST_MERGE = 5000  # records/s of a merge that is not given up
 PIPELINE = 16
 
@@ -25,13 +25,13 @@ def write(bench: Bench, server: Server, requests: int, **load: Any) -> Load:
 def merge_rows(bench: Bench, pair: RegionPair, section: str, label: str,
                records: int) -> list[Row]:
     """Heals the link. The time runs from then until both regions show all writes. Meanwhile each
-    has a client that writes at a steady rate."""
+    has clients that write at a steady rate."""
     leaders = (pair.near, pair.far)
     for server in leaders:
         ask(server, "SADD", "ends", server.name)
     term = int(info(pair.near, "quorum")["term"])
     probes = [bench.load([server], workload="set", key_prefix=f"probe{i}", keys=1000,
-                         connections=4, rate=PROBE_RATE, slice_ms=36_000_000)
+                         connections=CONNECTIONS, rate=PROBE_RATE, slice_ms=36_000_000)
               for i, server in enumerate(leaders)]
     try:
         pair.heal()

@@ -112,9 +112,10 @@ def visibility(bench: Bench, pair: RegionPair, full_rate: float) -> Row:
 
 
 def bytes_at_rest(bench: Bench) -> Row:
-    """Allocated memory. The first half of the keys also fills the buffers and pools, so only the
-    growth by the second half counts."""
-    keys = bench.scale.keys // 2
+    """The first half of the keys also fills the buffers and the cache of the log, so only the
+    growth by the second half counts. The tables' memory is exact; all that is allocated varies by
+    a few bytes for a key."""
+    keys = max(bench.scale.keys // 2, 250_000)
     with region_pair(bench, "shared") as pair, without_regions(bench) as plain:
         def at_rest(server: Server) -> bool:
             figures = info(server)
@@ -128,13 +129,16 @@ def bytes_at_rest(bench: Bench) -> Row:
             pair.settle()
             wait_until(lambda: at_rest(pair.near), "history and bases are freed")
             time.sleep(1.1)  # the pool of entries is emptied every second
-            used.append([int(info(each, "memory")["used_memory"]) for each in (pair.near, plain)])
+            used.append([info(each, "memory") for each in (pair.near, plain)])
         if ask(pair.far, "DBSIZE") != 2 * keys:
             raise BenchError("keys are missing in the other region")
-    ours, theirs = ((after - before) / keys for before, after in zip(*used))
+    (ours, theirs), allocated = (
+        [(int(after[field]) - int(before[field])) / keys for before, after in zip(*used)]
+        for field in ("used_memory_dataset", "used_memory"))
     return compare_once(SECTION, "memory for a shared key at rest", "B/key",
                         {"shared": ours, plain.name: theirs},
-                        goal=Goal("ours", at_most=theirs + 0.5))
+                        goal=Goal("ours", at_most=theirs + 0.5),
+                        note=f"allocated: {allocated[0]:.0f} and {allocated[1]:.0f} B/key")
 
 
 def regions(bench: Bench) -> list[Row]:
