@@ -175,6 +175,20 @@ TEST(RegionQuorumTest, AnyTwoOfFiveMayBeDownAndThreeMayNot) {
   story.expect_agreement();
 }
 
+TEST(RegionQuorumTest, ReadsAndWritesInAFarRegionSeeWhatAMajorityHasAnswered) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    make_leaderless(plan);
+    plan.sites[kC].distance_us = 100'000;
+  });
+  story.form();
+  story.run_ms(2000);
+  RegionClient near = story.client(kA), far = story.client(kC);
+  EXPECT_EQ(near.ask("INCR n"), "1");
+  EXPECT_EQ(far.ask("GET n"), "1");
+  EXPECT_EQ(near.ask("INCR n"), "2");
+  EXPECT_EQ(far.ask("INCR n"), "3");
+}
+
 TEST(RegionQuorumTest, ATokenWaitsInAnotherRegionAndWaitCountsWhoHasTheWrite) {
   RegionScenario story({1, 1, 3});
   story.form();
