@@ -21,13 +21,12 @@ using storage::Position;
 
 namespace {
 
-// "k2.<the cluster's token>.<federation, region, vector and checksum, in base 64>"
+// "k2.<the cluster's token>.<federation, vector and checksum, in base 64>"
 constexpr std::string_view kRegionTokenPrefix = "k2.";
 
 struct RegionToken {
   std::string_view local;
   uint32_t federation = 0;
-  storage::RegionId region{0};
   storage::VersionVector vector = {};
 };
 
@@ -39,7 +38,6 @@ uint32_t federation_number(const storage::RegionTable& table) {
 std::string encode_region_token(const RegionToken& token) {
   std::string bytes;
   storage::append_varint(token.federation, bytes);
-  storage::append_varint(token.region.value(), bytes);
   token.vector.append_to(bytes);
   storage::append_varint(storage::crc32c(base::concat(token.local, bytes)), bytes);
   return base::concat(kRegionTokenPrefix, token.local, ".", absl::WebSafeBase64Escape(bytes));
@@ -55,8 +53,7 @@ std::optional<RegionToken> decode_region_token(std::string_view text) {
   }
   storage::FieldReader fields(bytes);
   RegionToken token{text.substr(kRegionTokenPrefix.size(), dot - kRegionTokenPrefix.size()),
-                    fields.number<uint32_t>(), storage::take_region_id(fields),
-                    storage::VersionVector::take(fields)};
+                    fields.number<uint32_t>(), storage::VersionVector::take(fields)};
   return fields.ok() && encode_region_token(token) == text ? std::optional(token) : std::nullopt;
 }
 
@@ -95,8 +92,7 @@ bool give_region_token(Node& node, Session& session) {
   const storage::RegionTable* const table = serving_table(node, session);
   if (table == nullptr) return true;
   const std::string local = encode_token(log.identity().incarnation, shown);
-  RegionToken token{local, federation_number(*table), table->self,
-                    stored_progress(node.keyspace()).logged};
+  RegionToken token{local, federation_number(*table), stored_progress(node.keyspace()).logged};
   const Hlc own = node.keyspace().newest_own_note();
   const Hlc committed = log.leading() ? log.commit_hlc() : log.applied_hlc();
   token.vector.raise(table->self, own == Hlc{0} ? committed : std::min(own, committed));
@@ -106,11 +102,18 @@ bool give_region_token(Node& node, Session& session) {
 
 class TokenWait {
  public:
-  TokenWait(Node& node, storage::VersionVector wanted) : node_(node), wanted_(std::move(wanted)) {}
+  TokenWait(Node& node, const RegionToken& token)
+      : node_(node), federation_(token.federation), wanted_(token.vector) {}
 
   bool operator()(Session& session) {
+    // A follower may be so far behind that it does not know of the regions yet.
+    if (regions_of(node_).table() == nullptr && node_.follows()) return false;
     const storage::RegionTable* const table = serving_table(node_, session);
     if (table == nullptr) return true;
+    if (federation_ != federation_number(*table)) {
+      session.writer().error("ERR the token is of a region that has nothing to do with this one");
+      return true;
+    }
     const RecordLog& log = node_.log();
     storage::RegionProgress progress = stored_progress(node_.keyspace());
     progress.shown.raise(table->self, log.applied_hlc());
@@ -135,6 +138,7 @@ class TokenWait {
 
  private:
   Node& node_;
+  uint32_t federation_;
   storage::VersionVector wanted_;
   std::optional<Position> shown_at_;
 };
@@ -143,15 +147,10 @@ void take_region_token(CommandContext& context) {
   const std::optional<RegionToken> token = decode_region_token(context.arguments[2]);
   if (!token.has_value())
     return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
-  const storage::RegionTable* const table = serving_table(context.node, context.session);
-  if (table == nullptr) return;
-  if (token->federation != federation_number(*table)) {
-    return context.reply.error("ERR the token is of a region that has nothing to do with this one");
-  }
-  if (token->region != table->self) {
+  if (!decode_token(context.node.log().identity().incarnation, token->local).ok()) {
     return block_for_token(
         context, "TRYAGAIN What the token names has not come to this region in time. Ask again.",
-        TokenWait(context.node, token->vector));
+        TokenWait(context.node, *token));
   }
   const std::array<std::string_view, 3> local = {context.arguments[0], context.arguments[1],
                                                  token->local};

@@ -71,7 +71,7 @@ void Regions::refresh() {
   std::string_view table_bytes = system_string(node_.keyspace(), storage::kRegionTableKey);
   // Until its copy begins, a joiner logs nothing. So it is one from its first command on.
   std::string of_joiner;
-  if (table_bytes.empty() && node_.loaded() && !node_.options().values().region_join.empty() &&
+  if (table_bytes.empty() && !node_.options().values().region_join.empty() &&
       obstacle_to_joining().empty()) {
     table_bytes = of_joiner = encode(storage::RegionTable());
   }

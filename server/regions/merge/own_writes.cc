@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/inlined_vector.h"
 #include "base/long_work.h"
 #include "storage/values/collection.h"
 #include "storage/values/digest.h"
@@ -117,9 +118,13 @@ void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRe
       RegionStamp{whole->second.overwritten, self_} > RegionStamp{record.stamp, record.origin}) {
     return;
   }
-  for_each_named_row(change, [&](const storage::Row& row) {
-    if (const auto own = overwrite(storage::hash_key(row.name, key), record)) lost(&row, *own);
-  });
+  // Of two rows with one name the last one counts.
+  absl::InlinedVector<storage::Row, 4> rows;
+  for_each_named_row(change, [&rows](const storage::Row& row) { rows.push_back(row); });
+  base::LongLoop loop;
+  for (auto row = rows.rbegin(); row != rows.rend(); ++row, loop.step()) {
+    if (const auto own = overwrite(storage::hash_key(row->name, key), record)) lost(&*row, *own);
+  }
 }
 
 bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) {
