@@ -44,10 +44,5 @@ TEST(RegionSeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(run_region_seeds(1, 8).operations, 1000u);
 }
 
-// In seed 34 the base of a long string is written with a splice that has an event.
-TEST(RegionSeedTest, SeedsThatFailedOncePass) {
-  EXPECT_EQ(simulate_regions(34, /*print=*/false).failure, "");
-}
-
 }  // namespace
 }  // namespace kvorum::simulation

@@ -52,8 +52,19 @@ int64_t RegionNemesis::draw_time_us() {
   return random_.one_in(3) ? random_.between(1000, 200'000) : random_.between(200'000, 3'000'000);
 }
 
+// Some faults need a cluster of several nodes.
+Site& RegionNemesis::site_for(Fault fault) {
+  const bool of_cluster =
+      fault == Fault::kWipe || fault == Fault::kTransfer || fault == Fault::kIsolate;
+  Site* site = &any_site();
+  for (int attempt = 0; of_cluster && site->nodes().size() == 1 && attempt < 8; ++attempt) {
+    site = &any_site();
+  }
+  return *site;
+}
+
 void RegionNemesis::strike(Fault fault) {
-  Site& site = any_site();
+  Site& site = site_for(fault);
   SimulatedNode* leader = random_.one_in(3) ? nullptr : site.leader();
   SimulatedNode& node = leader != nullptr ? *leader : site.any_node(random_);
   const std::string_view name = kFaultNames[static_cast<size_t>(fault)];

@@ -21,6 +21,7 @@ class RegionNemesis {
   void schedule_next();
   void strike(Fault fault);
   [[nodiscard]] Site& any_site();
+  [[nodiscard]] Site& site_for(Fault fault);
   [[nodiscard]] int64_t draw_time_us();
   // These return false if the fault makes no sense now.
   bool strike_process(Fault fault, Site& site, SimulatedNode& node);

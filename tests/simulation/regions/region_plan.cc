@@ -6,6 +6,8 @@ namespace kvorum::simulation {
 
 namespace {
 
+constexpr std::array<uint64_t, 4> kSmallHistoryBytes = {1 << 10, 1 << 10, 8 << 10, 64 << 10};
+
 void draw_machines(Parameters& p, Random& random) {
   p.nodes = 1;
   p.duration_us = random.between(3000, 8000) * 1000;
@@ -26,6 +28,7 @@ void draw_machines(Parameters& p, Random& random) {
   for (const Fault fault : kRegionFaults) {
     p.weight(fault) = random.one_in(2) ? 0 : static_cast<uint32_t>(random.between(1, 10));
   }
+  p.weight(Fault::kWipe) *= 3;  // few strikes find a cluster that can bear one
   // Only regions that are apart write concurrently for long.
   if (!random.one_in(4)) p.weight(Fault::kPartition) += 10;
 }
@@ -34,12 +37,14 @@ void draw_sites(RegionPlan& plan, Random& random) {
   const bool leaderless = plan.layout == Layout::kLeaderless;
   const int64_t farthest_us = random.pick(std::array<int64_t, 3>{1000, 20'000, 75'000});
   const bool small_histories = random.one_in(2);
+  // A history is cut short only while a region is absent.
+  if (small_histories) plan.world.weight(Fault::kOutage) += 20;
   plan.sites.resize(random.pick(std::array<size_t, 7>{2, 2, 3, 3, 3, 4, 5}));
   if (leaderless && random.one_in(2)) plan.sites.resize(kMostSites);
   for (SitePlan& site : plan.sites) {
     site.nodes = !leaderless && random.one_in(3) ? 3 : 1;
     site.distance_us = random.between(0, farthest_us);
-    if (small_histories) site.history_bytes = uint64_t{1024} << (3 * random.below(4));
+    if (small_histories) site.history_bytes = random.pick(kSmallHistoryBytes);
   }
   // The last ones, so that the others are a line without them.
   for (size_t i = plan.sites.size() - 1; i >= (leaderless ? 2u : 1u) && random.one_in(3); --i) {
@@ -80,7 +85,7 @@ RegionPlan RegionPlan::draw(uint64_t seed) {
   draw_victims(plan, random);
   plan.read_quorum = plan.draw_quorum(random);
   plan.write_quorum = plan.draw_quorum(random);
-  plan.region_timeout_ms = random.between(1000, 2500);
+  plan.region_timeout_ms = random.between(800, 2000);
   plan.recent_bytes = random.pick(std::array<uint64_t, 3>{1 << 10, 32 << 10, 16 << 20});
   if (random.one_in(2)) plan.us_per_look = 5000;
   plan.clash_one_in = random.pick(std::array<uint64_t, 3>{0, 30, 4});

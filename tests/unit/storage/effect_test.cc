@@ -192,6 +192,7 @@ TEST(EffectTest, SpliceWithEventNeedsAnEventOfStrings) {
   EXPECT_FALSE(decodes("\x0e\x00\x00\x01k\x00\x01\x01x"s)) << "a splice has one encoding";
   EXPECT_FALSE(decodes("\x0e\x00\x01\x01k\x00\x01\x01x"s)) << "hset";
   EXPECT_FALSE(decodes("\x0e\x00\x3a\x01k\x00\x01\x01x"s));
+  EXPECT_TRUE(decodes("\x0e\x12\x38\x01k\x00\x01\x01x"s)) << "a table of bases";
   EXPECT_FALSE(decodes("\x0e\x10\x31\x01k\x00\x01\x01x"s)) << "the system database";
 }
 
