@@ -173,8 +173,9 @@ class Misconfiguration(RegionsTest):
             eu, _ = regions.add("eu"), regions.add("us")
             regions.form()
             eu.ask("SET", "key", "value")
-            for folder, name, secret, words in (("wrong", "asia", "another", "values of region-secret"),
-                                                ("twin", "us", SECRET, "region has that name")):
+            for folder, name, secret, words in (
+                    ("wrong", "asia", "another", "values of region-secret"),
+                    ("twin", "us", SECRET, "region has that name")):
                 joiner = regions.add_cluster(folder)
                 joiner.add_flags("--region-name", name, "--region-secret", secret,
                                  "--region-join", f"127.0.0.1:{eu.nodes[0].port}")

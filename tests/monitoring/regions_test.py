@@ -37,8 +37,10 @@ class Regions(unittest.TestCase):
         self.assertEqual([(each["name"], each["link"]) for each in region["others"]],
                          [("us", "up")])
 
+        us.command("SET", "key", "without it, the region would join anew after REGION LEAVE")
         self.assertEqual(us.stop(), 0)
-        eu.command("SET", SECRET, "x" * 100_000)
+        for _ in range(20):
+            eu.command("SET", SECRET, "x" * 10_000)
         metrics = eu.wait_metric(f"kvorum_region_reachable{US}", 0)
         self.assertEqual(metrics["kvorum_ready"], 1)
         for series, least in ((f"kvorum_region_lag_seconds{US}", 0.1),

@@ -173,7 +173,8 @@ std::string Regions::obstacle_to_joining() const {
   if (options.region_join.empty()) return {};
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
-  if (node_.cluster_status().version < storage::kRegionsVersion) {
+  // The log starts before the cluster, which has no version and no members until then.
+  if (node_.cluster_status().started && node_.cluster_status().version < storage::kRegionsVersion) {
     return base::concat("regions need version ", storage::kRegionsVersion,
                         " of the cluster: ", node_.cluster_interface().how_to_upgrade());
   }
