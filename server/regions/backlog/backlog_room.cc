@@ -25,7 +25,8 @@ void BacklogRoom::tick() {
   // removal that ends the wait.
   constexpr uint64_t kReservePart = 8, kMostReserveBytes = uint64_t{1} << 30;
   constexpr int64_t kSampleUs = 1'000'000, kMarkPaceUs = 3'000'000;
-  constexpr double kWeightOfSample = 0.2;
+  // An estimate that is too long does more harm than one that is too short.
+  constexpr double kWeightOfRise = 0.8, kWeightOfFall = 0.2;
   const Options& options = node_.options().values();
   const int64_t now_us = node_.clock().patience_us();
   if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
@@ -44,7 +45,8 @@ void BacklogRoom::tick() {
   const uint64_t appended = node_.log().wal().appended_bytes();
   const double rate = static_cast<double>(appended - std::exchange(sampled_bytes_, appended)) *
                       1e6 / static_cast<double>(now_us - std::exchange(sampled_us_, now_us));
-  bytes_per_second_ += kWeightOfSample * (rate - bytes_per_second_);
+  bytes_per_second_ += (rate > bytes_per_second_ ? kWeightOfRise : kWeightOfFall) *
+ (rate - bytes_per_second_);
 }
 
 int64_t BacklogRoom::room_seconds() const {

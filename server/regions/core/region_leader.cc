@@ -20,7 +20,7 @@ std::string duration_in_words(int64_t seconds) {
   if (seconds >= 2 * kDay) return base::concat(seconds / kDay, " days");
   if (seconds >= 2 * kHour) return base::concat(seconds / kHour, " hours");
   if (seconds >= 2 * kMinute) return base::concat(seconds / kMinute, " minutes");
-  return base::concat(seconds, " seconds");
+  return base::concat(seconds, seconds == 1 ? " second" : " seconds");
 }
 
 }  // namespace
@@ -92,12 +92,28 @@ void RegionLeader::end_turn() {
   busy_ |= links_.send(quorums_.begin_round(), writes, time);
 }
 
-// Each of the three has a slice of its own, or memory would grow while another one is busy.
 bool RegionLeader::work(int64_t slice_us) {
   if (ledger_.table.stage == RegionStage::kCopying) return links_.take_copy();
   follow_table();
   if (ledger_.table.stage > RegionStage::kMember) return false;
   beat();
+  if (must_wait_for_commit()) return false;
+  const storage::Lsn last = node_.log().last().lsn;
+  const bool more = merge(slice_us);
+  if (node_.log().last().lsn != last) merged_lsn_ = node_.log().last().lsn;
+  return more;
+}
+
+// Clients' writes queue behind what is merged, for the disk and the followers. But if clients fill
+// that queue by themselves, merging still gets a turn for each commit.
+bool RegionLeader::must_wait_for_commit() const {
+  constexpr size_t kMostQueuedBytes = size_t{1} << 20;
+  const RecordLog& log = node_.log();
+  return log.commit().lsn < merged_lsn_ && log.uncommitted_record_bytes() > kMostQueuedBytes;
+}
+
+// Each of the three has a slice of its own, or memory would grow while another one is busy.
+bool RegionLeader::merge(int64_t slice_us) {
   bool more = false;
   TimeSlice taking(node_.host(), slice_us);
   if (merger_.takes_arrivals() && !links_.unconfirmed() && intake_.step(taking)) {

@@ -49,6 +49,8 @@ class RegionLeader {
  private:
   [[nodiscard]] bool may_write() const;
   bool work(int64_t slice_us);
+  [[nodiscard]] bool must_wait_for_commit() const;
+  bool merge(int64_t slice_us);
   void follow_table();
   void beat();
   void note_resume();
@@ -67,6 +69,7 @@ class RegionLeader {
   Intake intake_;
   Quorums quorums_;
   BacklogRoom room_;
+  storage::Lsn merged_lsn_{0};  // the newest record that merge() has made
   // What the newest empty record has told.
   storage::Lsn beat_data_lsn_{0};
   bool beat_was_merging_ = false;
