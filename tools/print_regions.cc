@@ -20,7 +20,8 @@ std::string vector_text(const storage::VersionVector& vector) {
 std::string region_text(const storage::Region& region) {
   std::string text = base::concat("; region ", region.id.value(), " ", region.name);
   if (region.removed) text += region.gone ? " gone" : " removed";
-  for (const storage::RegionId id : region.removed_at) text += base::concat(" at ", id.value());
+  for (const storage::RegionId id : region.removal_confirmed_by)
+    text += base::concat(" at ", id.value());
   return text;
 }
 

@@ -38,7 +38,7 @@ void share_delete_of_missing(CommandContext& context, std::string_view key) {
   log_if_shared(context, EffectKind::kDelete, key);
 }
 
-void share_persist_of_lasting(CommandContext& context, std::string_view key) {
+void share_persist_without_expiry(CommandContext& context, std::string_view key) {
   log_if_shared(context, EffectKind::kSetExpiry, key);
 }
 

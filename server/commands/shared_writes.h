@@ -21,6 +21,6 @@ void share_amount(CommandContext& context, std::string_view key, int64_t amount)
 // For a command that deletes the key whatever it holds, and has not found it.
 void share_delete_of_missing(CommandContext& context, std::string_view key);
 // For a command that removes the expiry of a key that has none.
-void share_persist_of_lasting(CommandContext& context, std::string_view key);
+void share_persist_without_expiry(CommandContext& context, std::string_view key);
 
 }  // namespace kvorum::server

@@ -104,7 +104,7 @@ void Connection::change_limits(bool peer, bool trusted) {
                                : resp::kUnauthenticatedLimits);
 }
 
-// False if it may not be that; the next turn then closes the connection.
+// False if this connection may not act as `speaker`; the next turn then closes the connection.
 bool Connection::admit_as(Speaker speaker) {
   const std::string_view reason = server_.refuse_as(speaker, *session_, tls_.get());
   if (reason.empty()) return true;
@@ -339,7 +339,7 @@ void Connection::execute_buffered() {
   return true;
 }
 
-// For a command that may come from another server, or make this connection one's.
+// For a command that may come from another node or region, or identify the connection as one.
 bool Connection::execute_checked() {
   if (!may_execute(parser_.arguments()) || !execute_command()) return false;
   if (session_->regions.is_link && standing_ != Standing::kPeer) {

@@ -49,12 +49,12 @@ uint64_t digest_of_key_with(const Entry& entry, uint64_t contents) {
 
 }  // namespace
 
-uint64_t content_digest(const Entry& entry, uint64_t /*hash_seed*/) {
+uint64_t content_digest(const Entry& entry) {
   return digest_of_key_with(entry, digest_of_contents(entry));
 }
 
-uint64_t quick_content_digest(const Entry& entry, uint64_t hash_seed) {
-  if (entry.value_bytes() <= kQuickDigestBytes) return content_digest(entry, hash_seed);
+uint64_t quick_content_digest(const Entry& entry) {
+  if (entry.value_bytes() <= kQuickDigestBytes) return content_digest(entry);
   return digest_of_key_with(entry, EntryAccess::large(entry)->size());
 }
 

@@ -8,9 +8,9 @@
 
 namespace kvorum::storage {
 
-// Of key, type, expiry and all contents. `hash_seed`: the keyspace's, to read the value.
-[[nodiscard]] uint64_t content_digest(const Entry& entry, uint64_t hash_seed);
+// Of key, type, expiry and all contents.
+[[nodiscard]] uint64_t content_digest(const Entry& entry);
 // The same for a value of up to 64 KiB. Of a longer one only its sizes count, not its contents.
-[[nodiscard]] uint64_t quick_content_digest(const Entry& entry, uint64_t hash_seed);
+[[nodiscard]] uint64_t quick_content_digest(const Entry& entry);
 
 }  // namespace kvorum::storage

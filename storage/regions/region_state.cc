@@ -14,8 +14,8 @@ void append_region(const Region& region, std::string& out) {
   append_varint(region.admitted.region.value(), out);
   append_varint(region.removed ? 1 : 0, out);
   append_varint(region.gone ? 1 : 0, out);
-  append_varint(region.removed_at.size(), out);
-  for (const RegionId id : region.removed_at) append_varint(id.value(), out);
+  append_varint(region.removal_confirmed_by.size(), out);
+  for (const RegionId id : region.removal_confirmed_by) append_varint(id.value(), out);
 }
 
 Region take_region(FieldReader& fields) {
@@ -28,7 +28,7 @@ Region take_region(FieldReader& fields) {
   region.removed = fields.flag();
   region.gone = fields.flag();
   for (auto left = fields.number<uint16_t>(); left > 0 && fields.ok(); --left) {
-    region.removed_at.push_back(take_region_id(fields));
+    region.removal_confirmed_by.push_back(take_region_id(fields));
   }
   fields.require(is_region_name(region.name) && (region.removed || !region.gone));
   return region;

@@ -1,6 +1,6 @@
 // What a region's log says about the regions: three strings of the system database. The leader
 // writes them with ordinary effects, so undo, snapshots and digests need no code for them.
-// docs/region-protocol.md has the bytes. Plain values, any thread.
+// docs/wal-format.md has the bytes. Plain values, any thread.
 #pragma once
 
 #include <array>
@@ -34,7 +34,8 @@ struct Region {
   bool removed = false;
   // Its removal is complete: no record of it can arrive any more.
   bool gone = false;
-  std::vector<RegionId> removed_at = {};  // the regions that have said that they take no more
+  std::vector<RegionId> removal_confirmed_by =
+      {};  // the regions that have said that they take no more
 
   bool operator==(const Region&) const = default;
 };
@@ -57,6 +58,8 @@ struct RegionTable {
   [[nodiscard]] std::string_view name_of(RegionId id) const;
   // Of the regions that are not gone.
   [[nodiscard]] size_t count() const;
+  // This region was removed or rolled back.
+  [[nodiscard]] bool stopped() const { return stage > RegionStage::kMember; }
   [[nodiscard]] RegionId primary() const { return homes[kSystemDatabase]; }
   [[nodiscard]] bool is_shared(int database) const {
     return homes[static_cast<size_t>(database)] == kNoRegion;
@@ -82,6 +85,9 @@ struct RegionProgress {
     ExpiryMs time_ms = 0;
     bool operator==(const Heard&) const = default;
   };
+
+  // A joiner makes its first record when it has caught up.
+  [[nodiscard]] bool has_joined(RegionId region) const { return logged[region] != Hlc{0}; }
 
   VersionVector logged;
   // Behind `logged` only during a long merge: up to here clients see all changes of shared keys.

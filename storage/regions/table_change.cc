@@ -7,8 +7,8 @@ namespace kvorum::storage {
 namespace {
 
 bool has_confirmed(const Region& removed, RegionId region) {
-  return std::find(removed.removed_at.begin(), removed.removed_at.end(), region) !=
-         removed.removed_at.end();
+  return std::find(removed.removal_confirmed_by.begin(), removed.removal_confirmed_by.end(),
+                   region) != removed.removal_confirmed_by.end();
 }
 
 bool admit_region(RegionTable& table, FieldReader& fields, RegionStamp by) {
@@ -64,7 +64,7 @@ bool remove_region(RegionTable& table, FieldReader& fields, RegionStamp by) {
   Region* const region = table.find(take_region_id(fields));
   if (!fields.done() || region == nullptr || region->id == by.region) return false;
   region->removed = true;
-  if (!has_confirmed(*region, by.region)) region->removed_at.push_back(by.region);
+  if (!has_confirmed(*region, by.region)) region->removal_confirmed_by.push_back(by.region);
   if (region->id == table.self) table.stage = RegionStage::kRemoved;
   complete_removals(table);
   return true;

@@ -18,6 +18,7 @@ set_target_properties(kvorum_canned PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_
 
 # Delays and cuts the links between regions, for scripts/bench and for tests.
 add_executable(kvorum_link_proxy link_proxy.cc)
+target_include_directories(kvorum_link_proxy PRIVATE ${CMAKE_SOURCE_DIR})
 set_target_properties(kvorum_link_proxy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_subdirectory(unit)

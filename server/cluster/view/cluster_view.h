@@ -71,8 +71,8 @@ class ClusterView {
   const replication::Replica& replica() const { return *replica_; }
   storage::Term term() const { return replica_->term(); }
   const replication::Membership& membership() const { return replica_->membership(); }
-  // Orphans are merged, and not only saved. Never in a region: what others have got from it would
-  // not say that a record is an old one.
+  // Orphans are merged, and not only saved. Never in a region: other regions would take a merged
+  // orphan for a new write.
   bool merges() const { return membership().merges() && !region_; }
   // The cluster's version; a standalone node has one too. The log, snapshots and backups contain
   // nothing that a later version introduced (storage/disk/cluster_version.h). It never falls, but a

@@ -151,7 +151,7 @@ void persist_command(CommandContext& context) {
   const std::string_view key = context.arguments[1];
   const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
   if (entry == nullptr || entry->expiry_ms() == 0) {
-    if (entry != nullptr) share_persist_of_lasting(context, key);
+    if (entry != nullptr) share_persist_without_expiry(context, key);
     context.reply.integer(0);
     return;
   }

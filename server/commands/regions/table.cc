@@ -14,7 +14,7 @@ constexpr uint64_t kOfOperators = kAdmin | kNoScript | kNoMulti | kOfMembers | k
 constexpr Command kRegionSubcommands[] = {
     {"region|conflicts", -2, kOfOperators | kKeyspaceWide, kNoKeys, region_conflicts_command,
      "cluster", "7.0.0", "after-id<integer>? count<integer>=COUNT?",
-     "The newest values that have lost against writes of other regions"},
+     "List values that have lost against writes of other regions, oldest first"},
     {"region|create", 2, kWrite | kOfOperators, kNoKeys, region_create_command, "cluster", "7.0.0",
      "", "Make this cluster the first region"},
     {"region|digest", -2, kAdmin | kNoScript | kNoMulti | kOfRegions | kKeyspaceWide, kNoKeys,

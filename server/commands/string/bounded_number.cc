@@ -145,7 +145,7 @@ void store_counted(CommandContext& context, const Entry* entry, typename Countin
   if (expires || (options.persist && had_expiry)) {
     change_string_expiry(context, key, expiry_ms);
   } else if (options.persist) {
-    share_persist_of_lasting(context, key);
+    share_persist_without_expiry(context, key);
   }
 }
 

@@ -61,7 +61,7 @@ void getex_command(CommandContext& context) {
   } else if (expires || (options.persist && had_expiry)) {
     change_string_expiry(context, context.arguments[1], expiry_ms);
   } else if (options.persist) {
-    share_persist_of_lasting(context, context.arguments[1]);
+    share_persist_without_expiry(context, context.arguments[1]);
   }
 }
 

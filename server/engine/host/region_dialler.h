@@ -29,6 +29,7 @@ class RegionDialler {
 
   virtual ~RegionDialler() = default;
   virtual void dial(Slot /*slot*/, const std::string& /*address*/) {}
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it keep the bytes
   virtual void send(Slot /*slot*/, std::string /*bytes*/) {}
   virtual size_t unsent_bytes(Slot /*slot*/) { return 0; }
   virtual void hang_up(Slot /*slot*/) {}

@@ -225,10 +225,8 @@ absl::Status Persistence::start_log(Loader::Result result) {
   LogStart start;
   start.directory = directory_.path;
   start.identity = directory_.identity;
-  // note_log() has cleared these. A region has to know: it may lack records that it has sent.
-  const bool region = holds_region(changes_.keyspace());
-  start.identity.restored = region && found.restored;
-  start.identity.copied = region && found.copied;
+  // note_log() has cleared this. A region has to know: it may lack records that it has sent.
+  start.identity.copied = found.copied && holds_region(changes_.keyspace());
   start.hard_state = result.log.hard_state;
   start.last = result.log.last;
   start.last_hlc = result.log.last_hlc;

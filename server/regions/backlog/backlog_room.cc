@@ -45,8 +45,8 @@ void BacklogRoom::tick() {
   const uint64_t appended = node_.log().wal().appended_bytes();
   const double rate = static_cast<double>(appended - std::exchange(sampled_bytes_, appended)) *
                       1e6 / static_cast<double>(now_us - std::exchange(sampled_us_, now_us));
-  bytes_per_second_ += (rate > bytes_per_second_ ? kWeightOfRise : kWeightOfFall) *
- (rate - bytes_per_second_);
+  bytes_per_second_ +=
+      (rate > bytes_per_second_ ? kWeightOfRise : kWeightOfFall) * (rate - bytes_per_second_);
 }
 
 int64_t BacklogRoom::room_seconds() const {

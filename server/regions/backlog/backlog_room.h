@@ -16,7 +16,7 @@ class BacklogRoom {
 
   void tick();
 
-  // The backlog has not been shortened for longer than region-timeout-ms.
+  // The backlog has not been shortened for longer than region-timeout-ms plus 3 s.
   [[nodiscard]] bool stuck() const { return stuck_; }
   // It is stuck and has no room left: writes are refused.
   [[nodiscard]] bool full() const { return stuck_ && room_bytes_ == 0; }

@@ -86,7 +86,7 @@ void region_home_command(CommandContext& context) {
   if (databases == 0) return;
   if (home->id == ledger.self()) return context.reply.ok();
   // Nobody would write these databases until it is back, or removed.
-  if (ledger.progress.logged[home->id] == storage::Hlc{0} || !ledger.is_present(home->id)) {
+  if (!ledger.progress.has_joined(home->id) || !ledger.is_present(home->id)) {
     return context.reply.error(
         base::concat("ERR region '", home->name, "' is absent, or still joining"));
   }
@@ -120,7 +120,7 @@ void region_remove_command(CommandContext& context) {
   const Region* const region = read_region(context, leader->ledger().table, context.arguments[2]);
   if (region == nullptr) return;
   if (region->id == leader->ledger().self()) {
-    return context.reply.error("ERR a region is removed at one of the others");
+    return context.reply.error("ERR a region cannot remove itself: run this in another region");
   }
   leader->remove(region->id);
   context.reply.ok();
@@ -137,13 +137,14 @@ void region_leave_command(CommandContext& context) {
                   [&](const Region& each) { return !each.gone && each.id != table.self; });
   if (serves && others) {
     return context.reply.error(
-        "ERR other regions count on this one: REGION REMOVE it at one of them, or them here");
+        "ERR other regions depend on this one: run REGION REMOVE for it in another region, or "
+        "remove the others here");
   }
   if (serves && regions.leader() != nullptr && regions.leader()->merger().merging()) {
     return context.reply.error("TRYAGAIN Changes of other regions are still being merged");
   }
   regions.leave();
-  context.node.host().log(LogLevel::kWarning, "this cluster is no region any more");
+  context.node.host().log(LogLevel::kWarning, "this cluster is no longer a region");
   context.reply.ok();
 }
 

@@ -71,7 +71,7 @@ std::optional<RegionFigures> region_figures(Node& node) {
     OtherRegionFigures& other = figures.others.emplace_back();
     other.name = region.name;
     other.id = region.id.value();
-    const bool has_written = progress.logged[region.id] != storage::Hlc{0};
+    const bool has_written = progress.has_joined(region.id);
     other.state = region.removed ? "removed" : has_written ? "member" : "joining";
     other.homes = databases_homed_at(table, region.id);
     other.link = "unknown";

@@ -179,9 +179,8 @@ void region_digest_command(CommandContext& context) {
   uint64_t digest = 0;
   for (int database = first; database < end; ++database) {
     uint64_t sum = 0;
-    keyspace.for_each(database, [&](const storage::Entry& entry) {
-      sum += storage::content_digest(entry, keyspace.hash_seed());
-    });
+    keyspace.for_each(database,
+                      [&](const storage::Entry& entry) { sum += storage::content_digest(entry); });
     digest += storage::database_digest(static_cast<size_t>(database), sum, keyspace.size(database));
   }
   std::string text(16, '0');

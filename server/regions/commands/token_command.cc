@@ -162,7 +162,7 @@ void take_region_token(CommandContext& context) {
 }  // namespace
 
 // CLIENT TOKEN [token]
-void region_token_command(CommandContext& context) {
+void any_client_token_command(CommandContext& context) {
   if (context.arguments.size() == 3 && context.arguments[2].starts_with(kRegionTokenPrefix)) {
     take_region_token(context);
   } else if (context.arguments.size() == 2 && context.node.region_status().active) {

@@ -36,7 +36,7 @@ class RegionWait {
     return std::count_if(ledger.table.regions.begin(), ledger.table.regions.end(),
                          [&](const storage::Region& region) {
                            return !region.removed && region.id != ledger.self() &&
-                                  ledger.progress.logged[region.id] != storage::Hlc{0} &&
+                                  ledger.progress.has_joined(region.id) &&
                                   leader->vector_of(region.id).covers(*wanted_);
                          });
   }

@@ -29,10 +29,9 @@ bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
   if (effect.database == storage::kSystemDatabase) {
     return changes_users_or_functions(effect) || stores_request_id(effect);
   }
-  constexpr uint32_t kOfClients = (1U << storage::kDatabaseCount) - 1;
   constexpr uint64_t kLongestString = uint64_t{4} << 30;
   const uint32_t tables = tables_changed_by(effect);
-  return tables != 0 && (tables & ~(kOfClients & ~shared)) == 0 &&
+  return tables != 0 && (tables & ~(kTablesOfClients & ~shared)) == 0 &&
          effect.length <= kLongestString &&
          (effect.database < storage::kDatabaseCount || effect.kind == EffectKind::kFlush);
 }
@@ -75,7 +74,7 @@ std::string Intake::objection_to(const RegionRecord& record) const {
   const storage::VersionVector& logged = ledger_.progress.logged;
   if (origin == nullptr || origin->id == ledger_.self() ||
       (origin->gone && record.stamp > ledger_.table.copied[origin->id])) {
-    return "it is of no other region";
+    return "its origin is unknown, removed, or this region itself";
   }
   if (record.previous != logged[record.origin]) {
     return base::concat("it does not follow the newest one of '", origin->name,

@@ -95,7 +95,7 @@ void RegionLeader::end_turn() {
 bool RegionLeader::work(int64_t slice_us) {
   if (ledger_.table.stage == RegionStage::kCopying) return links_.take_copy();
   follow_table();
-  if (ledger_.table.stage > RegionStage::kMember) return false;
+  if (ledger_.table.stopped()) return false;
   beat();
   if (must_wait_for_commit()) return false;
   const storage::Lsn last = node_.log().last().lsn;
@@ -116,14 +116,14 @@ bool RegionLeader::must_wait_for_commit() const {
 bool RegionLeader::merge(int64_t slice_us) {
   bool more = false;
   TimeSlice taking(node_.host(), slice_us);
-  if (merger_.takes_arrivals() && !links_.unconfirmed() && intake_.step(taking)) {
-    if (ledger_.table.stage > RegionStage::kMember) return false;
+  if (merger_.takes_arrivals() && !links_.directory_unverified() && intake_.step(taking)) {
+    if (ledger_.table.stopped()) return false;
     more = std::any_of(links_.all().begin(), links_.all().end(),
                        [](const Link* each) { return !each->queue().empty(); });
   }
   TimeSlice merging(node_.host(), slice_us);
   more |= merger_.work(links_.any_behind(), merging);
-  if (!ledger_.is_member() || links_.unconfirmed()) return more;
+  if (!ledger_.is_member() || links_.directory_unverified()) return more;
   TimeSlice freeing(node_.host(), slice_us);
   return expiry_.work(freeing) || more;
 }

@@ -42,7 +42,7 @@ class RegionLeader {
   // REQUIRES, for these: no record is open.
   void end_turn();
   void tick();
-  // Work waits: for nothing, or until clients have had their share of the time.
+  // Busy: work remains. Pausing: it waits until clients have had their share of the time.
   [[nodiscard]] bool busy() const { return busy_; }
   [[nodiscard]] bool pausing() const { return pausing_; }
 

@@ -21,7 +21,7 @@ using storage::RegionStage;
 
 namespace {
 
-// Not those of operators: they have to work when nothing else does.
+// Operators' commands do not count: they must work when keys are refused.
 bool is_about_data(const Command& command) {
   if (command.flags & (kOfMembers | kOfRegions | kOfScripts | kSetsOptions | kSetsUsers))
     return false;
@@ -102,18 +102,18 @@ void Regions::refresh() {
     node_.log().tell_record_ends(status.active);
     homes_moved_ = status.active;
   }
-  const bool keeps_backlog = self != nullptr && !restored_ && table_->stage <= RegionStage::kMember;
+  const bool keeps_backlog = self != nullptr && !restored_ && !table_->stopped();
   status.backlog_from = keeps_backlog ? floor_.next() : storage::Lsn::max();
 }
 
 bool Regions::lacks_backlog() const {
-  return table_->stage <= RegionStage::kMember && table_->count() > 1 && node_.log().started() &&
+  return !table_->stopped() && table_->count() > 1 && node_.log().started() &&
          node_.log().wal().oldest_lsn() > floor_.next();
 }
 
 RegionLeader* Regions::leader() {
-  const bool wanted = table_.has_value() && node_.log().leading() && !restored_ &&
-                      table_->stage <= RegionStage::kMember;
+  const bool wanted =
+      table_.has_value() && node_.log().leading() && !restored_ && !table_->stopped();
   if (leader_ != nullptr && (!wanted || !leader_->is_current())) leader_ = nullptr;
   if (leader_ == nullptr && wanted) {
     leader_ =
@@ -192,8 +192,8 @@ std::string Regions::obstacle_to_joining() const {
 
 std::string_view Regions::refusal_of_any_write() {
   if (leader() == nullptr) return {};
-  if (leader_->links().verdict().has_value()) return "REMOVED This region serves no more";
-  if (leader_->links().unconfirmed()) {
+  if (leader_->links().verdict().has_value()) return "REMOVED This region no longer serves keys";
+  if (leader_->links().directory_unverified()) {
     return "TRYAGAIN This data directory is a copy, and no other region has confirmed it yet";
   }
   if (leader_->room().full()) {
@@ -259,7 +259,6 @@ std::span<const storage::Lsn> Regions::confirmed() const {
 // --- The leader's changes.
 
 bool Regions::change(const Effect& effect) {
-  constexpr uint32_t kOfClients = (1U << storage::kDatabaseCount) - 1;
   KeyAccess& keys = node_.keys();
   if (effect.database == storage::kSystemDatabase && !changes_users_or_functions(effect)) {
     const bool travels = stores_request_id(effect) && refusals_.of_all_keys().empty();
@@ -274,7 +273,7 @@ bool Regions::change(const Effect& effect) {
   // The source of a copy has the same value in other regions only if it is written here.
   const RegionStatus& status = node_.region_status();
   const uint32_t source = effect.kind == EffectKind::kCopy ? 1U << effect.database : 0;
-  if (((databases | source) & kOfClients & (status.shared | status.foreign)) == 0) {
+  if (((databases | source) & kTablesOfClients & (status.shared | status.foreign)) == 0) {
     return change_at_home(effect);
   }
   bool emptied = false;
@@ -306,7 +305,7 @@ void Regions::check_size() {
   }
 }
 
-// Not leader(): the record may be the one that ends it.
+// Uses leader_, as leader() might destroy it because of this very record.
 void Regions::record_ends(bool sealed) {
   if (leader_ == nullptr) return;
   leader_->merger().record_ends(sealed);
@@ -327,7 +326,7 @@ bool Regions::tick() {
   }
   std::vector<std::string> addresses;
   std::string name;
-  if (table_.has_value() && table_->stage <= RegionStage::kMember && !restored_) {
+  if (table_.has_value() && !table_->stopped() && !restored_) {
     const bool copying = table_->stage == RegionStage::kCopying;
     name = copying ? std::string_view(options.region_name) : table_->name_of(table_->self);
     addresses = options.region_join;

@@ -34,8 +34,8 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
     return refuse("it has users, and the primary has none to put in their place");
   }
   if (const Region* const known = table.find(joiner_.name)) {
-    if (known->incarnation != joiner_.incarnation ||
-        ledger_.progress.logged[known->id] != storage::Hlc{0} || known->id == table.self) {
+    if (known->incarnation != joiner_.incarnation || ledger_.progress.has_joined(known->id) ||
+        known->id == table.self) {
       return refuse("another region has that name; choose another one, or REGION REMOVE it");
     }
     id_ = known->id;

@@ -23,7 +23,7 @@ std::optional<Refusal> judge_greeting(const storage::RegionTable& table, bool ta
   }
   if (theirs.federation != ours.federation) {
     return refuse(Cause::kOther,
-                  "REGION CREATE was said in both; one of them has to join the other, empty");
+                  "REGION CREATE was run in both; one of them has to join the other, empty");
   }
   const storage::Region* const region = table.find(theirs.id);
   if (region == nullptr) return refuse(Cause::kNotYet, "it has not heard of that region yet");

@@ -22,7 +22,7 @@ std::optional<uint64_t> KeyCheck::digest_at_rest(uint8_t database, std::string_v
   const storage::Entry* const entry = node_.keyspace().find(database, key);
   if (entry == nullptr) return 0;
   if (entry->stamp().hlc > until) return std::nullopt;
-  return storage::quick_content_digest(*entry, node_.keyspace().hash_seed());
+  return storage::quick_content_digest(*entry);
 }
 
 std::optional<Check::Key> KeyCheck::tick(KeyCheckCounts& counts) {

@@ -28,8 +28,9 @@ Links::Links(const Parts& parts)
     : parts_(parts),
       hlc_at_start_(parts.node.log().last_hlc()),
       began_us_(parts.node.clock().patience_us()),
-      unconfirmed_(parts.node.log().identity().copied && parts.node.cluster_status().only_voter &&
-                   parts.ledger.is_member() && parts.ledger.table.count() > 1) {}
+      directory_unverified_(parts.node.log().identity().copied &&
+                            parts.node.cluster_status().only_voter && parts.ledger.is_member() &&
+                            parts.ledger.table.count() > 1) {}
 
 Links::~Links() {
   for (const auto& contact : contacts_) contact->channel->close(0);
@@ -61,7 +62,7 @@ bool Links::any_behind() const {
 }
 
 bool Links::is_joining(RegionId region) const {
-  return parts_.ledger.progress.logged[region] == storage::Hlc{0} &&
+  return !parts_.ledger.progress.has_joined(region) &&
          (find(region) != nullptr ||
           std::any_of(contacts_.begin(), contacts_.end(), [region](const auto& each) {
             return !each->ended && each->giver != nullptr && each->giver->id() == region;
@@ -168,12 +169,12 @@ void Links::refuse(Contact& contact, const Refusal& refusal) {
 
 void Links::refuse(const Link& link, std::string text) {
   for (const auto& contact : contacts_) {
-    if (contact->link.get() == &link) refuse(*contact, {.text = std::move(text)});
+    if (contact->link.get() == &link) return refuse(*contact, {.text = std::move(text)});
   }
 }
 
-// A region that this one has removed gets no hearing, as greeted() has ended its channel: so two
-// that have removed each other both go on, with an alarm.
+// Refusals from a region that this one has removed never get here, as greeted() has ended its
+// channel. So two that have removed each other both go on, with an alarm.
 void Links::refused(Contact& contact, const Refusal& refusal) {
   using Cause = Refusal::Cause;
   if (contact.link != nullptr && refusal.cause == Cause::kRemoved) {
@@ -231,7 +232,7 @@ bool Links::pass_on(Contact& contact, link::Message& message, std::string& bytes
     contact.link->received(*status);
     parts_.expiry.note_time(contact.link->region(), status->time_ms);
   } else if (auto* const start = std::get_if<link::Start>(&message)) {
-    if (unconfirmed_ && start->has[contact.ours.id] > hlc_at_start_) {
+    if (directory_unverified_ && start->has[contact.ours.id] > hlc_at_start_) {
       start->has.raise(contact.ours.id, storage::Hlc::max());  // nothing was sent since
     }
     contact.link->sender().start(std::move(*start));
@@ -258,7 +259,7 @@ void Links::check_sender(Contact& contact) {
     case Fault::kNone:
       return;
     case Fault::kTheyLostRecords:
-      if (parts_.ledger.progress.logged[contact.theirs->id] == storage::Hlc{0}) {
+      if (!parts_.ledger.progress.has_joined(contact.theirs->id)) {
         return refuse(contact, {Refusal::Cause::kNotYet, "it has to catch up elsewhere first"});
       }
       return refuse(contact, {Refusal::Cause::kRolledBack, lost(theirs, ours)});
@@ -290,7 +291,7 @@ bool Links::send(uint64_t round, bool may_write, TimeSlice& time) {
     if (contact->ended) continue;
     if (contact->giver != nullptr) {
       if (const auto refusal = contact->giver->step(may_write)) refuse(*contact, *refusal);
-    } else if (contact->link != nullptr && !unconfirmed_) {
+    } else if (contact->link != nullptr && !directory_unverified_) {
       more |= contact->link->sender().step(time);
       contact->link->send_status(round);
       check_sender(*contact);
@@ -326,7 +327,7 @@ void Links::tick(bool takes) {
       changed = true;
     }
     if (each->sender().started()) ++started;
-    if (!ledger.is_member() || unconfirmed_) continue;
+    if (!ledger.is_member() || directory_unverified_) continue;
     if (const auto key = each->key_check().tick(key_checks_)) {
       parts_.alarms.raise(
           "differing keys",
@@ -338,7 +339,7 @@ void Links::tick(bool takes) {
   }
   if (changed) list_links();
   const bool waited = now_us - began_us_ > 1000 * parts_.node.options().values().region_timeout_ms;
-  if (started + 1 >= ledger.table.count() || (started > 0 && waited)) unconfirmed_ = false;
+  if (started + 1 >= ledger.table.count() || (started > 0 && waited)) directory_unverified_ = false;
 }
 
 }  // namespace kvorum::server

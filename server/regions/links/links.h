@@ -65,7 +65,7 @@ class Links {
 
   [[nodiscard]] const std::optional<Verdict>& verdict() const { return verdict_; }
   // The data directory is a copy, and the others have not confirmed yet that it lacks nothing.
-  [[nodiscard]] bool unconfirmed() const { return unconfirmed_; }
+  [[nodiscard]] bool directory_unverified() const { return directory_unverified_; }
   [[nodiscard]] const KeyCheckCounts& key_checks() const { return key_checks_; }
 
  private:
@@ -99,7 +99,7 @@ class Links {
   KeyCheckCounts key_checks_;
   const storage::Hlc hlc_at_start_;
   const int64_t began_us_;
-  bool unconfirmed_;
+  bool directory_unverified_;
 };
 
 }  // namespace kvorum::server

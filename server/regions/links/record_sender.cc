@@ -10,7 +10,7 @@ void RecordSender::start(link::Start start) {
   start_ = std::move(start);
   awaited_ = {};
   said_behind_.reset();
-  unconfirmed_.clear();
+  awaiting_ack_.clear();
   cursor_ = nullptr;
   // It may have been under way for long, while newer records of theirs came by another path.
   if (start_.has[to_] < ledger_.progress.logged[to_]) start_.has.raise(ledger_.known_of(to_));
@@ -35,15 +35,15 @@ void RecordSender::acknowledged(const link::Status& status) {
 }
 
 void RecordSender::confirm() {
-  for (; !unconfirmed_.empty() && shown_.covers(unconfirmed_.front().second);
-       unconfirmed_.pop_front()) {
-    confirmed_ = std::max(confirmed_, unconfirmed_.front().first);
+  for (; !awaiting_ack_.empty() && shown_.covers(awaiting_ack_.front().second);
+       awaiting_ack_.pop_front()) {
+    confirmed_ = std::max(confirmed_, awaiting_ack_.front().first);
   }
 }
 
 bool RecordSender::step(TimeSlice& time) {
   constexpr size_t kMessageBytes = size_t{256} << 10;
-  constexpr size_t kMostUnconfirmed = 4096;
+  constexpr size_t kMostAwaitingAck = 4096;
   constexpr uint64_t kBytesBetweenPlaces = uint64_t{8} << 20;
   if (!started() || fault_ != Fault::kNone) return false;
   const storage::Lsn before = cursor_->position(), commit = node_.log().commit().lsn;
@@ -64,10 +64,10 @@ bool RecordSender::step(TimeSlice& time) {
     unnoted_bytes_ = 0;
     ledger_.note_passed(cursor_->position(), passed_);
   }
-  if (cursor_->position() != before || (unconfirmed_.empty() && confirmed_ < before)) {
-    if (unconfirmed_.size() == kMostUnconfirmed) unconfirmed_.pop_back();
+  if (cursor_->position() != before || (awaiting_ack_.empty() && confirmed_ < before)) {
+    if (awaiting_ack_.size() == kMostAwaitingAck) awaiting_ack_.pop_back();
     storage::VersionVector& needed =
-        unconfirmed_.emplace_back(cursor_->position(), storage::VersionVector()).second;
+        awaiting_ack_.emplace_back(cursor_->position(), storage::VersionVector()).second;
     for (const auto& [origin, stamp] : passed_) {
       if (origin == ledger_.self()) needed.raise(origin, stamp);
       if (origin != to_) needed.raise(origin, std::min(stamp, ledger_.progress.shown[origin]));

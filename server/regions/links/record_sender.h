@@ -65,7 +65,7 @@ class RecordSender {
   storage::Hlc newest_{0};
   std::optional<bool> said_behind_;
   uint64_t sent_bytes_ = 0, taken_bytes_ = 0;
-  std::deque<std::pair<storage::Lsn, storage::VersionVector>> unconfirmed_;
+  std::deque<std::pair<storage::Lsn, storage::VersionVector>> awaiting_ack_;
   storage::Lsn confirmed_{0};
   Fault fault_ = Fault::kNone;
   storage::RegionId forked_{0};

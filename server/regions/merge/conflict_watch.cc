@@ -97,7 +97,7 @@ void ConflictWatch::tick() {
   if (forgets_early) {
     alarms_.raise("conflicts",
                   "so much was written while a region is absent that conflicts of the oldest of "
-                  "these writes will not be listed; region-history-memory is the limit");
+                  "these writes will not be listed; raise region-history-memory to list more");
   }
 }
 

@@ -290,7 +290,7 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
   if (now_us < next_rebuild_us_ || (ledger_.is_member() && ledger_.newest_own() == Hlc{0})) {
     return false;
   }
-  // A new leader's has turned out long, and may never be needed.
+  // A new leader's rebuild is taking long, and no held change needs it.
   const bool needless = held_.empty() && now_us - began_us_ > 2 * kMergerPatienceUs;
   if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
   const size_t limit = node_.options().values().region_history_memory;

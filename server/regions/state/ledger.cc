@@ -79,7 +79,7 @@ VersionVector Ledger::vector() const {
   return vector;
 }
 
-// The first record stands for all of earlier leaders, whatever they held.
+// This leader's first record counts as data: earlier leaders' records may have had items.
 void Ledger::note_own(Hlc stamp, bool has_items) {
   if (has_items || newest_own_ == Hlc{0}) {
     data_vector_.raise(self(), stamp);

@@ -62,8 +62,7 @@ class Ledger {
   [[nodiscard]] bool is_present(storage::RegionId region) const;
   // The same, and that record was not for an earlier leader.
   [[nodiscard]] bool was_heard(storage::RegionId region) const {
-    return heard_us_.contains(region) && progress.logged[region] != storage::Hlc{0} &&
-           is_present(region);
+    return heard_us_.contains(region) && progress.has_joined(region) && is_present(region);
   }
   [[nodiscard]] int64_t silent_us(storage::RegionId region) const;
   // What the records of the region tell that it has.

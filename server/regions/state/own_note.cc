@@ -58,10 +58,8 @@ void OwnNote::record_ends(bool sealed) {
   }
   constexpr size_t kKeptBytes = size_t{1} << 20;
   if (items_.capacity() > kKeptBytes) {
-    items_ = std::string();
-    note_ = std::string();
-    items_.shrink_to_fit();
-    note_.shrink_to_fit();
+    std::string().swap(items_);
+    std::string().swap(note_);
   }
   items_.clear();
   referenced_bytes_ = 0;

@@ -114,8 +114,10 @@ CopyEnd take_copy_end(FieldReader& fields) {
   auto table = storage::decode_region_table(fields.text());
   auto progress = storage::decode_region_progress(fields.text());
   auto mark = storage::decode_region_mark(fields.text());
-  fields.require(table.has_value() && progress.has_value() && mark.has_value());
-  if (!table.has_value() || !progress.has_value() || !mark.has_value()) return {};
+  if (!table.has_value() || !progress.has_value() || !mark.has_value()) {
+    fields.require(false);
+    return {};
+  }
   return {cut, *std::move(table), *std::move(progress), *std::move(mark)};
 }
 

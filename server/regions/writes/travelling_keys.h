@@ -21,7 +21,9 @@ namespace kvorum::server {
          effect.expiry_ms != 0 && effect.key.starts_with("request");
 }
 
-// Bit n stands for table n.
+// Here and below, bit n stands for table n.
+inline constexpr uint32_t kTablesOfClients = (1U << storage::kDatabaseCount) - 1;
+
 [[nodiscard]] inline uint32_t tables_changed_by(const storage::Effect& effect) {
   uint32_t tables = storage::replaced_databases(effect);
   storage::for_each_changed_key(

@@ -200,7 +200,7 @@ uint64_t digest_of_shared(const storage::Keyspace& keyspace, int64_t now_ms, boo
   for (const int database : {0, 1}) {
     keyspace.for_each(database, [&](const storage::Entry& entry) {
       if (entry.expires_by(now_ms) || (!sketches && entry.key().starts_with('H'))) return;
-      sum += storage::content_digest(entry, keyspace.hash_seed()) * (database == 0 ? 1 : 3);
+      sum += storage::content_digest(entry) * (database == 0 ? 1 : 3);
     });
   }
   return sum;

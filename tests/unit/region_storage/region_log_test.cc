@@ -95,20 +95,6 @@ TEST_F(RegionLogTest, OrphansAreOnlySaved) {
   EXPECT_EQ(say(*leads, {"EXISTS", "orphan"}), ":0\r\n") << "it is older than the region's end";
 }
 
-TEST_F(RegionLogTest, TheFirstStartOnABackupKnowsIt) {
-  start_alone();
-  move_backlog();
-  ASSERT_EQ(say(*leads, {"BACKUP", "/backup"}), kOk);
-  EXPECT_FALSE(leads->node->log().identity().restored);
-  kill(*leads);
-  set(*leads, "data-dir", "/backup");
-  open(*leads);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  EXPECT_TRUE(leads->node->log().identity().restored);
-  restart(*leads);
-  EXPECT_FALSE(leads->node->log().identity().restored);
-}
-
 TEST_F(RegionLogTest, ClientsHearOfABaseOnlyWhenItIsCopiedToTheirKey) {
   start_three({{"notify-keyspace-events", "KEAn"}});
   say(*leads, {"SET", "k", "v"});

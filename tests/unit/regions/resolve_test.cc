@@ -245,7 +245,7 @@ TEST(ResolveTest, SeedEncodingAndOrderOfRowsDoNotMatter) {
       }
       ASSERT_EQ(one.shown(), other.shown());
       if (one.entry() == nullptr) continue;
-      EXPECT_EQ(content_digest(*one.entry(), 1), content_digest(*other.entry(), 0xabcdef));
+      EXPECT_EQ(content_digest(*one.entry()), content_digest(*other.entry()));
     }
   }
 }

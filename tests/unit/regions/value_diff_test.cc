@@ -73,7 +73,7 @@ TEST(SameValueTest, ComparesTypeContentsAndExpiry) {
       other.change(b);
       ASSERT_EQ(same_value(one.entry(), other.entry(), 1), &a == &b);
       if (one.entry() != nullptr && other.entry() != nullptr) {
-        ASSERT_EQ(content_digest(*one.entry(), 1) == content_digest(*other.entry(), 1), &a == &b);
+        ASSERT_EQ(content_digest(*one.entry()) == content_digest(*other.entry()), &a == &b);
       }
       ASSERT_TRUE(follow(one, other.entry()));
       ASSERT_EQ(one.shown(), other.shown());
@@ -90,7 +90,7 @@ TEST(SameValueTest, RowsInAnEntryEqualThoseInATree) {
   shrunk.change(take(ValueType::kSet, {all.begin() + 200, all.end()}));
   EXPECT_NE(grown.entry()->memory_bytes(), shrunk.entry()->memory_bytes());
   EXPECT_TRUE(same_value(grown.entry(), shrunk.entry(), 1));
-  EXPECT_EQ(content_digest(*grown.entry(), 1), content_digest(*shrunk.entry(), 1));
+  EXPECT_EQ(content_digest(*grown.entry()), content_digest(*shrunk.entry()));
 }
 
 TEST(ContentDigestTest, QuickOneSeesOnlyTheSizeOfLongValues) {
@@ -98,12 +98,12 @@ TEST(ContentDigestTest, QuickOneSeesOnlyTheSizeOfLongValues) {
   for (const size_t size : {65536u, 65537u}) {
     one.change(set(std::string(size, 'a')));
     other.change(set(std::string(size, 'b')));
-    EXPECT_NE(content_digest(*one.entry(), 1), content_digest(*other.entry(), 2));
-    EXPECT_EQ(quick_content_digest(*one.entry(), 1) == quick_content_digest(*other.entry(), 2),
+    EXPECT_NE(content_digest(*one.entry()), content_digest(*other.entry()));
+    EXPECT_EQ(quick_content_digest(*one.entry()) == quick_content_digest(*other.entry()),
               size > 65536);
   }
   other.change(append("b"));
-  EXPECT_NE(quick_content_digest(*one.entry(), 1), quick_content_digest(*other.entry(), 2));
+  EXPECT_NE(quick_content_digest(*one.entry()), quick_content_digest(*other.entry()));
 }
 
 TEST(ValueDiffTest, AnotherExpiryIsOneEffect) {
