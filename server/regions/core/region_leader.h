@@ -76,6 +76,7 @@ class RegionLeader {
   // Monotonic.
   int64_t beat_us_ = 0, resume_us_ = 0, watched_us_ = 0, worked_until_us_ = 0, pause_until_us_ = 0;
   uint64_t commands_ = 0;  // when work was last done
+  uint64_t turn_ = 0;      // of the loop, at the last end_turn()
   bool busy_ = false, pausing_ = false;
 };
 
