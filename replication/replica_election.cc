@@ -186,8 +186,9 @@ void Replica::step_vote_request(const Message& message) {
   const bool free = message.pre_vote || hard_.voted_for == kNobody ||
                     hard_.voted_for == message.from;        // one vote per term: 3.4
   const bool up_to_date = message.position >= log_.last();  // 3.6.1
-  const bool willing =
-      current && free && up_to_date && !waits_after_start() && is_voter_for(message);
+  // A leader that hands over has given up the lease that the wait after a start protects.
+  const bool waits = waits_after_start() && !message.transfer;
+  const bool willing = current && free && up_to_date && !waits && is_voter_for(message);
   const Attempt attempt{message.from, message.sent_us};
   const bool everyone = message.everyone && attempt == doubted_attempt_;
   const bool doubt = in_doubt_about(message.position) && !everyone;

@@ -217,6 +217,25 @@ TEST(ScenarioElectionTest, AWipedNodeHasNoVote) {
   story.expect_recovery();
 }
 
+// As in a rolling restart that is done quickly: the leader and a follower have only just started.
+TEST(ScenarioElectionTest, NodesThatHaveJustStartedVoteInAHandOver) {
+  Scenario story(3);
+  story.elect();
+  story.run_ms(2000);
+  const Endpoint steady = story.leader(), first = story.follower(0), second = story.follower(1);
+  for (const Endpoint each : {first, second}) {
+    story.crash(each);
+    story.start(each);
+  }
+  story.run_ms(100);
+  for (const auto& [from, to] : {std::pair(steady, first), std::pair(first, steady)}) {
+    EXPECT_EQ(story.client(from).ask({"FAILOVER", "TO", base::concat("node-", to), "7000"}), "OK");
+    story.run_ms(50);
+    EXPECT_TRUE(story.node(to).leads());
+  }
+  story.expect_recovery();
+}
+
 // The target's disk is slow: it answers, but has none of the new records on disk.
 TEST(ScenarioElectionTest, WritesGoOnWhileTheTargetOfAHandOverCannotCatchUp) {
   Scenario story(3);

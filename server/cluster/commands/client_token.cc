@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
-#include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_token.h"
@@ -15,39 +14,6 @@ namespace kvorum::server {
 namespace {
 
 using storage::Position;
-
-// False: what the session has seen is not known to be committed yet. It may still be lost with this
-// leader, and then no other node could show it.
-bool reply_token(Node& node, Session& session) {
-  const Position commit = node.log().commit();
-  if (session.reads.seen > commit) return false;
-  // If the position is not in the log, it was lost with its leader, or the log begins later. Then
-  // the token names the commit position.
-  const bool there = session.reads.seen == Position() ||
-                     cluster_of(node).replica().log().contains(session.reads.seen);
-  session.writer().bulk(
-      encode_token(cluster_of(node).identity().incarnation, there ? session.reads.seen : commit));
-  return true;
-}
-
-void give_token(CommandContext& context) {
-  Node& node = context.node;
-  if (reply_token(node, context.session)) return;
-  auto blocked = std::make_unique<Blocked>();
-  blocked->deadline_us =
-      node.clock().monotonic_us() + node.options().values().write_timeout_ms * int64_t{1000};
-  const auto give_up = [](Session& session) {
-    session.writer().error(
-        "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.");
-  };
-  blocked->try_finish = [&node, give_up](Session& session) {
-    if (reply_token(node, session)) return true;
-    if (cluster_of(node).outage()) give_up(session);
-    return cluster_of(node).outage();
-  };
-  blocked->on_timeout = give_up;
-  node.waits().block(context.session, std::move(blocked));
-}
 
 // The log shows that the position is from another history.
 bool contradicts(Node& node, Position position) {
@@ -59,9 +25,42 @@ bool contradicts(Node& node, Position position) {
   return cluster.leads() && cluster.voters() == 1 && position.lsn > node.log().last().lsn;
 }
 
-void take_token(CommandContext& context) {
-  const auto position =
-      decode_token(cluster_of(context.node).identity().incarnation, context.arguments[2]);
+}  // namespace
+
+// What is not committed may still be lost with this leader, and then no other node could show it.
+bool reply_cluster_token(Node& node, Session& session) {
+  const Position commit = node.log().commit();
+  if (session.reads.seen > commit) return false;
+  // If the position is not in the log, it was lost with its leader, or the log begins later. Then
+  // the token names the commit position.
+  const bool there = session.reads.seen == Position() ||
+                     cluster_of(node).replica().log().contains(session.reads.seen);
+  session.writer().bulk(
+      encode_token(cluster_of(node).identity().incarnation, there ? session.reads.seen : commit));
+  return true;
+}
+
+void give_token(CommandContext& context, bool (*reply_token)(Node&, Session&)) {
+  Node& node = context.node;
+  if (reply_token(node, context.session)) return;
+  auto blocked = std::make_unique<Blocked>();
+  blocked->deadline_us =
+      node.clock().monotonic_us() + node.options().values().write_timeout_ms * int64_t{1000};
+  const auto give_up = [](Session& session) {
+    session.writer().error(
+        "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.");
+  };
+  blocked->try_finish = [&node, reply_token, give_up](Session& session) {
+    if (reply_token(node, session)) return true;
+    if (cluster_of(node).outage()) give_up(session);
+    return cluster_of(node).outage();
+  };
+  blocked->on_timeout = give_up;
+  node.waits().block(context.session, std::move(blocked));
+}
+
+void take_cluster_token(CommandContext& context, std::string_view token) {
+  const auto position = decode_token(cluster_of(context.node).identity().incarnation, token);
   if (!position.ok()) {
     context.reply.error(base::concat("ERR ", position.status().message()));
   } else if (contradicts(context.node, *position)) {
@@ -69,19 +68,6 @@ void take_token(CommandContext& context) {
   } else {
     context.session.reads.see(*position);
     context.reply.ok();
-  }
-}
-
-}  // namespace
-
-// CLIENT TOKEN [token]
-void client_token_command(CommandContext& context) {
-  if (context.arguments.size() > 3) {
-    reply_subcommand_syntax(context);
-  } else if (context.arguments.size() == 2) {
-    give_token(context);
-  } else {
-    take_token(context);
   }
 }
 

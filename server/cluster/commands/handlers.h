@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "server/engine/session/client_pause.h"
 #include "server/engine/session/command.h"
@@ -10,8 +11,12 @@
 
 namespace kvorum::server {
 
-// client_token.cc
-void client_token_command(CommandContext& context);
+// client_token.cc: the parts of CLIENT TOKEN that concern this cluster.
+// False, and no reply: what the session has seen is not known to be committed yet.
+[[nodiscard]] bool reply_cluster_token(Node& node, Session& session);
+// Blocks until `reply_token` has answered, or gives up.
+void give_token(CommandContext& context, bool (*reply_token)(Node&, Session&));
+void take_cluster_token(CommandContext& context, std::string_view token);
 
 // member_commands.cc
 void member_add_command(CommandContext& context);

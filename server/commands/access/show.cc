@@ -10,22 +10,13 @@
 #include "server/commands/command_help.h"
 #include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
+#include "server/engine/replies/map_fields.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 
 namespace {
-
-void reply_field(resp::ReplyWriter& reply, std::string_view name, std::string_view text) {
-  reply.bulk(name);
-  reply.bulk(text);
-}
-
-void reply_number(resp::ReplyWriter& reply, std::string_view name, int64_t number) {
-  reply.bulk(name);
-  reply.integer(number);
-}
 
 // Three pairs.
 void reply_selector(resp::ReplyWriter& reply, const Selector& selector) {
@@ -39,7 +30,7 @@ void reply_denial(resp::ReplyWriter& reply, const DenialLog::Entry& entry, int64
   constexpr std::string_view kPlaces[] = {"toplevel", "multi", "lua"};
   const DeniedAttempt& attempt = entry.attempt;
   reply.map(10);
-  reply_number(reply, "count", static_cast<int64_t>(entry.count));
+  reply_field(reply, "count", static_cast<int64_t>(entry.count));
   reply_field(reply, "reason",
               attempt.reason == Reason::kCommand         ? "command"
               : attempt.reason == Reason::kChannel       ? "channel"
@@ -51,9 +42,9 @@ void reply_denial(resp::ReplyWriter& reply, const DenialLog::Entry& entry, int64
   reply.bulk("age-seconds");
   reply.real(static_cast<double>(now_ms - entry.updated_ms) / 1000);
   reply_field(reply, "client-info", entry.client);
-  reply_number(reply, "entry-id", static_cast<int64_t>(entry.id));
-  reply_number(reply, "timestamp-created", entry.created_ms);
-  reply_number(reply, "timestamp-last-updated", entry.updated_ms);
+  reply_field(reply, "entry-id", static_cast<int64_t>(entry.id));
+  reply_field(reply, "timestamp-created", entry.created_ms);
+  reply_field(reply, "timestamp-last-updated", entry.updated_ms);
 }
 
 }  // namespace

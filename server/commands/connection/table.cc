@@ -77,8 +77,8 @@ constexpr Command kClientSubcommands[] = {
     {"client|setname", 3, kNoScript | kLoading | kStale, kNoKeys, client_setname_command,
      "connection", "2.6.9", "connection-name", "Name this connection",
      "request_policy:all_nodes response_policy:all_succeeded"},
-    {"client|token", -2, kNoScript | kNoMulti, kNoKeys, any_client_token_command, "connection",
-     "7.0.0", "token?", "What this connection has seen, as a token; or catch up with another's"},
+    {"client|token", -2, kNoScript | kNoMulti, kNoKeys, client_token_command, "connection", "7.0.0",
+     "token?", "What this connection has seen, as a token; or catch up with another's"},
     {"client|tracking", -3, kNoScript | kLoading | kStale, kNoKeys, client_tracking_command,
      "connection", "6.0.0",
      "status(ON|OFF) client-id<integer>=REDIRECT? prefix<string>=PREFIX?+ BCAST? OPTIN? OPTOUT? "

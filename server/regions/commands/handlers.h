@@ -29,6 +29,6 @@ void region_digest_command(CommandContext& context);
 void region_wait_command(CommandContext& context);
 void client_regions_command(CommandContext& context);
 // CLIENT TOKEN, in a region or not.
-void any_client_token_command(CommandContext& context);
+void client_token_command(CommandContext& context);
 
 }  // namespace kvorum::server

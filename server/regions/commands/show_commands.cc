@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/engine/arguments.h"
+#include "server/engine/replies/map_fields.h"
 #include "server/regions/commands/figures.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
@@ -17,21 +18,13 @@ using storage::ValueType;
 
 namespace {
 
-void write_field(resp::ReplyWriter& reply, std::string_view name, std::string_view text) {
-  reply.bulk(name);
-  reply.bulk(text);
+using server::reply_field;
+
+void reply_field(resp::ReplyWriter& reply, std::string_view name, uint64_t number) {
+  reply_field(reply, name, static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)));
 }
 
-void write_field(resp::ReplyWriter& reply, std::string_view name, int64_t number) {
-  reply.bulk(name);
-  reply.integer(number);
-}
-
-void write_field(resp::ReplyWriter& reply, std::string_view name, uint64_t number) {
-  write_field(reply, name, static_cast<int64_t>(std::min<uint64_t>(number, INT64_MAX)));
-}
-
-void write_field(resp::ReplyWriter& reply, std::string_view name, const std::vector<int>& numbers) {
+void reply_field(resp::ReplyWriter& reply, std::string_view name, const std::vector<int>& numbers) {
   reply.bulk(name);
   reply.array(numbers.size());
   for (const int number : numbers) reply.integer(number);
@@ -39,18 +32,18 @@ void write_field(resp::ReplyWriter& reply, std::string_view name, const std::vec
 
 void write_own_region(resp::ReplyWriter& reply, const RegionFigures& figures) {
   reply.map(13);
-  write_field(reply, "name", figures.name);
-  write_field(reply, "id", int64_t{figures.id});
-  write_field(reply, "state", figures.state);
-  write_field(reply, "homes", figures.homes);
-  write_field(reply, "link", "self");
-  write_field(reply, "shared", figures.shared);
-  write_field(reply, "primary", figures.primary);
-  write_field(reply, "backlog-bytes", figures.backlog_bytes);
-  write_field(reply, "backlog-room-bytes", figures.backlog_room_bytes);
-  write_field(reply, "backlog-room-seconds", figures.backlog_room_s);
-  write_field(reply, "merging", int64_t{figures.merging ? 1 : 0});
-  write_field(reply, "conflicts", figures.conflicts);
+  reply_field(reply, "name", figures.name);
+  reply_field(reply, "id", int64_t{figures.id});
+  reply_field(reply, "state", figures.state);
+  reply_field(reply, "homes", figures.homes);
+  reply_field(reply, "link", "self");
+  reply_field(reply, "shared", figures.shared);
+  reply_field(reply, "primary", figures.primary);
+  reply_field(reply, "backlog-bytes", figures.backlog_bytes);
+  reply_field(reply, "backlog-room-bytes", figures.backlog_room_bytes);
+  reply_field(reply, "backlog-room-seconds", figures.backlog_room_s);
+  reply_field(reply, "merging", int64_t{figures.merging ? 1 : 0});
+  reply_field(reply, "conflicts", figures.conflicts);
   reply.bulk("alarms");
   reply.array(figures.alarms.size());
   for (const std::string& alarm : figures.alarms) reply.bulk(alarm);
@@ -58,14 +51,14 @@ void write_own_region(resp::ReplyWriter& reply, const RegionFigures& figures) {
 
 void write_other_region(resp::ReplyWriter& reply, const OtherRegionFigures& figures) {
   reply.map(8);
-  write_field(reply, "name", figures.name);
-  write_field(reply, "id", int64_t{figures.id});
-  write_field(reply, "state", figures.state);
-  write_field(reply, "homes", figures.homes);
-  write_field(reply, "link", figures.link);
-  write_field(reply, "silent-ms", figures.silent_ms);
-  write_field(reply, "lag-ms", figures.lag_ms);
-  write_field(reply, "clock-ahead-ms", figures.clock_ahead_ms);
+  reply_field(reply, "name", figures.name);
+  reply_field(reply, "id", int64_t{figures.id});
+  reply_field(reply, "state", figures.state);
+  reply_field(reply, "homes", figures.homes);
+  reply_field(reply, "link", figures.link);
+  reply_field(reply, "silent-ms", figures.silent_ms);
+  reply_field(reply, "lag-ms", figures.lag_ms);
+  reply_field(reply, "clock-ahead-ms", figures.clock_ahead_ms);
 }
 
 // As the IDs of streams: milliseconds, and a counter.
@@ -103,23 +96,23 @@ void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table,
   constexpr std::array<std::string_view, 5> kTypeNames = {"string", "hash", "set", "list", "zset"};
   const bool refused = conflict.winner.region == storage::kNoRegion;
   reply.map(12);
-  write_field(reply, "id", id);
-  write_field(reply, "database", int64_t{conflict.database});
-  write_field(reply, "key", conflict.key);
+  reply_field(reply, "id", id);
+  reply_field(reply, "database", int64_t{conflict.database});
+  reply_field(reply, "key", conflict.key);
   reply.bulk("element");
   conflict.element.has_value() ? reply.bulk(*conflict.element) : reply.null();
-  write_field(reply, "reason", refused ? "refused" : "overwritten");
-  write_field(reply, "region", table.name_of(conflict.loser.region));
-  write_field(reply, "stamp", stamp_in_words(conflict.loser.hlc));
+  reply_field(reply, "reason", refused ? "refused" : "overwritten");
+  reply_field(reply, "region", table.name_of(conflict.loser.region));
+  reply_field(reply, "stamp", stamp_in_words(conflict.loser.hlc));
   reply.bulk("winner");
   refused ? reply.null() : reply.bulk(table.name_of(conflict.winner.region));
   reply.bulk("winner-stamp");
   refused ? reply.null() : reply.bulk(stamp_in_words(conflict.winner.hlc));
-  write_field(reply, "type",
+  reply_field(reply, "type",
               conflict.type ? kTypeNames[static_cast<size_t>(*conflict.type)] : "none");
   reply.bulk("value");
   write_lost_value(reply, conflict);
-  write_field(reply, "truncated", int64_t{conflict.truncated ? 1 : 0});
+  reply_field(reply, "truncated", int64_t{conflict.truncated ? 1 : 0});
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
-// CLIENT TOKEN in a region: the cluster's own token, and a vector by which other regions can go.
+// CLIENT TOKEN. A region's token is the cluster's own, and a vector by which other regions can go.
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <string>
 #include <vector>
@@ -8,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/arguments.h"
 #include "server/engine/session/session_token.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
@@ -58,18 +58,23 @@ std::optional<RegionToken> decode_region_token(std::string_view text) {
 }
 
 // Answers at once if `finish` does, or else as soon as it does.
-void block_for_token(CommandContext& context, std::string_view timeout_error,
-                     std::function<bool(Session&)> finish) {
+void await_token(CommandContext& context, std::function<bool(Session&)> finish) {
   Node& node = context.node;
   if (finish(context.session)) return;
   auto blocked = std::make_unique<Blocked>();
   blocked->deadline_us =
       node.clock().monotonic_us() + 1000 * node.options().values().write_timeout_ms;
   blocked->try_finish = std::move(finish);
-  blocked->on_timeout = [timeout_error](Session& session) {
-    session.writer().error(timeout_error);
+  blocked->on_timeout = [](Session& session) {
+    session.writer().error(
+        "TRYAGAIN What the token names has not come to this region in time. Ask again.");
   };
   node.waits().block(context.session, std::move(blocked));
+}
+
+// A follower may be so far behind that it does not know of the regions yet.
+bool may_learn_of_regions(Node& node) {
+  return regions_of(node).table() == nullptr && node.follows();
 }
 
 // Null, after answering why, if this node's region does not serve.
@@ -83,12 +88,14 @@ const storage::RegionTable* serving_table(Node& node, Session& session) {
   return nullptr;
 }
 
-// The vector is read from the keyspace, so what the session has seen has to be applied here. Its
-// entries may be of records that are not committed here, but are in the regions that made them.
-bool give_region_token(Node& node, Session& session) {
+// The keyspace tells whether this is a region, and its vector. So what the session has seen has to
+// be applied here. The vector's entries may be of records that are not committed here, but are in
+// the regions that made them.
+bool reply_any_token(Node& node, Session& session) {
   const RecordLog& log = node.log();
   const Position shown = std::min(log.commit(), log.applied());
   if (session.reads.seen > shown) return false;
+  if (!node.region_status().active) return reply_cluster_token(node, session);
   const storage::RegionTable* const table = serving_table(node, session);
   if (table == nullptr) return true;
   const std::string local = encode_token(log.identity().incarnation, shown);
@@ -106,8 +113,7 @@ class TokenWait {
       : node_(node), federation_(token.federation), wanted_(token.vector) {}
 
   bool operator()(Session& session) {
-    // A follower may be so far behind that it does not know of the regions yet.
-    if (regions_of(node_).table() == nullptr && node_.follows()) return false;
+    if (may_learn_of_regions(node_)) return false;
     const storage::RegionTable* const table = serving_table(node_, session);
     if (table == nullptr) return true;
     if (federation_ != federation_number(*table)) {
@@ -147,31 +153,47 @@ void take_region_token(CommandContext& context) {
   const std::optional<RegionToken> token = decode_region_token(context.arguments[2]);
   if (!token.has_value())
     return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
-  if (!decode_token(context.node.log().identity().incarnation, token->local).ok()) {
-    return block_for_token(
-        context, "TRYAGAIN What the token names has not come to this region in time. Ask again.",
-        TokenWait(context.node, *token));
+  if (decode_token(context.node.log().identity().incarnation, token->local).ok()) {
+    return take_cluster_token(context, token->local);
   }
-  const std::array<std::string_view, 3> local = {context.arguments[0], context.arguments[1],
-                                                 token->local};
-  CommandContext inner = context;
-  inner.arguments = local;
-  client_token_command(inner);
+  await_token(context, TokenWait(context.node, *token));
+}
+
+// Another region's node gives a cluster's token as long as it does not know of the regions. That
+// names only what was written before them, which every region has got with its copy.
+bool take_early_token(Node& node, Session& session, std::string_view token) {
+  if (may_learn_of_regions(node)) return false;
+  const Regions& regions = regions_of(node);
+  const std::vector<storage::Region> none;
+  for (const storage::Region& region : regions.table() ? regions.table()->regions : none) {
+    const bool given = !region.removed && decode_token(region.incarnation, token).ok();
+    if (!given) continue;
+    if (serving_table(node, session) != nullptr) session.writer().ok();
+    return true;
+  }
+  session.writer().error("ERR the token is of another cluster");
+  return true;
+}
+
+bool may_be_early_token(Node& node, std::string_view token) {
+  return !node.options().values().region_name.empty() &&
+         absl::IsFailedPrecondition(
+             decode_token(node.log().identity().incarnation, token).status());
 }
 
 }  // namespace
 
 // CLIENT TOKEN [token]
-void any_client_token_command(CommandContext& context) {
-  if (context.arguments.size() == 3 && context.arguments[2].starts_with(kRegionTokenPrefix)) {
-    take_region_token(context);
-  } else if (context.arguments.size() == 2 && context.node.region_status().active) {
-    block_for_token(
-        context, "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.",
-        [&node = context.node](Session& session) { return give_region_token(node, session); });
-  } else {
-    client_token_command(context);
-  }
+void client_token_command(CommandContext& context) {
+  Node& node = context.node;
+  if (context.arguments.size() > 3) return reply_subcommand_syntax(context);
+  if (context.arguments.size() == 2) return give_token(context, reply_any_token);
+  const std::string_view token = context.arguments[2];
+  if (token.starts_with(kRegionTokenPrefix)) return take_region_token(context);
+  if (!may_be_early_token(node, token)) return take_cluster_token(context, token);
+  await_token(context, [&node, token = std::string(token)](Session& session) {
+    return take_early_token(node, session, token);
+  });
 }
 
 }  // namespace kvorum::server

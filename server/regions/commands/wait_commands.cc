@@ -1,36 +1,26 @@
 // REGION WAIT and CLIENT REGIONS: how many regions a client wants to be sure of.
 #include <algorithm>
 #include <memory>
-#include <string>
-#include <vector>
+#include <optional>
 
-#include "server/cluster/core/cluster_of.h"
-#include "server/cluster/forwarding/forwarded_client.h"
+#include "replication/membership.h"
+#include "server/cluster/commands/record_wait.h"
 #include "server/engine/arguments.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
 
 namespace kvorum::server {
 
-using storage::Position;
-
 namespace {
 
-class RegionWait {
+// Counts the other regions that have committed all that this one had when it was first asked.
+class RegionCount {
  public:
-  RegionWait(Node& node, Position record) : node_(node), record_(record) {}
+  explicit RegionCount(Node& node) : node_(node) {}
 
-  // What the client has seen went with an earlier leader. No region will ever have it.
-  [[nodiscard]] bool lost() const {
-    const replication::Replica& replica = cluster_of(node_).replica();
-    return record_.lsn > replica.log().base().lsn && replica.committed(record_) == false;
-  }
-  [[nodiscard]] bool kept() const { return !lost() && record_.lsn <= node_.log().commit().lsn; }
-
-  // The other regions that have committed all that this one had when it was first asked.
-  int64_t count() {
+  int64_t now() {
     RegionLeader* const leader = regions_of(node_).leader();
-    if (leader == nullptr || lost() || leader->ledger().newest_own() == storage::Hlc{0}) return 0;
+    if (leader == nullptr || leader->ledger().newest_own() == storage::Hlc{0}) return 0;
     const Ledger& ledger = leader->ledger();
     if (!wanted_.has_value() || !ledger.vector().covers(*wanted_)) wanted_ = ledger.data_vector();
     return std::count_if(ledger.table.regions.begin(), ledger.table.regions.end(),
@@ -43,7 +33,6 @@ class RegionWait {
 
  private:
   Node& node_;
-  const Position record_;
   std::optional<storage::VersionVector> wanted_;
 };
 
@@ -58,31 +47,15 @@ void region_wait_command(CommandContext& context) {
       serving_leader(context) == nullptr) {
     return;
   }
-  const auto wait = std::make_shared<RegionWait>(
-      node, std::max(context.session.last_write, context.session.reads.seen));
-  if (const int64_t count = wait->count(); count >= regions && wait->kept()) {
-    return context.reply.integer(count);
-  }
-  auto blocked = std::make_unique<Blocked>();
-  if (timeout_ms != 0 && timeout_ms < INT64_MAX / 2000) {
-    blocked->deadline_us = node.clock().monotonic_us() + 1000 * timeout_ms;
-  }
-  blocked->on_timeout = [wait](Session& session) { session.writer().integer(wait->count()); };
-  const std::vector<std::string> command(context.arguments.begin(), context.arguments.end());
-  blocked->try_finish = [&node, wait, regions, command](Session& session) {
-    if (wait->kept() && !node.log().leading()) {
-      session.waits_for->elsewhere = command;
-    } else if (wait->lost() || (wait->kept() && wait->count() >= regions) ||
-               (node.log().leading() && regions_of(node).leader() == nullptr)) {
-      session.writer().integer(wait->count());
-    } else if (cluster_of(node).outage()) {
-      session.writer().error(why_not_sent(cluster_of(node)));
-    } else {
-      return false;
-    }
-    return true;
+  const auto count = std::make_shared<RegionCount>(node);
+  const auto reached = [&node, count, regions](storage::Lsn lsn) {
+    const bool enough = count->now() >= regions && lsn <= node.log().commit().lsn;
+    return enough || (node.log().leading() && regions_of(node).leader() == nullptr);
   };
-  node.waits().block(context.session, std::move(blocked));
+  const auto answer = [count](Session& session, storage::Lsn lsn) {
+    session.writer().integer(lsn == storage::Lsn::max() ? 0 : count->now());
+  };
+  wait_until_reached(context, timeout_ms, {reached, answer});
 }
 
 // CLIENT REGIONS [read-quorum write-quorum]

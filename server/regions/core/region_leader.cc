@@ -70,9 +70,9 @@ bool RegionLeader::may_write() const {
 void RegionLeader::end_turn() {
   constexpr int64_t kShortestSliceUs = 2000, kLongestSliceUs = 8000;
   // The shell ends a turn again as long as that gives it something to send, which each slice does.
-  // A second slice would keep it from reading what clients have sent. Only the shell counts turns.
+  // A second slice would keep it from reading what clients have sent.
   const uint64_t turn = node_.statistics().loop_turns;
-  if (std::exchange(turn_, turn) == turn && turn != 0 && busy_) return;
+  if (std::exchange(turn_, turn) == turn && busy_) return;
   Host& host = node_.host();
   const int64_t now_us = host.monotonic_us();
   const uint64_t commands =

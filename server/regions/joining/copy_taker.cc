@@ -19,8 +19,7 @@ bool belongs_in_copy(const Effect& effect) {
     return false;
   }
   if (effect.database != storage::kSystemDatabase) return effect.database < storage::kDatabaseCount;
-  return changes_users_or_functions(effect) || stores_request_id(effect) ||
-         effect.key == storage::kConflictsKey || effect.key == storage::kConflictCountKey;
+  return is_copied_system_key(effect.key, effect.kind == EffectKind::kSet ? effect.expiry_ms : 0);
 }
 
 }  // namespace

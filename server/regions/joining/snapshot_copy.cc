@@ -3,9 +3,8 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/regions/writes/travelling_keys.h"
 #include "storage/keyspace/changed_keys.h"
-#include "storage/keyspace/script_keys.h"
-#include "storage/keyspace/users_key.h"
 
 namespace kvorum::server {
 
@@ -20,14 +19,6 @@ namespace {
 // In parts: how much of the file one step looks at, and how much it makes.
 constexpr size_t kPartsReadInStep = 16;
 constexpr size_t kPartsMadeInStep = 4;
-
-// The others belong to one cluster: its scripts, its options, its own view of the regions.
-bool is_copied_system_key(const EncodedEntry& entry) {
-  const std::string_view key = entry.fields.key;
-  const bool request_id = entry.fields.expiry_ms != 0;
-  return request_id || key == storage::kUsersKey || key == storage::kFunctionsKey ||
-         key == storage::kConflictsKey || key == storage::kConflictCountKey;
-}
 
 // Set lookups take Abseil's own view, which Debian's build does not make the standard one.
 absl::string_view as_set_key(std::string_view key) { return {key.data(), key.size()}; }
@@ -135,7 +126,7 @@ std::optional<uint8_t> SnapshotCopy::target_of(EncodedEntry& entry) const {
   uint8_t database = block_.database;
   bool copied = true;
   if (database == kSystemDatabase) {
-    copied = is_copied_system_key(entry);
+    copied = is_copied_system_key(entry.fields.key, entry.fields.expiry_ms);
   } else if (storage::is_base_table(database)) {
     if (database != mark.base_table || entry.fields.key.empty()) return std::nullopt;
     database = static_cast<uint8_t>(entry.fields.key.front());  // with kMissingBaseFlag

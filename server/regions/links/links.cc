@@ -17,6 +17,7 @@ using storage::RegionStage;
 namespace {
 
 constexpr int64_t kShortLinkPauseUs = 200'000, kLongLinkPauseUs = 1'000'000;
+constexpr int64_t kHeldAgainstUs = 10'000'000;
 
 int64_t pause_after(const Refusal& refusal) {
   return refusal.cause == Refusal::Cause::kNotYet ? kShortLinkPauseUs : kLongLinkPauseUs;
@@ -121,6 +122,7 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
   } else {
     contact.link =
         std::make_unique<Link>(parts_.node, ledger, parts_.merger, *contact.channel, hello.id);
+    contact.linked_us = parts_.node.clock().patience_us();
     parts_.node.host().log(LogLevel::kInfo, base::concat("linked with region '", hello.name,
                                                          "' at ", contact.channel->address()));
     list_links();
@@ -136,7 +138,7 @@ void Links::list_links() {
   std::sort(links_.begin(), links_.end(),
             [](const Link* a, const Link* b) { return a->region() < b->region(); });
   for (const Link* each : links_) {
-    if (!slow_until_us_.contains(each->region())) direct.push_back(each->region());
+    if (!unreliable_until_us_.contains(each->region())) direct.push_back(each->region());
   }
   for (Link* each : links_) each->ask_for_records(direct);
 }
@@ -144,7 +146,14 @@ void Links::list_links() {
 void Links::end(Contact& contact, int64_t pause_us) {
   if (std::exchange(contact.ended, true)) return;
   contact.channel->close(pause_us);
-  if (contact.link != nullptr) list_links();
+  if (contact.link == nullptr) return;
+  // The other links begin anew whenever a reliable one comes or goes. If that happened in each of
+  // their round trips, they would never bring anything.
+  const int64_t now_us = parts_.node.clock().patience_us();
+  if (now_us - contact.linked_us < kHeldAgainstUs) {
+    unreliable_until_us_[contact.link->region()] = now_us + kHeldAgainstUs;
+  }
+  list_links();
 }
 
 void Links::closed(RegionChannel& channel, std::string_view reason) {
@@ -310,7 +319,6 @@ bool Links::take_copy() {
 }
 
 void Links::tick(bool takes) {
-  constexpr int64_t kHeldAgainstUs = 10'000'000;
   std::erase_if(contacts_, [](const auto& each) { return each->ended; });
   const Ledger& ledger = parts_.ledger;
   const int64_t now_us = parts_.node.clock().patience_us();
@@ -318,12 +326,12 @@ void Links::tick(bool takes) {
   constexpr int64_t kLongestWaitUs = 1'000'000, kLongestWaitBehindUs = 10'000'000;
   const bool behind = any_behind();
   const auto is_over = [&](const auto& each) { return !behind && each.second <= now_us; };
-  bool changed = absl::erase_if(slow_until_us_, is_over) > 0;
+  bool changed = absl::erase_if(unreliable_until_us_, is_over) > 0;
   size_t started = 0;
   for (Link* each : links_) {
     for (const RegionId region :
          each->overdue(takes, behind ? kLongestWaitBehindUs : kLongestWaitUs)) {
-      slow_until_us_[region] = now_us + kHeldAgainstUs;
+      unreliable_until_us_[region] = now_us + kHeldAgainstUs;
       changed = true;
     }
     if (each->sender().started()) ++started;

@@ -77,7 +77,8 @@ class Links {
     std::unique_ptr<Link> link = {};
     std::unique_ptr<CopyGiver> giver = {};
     std::unique_ptr<CopyTaker> taker = {};
-    bool ended = false;  // it is forgotten at the next tick
+    int64_t linked_us = 0;  // TurnClock::patience_us()
+    bool ended = false;     // it is forgotten at the next tick
   };
 
   [[nodiscard]] Contact* find(const RegionChannel& channel) const;
@@ -93,8 +94,9 @@ class Links {
   const Parts parts_;
   std::vector<std::unique_ptr<Contact>> contacts_;
   std::vector<Link*> links_;
-  // Regions whose links have kept others waiting, and until when that is held against them.
-  absl::btree_map<storage::RegionId, int64_t> slow_until_us_;
+  // Regions whose links have kept others waiting or have not lasted, and until when their records
+  // are asked for on the other links too.
+  absl::btree_map<storage::RegionId, int64_t> unreliable_until_us_;
   std::optional<Verdict> verdict_;
   KeyCheckCounts key_checks_;
   const storage::Hlc hlc_at_start_;

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "storage/keyspace/changed_keys.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/users_key.h"
+#include "storage/regions/region_state.h"
 
 namespace kvorum::server {
 
@@ -19,6 +21,15 @@ namespace kvorum::server {
 [[nodiscard]] inline bool stores_request_id(const storage::Effect& effect) {
   return effect.database == storage::kSystemDatabase && effect.kind == storage::EffectKind::kSet &&
          effect.expiry_ms != 0 && effect.key.starts_with("request");
+}
+
+// What a joiner gets of the system database. The rest belongs to one cluster: its scripts, its
+// options, its own view of the regions.
+[[nodiscard]] inline bool is_copied_system_key(std::string_view key, storage::ExpiryMs expiry_ms) {
+  const storage::Effect set{
+      .database = storage::kSystemDatabase, .key = key, .expiry_ms = expiry_ms};
+  return changes_users_or_functions(set) || stores_request_id(set) ||
+         key == storage::kConflictsKey || key == storage::kConflictCountKey;
 }
 
 // Here and below, bit n stands for table n.

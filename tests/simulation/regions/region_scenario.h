@@ -80,7 +80,7 @@ class RegionScenario {
 
   // The first `regions` sites become a federation, with the databases shared that the layout says.
   void form(size_t regions = kMostSites) {
-    site(kA).start();
+    if (!site(kA).started()) site(kA).start();
     operator_.create();
     operator_.share();
     for (size_t i = 1; i < std::min(regions, federation_.sites().size()); ++i) operator_.join({i});

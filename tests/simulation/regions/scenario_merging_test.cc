@@ -210,5 +210,21 @@ TEST(RegionQuorumTest, ATokenWaitsInAnotherRegionAndWaitCountsWhoHasTheWrite) {
   EXPECT_EQ(read_with_token(), "new");
 }
 
+TEST(RegionQuorumTest, ATokenOfANodeThatKnowsNoRegionsYetHoldsInAllOfThem) {
+  RegionScenario story({3, 3, 1});
+  story.site(kA).start();
+  RegionClient writer = story.client(kA);
+  EXPECT_EQ(writer.ask("SET key old"), "OK");
+  const std::string token = writer.ask("CLIENT TOKEN");
+  story.form(2);
+  RegionClient reader = story.client(kB);
+  EXPECT_EQ(reader.ask({"CLIENT", "TOKEN", token}), "OK");
+  EXPECT_EQ(reader.ask("GET key"), "old");
+  story.outsider(kC).adjust = [](server::Options& options) { options.region_join.clear(); };
+  story.site(kC).start();
+  EXPECT_EQ(reader.ask({"CLIENT", "TOKEN", story.ask(kC, "CLIENT TOKEN")}),
+            "-ERR the token is of another cluster");
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

@@ -106,6 +106,38 @@ TEST(RegionMistakeTest, ARegionThatIsRolledBackByACopyOfItsDiskStops) {
   expect_no_link_after_going_back(story, story.copy_files(kB, "data"), "rolled-back");
 }
 
+TEST(RegionMistakeTest, ACopyOfADataDirectoryTakesWritesOnlyOnceAnotherRegionHasConfirmedIt) {
+  RegionScenario story({1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kB, "INCR n"), "1");
+  story.isolate(kB);
+  story.node(kB).crash();
+  story.restart_with(kB, story.copy_files(kB, "data"));
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kB, "INCR n"), StartsWith("-TRYAGAIN This data directory is a copy"));
+  story.reconnect();
+  EXPECT_EQ(story.await(kB, "INCR n", "2"), "2");
+  EXPECT_EQ(story.await(kA, "GET n", "2"), "2");
+}
+
+// Region c restarts again and again, and is so near to b that they link each time.
+TEST(RegionMistakeTest, ALinkThatComesAndGoesDoesNotStarveAnother) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    plan.sites[kA].distance_us = 250'000;
+    plan.region_timeout_ms = 5000;
+  });
+  story.form();
+  RegionClient writer = story.client(kA), reader = story.client(kB);
+  for (int restarts = 0; restarts < 20; ++restarts) {
+    story.node(kC).crash();
+    story.node(kC).start();
+    story.run_ms(300);
+    if (restarts == 2) writer.send({"SET", "key", "arrived"});
+  }
+  EXPECT_EQ(reader.ask("GET key"), "arrived");
+  story.expect_agreement();
+}
+
 TEST(RegionMistakeTest, RecordsTakeAnyPathAndWithoutOneThereIsAnAlarm) {
   RegionScenario story({1, 1, 1}, [](RegionPlan& plan) { plan.topology = Topology::kStar; });
   story.form();

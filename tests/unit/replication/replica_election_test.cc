@@ -162,22 +162,29 @@ TEST(ReplicaElectionTest, ATransferIsNotHeldUpByStickiness) {
 // docs/replication.md, "boot wait": the node may have acknowledged a heartbeat before it stopped.
 TEST(ReplicaElectionTest, NoVoteForOneElectionTimeoutAfterAStart) {
   for (const bool pre_vote : {true, false}) {
-    for (const bool transfer : {true, false}) {
-      ReplicaStart start = start_of(3);
-      start.newborn = false;
-      LoneReplica voter(std::move(start));
-      Message request = LoneReplica::vote_request(2, {});
-      request.pre_vote = pre_vote;
-      request.transfer = transfer;
-      voter.pass(299);
-      voter.step(2, request);
-      EXPECT_FALSE(granted(voter));
-      voter.pass(1);
-      request.term = Term{3};
-      voter.step(2, request);
-      EXPECT_TRUE(granted(voter));
-    }
+    ReplicaStart start = start_of(3);
+    start.newborn = false;
+    LoneReplica voter(std::move(start));
+    Message request = LoneReplica::vote_request(2, {});
+    request.pre_vote = pre_vote;
+    voter.pass(299);
+    voter.step(2, request);
+    EXPECT_FALSE(granted(voter));
+    voter.pass(1);
+    request.term = Term{3};
+    voter.step(2, request);
+    EXPECT_TRUE(granted(voter));
   }
+}
+
+TEST(ReplicaElectionTest, ATransferIsNotHeldUpByTheWaitAfterAStart) {
+  ReplicaStart start = start_of(3);
+  start.newborn = false;
+  LoneReplica voter(std::move(start));
+  Message request = LoneReplica::vote_request(2, {});
+  request.transfer = true;
+  voter.step(2, request);
+  EXPECT_TRUE(granted(voter));
 }
 
 // A hand-over to a node that has just been restarted: the leader that asks for it has given up its
