@@ -25,10 +25,6 @@ void PlannedChanges::run() {
   clients.deliveries().calm = true;
   clients.start();
   for (const Fault change : world_.parameters.planned_changes) {
-    // A removed leader has no vote for its successor, nor has a node that has only just started.
-    if (change == Fault::kMemberChange) {
-      simulation_.run_for(world_.parameters.election_timeout_ms * 1000);
-    }
     simulation_.run_for(world_.random.between(20'000, 150'000));
     clients.burst(8);
     simulation_.run_for(world_.random.between(0, 20 * world_.parameters.latency_us));

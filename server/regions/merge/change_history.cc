@@ -37,17 +37,17 @@ bool is_plain_add(const SharedChange& change) {
 }
 
 ChangeHistory::ChangeHistory(const KeyChanges& changes, const Bases& bases, RegionId self,
-                             Hlc floor, Refused refused)
+                             Hlc cutoff, Refused refused)
     : changes_(changes),
       bases_(bases),
       self_(self),
       refused_(std::move(refused)),
-      floor_(floor),
+      cutoff_(cutoff),
       before_(changes.keyspace().hash_seed()),
       work_(changes.keyspace().hash_seed()) {}
 
-void ChangeHistory::reset(Hlc floor) {
-  floor_ = floor;
+void ChangeHistory::reset(Hlc cutoff) {
+  cutoff_ = cutoff;
   from_bases_ = true;
   bytes_ = 0;
   dirty_.clear();
@@ -281,7 +281,7 @@ void ChangeHistory::fold_first(RegionId region, Queue& queue) {
   }
   const Change& change = queue.changes.front();
   Key& key = *change.key;
-  floor_ = std::max(floor_, change.stamp);
+  cutoff_ = std::max(cutoff_, change.stamp);
   // A clean key's last change needs no applying: clients see the result.
   const bool counts = Order{{change.stamp, region}, queue.first} > key.overwritten;
   if (counts && (key.changes > 1 || key.dirty()) &&

@@ -1,4 +1,4 @@
-// The changes of shared keys after a stamp, the *floor*, and for each of their keys the value
+// The changes of shared keys after a stamp, the *cutoff*, and for each of their keys the value
 // before them: all that it takes to put a late change into its place. It also knows which keys are
 // *dirty*: clients may see another value than their changes give. It changes nothing that clients
 // see. Belongs to the loop.
@@ -83,13 +83,13 @@ class ChangeHistory {
   using Refused = std::function<void(const Key& key, storage::Hlc stamp)>;
 
   ChangeHistory(const KeyChanges& changes, const Bases& bases, storage::RegionId self,
-                storage::Hlc floor, Refused refused);
+                storage::Hlc cutoff, Refused refused);
 
   // Forgets everything. Until follow_clients(), new keys begin with their bases and are dirty.
-  void reset(storage::Hlc floor);
+  void reset(storage::Hlc cutoff);
   void follow_clients() { from_bases_ = false; }
 
-  [[nodiscard]] storage::Hlc floor() const { return floor_; }
+  [[nodiscard]] storage::Hlc cutoff() const { return cutoff_; }
   [[nodiscard]] size_t memory_bytes() const { return bytes_; }
   [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
     return find(hash_of(database, key), database, key) != nullptr;
@@ -105,7 +105,7 @@ class ChangeHistory {
     return before_.find(key.database, key.name);
   }
   // A change but an overwrite.
-  // REQUIRES: key.has_before; the stamp is above the floor, and its region's newest.
+  // REQUIRES: key.has_before; the stamp is above the cutoff, and its region's newest.
   void add(Key& key, storage::RegionStamp stamp, storage::ExpiryMs time_ms, Kept change);
   // An overwrite that is the key's newest change, and that clients see.
   void add_shown_overwrite(Key& key, storage::RegionStamp stamp);
@@ -164,7 +164,7 @@ class ChangeHistory {
   const Bases& bases_;
   const storage::RegionId self_;
   const Refused refused_;
-  storage::Hlc floor_;
+  storage::Hlc cutoff_;
   bool from_bases_ = false;
   size_t bytes_ = 0;
   Keys keys_;

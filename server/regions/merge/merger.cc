@@ -63,8 +63,8 @@ Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
   must_rebuild_ |= !held_.empty();
 }
 
-std::unique_ptr<ChangeHistory> Merger::make_history(Hlc floor) {
-  return std::make_unique<ChangeHistory>(node_.keys().changes(), bases_, ledger_.self(), floor,
+std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
+  return std::make_unique<ChangeHistory>(node_.keys().changes(), bases_, ledger_.self(), cutoff,
                                          [this](const ChangeHistory::Key& key, Hlc stamp) {
                                            conflicts_.note_refused(key.database, key.name, stamp);
                                          });
@@ -164,7 +164,7 @@ bool Merger::commutes(const ChangeHistory::Key& key, const SharedChange& change,
 void Merger::arrive(const storage::RegionRecord& record, const storage::Item& item) {
   conflicts_.note_arrived(record, item);
   if (item.kind != storage::ItemKind::kChange || is_among(held_, record.origin)) return;
-  if (record.stamp <= history_->floor()) {
+  if (record.stamp <= history_->cutoff()) {
     held_.push_back(record.origin);
     must_rebuild_ = true;
     mover_ = nullptr;
@@ -353,7 +353,7 @@ bool Merger::move_mark(TimeSlice& time) {
   if (mover_ == nullptr) {
     if (now_us < next_move_us_) return false;
     const storage::Checkpoint* const to = ledger_.settled_checkpoint();
-    if (to == nullptr || history_->floor() > to->hlc) return false;
+    if (to == nullptr || history_->cutoff() > to->hlc) return false;
     if (!history_->fold(to->hlc, 0, time) || history_->any_folded_dirty()) return true;
     mover_ = std::make_unique<MarkMover>(node_, ledger_, bases_, *history_, *to, ++moves_);
   }
@@ -368,7 +368,8 @@ bool Merger::move_mark(TimeSlice& time) {
 }
 
 bool Merger::is_settled(uint8_t database, std::string_view key) const {
-  return !merging() && history_->floor() <= ledger_.horizon() && !history_->contains(database, key);
+  return !merging() && history_->cutoff() <= ledger_.horizon() &&
+         !history_->contains(database, key);
 }
 
 }  // namespace kvorum::server

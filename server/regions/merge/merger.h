@@ -61,7 +61,7 @@ class Merger {
     std::optional<storage::EntryPtr> before;
   };
 
-  [[nodiscard]] std::unique_ptr<ChangeHistory> make_history(storage::Hlc floor);
+  [[nodiscard]] std::unique_ptr<ChangeHistory> make_history(storage::Hlc cutoff);
   void stage(const storage::SharedChange& change, const storage::Entry* entry);
   [[nodiscard]] bool commutes(const ChangeHistory::Key& key, const storage::SharedChange& change,
                               const storage::Entry* entry) const;

@@ -77,7 +77,7 @@ void Rebuild::feed(const storage::RegionRecord& record) {
   base::LongLoop loop;
   for (std::string_view items = record.items; storage::take_item(items, item); loop.step()) {
     if (item.kind != storage::ItemKind::kChange) continue;
-    too_late_ |= record.stamp <= history_.floor();
+    too_late_ |= record.stamp <= history_.cutoff();
     if (too_late_) return;
     ChangeHistory::Key& key = history_.key(item.change.effect.database, item.change.effect.key);
     if (item.change.kind == storage::ChangeKind::kOverwrite) {

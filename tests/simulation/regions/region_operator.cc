@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace kvorum::simulation {
 
@@ -120,12 +121,19 @@ bool RegionOperator::finished() const {
 void RegionOperator::look_around() {
   const int64_t passed_us = world_.now_us() - started_us_;
   for (Site& site : federation_.sites()) {
-    if (!site.started() && passed_us >= plan_.sites[site.index()].joins_after_us) site.start();
+    if (!site.started() && passed_us >= plan_.sites[site.index()].joins_after_us) {
+      // Its neighbours may come later, and cannot join while it has no path to the others.
+      site.keeps_primary = plan_.topology == Topology::kRing;
+      site.start();
+    }
     if (!joined_[site.index()] && site.log().member()) {
       federation_.count("join during faults");
       forget_primary(site);
     }
     if (site.leaves && passed_us >= plan_.removal_after_us && !is_removed(site)) remove(site);
+  }
+  for (Site& site : federation_.sites()) {
+    if (all_have_joined() && std::exchange(site.keeps_primary, false)) forget_primary(site);
   }
   if (!finished()) world_.queue.after(kOperatorLookUs, [this] { look_around(); });
 }

@@ -210,6 +210,18 @@ TEST(RegionQuorumTest, ATokenWaitsInAnotherRegionAndWaitCountsWhoHasTheWrite) {
   EXPECT_EQ(read_with_token(), "new");
 }
 
+TEST(RegionQuorumTest, ADigestAtAFollowerHasWhatTheLeaderHasAcknowledged) {
+  RegionScenario story({3, 1});
+  story.form();
+  RegionClient leader(story.federation(), story.site(kA).leader()->id());
+  RegionClient follower = story.client(kA);
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(leader.ask("INCR n"), std::to_string(i + 1));
+    const std::string digest = follower.ask("REGION DIGEST");
+    EXPECT_EQ(digest, leader.ask("REGION DIGEST"));
+  }
+}
+
 TEST(RegionQuorumTest, ATokenOfANodeThatKnowsNoRegionsYetHoldsInAllOfThem) {
   RegionScenario story({3, 3, 1});
   story.site(kA).start();

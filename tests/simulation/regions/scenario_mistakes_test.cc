@@ -112,12 +112,16 @@ TEST(RegionMistakeTest, ACopyOfADataDirectoryTakesWritesOnlyOnceAnotherRegionHas
   EXPECT_EQ(story.ask(kB, "INCR n"), "1");
   story.isolate(kB);
   story.node(kB).crash();
-  story.restart_with(kB, story.copy_files(kB, "data"));
+  for (const auto& [name, bytes] : story.copy_files(kB, "data")) {
+    ASSERT_TRUE(story.node(kB).disk().remove("data/" + name).ok());
+    story.node(kB).disk().set_contents("data/" + name, bytes);
+  }
+  story.node(kB).start();
   story.run_ms(3000);
   EXPECT_THAT(story.ask(kB, "INCR n"), StartsWith("-TRYAGAIN This data directory is a copy"));
   story.reconnect();
   EXPECT_EQ(story.await(kB, "INCR n", "2"), "2");
-  EXPECT_EQ(story.await(kA, "GET n", "2"), "2");
+  story.expect_agreement();
 }
 
 // Region c restarts again and again, and is so near to b that they link each time.

@@ -60,7 +60,7 @@ void Site::configure(int node, server::Options& options) const {
     }
   }
   // Left out afterwards, or every region would have a link with the first one.
-  if (index_ != 0 && !log_.member()) add_addresses(0, options.region_join);
+  if (index_ != 0 && (keeps_primary || !log_.member())) add_addresses(0, options.region_join);
   if (adjust) adjust(options);
 }
 

@@ -62,6 +62,8 @@ class Site {
 
   // It is not expected to agree with the others in the end.
   bool leaves = false;
+  // It goes on dialling the first site after it has joined.
+  bool keeps_primary = false;
   // Sites that are no longer among its sources.
   std::set<size_t> unlisted;
   // What a scenario changes in the configuration of its nodes.
