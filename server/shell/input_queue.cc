@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "server/shell/connection.h"
+#include "server/shell/pipeline_prefetch.h"
 
 namespace kvorum::server {
 
@@ -67,15 +68,15 @@ void InputQueue::serve() {
 size_t InputQueue::prefetch_from(size_t first) {
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
   size_t count = 0, next = first;
-  int database = 0;
+  const Session* session = nullptr;
   for (; next < queue_.size() && count < keys.size(); ++next) {
     Connection* connection = queue_[next];
     if (connection == nullptr) continue;
-    if (count > 0 && connection->session().database != database) break;
-    database = connection->session().database;
+    if (count > 0 && connection->session().database != session->database) break;
+    session = &connection->session();
     count += connection->next_keys(std::span(keys).subspan(count));
   }
-  node_.keyspace().prefetch(database, {keys.data(), count});
+  if (count > 0) prefetch_keys(node_, *session, {keys.data(), count});
   threads_.count_prefetch(count);
   return next;
 }

@@ -5,15 +5,28 @@
 
 #include <array>
 #include <cstddef>
+#include <span>
 #include <string_view>
 
 #include "resp/parser.h"
 #include "server/engine/node.h"
+#include "server/regions/core/shared_prefetch.h"
 
 namespace kvorum::server {
 
 // The next keys of a pipeline are prefetched when so few commands are left before them.
 inline constexpr size_t kPrefetchDistance = 3;
+
+// Keys of the session's database. One that has just written will probably do so again.
+inline void prefetch_keys(Node& node, const Session& session,
+                          std::span<const std::string_view> keys) {
+  node.keyspace().prefetch(session.database, keys);
+  if (!node.region_status().is_shared(session.database)) return;
+  const Command* last = session.activity.last_command;
+  if (last != nullptr && (last->flags & command_flag::kWrite)) {
+    prefetch_shared_keys(node, session.database, keys);
+  }
+}
 
 // Prefetches the next keys that a client's parser shows.
 inline void prefetch_pipeline(Node& node, const Session& session, resp::Parser& parser) {
@@ -26,7 +39,7 @@ inline void prefetch_pipeline(Node& node, const Session& session, resp::Parser& 
   }
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
   const size_t count = parser.look_ahead(keys);
-  if (count > 0) node.keyspace().prefetch(session.database, {keys.data(), count});
+  if (count > 0) prefetch_keys(node, session, {keys.data(), count});
 }
 
 }  // namespace kvorum::server

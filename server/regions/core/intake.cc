@@ -1,5 +1,6 @@
 #include "server/regions/core/intake.h"
 
+#include <array>
 #include <utility>
 
 #include "base/text.h"
@@ -53,6 +54,30 @@ Link* Intake::next_link() {
     }
   }
   return oldest;
+}
+
+// Only the first items of a record count, and those of one database: most records have one item,
+// and neighbours are mostly of one database.
+void Intake::prefetch(RecordQueue& queue) {
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  size_t count = 0, looks = 0;
+  uint8_t database = 0;
+  queue.look_ahead([&](const RegionRecord& record) {
+    Item item;
+    std::string_view items = record.items;
+    do {
+      if (!storage::take_item(items, item)) continue;
+      const storage::Effect& effect = item.change.effect;
+      const bool has_key = item.kind == ItemKind::kChange || item.kind == ItemKind::kEffect;
+      if (!has_key || effect.database >= storage::kDatabaseCount) continue;
+      if (count == 0) database = effect.database;
+      if (effect.database == database) keys[count++] = effect.key;
+    } while (++looks < keys.size() && !items.empty());
+    return looks < keys.size();
+  });
+  if (count < 2) return;
+  if (ledger_.table.is_shared(database)) merger_.prefetch_arrivals(database, {keys.data(), count});
+  node_.keyspace().prefetch(database, {keys.data(), count});
 }
 
 bool Intake::fits(const Item& item, const RegionRecord& record) const {
@@ -126,6 +151,7 @@ bool Intake::step(TimeSlice& time) {
   while (!changed_table && note_.size() + log.open_bytes() < kBatchBytes) {
     Link* const link = next_link();
     if (link == nullptr) break;
+    prefetch(link->queue());
     const RegionRecord& record = *link->queue().next(ledger_.progress.logged);
     if (const std::string objection = objection_to(record); !objection.empty()) {
       links_.refuse(*link, base::concat("'", ledger_.table.name_of(ledger_.self()),

@@ -23,6 +23,7 @@ class Intake {
  private:
   // The link whose next record has the lowest stamp; null: none has one.
   Link* next_link();
+  void prefetch(RecordQueue& queue);
   // Why it cannot be taken; empty: it can.
   [[nodiscard]] std::string objection_to(const storage::RegionRecord& record) const;
   [[nodiscard]] bool fits(const storage::Item& item, const storage::RegionRecord& record) const;

@@ -7,6 +7,7 @@
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
+#include "server/regions/core/shared_prefetch.h"
 #include "server/regions/state/stored_state.h"
 #include "server/regions/writes/shared_effects.h"
 #include "server/regions/writes/travelling_keys.h"
@@ -44,6 +45,12 @@ Regions::Regions(Node& node)
 Regions::~Regions() = default;
 
 RegionConnections& region_connections_of(Node& node) { return regions_of(node).connections(); }
+
+void prefetch_shared_keys(Node& node, int database, std::span<const std::string_view> keys) {
+  if (RegionLeader* const leader = regions_of(node).leader()) {
+    leader->merger().prefetch(static_cast<uint8_t>(database), keys);
+  }
+}
 
 RegionConnections::Events Regions::connection_events() {
   return {.opened =

@@ -42,6 +42,19 @@ void RecordQueue::pop() {
   skip(1 + next_.bytes.size());
 }
 
+void RecordQueue::look_ahead(absl::FunctionRef<bool(const storage::RegionRecord&)> visit) {
+  Batch& batch = batches_.front();
+  if (batch.unread > batch.unseen) return;
+  std::string_view rest =
+      std::string_view(batch.message).substr(batch.message.size() - batch.unread);
+  storage::RegionRecord record;
+  while (rest.starts_with(link::Records::kRecord)) {
+    rest.remove_prefix(1);
+    if (!storage::take_region_record(rest, record) || !visit(record)) break;
+  }
+  batch.unseen = rest.size();
+}
+
 const storage::RegionRecord* RecordQueue::next(const storage::VersionVector& logged) {
   while (!batches_.empty() && !malformed_) {
     if (has_next_) {

@@ -5,6 +5,7 @@
 #include <deque>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "server/regions/transport/link_messages.h"
 #include "storage/regions/region_record.h"
 
@@ -21,6 +22,9 @@ class RecordQueue {
   // for another link's, or it is malformed.
   const storage::RegionRecord* next(const storage::VersionVector& logged);
   void pop();
+  // Shows the records from next() on, until `visit` returns false. Does nothing as long as some of
+  // those that it has shown are left. They are not checked yet. REQUIRES: next() has given one.
+  void look_ahead(absl::FunctionRef<bool(const storage::RegionRecord&)> visit);
 
   [[nodiscard]] bool empty() const { return batches_.empty(); }
   [[nodiscard]] bool malformed() const { return malformed_; }
@@ -35,7 +39,8 @@ class RecordQueue {
  private:
   struct Batch {
     std::string message;
-    size_t unread = 0;  // bytes at its end
+    size_t unread = 0;         // bytes at its end
+    size_t unseen = SIZE_MAX;  // the same for look_ahead()
   };
 
   void skip(size_t bytes);

@@ -1,6 +1,7 @@
 #include "server/regions/merge/change_history.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/check.h"
 #include "base/long_work.h"
@@ -20,11 +21,19 @@ namespace {
 // With the slot in the map, and a small value before.
 constexpr size_t kBytesPerKey = sizeof(ChangeHistory::Key) + 96;
 constexpr size_t kBytesPerChange = 80;
+constexpr size_t kFoldedTogether = storage::Keyspace::kMaxPrefetched;
 
 SharedChange change_in(std::string_view bytes) {
   storage::Item item;
   CHECK(storage::take_item(bytes, item));
   return item.change;
+}
+
+void prefetch_history_key(const ChangeHistory::Key* key) {
+  constexpr size_t kCacheLineBytes = 64;
+  for (size_t at = 0; at <= sizeof(*key) + kCacheLineBytes / 2; at += kCacheLineBytes) {
+    base::prefetch(reinterpret_cast<const char*>(key) + at);
+  }
 }
 
 }  // namespace
@@ -70,6 +79,16 @@ ChangeHistory::Key* ChangeHistory::find(uint64_t hash, uint8_t database,
   return key;
 }
 
+void ChangeHistory::prefetch(uint8_t database, std::span<const std::string_view> names) const {
+  std::array<uint64_t, storage::Keyspace::kMaxPrefetched> hashes;
+  for (size_t i = 0; i < names.size(); ++i) keys_.prefetch(hashes[i] = hash_of(database, names[i]));
+  if (before_.keyspace().size(database) > 0) before_.keyspace().prefetch(database, names);
+  for (size_t i = 0; i < names.size(); ++i) {
+    const auto first = keys_.find(hashes[i]);
+    if (first != keys_.end()) prefetch_history_key(first->second.get());
+  }
+}
+
 void ChangeHistory::erase(Keys& keys, Key& key) {
   const auto first = keys.find(key.hash);
   std::unique_ptr<Key>* owner = &first->second;
@@ -81,11 +100,13 @@ void ChangeHistory::erase(Keys& keys, Key& key) {
 ChangeHistory::Key& ChangeHistory::key(uint8_t database, std::string_view name) {
   const uint64_t hash = hash_of(database, name);
   if (Key* const known = find(hash, database, name)) return *known;
-  auto made = std::make_unique<Key>();
+  std::unique_ptr<Key> made(new (name) Key);
   Key& key = *made;
   key.hash = hash;
   key.database = database;
-  base::append_long(key.name, name);
+  char* const behind = reinterpret_cast<char*>(&key + 1);
+  base::copy_long(behind, name);
+  key.name = {behind, name.size()};
   key.same_hash = std::exchange(keys_[hash], std::move(made));
   bytes_ += kBytesPerKey + key.name.size();
   if (any_folded_dirty()) {
@@ -271,14 +292,24 @@ bool ChangeHistory::fold(Hlc until, size_t keep_bytes, TimeSlice& time) {
   return true;
 }
 
-void ChangeHistory::fold_first(RegionId region, Queue& queue) {
-  // The keys were last used a round trip ago, and have left the processor's caches.
-  constexpr size_t kAhead = 8, kCacheLineBytes = 64;
-  if (queue.changes.size() > 2 * kAhead) {
-    const char* const later = reinterpret_cast<const char*>(queue.changes[2 * kAhead].key);
-    for (size_t at = 0; at < sizeof(Key); at += kCacheLineBytes) base::prefetch(later + at);
-    keys_.prefetch(queue.changes[kAhead].key->hash);
+// The keys were last used a round trip ago, and have left the processor's caches. Those of the next
+// batch are loaded now, so that this one's tell where their slots and values are.
+void ChangeHistory::prefetch_first(const Queue& queue) const {
+  if (queue.changes.size() < 2 * kFoldedTogether) return;
+  std::array<std::string_view, kFoldedTogether> names;
+  size_t count = 0;
+  const uint8_t database = queue.changes.front().key->database;
+  for (size_t i = 0; i < kFoldedTogether; ++i) {
+    prefetch_history_key(queue.changes[kFoldedTogether + i].key);
+    const Key& key = *queue.changes[i].key;
+    keys_.prefetch(key.hash);
+    if (key.has_before && key.database == database) names[count++] = key.name;
   }
+  before_.keyspace().prefetch(database, {names.data(), count});
+}
+
+void ChangeHistory::fold_first(RegionId region, Queue& queue) {
+  if (queue.first % kFoldedTogether == 0) prefetch_first(queue);
   const Change& change = queue.changes.front();
   Key& key = *change.key;
   cutoff_ = std::max(cutoff_, change.stamp);

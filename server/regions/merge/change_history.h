@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,10 +39,16 @@ class ChangeHistory {
   struct Key {
     [[nodiscard]] bool dirty() const { return dirty_at != kClean; }
 
+    // The name's bytes lie behind the key, so that a lookup waits for memory once less.
+    static void* operator new(size_t bytes, std::string_view name) {
+      return ::operator new(bytes + name.size());
+    }
+    static void operator delete(void* key) { ::operator delete(key); }
+
     static constexpr size_t kClean = SIZE_MAX;
     uint64_t hash = 0;
     std::unique_ptr<Key> same_hash;  // the next one with that hash
-    std::string name;
+    std::string_view name;
     uint8_t database = 0;
     // The value before its changes is kept. If not, it has none after `overwritten`, and what
     // clients see is that value.
@@ -94,6 +101,9 @@ class ChangeHistory {
   [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
     return find(hash_of(database, key), database, key) != nullptr;
   }
+
+  // See Keyspace::prefetch.
+  void prefetch(uint8_t database, std::span<const std::string_view> names) const;
 
   // --- Adding.
   Key& key(uint8_t database, std::string_view name);
@@ -157,6 +167,7 @@ class ChangeHistory {
   static void erase(Keys& keys, Key& key);
   Order append(Key& key, storage::RegionStamp stamp, Change change);
   [[nodiscard]] std::vector<std::pair<Order, const Change*>> in_order(const Key& key) const;
+  void prefetch_first(const Queue& queue) const;
   void fold_first(storage::RegionId region, Queue& queue);
   void drop_before(Key& key);
 

@@ -38,6 +38,8 @@ class ConflictWatch {
     if (ready()) own_writes_->stage(change);
   }
   void record_ends(bool sealed);
+  // REQUIRES: ready().
+  void prefetch(uint8_t database, std::string_view key) { own_writes_->prefetch(database, key); }
   // Call these before the key changes. They may add to the open record, or open one.
   void note_arrived(const storage::RegionRecord& record, const storage::Item& item);
   void note_refused(uint8_t database, std::string_view key, storage::Hlc stamp);

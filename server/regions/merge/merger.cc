@@ -161,6 +161,11 @@ bool Merger::commutes(const ChangeHistory::Key& key, const SharedChange& change,
          is_small_counter(entry) && is_small_counter(history_->before(key));
 }
 
+void Merger::prefetch_arrivals(uint8_t database, std::span<const std::string_view> keys) {
+  for (const std::string_view key : keys) conflicts_.prefetch(database, key);
+  prefetch(database, keys);
+}
+
 void Merger::arrive(const storage::RegionRecord& record, const storage::Item& item) {
   conflicts_.note_arrived(record, item);
   if (item.kind != storage::ItemKind::kChange || is_among(held_, record.origin)) return;

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/engine/node.h"
@@ -28,6 +30,10 @@ class Merger {
   // --- This region's changes. See RegionInterface::change_shared and record_ends.
   bool change(storage::SharedChange change);
   void record_ends(bool sealed);
+  // See Keyspace::prefetch.
+  void prefetch(uint8_t database, std::span<const std::string_view> keys) const {
+    history_->prefetch(database, keys);
+  }
 
   // --- Those of other regions, into the open record.
   // False: nothing may arrive yet, or not this one, as this leader is still reading the backlog.
@@ -35,6 +41,8 @@ class Merger {
   [[nodiscard]] bool takes(const storage::RegionRecord& record) const {
     return conflicts_.can_judge(record);
   }
+  // REQUIRES: takes_arrivals().
+  void prefetch_arrivals(uint8_t database, std::span<const std::string_view> keys);
   // REQUIRES: the item is a valid change or conflict.
   void arrive(const storage::RegionRecord& record, const storage::Item& item);
   // After the last one of a record of the log. Raises RegionProgress::shown; the caller saves that.

@@ -102,6 +102,12 @@ std::optional<Hlc> OwnWrites::overwrite(uint64_t hash, const storage::RegionReco
   return changed > record.seen[self_] ? std::optional(changed) : std::nullopt;
 }
 
+void OwnWrites::prefetch(uint8_t database, std::string_view key) {
+  if (entries_ == 0) return;
+  const uint64_t hash = hash_of(database, key);
+  shard_of(hash).stamps.prefetch(hash);
+}
+
 void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
                              Lost lost) {
   if (only_frees(change) || (!overwrites_key(change) && change.kind != ChangeKind::kElements))

@@ -30,6 +30,8 @@ class OwnWrites {
   void stage(const storage::SharedChange& change);
   void add_staged(storage::Hlc stamp);
   void drop_staged();
+  // Call it some time before a change of the key arrives.
+  void prefetch(uint8_t database, std::string_view key);
   // Calls `lost` for each change of this region that the arriving one overwrites without having
   // seen it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,

@@ -25,7 +25,8 @@ bool Replayer::show(ChangeHistory& history, ChangeHistory::Key& key) {
     return true;
   }
   if (!long_value_.has_value()) {
-    long_value_ = LongValue{key.database, key.name, storage::ValuePieces(*replayed.value, seed)};
+    long_value_ =
+        LongValue{key.database, std::string(key.name), storage::ValuePieces(*replayed.value, seed)};
   }
   return false;
 }

@@ -34,11 +34,13 @@ void Ledger::save(std::string_view key, std::string_view value) {
 void Ledger::save_table() {
   save(storage::kRegionTableKey, encode(table));
   table_lsn_ = node_.log().next().lsn;
+  told_horizon_.reset();
   saved_();
 }
 
 void Ledger::save_progress() {
   save(storage::kRegionProgressKey, encode(progress));
+  told_horizon_.reset();
   vector_changed_ = true;
 }
 
@@ -133,17 +135,19 @@ VersionVector Ledger::known_of(RegionId region) const {
 }
 
 Hlc Ledger::horizon() const {
-  Hlc horizon = newest_own_;
+  if (told_horizon_.has_value()) return std::min(*told_horizon_, newest_own_);
+  Hlc horizon = Hlc::max();
   for (const Region& region : table.regions) {
     if (region.gone) continue;
     VersionVector has = region.id == self() ? progress.shown : known_of(region.id);
-    if (region.id == self()) has.raise(self(), newest_own_);
+    if (region.id == self()) has.raise(self(), Hlc::max());
     for (const Region& origin : table.regions) {
       const bool has_all_for_good = origin.gone && has[origin.id] >= progress.logged[origin.id];
       if (!has_all_for_good) horizon = std::min(horizon, has[origin.id]);
     }
   }
-  return horizon;
+  told_horizon_ = horizon;
+  return std::min(horizon, newest_own_);
 }
 
 Hlc Ledger::arrived_until(std::span<const RegionId> aside) const {

@@ -99,6 +99,9 @@ class Ledger {
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_
   absl::btree_map<storage::RegionId, int64_t> heard_us_;
   storage::Hlc newest_own_{0};
+  // The horizon by `table` and `progress` alone. It takes a look at each pair of regions, and each
+  // turn asks for it.
+  mutable std::optional<storage::Hlc> told_horizon_;
   storage::VersionVector data_vector_;
   std::optional<Committed> committed_;
   storage::Lsn data_lsn_, table_lsn_;
