@@ -37,6 +37,10 @@ void BacklogRoom::tick() {
   room_bytes_ = node_.persistence().log_room_bytes();
   room_bytes_ -=
       std::min({room_bytes_, room_bytes_ / kReservePart + used / kReservePart, kMostReserveBytes});
+  // A fast writer can fill the disk before the backlog counts as stuck.
+  const Persistence& persistence = node_.persistence();
+  fills_disk_ = room_bytes_ == 0 && ledger_.table.count() > 1 && !persistence.writes_wait() &&
+                !persistence.snapshot_in_progress();
   if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
     room_bytes_ = std::min(room_bytes_, limit - std::min(limit, used));
   }

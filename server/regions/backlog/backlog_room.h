@@ -18,8 +18,8 @@ class BacklogRoom {
 
   // The backlog has not been shortened for longer than region-timeout-ms plus 3 s.
   [[nodiscard]] bool stuck() const { return stuck_; }
-  // It is stuck and has no room left: writes are refused.
-  [[nodiscard]] bool full() const { return stuck_ && room_bytes_ == 0; }
+  // It has no room left, and is stuck or about to fill the disk: writes are refused.
+  [[nodiscard]] bool full() const { return fills_disk_ || (stuck_ && room_bytes_ == 0); }
   [[nodiscard]] uint64_t room_bytes() const { return room_bytes_; }
   // At the recent rate of writes; -1: the backlog does not grow.
   [[nodiscard]] int64_t room_seconds() const;
@@ -34,7 +34,7 @@ class BacklogRoom {
   uint64_t sampled_bytes_;
   double bytes_per_second_ = 0;
   uint64_t room_bytes_ = UINT64_MAX;
-  bool stuck_ = false;
+  bool stuck_ = false, fills_disk_ = false;
 };
 
 // Of any node.

@@ -101,7 +101,10 @@ void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table,
   reply_field(reply, "key", conflict.key);
   reply.bulk("element");
   conflict.element.has_value() ? reply.bulk(*conflict.element) : reply.null();
-  reply_field(reply, "reason", refused ? "refused" : "overwritten");
+  reply_field(reply, "reason",
+              refused                            ? "refused"
+              : conflict.loser > conflict.winner ? "rebased"
+                                                 : "overwritten");
   reply_field(reply, "region", table.name_of(conflict.loser.region));
   reply_field(reply, "stamp", stamp_in_words(conflict.loser.hlc));
   reply.bulk("winner");

@@ -56,8 +56,8 @@ storage::VersionVector RegionLeader::vector_of(RegionId region) const {
 void RegionLeader::remove(RegionId region) {
   note_.change_table(storage::ItemKind::kRemoved, storage::removed_text(region));
   links_.follow_table();
-  node_.host().log(LogLevel::kWarning,
-                   base::concat("region '", ledger_.table.name_of(region), "' is removed"));
+  node_.host().log(LogLevel::kWarning, base::concat("region '", ledger_.table.name_of(region),
+                                                    "' with id ", region.value(), " is removed"));
 }
 
 bool RegionLeader::may_write() const {
@@ -211,6 +211,13 @@ void RegionLeader::note_resume() {
 
 void RegionLeader::watch_others() {
   constexpr int64_t kClockToleranceMs = 2000, kLastsUs = 600'000;
+  // The others are silent then, but not to blame.
+  if (node_.log().disk_full()) {
+    return alarms_.raise("disk",
+                         "this region's disk is full, so it takes no records of the others: make "
+                         "room for about twice what it has missed",
+                         kLastsUs);
+  }
   const storage::RegionTable& table = ledger_.table;
   const bool removes =
       std::any_of(table.regions.begin(), table.regions.end(),

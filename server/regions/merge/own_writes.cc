@@ -85,7 +85,10 @@ void OwnWrites::enter_waiting() {
     row->second.changed = newest_ = write.stamp;
     if (write.overwrites) row->second.overwritten = write.stamp;
     shard.oldest = std::min(shard.oldest, write.stamp);
-    if (added) ++entries_;
+    if (!added) continue;
+    ++entries_;
+    // Earlier changes were overwritten. A rebuild may apply them to any value before it knows that.
+    row->second.reported = Hlc{write.stamp.value() - 1};
   }
 }
 

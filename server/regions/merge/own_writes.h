@@ -48,7 +48,7 @@ class OwnWrites {
  private:
   struct Stamps {
     storage::Hlc changed{0}, overwritten{0};
-    storage::Hlc reported{0};  // a refusal of the changes up to here
+    storage::Hlc reported{0};  // the changes up to here need no report of a refusal
   };
   struct Write {
     uint64_t hash = 0;

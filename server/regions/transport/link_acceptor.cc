@@ -36,7 +36,9 @@ void LinkAcceptor::handle(CommandContext& context) {
   const uint64_t earlier = session.activity.commands_processed;
   if (earlier == 0) return challenge(caller, unit);
   if (earlier > 1 || caller.challenge.empty()) return refuse(caller, kNotALinkHandshake);
-  check_proof(caller, unit, context.node.loaded());
+  // A region gets its name at the first tick after loading.
+  const bool serves = context.node.region_status().backlog_from != storage::Lsn::max();
+  check_proof(caller, unit, context.node.loaded() && !serves);
 }
 
 // A later build may add fields to its HELLO.
@@ -50,7 +52,7 @@ void LinkAcceptor::challenge(Caller& caller, resp::Arguments unit) {
   answer_caller(*caller.session, {link_wire::kChallenge, caller.challenge});
 }
 
-void LinkAcceptor::check_proof(Caller& caller, resp::Arguments unit, bool loaded) {
+void LinkAcceptor::check_proof(Caller& caller, resp::Arguments unit, bool may_be_none) {
   using namespace link_wire;
   if (unit.size() != 4 || unit[0] != kProof) return refuse(caller, kNotALinkHandshake);
   const std::string& secret = setting_.options.region_secret;
@@ -60,7 +62,7 @@ void LinkAcceptor::check_proof(Caller& caller, resp::Arguments unit, bool loaded
   }
   caller.challenge.clear();
   // A node that is loading does not know yet whether it is a region.
-  const std::string_view role = setting_.name.empty() ? (loaded ? kNone : kFollower)
+  const std::string_view role = setting_.name.empty() ? (may_be_none ? kNone : kFollower)
                                 : setting_.leads      ? kLeader
                                                       : kFollower;
   answer_caller(*caller.session,

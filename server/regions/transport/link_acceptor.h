@@ -35,7 +35,7 @@ class LinkAcceptor {
   };
 
   void challenge(Caller& caller, resp::Arguments unit);
-  void check_proof(Caller& caller, resp::Arguments unit, bool loaded);
+  void check_proof(Caller& caller, resp::Arguments unit, bool may_be_none);
   void open(Caller& caller);
   void refuse(Caller& caller, std::string_view reason);
   void log_refusal(const Session& session, std::string_view reason);

@@ -113,7 +113,8 @@ ListedConflict read_conflict(Federation& federation, const resp::Reply& map) {
   conflict.loser = stamp("region", "stamp");
   conflict.winner = stamp("winner", "winner-stamp");
   const bool refused = conflict.winner == storage::RegionStamp{};
-  if (conflict_field(map, "reason").text != (refused ? "refused" : "overwritten")) {
+  const char* const if_accepted = conflict.winner < conflict.loser ? "rebased" : "overwritten";
+  if (conflict_field(map, "reason").text != (refused ? "refused" : if_accepted)) {
     federation.world().fail(describe(conflict), " has the wrong reason");
   }
   return conflict;

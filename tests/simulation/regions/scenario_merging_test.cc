@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "server/regions/merge/own_writes.h"
 #include "tests/simulation/regions/region_scenario.h"
 
 namespace kvorum::simulation {
@@ -59,6 +60,35 @@ TEST(RegionMergingTest, EqualValuesThatAreWrittenAtOnceAreNoConflict) {
   }
   story.expect_agreement();
   EXPECT_EQ(story.ask(kA, "REGION CONFLICTS"), "[]");
+}
+
+TEST(RegionMergingTest, AChangeAfterAnOverwriteThatItHasNotSeenIsKeptAndListedAsRebased) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  EXPECT_EQ(story.ask(kA, "SET n 100"), "OK");
+  story.run_ms(100);
+  EXPECT_EQ(story.ask(kB, "INCR n"), "1");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "GET n"), "101");
+  EXPECT_THAT(story.ask(kA, "REGION CONFLICTS"), HasSubstr("reason rebased"));
+}
+
+TEST(RegionMergingTest, ARefusalOfAChangeThatWasOverwrittenSinceIsNoConflict) {
+  using storage::Hlc;
+  server::OwnWrites writes(storage::RegionId{1}, /*hash_seed=*/0);
+  const storage::SharedChange append{.kind = storage::ChangeKind::kAppend, .effect = {.key = "k"}};
+  writes.stage(append);
+  writes.add_staged(Hlc{10});
+  storage::RegionRecord winner;
+  winner.origin = storage::RegionId{2};
+  winner.stamp = Hlc{20};
+  writes.note_arrived({.kind = storage::ChangeKind::kOverwrite, .effect = {.key = "k"}}, winner,
+                      [](const storage::Row*, Hlc) {});
+  writes.stage(append);
+  writes.add_staged(Hlc{30});
+  EXPECT_FALSE(writes.take_refused(0, "k", Hlc{10}));
+  EXPECT_TRUE(writes.take_refused(0, "k", Hlc{30}));
 }
 
 TEST(RegionMergingTest, ARenewalThatArrivesLateBringsTheKeyBack) {
@@ -132,6 +162,46 @@ TEST(RegionMergingTest, ALongAbsenceIsMergedFromTheLogThoughLeadersFailMeanwhile
   EXPECT_EQ(story.ask(kA, "MGET n key119"), "[220 b119]");
   EXPECT_EQ(story.ask(kB, "LLEN list"), "220");
   EXPECT_EQ(story.ask(kB, "HLEN hash"), "220");
+}
+
+TEST(RegionMergingTest, ARegionEvictsItsOwnAndSharedKeysForAllAndALaterWriteSurvives) {
+  RegionScenario story({3, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "REGION HOME 4 b"), "OK");
+  EXPECT_EQ(story.ask(kA, "SET of-a 1", 3), "OK");
+  EXPECT_EQ(story.await(kB, "SET of-b 1", "OK", 4), "OK");
+  EXPECT_EQ(story.ask(kB, "MSET gone 1 rewritten 1"), "OK");
+  EXPECT_EQ(story.await(kA, "GET gone", "1"), "1");
+  story.isolate(kB);
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy allkeys-lru maxmemory 1"), "OK");
+  EXPECT_EQ(story.await(kA, "DBSIZE", "0"), "0");
+  EXPECT_EQ(story.await(kA, "DBSIZE", "0", 3), "0");
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 0"), "OK");
+  story.run_ms(100);
+  EXPECT_EQ(story.ask(kB, "SET rewritten 2"), "OK");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kB, "MGET gone rewritten"), "[nil 2]");
+  EXPECT_EQ(story.ask(kB, "GET of-a", 3), "nil");
+  EXPECT_EQ(story.ask(kA, "GET of-b", 4), "1");
+  EXPECT_EQ(story.figures(kA).conflicts, 0u);
+}
+
+// Its clients' writes would have to wait for all of that.
+TEST(RegionMergingTest, MergingQueuesLittleForASlowDisk) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  RegionClient writer = story.client(kA);
+  for (int i = 0; i < 40; ++i) {
+    EXPECT_EQ(writer.ask(Words{"SET", "key", base::concat(i, std::string(100'000, 'x'))}), "OK");
+  }
+  story.node(kB).stick_disk(story.federation().world().now_us() + 3'000'000);
+  story.reconnect();
+  story.run_ms(2500);
+  const size_t queued = story.node(kB).node()->log().uncommitted_record_bytes();
+  EXPECT_GT(queued, size_t{1} << 20);
+  EXPECT_LT(queued, size_t{2} << 20);
+  story.expect_agreement();
 }
 
 TEST(RegionMergingTest, APushInAnotherRegionWakesABlockedPop) {

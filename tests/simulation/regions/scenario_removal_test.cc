@@ -96,6 +96,23 @@ TEST(RegionBacklogTest, AtTheLimitWritesAreRefusedUntilTheAbsentRegionReturns) {
   EXPECT_EQ(story.ask(kB, "INCR n"), "1");
 }
 
+TEST(RegionBacklogTest, AFastWriterIsRefusedBeforeTheDiskIsFull) {
+  RegionScenario story({1, 1}, [](RegionPlan& plan) { plan.region_timeout_ms = 60'000; });
+  story.form();
+  story.node(kA).disk().set_capacity(uint64_t{8} << 20);
+  story.run_ms(3000);
+  story.isolate(kB);
+  RegionClient client = story.client(kA);
+  std::string reply = "OK";
+  for (int i = 0; i < 1000 && reply == "OK"; ++i) {
+    reply = client.ask(Words{"SET", "key", base::concat(i, std::string(20'000, 'x'))});
+    story.run_ms(10);
+  }
+  EXPECT_THAT(reply, StartsWith("-BACKLOG"));
+  story.expect_agreement();
+  EXPECT_EQ(story.await(kA, "INCR n", "1"), "1");
+}
+
 TEST(RegionBacklogTest, OnlyAMajorityRemovesAnAbsentRegionByItself) {
   RegionScenario story({1, 1, 1});
   story.form();
