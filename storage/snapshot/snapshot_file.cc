@@ -198,6 +198,7 @@ std::string incoming_snapshot_path(const std::string& directory, Lsn cut) {
 }
 
 std::string unfinished_name(const std::string& path) {
+  if (path.ends_with(kTemporarySuffix)) return path;
   CHECK(path.ends_with(kSnapshotSuffix));
   return base::concat(std::string_view(path).substr(0, path.size() - kSnapshotSuffix.size()),
                       kTemporarySuffix);

@@ -23,6 +23,7 @@ absl::StatusOr<SpareSnapshot> make_spare_snapshot(FileSystem& files, const std::
   const auto bytes = size_of(files, path);
   if (!bytes.ok()) return bytes.status();
   SpareSnapshot spare{unfinished_name(path), *bytes};
+  if (spare.path == path) return spare;  // a spare that another one had displaced
   if (absl::Status status = files.rename(path, spare.path); !status.ok()) return status;
   if (absl::Status status = files.sync_directory(directory); !status.ok()) return status;
   return spare;

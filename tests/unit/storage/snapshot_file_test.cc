@@ -263,6 +263,19 @@ TEST_F(SnapshotFileTest, ASpareIsOverwrittenThoughTheDiskIsFull) {
   EXPECT_FALSE(disk_.exists(spare->path));
 }
 
+// A spare that another one has displaced waits among the old snapshots for its removal.
+TEST_F(SnapshotFileTest, ASpareCanBecomeTheSpareAgain) {
+  small_snapshot();
+  disk_.set_contents("d/snapshot-0000000000000001.kvs", std::string(1000, 'o'));
+  const auto first = make_spare_snapshot(disk_, "d", "d/snapshot-0000000000000001.kvs");
+  ASSERT_TRUE(first.ok()) << first.status();
+  const auto second = make_spare_snapshot(disk_, "d", first->path);
+  ASSERT_TRUE(second.ok()) << second.status();
+  EXPECT_EQ(second->path, first->path);
+  EXPECT_EQ(second->bytes, 1000U);
+  EXPECT_TRUE(disk_.exists(second->path));
+}
+
 TEST_F(SnapshotFileTest, ASpareThatIsTooShortIsKeptAtItsLength) {
   set(0, "k", std::string(100'000, 'x'));
   disk_.set_contents("d/snapshot-0000000000000001.kvs", std::string(10'000, 'o'));
