@@ -245,6 +245,7 @@ class FuzzedRegionPair {
       for (FuzzedRegion* region : {&eu_, &us_}) {
         region->monotonic_now_us += 1000 * ms;
         region->wall_now_us += 1000 * ms;
+        ++region->node->statistics().loop_turns;
         region->node->tick();
         region->run_jobs();
       }
