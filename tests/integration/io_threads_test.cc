@@ -180,6 +180,8 @@ TEST_F(IoThreadsTest, AWaiterThatHasLeftGetsNoElement) {
 TEST_F(IoThreadsTest, AWaiterThatLeavesAtOnceGetsNoElement) {
   ASSERT_NO_FATAL_FAILURE(start());
   std::unique_ptr<Client> pusher = moved_client();
+  // Only at a node that leads already does the SADD show that the BLPOP has begun to wait.
+  ASSERT_EQ(pusher->ask({"SADD", "waits", "none"}), "1");
   int waits = 0;
   for (int round = 0; round < 150; ++round) {
     // First both are on threads, then only the pusher, then neither.
