@@ -5,6 +5,7 @@ add_subdirectory(rdb)
 add_subdirectory(keyspace)
 add_subdirectory(regions)
 add_subdirectory(snapshot)
+add_subdirectory(changes)
 
 add_library(kvorum_storage INTERFACE)
-target_link_libraries(kvorum_storage INTERFACE kvorum_snapshot kvorum_rdb kvorum_region_data)
+target_link_libraries(kvorum_storage INTERFACE kvorum_changes kvorum_region_data)

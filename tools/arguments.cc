@@ -12,8 +12,8 @@
 namespace kvorum::tools {
 namespace {
 
-constexpr std::array<std::string_view, 6> kCommands = {"dump", "verify",  "stats",
-                                                       "diff", "restore", "import"};
+constexpr std::array<std::string_view, 7> kCommands = {"dump",    "verify", "stats", "diff",
+                                                       "restore", "import", "export"};
 
 absl::Status wrong(std::string message) { return absl::InvalidArgumentError(std::move(message)); }
 
@@ -37,6 +37,7 @@ void add_options(CLI::App& app, Arguments& arguments) {
     arguments.until = *point;
   });
   app.add_flag("--rejoin", arguments.rejoin);
+  app.add_flag("--valkey", arguments.valkey);
   app.add_flag("--dry-run", arguments.dry_run);
   app.add_flag("--skip-unsupported", arguments.skip_unsupported);
   app.add_flag("--keep-expired", arguments.keep_expired);
@@ -84,6 +85,16 @@ absl::Status check(const Arguments& arguments) {
   if (imports && command != "import") {
     return wrong(base::concat(command, " has no such options: they are import's"));
   }
+  if (arguments.valkey && command != "export") {
+    return wrong(base::concat(command, " has no option --valkey: that is export's"));
+  }
+  if (command == "export") {
+    if (!arguments.from.empty() || !arguments.to.empty() || arguments.rejoin) {
+      return wrong("export has no such options: they are restore's");
+    }
+    return arguments.paths.size() == 2 ? absl::OkStatus()
+                                       : wrong("export needs a directory, and a file to make");
+  }
   if (command == "restore") {
     if (arguments.from.empty() || arguments.to.empty())
       return wrong("restore needs --from and --to");
@@ -113,6 +124,8 @@ const std::string_view kHelp =
     "                           [--snapshot DIR|FILE]... [--rejoin]\n"
     "       kvorum-wal [--json] import FILE DIR [--skip-unsupported] [--keep-expired]\n"
     "       kvorum-wal [--json] import --dry-run FILE\n"
+    "       kvorum-wal [--json] export DIR FILE [--until POINT] [--snapshot DIR|FILE]... "
+    "[--valkey]\n"
     "       kvorum-wal --help | --version\n"
     "\n"
     "dump     prints every frame, record and effect of the segments and of the orphaned records\n"
@@ -143,6 +156,9 @@ const std::string_view kHelp =
     "arrays,\n"
     "         a library that does not load), nothing is imported; with --skip-unsupported\n"
     "         everything else is. --dry-run only reads and counts.\n"
+    "export   writes the keys and functions of a data directory or a BACKUP to FILE, a dump that\n"
+    "         Redis and Valkey load. FILE must not exist. --until and --snapshot are restore's.\n"
+    "         Valkey needs --valkey if hash fields expire, or streams have idempotent IDs.\n"
     "\n"
     "--json   prints JSON: one object, with verify one for each path, with dump many; each on its\n"
     "         own line. An error is a member \"error\" there, and on standard error too. A byte\n"
@@ -157,7 +173,7 @@ const std::string_view kHelp =
     "dump\n"
     "only while its lines go to a file.\n"
     "\n"
-    "exit status: 0 all is sound (restore, import: done), 1 something is damaged (diff: a\n"
+    "exit status: 0 all is sound (restore, import, export: done), 1 something is damaged (diff: a\n"
     "committed record differs), 2 wrong usage, nothing to read, a point that is not there, or\n"
     "something that is not supported\n";
 

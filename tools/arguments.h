@@ -21,6 +21,8 @@ struct Arguments {
   std::vector<std::string> snapshots;
   Point until;
   bool rejoin = false;
+  // export, with `snapshots` and `until`
+  bool valkey = false;
   // import
   bool dry_run = false;
   bool skip_unsupported = false;

@@ -21,6 +21,7 @@
 #include "storage/log/segment.h"
 #include "tools/arguments.h"
 #include "tools/directory_check.h"
+#include "tools/export.h"
 #include "tools/import_output.h"
 #include "tools/json.h"
 #include "tools/log_diff.h"
@@ -86,7 +87,7 @@ class Tool {
   absl::StatusOr<SegmentSummary> walk(const std::string& path, LogVisitor& visitor);
   int stats();
   int diff();
-  int restore_directory();
+  int restore_or_export();
   int import();
 
   const Arguments arguments_;
@@ -113,7 +114,7 @@ int Tool::run() {
   const std::string& command = arguments_.command;
   if (command == "stats") return stats();
   if (command == "diff") return diff();
-  if (command == "restore") return restore_directory();
+  if (command == "restore" || command == "export") return restore_or_export();
   if (command == "import") return import();
   int result = kGood;
   for (const std::string& path : arguments_.paths) {
@@ -224,15 +225,19 @@ int Tool::diff() {
   return found->impossible() ? kDamaged : kGood;
 }
 
-int Tool::restore_directory() {
+int Tool::restore_or_export() {
   RestoreOptions options;
-  options.from = arguments_.from;
-  options.to = arguments_.to;
+  const bool exports = arguments_.command == "export";
+  options.from = exports ? arguments_.paths[0] : arguments_.from;
+  options.to = exports ? arguments_.paths[1] : arguments_.to;
   options.snapshots = arguments_.snapshots;
   options.until = arguments_.until;
   options.rejoin = arguments_.rejoin;
   options.incarnation = random_incarnation();
-  const auto done = restore(*files_, options, progress_);
+  const auto reader =
+      arguments_.valkey ? storage::RdbReaderKind::kValkey : storage::RdbReaderKind::kRedis;
+  const auto done = exports ? export_rdb(*files_, options, reader, progress_)
+                            : restore(*files_, options, progress_);
   if (!done.ok()) return finish(done.status());
   JsonList passed_over;
   for (const std::string& damage : done->passed_over) {
@@ -242,7 +247,7 @@ int Tool::restore_directory() {
   const uint64_t lsn = done->position.lsn.value();
   if (arguments_.json) {
     JsonObject object;
-    object.text("directory", options.to).number("lsn", lsn);
+    object.text(exports ? "file" : "directory", options.to).number("lsn", lsn);
     object.number("term", done->position.term.value()).number("unix_ms", done->unix_ms);
     object.number("snapshot_lsn", done->base.value()).number("records", done->records);
     object.number("keys", done->keys).number("bytes", done->bytes);
@@ -250,12 +255,13 @@ int Tool::restore_directory() {
     print_line(object.str());
     return kGood;
   }
-  print_line(base::concat(
-      options.to, ": restored up to lsn ", lsn, " of term ", done->position.term.value(), ", of ",
-      time_text(done->unix_ms), ": ", done->keys, " keys, from ",
-      done->base.value() == 0 ? std::string("the log's beginning")
+  print_line(base::concat(options.to, exports ? ": exported" : ": restored", " up to lsn ", lsn,
+                          " of term ", done->position.term.value(), ", of ",
+                          time_text(done->unix_ms), ": ", done->keys, " keys, from ",
+                          done->base.value() == 0
+                              ? std::string("the log's beginning")
                               : base::concat("the snapshot of lsn ", done->base.value()),
-      " and ", done->records, " records"));
+                          " and ", done->records, " records"));
   if (done->commit < done->position.lsn) {
     print_line(base::concat("the log calls only lsn ", done->commit.value(),
                             " and what is before committed; what is after may never have been "

@@ -194,7 +194,10 @@ std::string describe(const Effect& effect) {
     case EffectKind::kSetExpiry:
       return base::concat("set-expiry ", from, " expiry ", expiry(effect));
     case EffectKind::kDelete:
-      return base::concat(effect.evicted ? "evict" : "delete", " ", from);
+      return base::concat(effect.evicted   ? "evict"
+                          : effect.expired ? "expire"
+                                           : "delete",
+                          " ", from);
     case EffectKind::kRename:
       return base::concat("rename ", from, " to ", quoted(effect.other_key));
     case EffectKind::kMove:
@@ -279,6 +282,7 @@ std::string describe_item(const storage::Item& item) {
 }
 
 std::string_view effect_name(const Effect& effect) {
+  if (effect.expired) return "expire";
   return effect.evicted ? "evict" : name_of(effect.kind);
 }
 

@@ -49,8 +49,11 @@ class Restore {
       : files_(files), options_(options), progress_(progress) {}
 
   absl::StatusOr<RestoreReport> run();
+  absl::StatusOr<RestoredData> run_in_memory();
 
  private:
+  absl::Status identify();
+  absl::Status load();
   absl::Status build();
   absl::StatusOr<std::vector<std::string>> snapshot_files() const;
   absl::Status open_snapshots();
@@ -89,7 +92,7 @@ class Restore {
   RestoreReport report_;
 };
 
-absl::StatusOr<RestoreReport> Restore::run() {
+absl::Status Restore::identify() {
   const auto identity = identity_of(files_, options_.from);
   if (!identity.ok()) return identity.status();
   identity_ = *identity;
@@ -103,6 +106,17 @@ absl::StatusOr<RestoreReport> Restore::run() {
     return absl::FailedPreconditionError(base::concat(
         options_.from, ": of a node alone; there is no cluster that it could come back to"));
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<RestoredData> Restore::run_in_memory() {
+  if (absl::Status status = identify(); !status.ok()) return status;
+  if (absl::Status status = load(); !status.ok()) return status;
+  return RestoredData{std::move(keyspace_), report_};
+}
+
+absl::StatusOr<RestoreReport> Restore::run() {
+  if (absl::Status status = identify(); !status.ok()) return status;
   if (absl::Status status = begin_restored_directory(files_, options_.to); !status.ok()) {
     return status;
   }
@@ -113,7 +127,7 @@ absl::StatusOr<RestoreReport> Restore::run() {
   return status;
 }
 
-absl::Status Restore::build() {
+absl::Status Restore::load() {
   if (absl::Status status = open_snapshots(); !status.ok()) return status;
   if (absl::Status status = find_moment(); !status.ok()) return status;
   if (absl::Status status = begin_with_snapshot(); !status.ok()) return status;
@@ -130,6 +144,11 @@ absl::Status Restore::build() {
     return absl::NotFoundError(
         base::concat(options_.from, ": nothing happened until ", options_.until.text()));
   }
+  return absl::OkStatus();
+}
+
+absl::Status Restore::build() {
+  if (absl::Status status = load(); !status.ok()) return status;
   if (absl::Status status = write_snapshot(); !status.ok()) return status;
   if (storage::find_users(*keyspace_) != nullptr) {
     if (absl::Status status = storage::put_users_mark(files_, options_.to); !status.ok())
@@ -414,6 +433,11 @@ absl::Status Restore::copy_birth() {
 absl::StatusOr<RestoreReport> restore(storage::FileSystem& files, const RestoreOptions& options,
                                       base::Progress& progress) {
   return Restore(files, options, progress).run();
+}
+
+absl::StatusOr<RestoredData> restore_data(storage::FileSystem& files, const RestoreOptions& options,
+                                          base::Progress& progress) {
+  return Restore(files, options, progress).run_in_memory();
 }
 
 }  // namespace kvorum::tools

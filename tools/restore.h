@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "storage/keyspace/keyspace.h"
 #include "storage/log/record.h"
 #include "tools/point.h"
 
@@ -48,5 +50,14 @@ struct RestoreReport {
 [[nodiscard]] absl::StatusOr<RestoreReport> restore(storage::FileSystem& files,
                                                     const RestoreOptions& options,
                                                     base::Progress& progress);
+
+struct RestoredData {
+  std::unique_ptr<storage::Keyspace> keyspace;
+  RestoreReport report;  // without keys and bytes
+};
+// The same, but in memory: `to` is not used.
+[[nodiscard]] absl::StatusOr<RestoredData> restore_data(storage::FileSystem& files,
+                                                        const RestoreOptions& options,
+                                                        base::Progress& progress);
 
 }  // namespace kvorum::tools

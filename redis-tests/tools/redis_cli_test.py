@@ -151,15 +151,13 @@ class RedisCli:
         return None if len(counts) >= 3 and set(counts) == {"10"} else text.decode()
 
     def rdb(self) -> Optional[str]:
-        """--rdb fetches a snapshot, or the server refuses and redis-cli says so."""
+        """--rdb fetches a snapshot."""
         self.load(10)
         with tempfile.TemporaryDirectory() as directory:
             target = Path(directory) / "dump.rdb"
             result = self.cli("--rdb", str(target))
-            if result.returncode == 0:
-                return None if target.read_bytes().startswith(b"REDIS") else show(result)
-            refused = re.search(rb"(?i)error|ERR|fail", result.stdout + result.stderr)
-            return None if refused else show(result)
+            fetched = result.returncode == 0 and target.read_bytes().startswith(b"REDIS")
+            return None if fetched else show(result)
 
     def latency(self) -> Optional[str]:
         """Without a terminal it samples for one interval: minimum, maximum, average, count."""

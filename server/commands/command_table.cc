@@ -31,7 +31,7 @@ struct Table {
           sorted_set_commands(), geo_commands(), stream_commands(), bitmap_commands(),
           hyperloglog_commands(), generic_commands(), transaction_commands(), connection_commands(),
           pubsub_commands(), scripting_commands(), access_commands(), server_commands(),
-          sentinel_commands(), region_commands()}) {
+          sentinel_commands(), region_commands(), migration_commands()}) {
       for (const Command& row : rows) {
         CHECK(row.name.size() <= kLongestName);
         CHECK(by_name.emplace(row.name, &row).second) << "command listed twice: " << row.name;

@@ -19,7 +19,10 @@ namespace kvorum::server {
 // What the effect on a string may say of this event.
 [[nodiscard]] inline storage::CollectionEvent logged_string_event(const CommandContext& context,
                                                                   storage::CollectionEvent event) {
-  return logs_all_events(context) ? event : storage::CollectionEvent::kNone;
+  // A Redis that follows has to hear of it: its PFCOUNT caches the cardinality in the value.
+  const bool for_replicas = event == storage::CollectionEvent::kHyperLogLogAdd &&
+                            context.node.cluster_status().version >= storage::kMigrationVersion;
+  return for_replicas || logs_all_events(context) ? event : storage::CollectionEvent::kNone;
 }
 
 }  // namespace kvorum::server

@@ -3,6 +3,7 @@
 #include "server/cluster/cluster_adapter.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/scripting/scripts.h"
+#include "server/migration/commands/handlers.h"
 #include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {
@@ -12,7 +13,8 @@ NodeParts whole_node() {
           .find_command = find_command,
           .make_scripts = make_scripts,
           .describe_client = client_line,
-          .make_regions = make_regions};
+          .make_regions = make_regions,
+          .make_migration = make_migration};
 }
 
 }  // namespace kvorum::server

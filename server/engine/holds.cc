@@ -84,7 +84,10 @@ constexpr HoldRule kHoldRules[] = {
               !a.node.cluster_interface().lease_covers(a.node.clock().monotonic_us());
      }},
     {Verdict::kRun, [](const Attempt& a) { return !a.does(kChanges); }},
-    {Verdict::kHold, [](const Attempt& a) { return a.cluster().transferring || stopping(a); }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.cluster().transferring || stopping(a) || a.node.migration_status().holds_writes;
+     }},
     {Verdict::kHold,
      [](const Attempt& a) {
        return paused(a, ClientPause::Mode::kWrite) && !of_scripts_or_options(a.session, a.command);

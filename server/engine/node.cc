@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/host/random_hex.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/options/client_ids.h"
@@ -24,17 +25,6 @@ namespace {
 
 constexpr int64_t kSampleIntervalUs = 100'000;
 constexpr int64_t kProbeIntervalUs = 1'000'000;
-
-std::string random_hex(Host& host, size_t digits) {
-  std::string text;
-  while (text.size() < digits) {
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    uint64_t bits = host.random();
-    for (int i = 0; i < 16; ++i, bits >>= 4) text += kDigits[bits & 15];
-  }
-  text.resize(digits);
-  return text;
-}
 
 }  // namespace
 
@@ -86,6 +76,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),
       regions_(parts.make_regions == nullptr ? nullptr : parts.make_regions(*this)),
+      migration_(parts.make_migration == nullptr ? nullptr : parts.make_migration(*this)),
       describe_client_(parts.describe_client),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
@@ -119,6 +110,7 @@ RecordLog::Events Node::log_events() {
       [this](const absl::Status& reason) { on_fatal(reason); },
       [this] {
         if (regions_ != nullptr) regions_->keyspace_changed();
+        if (migration_ != nullptr) migration_->keyspace_changed();
         shared_options_->refresh();
         access_->refresh();
       },
@@ -149,6 +141,7 @@ void Node::disconnect(Session& session) {
   session.detach_owner();  // what is ended below may still write replies
   cluster_interface_->session_closed(session);
   if (regions_ != nullptr) regions_->session_closed(session);
+  if (migration_ != nullptr) migration_->session_closed(session);
   transactions_.discard(session);
   pubsub_.forget(session);
   monitors_.remove(session);
@@ -284,6 +277,7 @@ void Node::refresh_clock() {
 
 void Node::end_turn() {
   if (region_status().active) regions_->end_turn();
+  if (migration_ != nullptr) migration_->end_turn();
   cluster_interface_->end_turn();
   access_->logins().end_turn();
   log_.turn_ended();
@@ -292,7 +286,8 @@ void Node::end_turn() {
 
 bool Node::tick_wanted() const {
   return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted() ||
-         (region_status().active && regions_->tick_wanted());
+         (region_status().active && regions_->tick_wanted()) ||
+         (migration_ != nullptr && migration_->tick_wanted());
 }
 
 bool Node::tick() {
@@ -309,6 +304,7 @@ bool Node::tick() {
   statistics_.active_expiry_us += host_.monotonic_us() - expiry_begin_us;
   more |= eviction_->tick();
   if (regions_ != nullptr) more |= regions_->tick();
+  if (migration_ != nullptr) more |= migration_->tick();
   if (scripts_ != nullptr) scripts_->tick();
   if (scripts_ == nullptr || !scripts_->delays_waiters()) {
     key_waiters_.note_passed_over();
@@ -334,10 +330,14 @@ const std::string& Node::replication_id() const { return persistence_->replicati
 
 size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 
-bool Node::may_remove_keys() const {
+bool Node::may_make_records() const {
   return log_.leading() && !log_.disk_full() && !shut_down_->in_progress() &&
          !cluster_status().being_removed && !cluster_status().time_unknown &&
-         !cluster_status().transferring &&
+         !cluster_status().transferring;
+}
+
+bool Node::may_remove_keys() const {
+  return may_make_records() && !migration_status_.holds_writes &&
          log_.uncommitted_bytes() <= options_.values().max_uncommitted_bytes &&
          client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
 }

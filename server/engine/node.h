@@ -32,6 +32,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_lookup.h"
+#include "server/engine/session/migration_interface.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/transactions.h"
 #include "server/engine/stats/latency.h"
@@ -55,6 +56,7 @@ struct NodeParts {
   std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
   std::string (*describe_client)(const Node& node, const Session& session) = nullptr;
   std::unique_ptr<RegionInterface> (*make_regions)(Node& node) = nullptr;
+  std::unique_ptr<MigrationInterface> (*make_migration)(Node& node) = nullptr;
 };
 
 class Node {
@@ -163,6 +165,10 @@ class Node {
   RegionInterface& regions() { return *regions_; }
   const RegionStatus& region_status() const { return keys_.regions(); }
 
+  // --- Sources and replicas. REQUIRES, for the first: NodeParts::make_migration was given.
+  MigrationInterface& migration() { return *migration_; }
+  MigrationStatus& migration_status() { return migration_status_; }
+
   // --- Facts.
   // What CLIENT CONSISTENCY has set, or the option.
   Consistency consistency_of(const Session& session) const {
@@ -179,6 +185,8 @@ class Node {
   }
   // This node may now make records that no command has asked for.
   bool may_remove_keys() const;
+  // The same, but also while clients' writes are paused or held back.
+  bool may_make_records() const;
   // What counts for `maxmemory`.
   size_t used_bytes() const;
   const std::string& run_id() const { return run_id_; }  // 40 hex, new at each boot
@@ -227,6 +235,8 @@ class Node {
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
   std::unique_ptr<RegionInterface> regions_;
+  MigrationStatus migration_status_;
+  std::unique_ptr<MigrationInterface> migration_;
 
   decltype(NodeParts::describe_client) describe_client_;
 

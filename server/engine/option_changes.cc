@@ -43,10 +43,8 @@ constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
     {"lazyfree-lazy-user-flush", "yes"},
     {"no-appendfsync-on-rewrite", "no"},
     {"replica-read-only", "yes"},
-    {"replicaof", ""},
     {"sanitize-dump-payload", "yes"},
     {"slave-read-only", "yes"},
-    {"slaveof", ""},
 };
 
 // Redis' options that correspond to several options here, or show what a default has come to.

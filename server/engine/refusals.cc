@@ -20,6 +20,7 @@ using namespace command_flag;
 constexpr std::string_view kDiskFull =
     "MISCONF Errors writing to the WAL: No space left on device. Writes are refused until there is "
     "room.";
+constexpr std::string_view kFollowsSource = "READONLY You can't write against a read only replica.";
 constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
 
 bool lacks_voters(Node& node, const Session& session) {
@@ -50,6 +51,17 @@ bool lacks_voters(Node& node, const Session& session) {
   const Invocation inner =
       without_request_id(a.node.commands(), a.session, {a.command, a.arguments});
   return has_flag(a.session, inner.command, kScript);
+}
+
+// Only the leader refuses writes: a follower may not have heard yet that the switch is made. A
+// script asks write_refusal() itself.
+[[gnu::noinline]] bool waits_for_source(Attempt a) {
+  if (a.is(kOfMembers | kOfScripts) || writes_only_options(a.session, a.command)) return false;
+  const bool writing = a.does(kWrite);
+  if (a.node.migration_status().source == SourcePhase::kFollowing) {
+    return writing && a.leads() && !a.is(kScript);
+  }
+  return writing ? a.leads() : a.does(kReadOnly);
 }
 
 struct Refusal {
@@ -101,6 +113,16 @@ constexpr Refusal kRefusals[] = {
 
     {[](const Attempt& a) { return a.cluster().removed && needs_membership(a.command); },
      kNoMember},
+
+    {[](const Attempt& a) {
+       return a.node.migration_status().follows_source() && waits_for_source(a);
+     },
+     {},
+     [](const Attempt& a) {
+       return std::string(a.node.migration_status().source == SourcePhase::kLoading
+                              ? kLoadsSource
+                              : kFollowsSource);
+     }},
 
     {[](const Attempt& a) { return a.session.multi.open && a.is(kNoMulti); },
      "ERR Command not allowed inside a transaction"},
@@ -170,6 +192,8 @@ std::string needs_version(Node& node, std::string_view what, uint32_t version) {
 }
 
 std::string_view write_refusal(Node& node, const Session& session) {
+  if (node.clock().replays()) return {};
+  if (node.migration_status().follows_source()) return kFollowsSource;
   if (node.log().disk_full()) return kDiskFull;
   return lacks_voters(node, session) ? kNoReplicas : std::string_view();
 }

@@ -24,6 +24,9 @@ void find_refusal(Node& node, const Session& session, const Command& command,
 // check maxmemory. REQUIRES: this node leads.
 std::string_view write_refusal(Node& node, const Session& session);
 
+inline constexpr std::string_view kLoadsSource =
+    "LOADING The copy of the source is being loaded: see INFO replication";
+
 // `what`, then that it needs this version, and how the cluster gets it.
 [[nodiscard]] std::string needs_version(Node& node, std::string_view what, uint32_t version);
 

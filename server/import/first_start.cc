@@ -87,6 +87,10 @@ absl::Status FirstStart::run(base::Progress& progress) {
   }
   const std::string& path = file_that_counts();
   const std::string& other = &path == &found_.dump ? found_.append_only : found_.dump;
+  // With keys it could not follow its source, and would take writes instead.
+  if (!options_.replicaof.empty() && !base::equal_ignoring_case(options_.replicaof[0], "no")) {
+    return refuse(path.empty() ? other : path, "with replicaof the data comes from the source");
+  }
   // Each node might bring other data, and a node that was wiped would bring back old data.
   if (options_.peers.size() > 1) {
     return refuse(path.empty() ? other : path,

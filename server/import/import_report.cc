@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "base/text.h"
 
 namespace kvorum::server {
@@ -41,17 +40,6 @@ void ImportReport::warn(std::string text) {
   if (warnings.size() > kMaxWarnings) return;
   if (warnings.size() == kMaxWarnings) text = "more warnings are left out";
   warnings.push_back(std::move(text));
-}
-
-std::string shown_text(std::string_view bytes) {
-  constexpr size_t kMaxTextBytes = 300;
-  std::string text;
-  for (const char byte : bytes.substr(0, kMaxTextBytes)) {
-    const bool control = static_cast<unsigned char>(byte) < ' ' || byte == '\x7f';
-    text += control ? absl::CHexEscape({&byte, 1}) : std::string(1, byte);
-  }
-  if (bytes.size() > kMaxTextBytes) text += base::concat("... (", bytes.size(), " bytes)");
-  return text;
 }
 
 }  // namespace kvorum::server

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/shown_text.h"
 #include "storage/rdb/rdb_reader.h"
 
 namespace kvorum::server {
@@ -53,8 +54,5 @@ struct ImportReport {
   // Keeps only the first ones.
   void warn(std::string text);
 };
-
-// Bytes of a file, for a report or an error: cut if they are many, and with control bytes escaped.
-[[nodiscard]] std::string shown_text(std::string_view bytes);
 
 }  // namespace kvorum::server

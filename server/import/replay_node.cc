@@ -11,7 +11,7 @@
 #include "server/commands/whole_node.h"
 #include "server/engine/host/host.h"
 #include "server/engine/node.h"
-#include "server/engine/session/script_interface.h"
+#include "server/engine/replayed_command.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/inverse.h"
@@ -76,25 +76,10 @@ class ReplayHost final : public Host {
   int64_t stopwatch_us_ = 0;
 };
 
-bool is_about_data(const Command& command) {
-  using namespace command_flag;
-  constexpr std::array<std::string_view, 5> kOtherGroups = {"cluster", "connection", "pubsub",
-                                                            "server", "transactions"};
-  // Old scripts may call those that change nothing.
-  constexpr std::array<std::string_view, 13> kAlso = {
-      "dbsize",  "echo",           "exec",   "flushall", "flushdb", "multi", "ping",
-      "publish", "restore-asking", "select", "spublish", "swapdb",  "time"};
-  if ((command.flags & (kWaitsForFollowers | kAllowBusy)) == 0 &&
-      std::ranges::find(kOtherGroups, command.group) == kOtherGroups.end()) {
-    return true;
-  }
-  return std::ranges::find(kAlso, command.name) != kAlso.end();
-}
-
 // For the calls of scripts too.
 const Command* find_data_command(std::string_view name) {
   const Command* command = find_command(name);
-  return command != nullptr && is_about_data(*command) ? command : nullptr;
+  return command != nullptr && may_be_replayed(*command) ? command : nullptr;
 }
 
 OptionTable replay_options(const OptionTable& settings, uint64_t max_string_bytes) {
@@ -125,7 +110,7 @@ ReplayNode::ReplayNode(const ImportOptions& import)
   NodeParts parts = whole_node();
   parts.find_command = find_data_command;
   node_ = std::make_unique<Node>(options_, *host_, parts);
-  node_->clock().begin_replay();
+  node_->clock().set_replays(true);
   node_->keys().changes().reset(import.hash_seed);
   node_->log().lead_unlogged(node_->keyspace(), kImportingNode,
                              storage::Hlc{import.now_ms << storage::kHlcLogicBits});
@@ -164,31 +149,17 @@ const Command* ReplayNode::find(resp::Arguments& arguments, std::string& error) 
   }
   const Command* command = node_->commands().resolve(*session_, arguments, error);
   // The error of resolve() would show the arguments, which may be secret.
-  if (command == nullptr || (command->group == "scripting" && !is_about_data(*command))) {
+  if (command == nullptr || (command->group == "scripting" && !may_be_replayed(*command))) {
     error = "kvorum has no such command for data";
   }
   return error.empty() ? command : nullptr;
 }
 
 std::string_view ReplayNode::run(const Command& command, resp::Arguments arguments) {
-  Session& session = *session_;
-  session.output.drop_unsealed();
-  if (&command != session.activity.last_command) {
-    session.activity.last_command = &command;
-    session.activity.last_statistics = &node_->statistics().commands[&command];
-  }
-  if (command.group == "scripting") node_->scripts().tick();
-  if ((command.flags & command_flag::kScript) != 0) node_->scripts().prepare(command, arguments[1]);
-  KeyAccess& keys = node_->keys();
-  keys.command_begins(session);
-  CommandContext context{*node_, keys, session, command, arguments, session.writer()};
-  node_->dispatch().call(context);
-  keys.command_ended();
+  const std::string_view error = run_replayed(*node_, *session_, command, arguments);
   node_->publications().discard();
-  met_limit_ = keys.refused();
-  if (met_limit_) return keys.take_back();
-  const std::string_view reply = session.output.unsealed();
-  return reply.starts_with('-') ? reply.substr(1, reply.find('\r') - 1) : std::string_view();
+  met_limit_ = node_->keys().refused();
+  return met_limit_ ? node_->keys().take_back() : error;
 }
 
 void ReplayNode::keep() {

@@ -154,12 +154,10 @@ absl::Status SourceReader::add_key(const Part& part, const storage::RdbKey& key)
     report_.warn(
         base::concat(part.name, ": ", key_place(key), " is ", key.flaw, ", which was corrected"));
   }
-  const bool has_two_encodings = !is_string && value.type != storage::ValueType::kList &&
-                                 value.type != storage::ValueType::kStream;
   node_.apply({.kind = storage::EffectKind::kSet,
                .database = database,
                .type = value.type,
-               .raw = has_two_encodings && !value.packed,
+               .raw = value.has_outgrown_packing(),
                .key = key.name,
                .value = value.bytes,
                .expiry_ms = key.expiry_ms});

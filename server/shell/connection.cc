@@ -572,7 +572,7 @@ bool Connection::idle_since(int64_t monotonic_us) const {
   if (session_->output.size() > 0 && writing_bytes_ == 0) return false;
   return session_->activity.last_interaction_us < monotonic_us && !session_->waits() &&
          session_->forwarding.commands == 0 && !session_->subscriptions.any() &&
-         !session_->is_monitor() && standing_ != Standing::kPeer;
+         !session_->is_monitor() && !session_->is_replica && standing_ != Standing::kPeer;
 }
 
 void Connection::release_memory() {

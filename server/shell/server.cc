@@ -65,7 +65,9 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
                   }),
       peer_events_(node_),
       peers_(&loop_, peer_events_),
-      regions_(&loop_, node_, options.values(), certificates_),
+      regions_(&loop_, node_, options.values(), certificates_, DialledSockets::Purpose::kRegions),
+      migration_(&loop_, node_, options.values(), certificates_,
+                 DialledSockets::Purpose::kMigration),
       io_threads_(&loop_),
       thread_choice_(options, *this, io_threads_) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
@@ -214,7 +216,7 @@ void Server::end_turn() {
     node_->end_turn();
   } while (!ready_.empty());
   peers_.end_turn();
-  regions_.connections().end_turn();
+  for (DialledSockets* sockets : {&regions_, &migration_}) sockets->connections().end_turn();
   io_threads_.post();
   metrics_port_->end_turn();
   ++node_->statistics().loop_turns;
@@ -376,7 +378,7 @@ void Server::close_everything() {
     peers_.flush_now();
   }
   peers_.close();
-  regions_.connections().close();
+  for (DialledSockets* sockets : {&regions_, &migration_}) sockets->connections().close();
   io_threads_.close();
   input_queue_->close();
   metrics_port_->close();
@@ -529,9 +531,12 @@ size_t Server::peer_unsent_bytes(storage::NodeId peer) { return peers_.unsent_by
 void Server::hang_up(storage::NodeId peer) { peers_.hang_up(peer); }
 
 NetworkBytes Server::network_bytes() const {
-  const PeerConnections& regions = regions_.connections();
-  return {input_bytes_ + peers_.received_bytes() + regions.received_bytes(),
-          output_bytes_ + peers_.sent_bytes() + regions.sent_bytes()};
+  NetworkBytes bytes{input_bytes_, output_bytes_};
+  for (const auto* dialled : {&peers_, &regions_.connections(), &migration_.connections()}) {
+    bytes.input += dialled->received_bytes();
+    bytes.output += dialled->sent_bytes();
+  }
+  return bytes;
 }
 
 ProcessFigures Server::process_figures() {
@@ -550,7 +555,7 @@ ProcessFigures Server::process_figures() {
 void Server::options_changed() {
   look_at_open_files();
   peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
-  regions_.follow_options();
+  for (DialledSockets* sockets : {&regions_, &migration_}) sockets->follow_options();
   if (options().tls_refuse_plain_peers || options().region_tls) {
     for (const auto& [id, session] : node_->sessions()) {
       const bool needs_tls = session->regions.is_link ? options().region_tls

@@ -22,6 +22,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/options.h"
 #include "server/shell/connection.h"
+#include "server/shell/dialled_sockets.h"
 #include "server/shell/http/metrics_port.h"
 #include "server/shell/input_queue.h"
 #include "server/shell/lane.h"
@@ -33,7 +34,6 @@
 #include "server/shell/net/tls/handshakes.h"
 #include "server/shell/node_peer_events.h"
 #include "server/shell/peer_admission.h"
-#include "server/shell/region_sockets.h"
 #include "server/shell/service.h"
 #include "server/shell/system_host.h"
 #include "server/shell/thread_choice.h"
@@ -100,7 +100,8 @@ class Server : public SystemHost {
   size_t peer_unsent_bytes(storage::NodeId peer) override;
   void flush_peers() override { peers_.flush_now(); }
   void hang_up(storage::NodeId peer) override;
-  RegionDialler& region_dialler() override { return regions_; }
+  Dialler& region_dialler() override { return regions_; }
+  Dialler& migration_dialler() override { return migration_; }
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
   NetworkBytes network_bytes() const override;
@@ -149,7 +150,7 @@ class Server : public SystemHost {
   TlsHandshakes handshakes_;
   NodePeerEvents peer_events_;
   PeerConnections peers_;
-  RegionSockets regions_;
+  DialledSockets regions_, migration_;
   IoThreads io_threads_;
   ThreadChoice thread_choice_;
   std::vector<Session*> ready_;

@@ -19,6 +19,7 @@
 // |   | fuller call reports; options for sets and idempotent producers |
 // | 10 | users; forwarded commands name their user; the secret is proven by challenge |
 // | 11 | regions: notes in records, the tables of bases, links |
+// | 12 | records tell expiries from deletes, and name due fields; the state of a source |
 #pragma once
 
 #include <cstdint>
@@ -64,6 +65,9 @@ inline constexpr uint32_t kUsersVersion = 10;
 inline constexpr uint32_t kChallengeVersion = 10;
 // Since when a cluster can be a region.
 inline constexpr uint32_t kRegionsVersion = 11;
+
+// Since when the log alone tells every change, and a cluster can follow a Redis or Valkey.
+inline constexpr uint32_t kMigrationVersion = 12;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -18,6 +18,7 @@ constexpr int kEventShift = 2;  // the event is above
 
 constexpr uint8_t kEvictionKind = 13;  // a delete with Effect::evicted
 constexpr uint8_t kSpliceWithEventKind = 14;
+constexpr uint8_t kExpiryKind = 16;  // a delete with Effect::expired
 
 constexpr size_t kPrefixBytes = 2;  // kind, database
 constexpr size_t kHlcBytes = 8;
@@ -118,6 +119,7 @@ char* store_body(char* to, const Effect& effect) {
     case EffectKind::kSetExpiry:
       return store_expiry(store_string(to, effect.key), effect.expiry_ms);
     case EffectKind::kDelete:
+      if (effect.expired) store_byte(to - kPrefixBytes, kExpiryKind);
       return store_string(to, effect.key);
     case EffectKind::kRename:
       return store_string(store_string(to, effect.key), effect.other_key);
@@ -224,11 +226,12 @@ bool take_splice(std::string_view& bytes, Effect& effect) {
 
 // For the kinds on disk that are a variant of an EffectKind.
 bool take_variant(std::string_view& bytes, uint8_t kind, Effect& effect) {
-  if (kind == kEvictionKind) {
+  if (kind == kEvictionKind || kind == kExpiryKind) {
     effect.kind = EffectKind::kDelete;
-    effect.evicted = true;
+    (kind == kEvictionKind ? effect.evicted : effect.expired) = true;
     return true;
   }
+  if (kind != kSpliceWithEventKind) return true;
   uint8_t event = 0;
   if (!take_byte(bytes, event)) return false;
   effect.kind = EffectKind::kSplice;
@@ -291,8 +294,7 @@ bool decode_effect(std::string_view& payload, Effect& effect) {
   if (!take_byte(rest, kind) || !take_byte(rest, result.database)) return false;
   result.kind = static_cast<EffectKind>(kind);
   if (!may_name_database(result.kind, result.database)) return false;
-  if ((kind == kEvictionKind || kind == kSpliceWithEventKind) && !take_variant(rest, kind, result))
-    return false;
+  if (kind >= kEvictionKind && !take_variant(rest, kind, result)) return false;
   if (!take_body(rest, result)) return false;
   effect = result;
   payload = rest;

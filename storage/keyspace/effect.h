@@ -28,7 +28,7 @@ enum class EffectKind : uint8_t {
   kSplice = 2,     // database, key, offset, value (the bytes), length (new length of the value),
                    // event; marks the value raw
   kSetExpiry = 3,  // database, key, expiry (0 persists)
-  kDelete = 4,     // database, key, evicted
+  kDelete = 4,     // database, key, evicted or expired
   kRename = 5,     // database, key → other_key, replacing it
   kMove = 6,       // database, key → other_database
   kCopy = 7,       // database, key → other_database, other_key, replacing it
@@ -42,6 +42,7 @@ enum class EffectKind : uint8_t {
   // 13 and 14 are taken: they encode a delete that is an eviction, and a splice with an event.
   // Since version 11. Changes no key: what travels between regions (regions/region_record.h).
   kRegionNote = 15,  // value, which is not empty
+  // 16 is taken: it encodes a delete that is an expiry.
 };
 
 // The first byte of the note of a record that this region has made.
@@ -56,6 +57,7 @@ struct Effect {
   bool raw = false;                                // see Entry::raw()
   CollectionEvent event = CollectionEvent::kNone;  // of strings only since version 8
   bool evicted = false;                            // only of a delete, since version 6
+  bool expired = false;                            // the same, since version 12
   std::string_view key = {};
   std::string_view other_key = {};
   std::string_view value = {};

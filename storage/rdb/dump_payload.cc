@@ -13,14 +13,6 @@ namespace {
 constexpr size_t kVersionBytes = sizeof(uint16_t);
 constexpr size_t kChecksumBytes = sizeof(uint64_t);
 
-// Redis and Valkey refuse what is newer than they are, so this is the oldest that has the type.
-uint16_t oldest_version_with(RdbType type) {
-  if (type == RdbType::kStream5) return 14;         // Redis 8.8
-  if (type == RdbType::kStream4) return 13;         // Redis 8.6
-  if (type == RdbType::kHashWithExpiry) return 12;  // Redis 7.4
-  return type == RdbType::kStream2 ? 10 : 9;        // Redis 7.0, 5.0
-}
-
 void append_footer(uint16_t version, std::string& payload) {
   append_rdb_number(version, payload, kVersionBytes);
   append_rdb_number(crc64(payload), payload, kChecksumBytes);

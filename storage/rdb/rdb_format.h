@@ -58,6 +58,14 @@ enum class RdbType : uint8_t {
   kValkeyPathHash = 23,
 };
 
+// Redis and Valkey refuse what is newer than they are, so this is the oldest that has the type.
+[[nodiscard]] constexpr uint16_t oldest_version_with(RdbType type) {
+  if (type == RdbType::kStream5) return 14;         // Redis 8.8
+  if (type == RdbType::kStream4) return 13;         // Redis 8.6
+  if (type == RdbType::kHashWithExpiry) return 12;  // Redis 7.4
+  return type == RdbType::kStream2 ? 10 : 9;        // Redis 7.0, 5.0
+}
+
 enum class RdbMark : uint8_t {
   kFieldNames = 242,     // that many hashes share. In Valkey: a command, on its way to a replica
   kKeyMetadata = 243,    // of modules, for the next key. In Valkey: slots that are being moved

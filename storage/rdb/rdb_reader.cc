@@ -166,6 +166,8 @@ bool RdbReader::take_fact() {
     facts_.server = base::concat("Redis ", text);
   } else if (name == "ctime") {
     facts_.saved_s = base::parse_integer<uint64_t>(text).value_or(0);
+  } else if (name == "repl-stream-db") {
+    facts_.stream_database = base::parse_integer<uint64_t>(text).value_or(0);
   } else if (name == "aof-base" || name == "aof-preamble") {
     facts_.aof_base = text == "1";
   }

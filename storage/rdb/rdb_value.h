@@ -16,6 +16,12 @@
 namespace kvorum::storage {
 
 struct RdbValue {
+  // See Entry::raw().
+  [[nodiscard]] bool has_outgrown_packing() const {
+    return !packed && type != ValueType::kString && type != ValueType::kList &&
+           type != ValueType::kStream;
+  }
+
   ValueType type = ValueType::kString;
   // The string, or the collection's rows (row.h), which may be none: such a key is as good as
   // absent. Those of a sorted set are in no order. For a stream see stream_rows.h.

@@ -90,9 +90,12 @@ bool is_change(ValueType type, std::string_view change) {
   change.remove_prefix(1);
   if (kind == CollectionChange::kTakeDue) {
     DueFields due;
-    return type == ValueType::kHash && parse_due_fields(change, due) && change.empty();
-  }
-  if (kind == CollectionChange::kExpire) {
+    if (type != ValueType::kHash || !parse_due_fields(change, due)) return false;
+    if (!change.starts_with(kNamesOfDueFields)) {
+      return change.empty() || change == std::string_view(&kAllFieldsAreDue, 1);
+    }
+    change.remove_prefix(1);
+  } else if (kind == CollectionChange::kExpire) {
     ExpiryMs expiry_ms = 0;
     if (type != ValueType::kHash || !take_field_expiry(change, expiry_ms)) return false;
   } else if (kind == CollectionChange::kExchange) {

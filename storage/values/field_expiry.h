@@ -28,7 +28,10 @@ struct DueFields {
 void begin_expire(ExpiryMs expiry_ms, std::string& change);
 // A whole CollectionChange::kTakeDue.
 [[nodiscard]] std::string encode_due_fields(const DueFields& due);
-// These read what the two above write behind the kind. False if it is not there.
+// Since version 12 one of these may follow it, for readers of the log that do not have the hash.
+inline constexpr char kAllFieldsAreDue = 0;
+inline constexpr char kNamesOfDueFields = 1;  // and then the names
+// These read what the two functions write behind the kind. False if it is not there.
 [[nodiscard]] bool take_field_expiry(std::string_view& change, ExpiryMs& expiry_ms);
 [[nodiscard]] bool parse_due_fields(std::string_view& change, DueFields& due);
 

@@ -353,10 +353,19 @@ bool parse_stream_row(const Row& row, StreamGroup& group) {
   return are_varints(row.value, group.last_id.ms, group.last_id.sequence, group.entries_read);
 }
 
+bool parse_consumer_name(std::string_view name, StreamConsumer& consumer) {
+  consumer.name = name.substr(1);
+  return take_sized(consumer.name, consumer.group);
+}
+
+bool parse_pending_name(std::string_view name, StreamPending& pending) {
+  name.remove_prefix(1);
+  return take_sized(name, pending.group) && is_ordered_id(name, pending.id);
+}
+
 bool parse_stream_row(const Row& row, StreamConsumer& consumer) {
-  consumer.name = row.name.substr(1);
   std::string_view value = row.value;
-  if (!take_sized(consumer.name, consumer.group) || !take_varint(value, consumer.seen_ms)) {
+  if (!parse_consumer_name(row.name, consumer) || !take_varint(value, consumer.seen_ms)) {
     return false;
   }
   uint64_t after_active_ms = consumer.seen_ms + 1;

@@ -183,8 +183,10 @@ bool parse_stream_row(const Row& row, StreamConsumer& consumer);
 bool parse_stream_row(const Row& row, StreamPending& pending);  // also of an index
 bool parse_stream_row(const Row& row, StreamIdempotence& idempotence);
 bool parse_stream_row(const Row& row, StreamToken& token);  // also of an index
-// The same of an entry's name alone.
+// The same of a name alone.
 [[nodiscard]] bool parse_entry_name(std::string_view name, StreamId& id);
+[[nodiscard]] bool parse_consumer_name(std::string_view name, StreamConsumer& consumer);
+[[nodiscard]] bool parse_pending_name(std::string_view name, StreamPending& pending);
 // As parse_stream_row(), of a row that is known to be well-formed.
 void load_stream_head(const Row& row, StreamHead& head);
 

@@ -35,7 +35,7 @@ constexpr std::string_view kRegionClientCommands[] = {
 constexpr std::string_view kRegionWireWords[] = {"HELLO", "PROOF", "DATA", "1", "100", "us", ""};
 
 // It has one connection at most.
-struct FuzzedRegion final : TestHost, RegionDialler {
+struct FuzzedRegion final : TestHost, Dialler {
   using TestHost::dial;
   using TestHost::hang_up;
 
@@ -52,7 +52,7 @@ struct FuzzedRegion final : TestHost, RegionDialler {
     run_jobs();
   }
 
-  RegionDialler& region_dialler() override { return *this; }
+  Dialler& region_dialler() override { return *this; }
   void dial(Slot dialled, const std::string& /*address*/) override {
     slot = dialled;
     dialling = true;
@@ -213,7 +213,7 @@ class FuzzedRegionPair {
   }
 
  private:
-  RegionDialler::Events& dialler_events() { return us_.node->regions().dialler_events(); }
+  Dialler::Events& dialler_events() { return us_.node->regions().dialler_events(); }
   bool is_member() {
     return us_.say(0, "INFO regions").find("region_state:member") != std::string::npos;
   }
@@ -277,7 +277,7 @@ class FuzzedRegionPair {
     }
     if (link_->closing()) {
       disconnect();
-      const RegionDialler::Slot slot = us_.slot;
+      const Dialler::Slot slot = us_.slot;
       us_.hang_up(slot);
       if (slot != 0) dialler_events().closed(slot, "it closed the connection");
     }

@@ -56,7 +56,9 @@ TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
 TEST(SeedTest, SeedsThatFailedOncePass) {
   for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
                               3201160, 3201367, 1225001411, 1232003571}) {
-    EXPECT_EQ(simulate(seed, /*print=*/false).failure, "") << seed;
+    Parameters parameters = Parameters::draw(seed);
+    parameters.change_consumers = 0;  // there were none, and they would change the course of events
+    EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
 }
 

@@ -28,7 +28,7 @@ bool is_of_clients(EffectKind kind) {
 }  // namespace
 
 std::string CommittedModel::apply(std::string_view payload, storage::Stamp stamp) {
-  records_.push_back({static_cast<int64_t>(stamp.hlc.value() >> 16)});
+  records_.push_back({stamp, std::string(payload)});
   Effect effect;
   while (!payload.empty()) {
     if (!storage::decode_effect(payload, effect)) return "a payload that does not decode";

@@ -46,7 +46,12 @@ class CommittedModel {
   // The records after that one that have changed the key.
   std::vector<uint64_t> changes_of(std::string_view key, uint64_t after) const;
   // The Unix time in a record's stamp: its leader's time of day was not later.
-  int64_t stamp_ms(uint64_t lsn) const { return records_[lsn - 1].stamp_ms; }
+  int64_t stamp_ms(uint64_t lsn) const {
+    return static_cast<int64_t>(stamp(lsn).hlc.value() >> 16);
+  }
+  storage::Stamp stamp(uint64_t lsn) const { return records_[lsn - 1].stamp; }
+  // The record's effects. Valid until the next record.
+  std::string_view payload(uint64_t lsn) const { return records_[lsn - 1].payload; }
   // Whether the record brings back what a deposed leader had to drop.
   bool is_merge(uint64_t lsn) const { return records_[lsn - 1].merge; }
   bool is_eviction(uint64_t lsn) const { return records_[lsn - 1].eviction; }
@@ -54,7 +59,8 @@ class CommittedModel {
 
  private:
   struct RecordFacts {
-    int64_t stamp_ms = 0;
+    storage::Stamp stamp;
+    std::string payload;
     bool merge = false, eviction = false, system = false;
   };
   struct Version {

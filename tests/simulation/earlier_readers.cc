@@ -27,7 +27,7 @@ constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 constexpr std::array<std::string_view, 13> kEffectFields = {
     "", "tss", "svvs", "s8", "s", "ss", "ds", "dss", "d", "", "82", "8", "tss"};
 constexpr uint8_t kSetEffect = 1, kSplice = 2, kDelete = 4, kChange = 12, kEvict = 13,
-                  kSpliceWithEvent = 14;
+                  kSpliceWithEvent = 14, kExpiredDelete = 16;
 // What stands at the end of a record whose flags say so.
 constexpr uint8_t kHasTime = 1, kHasSource = 2, kHasReplies = 4, kHasMessages = 8;
 constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
@@ -96,6 +96,13 @@ uint32_t version_of_stream(uint8_t kind, std::string_view bytes) {
   return version;
 }
 
+// Version 12 has brought what follows the time and the number of due fields.
+uint32_t version_of_due_fields(std::string_view value) {
+  uint64_t most = 0;
+  if (!skip(value, 8) || !storage::take_varint(value, most)) return kNone;
+  return value.empty() ? 5 : 12;
+}
+
 // Version 5 has brought streams, two more kinds of changes, and rows with an expiry. Builds of
 // version 4 would read such a row, and keep it for ever.
 uint32_t version_of_collection(uint8_t kind, uint8_t type, std::string_view value) {
@@ -103,6 +110,7 @@ uint32_t version_of_collection(uint8_t kind, uint8_t type, std::string_view valu
   if (type == kStreamType) return version_of_stream(kind, value);
   uint8_t change = kPut;
   if (kind == kChange && (!take_byte(value, change) || change > kTakeDue)) return kNone;
+  if (change == kTakeDue) return version_of_due_fields(value);
   if (change > kExchange) return 5;
   if (type == kSortedSetType && change == kPut) return version_of_scores(value);
   if (type != kHashType || change != kPut) return 4;
@@ -128,9 +136,9 @@ bool note_string_event(int event, uint32_t& version) {
 bool take_effect(std::string_view& bytes, uint32_t& version) {
   uint8_t kind = 0, database = 0;
   if (!take_byte(bytes, kind) || !take_byte(bytes, database)) return false;
-  if (kind == kEvict) {
+  if (kind == kEvict || kind == kExpiredDelete) {
+    version = std::max(version, kind == kEvict ? 6u : 12u);
     kind = kDelete;
-    version = std::max(version, 6u);
   }
   if (kind == kSpliceWithEvent) {
     kind = kSplice;

@@ -75,6 +75,9 @@ enum class Fault : uint8_t {
   kUserChanged,
   kRightUsed,
   kRightDenied,
+  kChangesRead,
+  kChangesSnapshot,  // read to its end
+  kChangesGone,      // NOPOSITION
   kCount,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
@@ -145,6 +148,9 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "user changed",
     "right used",
     "right denied",
+    "changes read",
+    "snapshot of changes read",
+    "position of changes gone",
 };
 
 struct FaultCounters {

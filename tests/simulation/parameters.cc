@@ -73,6 +73,12 @@ void draw_users(Parameters& p) {
   p.users = p.nodes > 1 && !p.begins_old() && random.one_in(3);
 }
 
+void draw_change_consumers(Parameters& p) {
+  Random random(p.seed ^ 0x6368616e676573u);
+  // The checkers do not know the log of a standalone node.
+  if (p.nodes > 1 && random.one_in(3)) p.change_consumers = static_cast<int>(random.between(1, 2));
+}
+
 }  // namespace
 
 Parameters Parameters::draw(uint64_t seed) {
@@ -141,6 +147,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_request_clients(p);
   draw_deliveries(p);
   draw_users(p);
+  draw_change_consumers(p);
   return p;
 }
 

@@ -57,7 +57,8 @@ struct Parameters {
 
   // The clients.
   int clients = 4;
-  int request_clients = 0;  // request_client.h
+  int request_clients = 0;   // request_client.h
+  int change_consumers = 0;  // change_consumer.h
   int key_groups = 3;
   int64_t think_us = 20'000;
   size_t value_bytes = 8;  // besides what makes it unique

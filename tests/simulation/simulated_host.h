@@ -43,7 +43,7 @@ class SimulatedHost final : public server::TestHost {
                     std::shared_ptr<const std::string> body) override;
   size_t peer_unsent_bytes(storage::NodeId peer) override;
   void hang_up(storage::NodeId peer) override;
-  server::RegionDialler& region_dialler() override { return region_dialler_; }
+  server::Dialler& region_dialler() override { return region_dialler_; }
   int64_t soon_us() const override;
 
   // --- For the machine.

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "server/engine/host/region_dialler.h"
+#include "server/engine/host/dialler.h"
 #include "tests/simulation/simulated_network.h"
 
 namespace kvorum::simulation {
@@ -17,7 +17,7 @@ struct World;
 // "host:port" of a machine.
 [[nodiscard]] std::string address_of(Endpoint machine);
 
-class SimulatedRegionDialler final : public server::RegionDialler {
+class SimulatedRegionDialler final : public server::Dialler {
  public:
   SimulatedRegionDialler(World& world, SimulatedNode& machine) : world_(world), machine_(machine) {}
 

@@ -67,6 +67,10 @@ void Simulation::start_clients() {
   for (const auto& subscriber : subscribers_) subscriber->connect();
   if (world_.parameters.caching_client) caching_client_.connect();
   if (world_.parameters.users) user_clients_.start();
+  for (int number = 0; number < world_.parameters.change_consumers; ++number) {
+    consumers_.push_back(std::make_unique<ChangeConsumer>(world_, nodes_, logs(), number));
+    consumers_.back()->start();
+  }
   for (const auto& client : clients_) {
     world_.queue.after(world_.random.between(0, 1'000'000), [&client] { client->start(); });
   }
@@ -284,6 +288,20 @@ void Simulation::demand_upgrade() {
   }
 }
 
+void Simulation::demand_changes() {
+  // A node gives out few snapshots at a time, and keeps an abandoned one for a minute.
+  const int64_t patience_us = world_.parameters.heal_us + 60'000'000;
+  const uint64_t committed = logs().committed();
+  for (const auto& consumer : consumers_) consumer->hurry();
+  for (const auto& consumer : consumers_) {
+    if (run_until([&] { return consumer->has_passed(committed); }, patience_us)) {
+      consumer->judge();
+    } else if (!world_.verdict.failed()) {
+      world_.fail("healed, and a consumer stays at ", consumer->position(), what_is_missing());
+    }
+  }
+}
+
 void Simulation::judge_tokens() {
   if (world_.parameters.nodes == 1) return;
   for (size_t i = 0; i < records_.operations.size(); ++i) {
@@ -420,6 +438,7 @@ Result Simulation::run() {
     nemesis_.heal();
     demand_progress();
     if (world_.parameters.begins_old()) demand_upgrade();
+    demand_changes();
   }
   return judge();
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "tests/simulation/caching_client.h"
+#include "tests/simulation/change_consumer.h"
 #include "tests/simulation/delivery_clients.h"
 #include "tests/simulation/nemesis.h"
 #include "tests/simulation/node_observer.h"
@@ -59,6 +60,8 @@ class Simulation final : public Observer {
   void demand_progress();
   // Demands that the version can be raised, as all builds are new now.
   void demand_upgrade();
+  // Demands that the consumers of the change stream get all that is committed by now.
+  void demand_changes();
   Result judge();
 
   World& world() { return world_; }
@@ -111,6 +114,7 @@ class Simulation final : public Observer {
   std::vector<std::unique_ptr<SimulatedClient>> probes_;
   std::vector<std::unique_ptr<RequestClient>> request_clients_;
   std::vector<std::unique_ptr<RequestSubscriber>> subscribers_;
+  std::vector<std::unique_ptr<ChangeConsumer>> consumers_;
   CachingClient caching_client_{world_, observer_.logs().model()};
   DeliveryClients delivery_clients_{world_};
   UserClients user_clients_{world_, nodes_};

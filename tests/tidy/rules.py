@@ -19,13 +19,15 @@ MAX_COLUMNS = 100
 # file's name, exactly) the values. The longest key that matches decides.
 BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
-NODE = ENGINE + ["lua/", "server/cluster/", "server/regions/", "server/commands/"]
+BELOW_MIGRATION = ENGINE + ["server/cluster/", "server/regions/"]
+NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/commands/"]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys access persistence"
 CLUSTER_ROOMS = (
     "wire links view members leadership shipping merge pubsub requests core forwarding commands"
 )
 REGION_ROOMS = "state transport backlog merge writes joining links core commands"
+MIGRATION_ROOMS = "changes feed source transfer core commands"
 
 
 def rooms(folder, names, below):
@@ -57,6 +59,7 @@ ARROWS = {
         "storage/values/",
     ],
     "storage/snapshot/": ["base/", "storage/"],
+    "storage/changes/": ["base/", "storage/"],
     "replication/": [
         "base/",
         "replication/",
@@ -69,6 +72,7 @@ ARROWS = {
     **rooms("server/cluster/", CLUSTER_ROOMS, ENGINE),
     "server/cluster/": ENGINE + ["server/cluster/"],
     **rooms("server/regions/", REGION_ROOMS, ENGINE + ["server/cluster/"]),
+    **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
     "server/commands/": ENGINE
     + [
@@ -78,6 +82,7 @@ ARROWS = {
         "server/cluster/commands/handlers.h",
         "server/cluster/commands/info_replication.h",
         "server/cluster/commands/sentinel_handlers.h",
+        "server/migration/commands/handlers.h",
         "server/regions/commands/handlers.h",
         "server/regions/transport/region_connections.h",
     ],

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "server/engine/session/client_pause.h"
@@ -10,6 +11,8 @@
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
+
+struct FollowerView;
 
 // client_token.cc: the parts of CLIENT TOKEN that concern this cluster.
 // False, and no reply: what the session has seen is not known to be committed yet.
@@ -58,9 +61,10 @@ void cluster_slots_command(CommandContext& context);
 // replication_commands.cc
 void failover_command(CommandContext& context);
 void replconf_command(CommandContext& context);
-void replicaof_command(CommandContext& context);
-void role_command(CommandContext& context);
-void slaveof_command(CommandContext& context);
+// REPLICAOF NO ONE, where no source is followed.
+void become_leader(CommandContext& context);
+// ROLE. `replicas` are listed behind the followers.
+void reply_role(CommandContext& context, std::span<const FollowerView> replicas);
 
 // wait_commands.cc
 void wait_command(CommandContext& context);

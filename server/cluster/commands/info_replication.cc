@@ -154,11 +154,15 @@ void write_divergence(Node& node, InfoLines& lines) {
 
 }  // namespace
 
-void write_replication_section(Node& node, InfoLines& lines) {
+void write_role(Node& node, InfoLines& lines) {
   const bool follower = node.appears_as_replica();
   lines.add("role", follower ? "slave" : "master");
   if (follower) write_leader_link(node, lines);
-  const std::vector<FollowerView> followers = connected_followers(node);
+}
+
+void write_replicas(Node& node, std::span<const FollowerView> replicas, InfoLines& lines) {
+  std::vector<FollowerView> followers = connected_followers(node);
+  followers.insert(followers.end(), replicas.begin(), replicas.end());
   lines.add("connected_slaves", followers.size());
   for (size_t i = 0; i < followers.size(); ++i) {
     const FollowerView& each = followers[i];

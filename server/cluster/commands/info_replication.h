@@ -1,13 +1,19 @@
 // Sections of INFO about the cluster. Belongs to the loop.
 #pragma once
 
+#include <span>
+
 #include "server/engine/stats/info_lines.h"
 
 namespace kvorum::server {
 
 class Node;
 
-void write_replication_section(Node& node, InfoLines& lines);
+struct FollowerView;
+
+// The two halves of the section replication. `replicas` are listed behind the followers.
+void write_role(Node& node, InfoLines& lines);
+void write_replicas(Node& node, std::span<const FollowerView> replicas, InfoLines& lines);
 void write_quorum_section(Node& node, InfoLines& lines);
 
 }  // namespace kvorum::server

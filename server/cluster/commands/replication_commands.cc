@@ -112,8 +112,13 @@ void take_over(CommandContext& context) {
   blocked->on_timeout = [](Session& session) {
     session.writer().error("TIMEOUT Leadership was not handed over in time. ROLE says who leads.");
   };
-  blocked->try_finish = [&cluster, call](Session& session) {
-    return reply_taken_over(cluster, *call, session);
+  blocked->try_finish = [&node = context.node, &cluster, call](Session& session) {
+    // It was so far behind that it has only now heard of the source.
+    if (!cluster.leads() || !node.migration_status().follows_source()) {
+      return reply_taken_over(cluster, *call, session);
+    }
+    session.writer().error("TRYAGAIN This node leads now, and still follows a source. Ask again.");
+    return true;
   };
   context.node.waits().block(context.session, std::move(blocked));
 }
@@ -164,10 +169,10 @@ void failover_command(CommandContext& context) {
 // REPLCONF [option value [option value ...]]
 void replconf_command(CommandContext& context) {
   const resp::Arguments& arguments = context.arguments;
-  // Redis has REPLCONF ACK, too, and does not answer it.
+  // Replicas of Redis and Valkey say ACK and VERSION, too.
   const bool from_peer = context.session.peer != storage::NodeId{0};
   if (arguments.size() >= 2 && peer::is_peer_word(arguments[1]) &&
-      (from_peer || !is_word(arguments[1], "ack"))) {
+      (from_peer || !(is_word(arguments[1], "ack") || is_word(arguments[1], "version")))) {
     Session& session = context.session;
     cluster_of(context.node).receive(session, arguments);
     // A HELLO that got a challenge is about to be counted as a client's command.
@@ -187,28 +192,20 @@ void replconf_command(CommandContext& context) {
   context.reply.ok();
 }
 
-// REPLICAOF host port | REPLICAOF NO ONE
-void replicaof_command(CommandContext& context) {
-  if (is_word(context.arguments[1], "no") && is_word(context.arguments[2], "one")) {
-    const Cluster& cluster = cluster_of(context.node);
-    // A forwarded transaction runs at the leader, but means the client's node.
-    const bool leads =
-        (cluster.leads() || cluster.only_voter()) && context.session.proxy.client == nullptr;
-    return leads ? context.reply.ok() : take_over(context);
-  }
-  context.reply.error(
-      "ERR this node is nobody's replica: kvorum replicates by cluster membership, not by "
-      "REPLICAOF");
+void become_leader(CommandContext& context) {
+  const Cluster& cluster = cluster_of(context.node);
+  // A forwarded transaction runs at the leader, but means the client's node.
+  const bool leads =
+      (cluster.leads() || cluster.only_voter()) && context.session.proxy.client == nullptr;
+  leads ? context.reply.ok() : take_over(context);
 }
-
-// SLAVEOF host port | SLAVEOF NO ONE
-void slaveof_command(CommandContext& context) { replicaof_command(context); }
 
 namespace {
 
 // [ip, port, offset] of each follower that is there.
-void reply_master(CommandContext& context) {
-  const std::vector<FollowerView> followers = connected_followers(context.node);
+void reply_master(CommandContext& context, std::span<const FollowerView> replicas) {
+  std::vector<FollowerView> followers = connected_followers(context.node);
+  followers.insert(followers.end(), replicas.begin(), replicas.end());
   context.reply.array(3);
   context.reply.bulk("master");
   context.reply.integer(static_cast<int64_t>(context.node.log().commit().lsn.value()));
@@ -238,12 +235,11 @@ void reply_follower(CommandContext& context) {
 
 }  // namespace
 
-// ROLE
-void role_command(CommandContext& context) {
+void reply_role(CommandContext& context, std::span<const FollowerView> replicas) {
   if (context.node.appears_as_replica()) {
     reply_follower(context);
   } else {
-    reply_master(context);
+    reply_master(context, replicas);
   }
 }
 

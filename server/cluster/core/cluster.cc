@@ -57,7 +57,11 @@ Cluster::Cluster(Node& node)
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
                   .installed = std::bind_front(&Cluster::snapshot_installed, this)}),
       orphan_merge_(*this, node.options().values(), clock_, log_, node.keys(), node.client_pause(),
-                    {.stopping = [&node] { return node.shut_down().in_progress(); },
+                    {.writes_held =
+                         [&node] {
+                           return node.shut_down().in_progress() ||
+                                  node.migration_status().holds_writes;
+                         },
                      .out_of_memory = [&node] { return node.eviction().out_of_memory(); }}),
       orphan_offer_(*this, node.host(), clock_, log_, orphan_merge_),
       subscriber_reports_(*this, node.host(), clock_, node.pubsub()),

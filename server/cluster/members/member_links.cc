@@ -107,6 +107,7 @@ void MemberLinks::tick() {
     review();
     links_.renew_next_hello();
     log_.set_tells_time(cluster_.version() >= replication::ClusterTime::kSince);
+    log_.set_tells_expiries(cluster_.version() >= storage::kMigrationVersion);
   }
   if (cluster_.leads() && announced_ != replica.membership_lsn()) {
     announced_ = replica.membership_lsn();

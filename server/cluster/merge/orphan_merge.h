@@ -34,7 +34,7 @@ class OrphanMerge {
   };
   // Nothing is merged while one of these is true.
   struct Obstacles {
-    std::function<bool()> stopping;
+    std::function<bool()> writes_held;
     std::function<bool()> out_of_memory;
   };
 

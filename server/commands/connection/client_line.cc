@@ -37,7 +37,7 @@ uint64_t ended_commands(const Session& session) {
 std::string client_flags(const Node& node, const Session& session) {
   std::string flags;
   if (session.is_monitor()) flags += 'O';
-  if (!is_client(session)) flags += 'S';
+  if (!is_client(session) || session.is_replica) flags += 'S';
   if (session.subscriptions.any()) flags += 'P';
   if (session.multi.open) flags += 'x';
   if (node.waits().counts_as_blocked(session)) flags += 'b';
@@ -112,7 +112,7 @@ bool parse_client_type(std::string_view text, ClientType& type) {
 }
 
 ClientType client_type(const Session& session) {
-  if (!is_client(session)) return ClientType::kReplica;
+  if (!is_client(session) || session.is_replica) return ClientType::kReplica;
   return session.subscriptions.any() ? ClientType::kPubSub : ClientType::kNormal;
 }
 

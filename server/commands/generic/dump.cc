@@ -182,13 +182,6 @@ void dump_command(CommandContext& context) {
   }
 }
 
-// MIGRATE host port key destination-db timeout …
-void migrate_command(CommandContext& context) {
-  context.reply.error(
-      "ERR MIGRATE is not supported: kvorum connects to no server outside its cluster. Use DUMP "
-      "and RESTORE.");
-}
-
 // RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]
 void restore_command(CommandContext& context) {
   const std::string_view key = context.arguments[1];

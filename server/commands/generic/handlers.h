@@ -45,7 +45,6 @@ void sort_ro_command(CommandContext& context);
 
 // dump.cc
 void dump_command(CommandContext& context);
-void migrate_command(CommandContext& context);
 void restore_command(CommandContext& context);
 
 // database.cc

@@ -3,6 +3,7 @@
 #include "server/cluster/commands/info_replication.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/node.h"
+#include "server/migration/commands/handlers.h"
 #include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {

@@ -204,11 +204,15 @@ class TrimByReferences {
     return whole;
   }
 
-  // Entries that follow each other go in one step.
+  // Entries at the front go in one step. Others are named, as the log's readers have no command
+  // for a range of them.
   void end_run() {
-    if (taken_ == gone_.size()) return;
-    edit_.take_range(storage::stream_name::entry(gone_[taken_]),
-                     storage::stream_name::entry(gone_.back()));
+    using storage::stream_name::entry;
+    if (kept_ == 0 && !gone_.empty()) {
+      edit_.take_range(entry({}), entry(gone_.back()));
+    } else {
+      for (size_t i = taken_; i < gone_.size(); ++i) edit_.take(entry(gone_[i]));
+    }
     taken_ = gone_.size();
   }
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "server/engine/host/dialler.h"
 #include "server/engine/host/loading_progress.h"
-#include "server/engine/host/region_dialler.h"
 #include "server/engine/host/session_owner.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/file_system.h"
@@ -110,7 +110,9 @@ class Host : public SessionOwner {
   virtual void flush_peers() {}
   // Closes the connection (or stops opening one); the node is told nothing more about it.
   virtual void hang_up(storage::NodeId peer) = 0;
-  virtual RegionDialler& region_dialler() { return no_dialler_; }
+  virtual Dialler& region_dialler() { return no_dialler_; }
+  // For a source (REPLICAOF), and the targets of MIGRATE.
+  virtual Dialler& migration_dialler() { return no_dialler_; }
   // Called while the session `running` runs a long script. Passes the commands of other clients to
   // execute_while_busy(), and sends the replies. It may connect sessions, disconnect those
   // that Node::execute has never seen, and show the messages of peers to
@@ -145,7 +147,7 @@ class Host : public SessionOwner {
   virtual int64_t soon_us() const { return 0; }
 
  private:
-  RegionDialler no_dialler_;
+  Dialler no_dialler_;
 };
 
 }  // namespace kvorum::server

@@ -39,9 +39,9 @@ class TurnClock {
   // Returns when the clocks were first read in this turn of the loop; 0: they were not.
   int64_t end_turn() { return std::exchange(turn_begin_us_, 0); }
 
-  // An import replays old commands from an append-only file (server/import/replay_node.h). Nothing
+  // Commands of an append-only file, or of a source, are replayed (replayed_command.h). Nothing
   // expires then: they have to find the keys that were there when they first ran.
-  void begin_replay() { replays_ = true; }
+  void set_replays(bool replays) { replays_ = replays; }
   bool replays() const { return replays_; }
 
  private:

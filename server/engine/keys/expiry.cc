@@ -5,6 +5,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "server/engine/session/command.h"
+#include "storage/keyspace/changed_fields.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -29,6 +30,19 @@ uint64_t field_weight(const Entry& hash) {
 
 uint64_t fields_per_slice(const Entry& hash) {
   return std::max<uint64_t>(kFieldsPerRecord / field_weight(hash), 1);
+}
+
+// Adds nothing if the names would take more than `most_bytes`.
+void name_due_fields(const Entry& hash, DueFields due, uint64_t most_bytes, std::string& change) {
+  if (hash.all_fields_due(due)) return change.push_back(storage::kAllFieldsAreDue);
+  const size_t unnamed = change.size();
+  change += storage::kNamesOfDueFields;
+  base::LongLoop loop;
+  for (const std::string_view name : storage::names_of_due_fields(hash, due)) {
+    if (change.size() + name.size() > most_bytes) return change.resize(unnamed);
+    storage::append_row({.name = name}, storage::RowTail::kNothing, change);
+    loop.step();
+  }
 }
 
 }  // namespace
@@ -95,8 +109,10 @@ void Expiry::expire(int database, const Entry& entry) {
   // The entry moves into the inverse: its key stays readable until the record is committed.
   const std::string_view key = entry.key();
   note_expiry(key);
-  changes_.apply(
-      {.kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
+  changes_.apply({.kind = EffectKind::kDelete,
+                  .database = static_cast<uint8_t>(database),
+                  .expired = database != storage::kSystemDatabase && log_.tells_expiries(),
+                  .key = key});
   if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
   publications_.notify('x', "expired", key, database);
 }
@@ -203,7 +219,9 @@ const Entry* Expiry::expire_fields(int database, const Entry& hash, DueFields du
   note_expiry(key);
   due.most = hash.count_due_fields(due);
   statistics_.expired_fields += due.most;
-  return remove_as_expired(database, key, encode_due_fields(due));
+  std::string change = encode_due_fields(due);
+  if (log_.tells_expiries()) name_due_fields(hash, due, changes_.room_in_record() / 4, change);
+  return remove_as_expired(database, key, change);
 }
 
 const Entry* Expiry::remove_as_expired(int database, std::string_view key,

@@ -126,6 +126,9 @@ class RecordLog {
   // Whether records may contain the time of day, where it differs from their stamps: older builds
   // cannot read such records.
   void set_tells_time(bool tells) { tells_time_ = tells; }
+  // Whether they may say what has expired (storage::kMigrationVersion).
+  void set_tells_expiries(bool tells) { tells_expiries_ = tells; }
+  bool tells_expiries() const { return tells_expiries_; }
   // The position the open record, or else the next one, will have.
   storage::Position next() const { return {term_, last_.lsn.next()}; }
   // Undoes what is not committed; the records stay in the log. REQUIRES: !record_open().
@@ -185,6 +188,11 @@ class RecordLog {
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   // Leading: of the records alone, which have to be sent and written.
   size_t uncommitted_record_bytes() const { return uncommitted_record_bytes_; }
+
+  // Replicas and readers of changes have yet to read the records after this one. Those are kept as
+  // long as the disk has room.
+  void set_oldest_reader(storage::Lsn lsn) { oldest_reader_ = lsn; }
+  storage::Lsn oldest_reader() const { return oldest_reader_; }
 
   RecentRecords& recent() { return recent_; }
   const RecentRecords& recent() const { return recent_; }
@@ -266,6 +274,7 @@ class RecordLog {
   storage::Hlc commit_hlc_{0}, last_hlc_{0}, applied_hlc_{0};
   storage::Lsn told_commit_{0};  // newest commit the WAL was told
   storage::Lsn newest_removal_{0}, newest_swap_{0};
+  storage::Lsn oldest_reader_ = storage::Lsn::max();
   RecentRecords recent_;
   bool keep_recent_ = false;
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
@@ -278,7 +287,7 @@ class RecordLog {
   bool open_removes_ = false, open_swaps_ = false;
   storage::Stamp open_stamp_;
   uint64_t time_ms_ = 0;  // while a record is open: its own
-  bool tells_time_ = false;
+  bool tells_time_ = false, tells_expiries_ = false;
   std::string record_;  // the open one; kept for its capacity
   base::LongLoop changes_;
 

@@ -202,4 +202,15 @@ std::vector<std::string> cluster_warnings(const Options& options) {
   return warnings;
 }
 
+std::optional<std::string> join_address(std::string_view host, std::string_view port) {
+  constexpr size_t kLongestHost = 255;
+  const bool plain =
+      std::all_of(host.begin(), host.end(), [](char c) { return c > ' ' && c <= '~'; });
+  const bool bare_ipv6 = host.find(':') != std::string_view::npos && !host.starts_with('[');
+  const std::string address =
+      bare_ipv6 ? base::concat("[", host, "]:", port) : base::concat(host, ":", port);
+  const bool valid = plain && host.size() <= kLongestHost && split_address(address).has_value();
+  return valid ? std::optional(address) : std::nullopt;
+}
+
 }  // namespace kvorum::server

@@ -35,6 +35,8 @@ struct HostAndPort {
 };
 // nullopt: not "host:port" with a port from 1 to 65535.
 [[nodiscard]] std::optional<HostAndPort> split_address(std::string_view address);
+// The address that REPLICAOF and MIGRATE name by two words; nullopt: they are none.
+[[nodiscard]] std::optional<std::string> join_address(std::string_view host, std::string_view port);
 
 // Why a node cannot start: which option is wrong, which element if it is a list, and what is wrong.
 struct ClusterProblem {

@@ -29,6 +29,9 @@ std::vector<OptionRow> tls_rows();
 std::vector<OptionRow> region_rows();
 // What the names, addresses and secret of [region] have to be. OK for any other option.
 [[nodiscard]] absl::Status check_region_value(const Option& option, std::string_view text);
+std::vector<OptionRow> migration_rows();
+// The same for replicaof.
+[[nodiscard]] absl::Status check_migration_value(const Option& option, std::string_view text);
 // All of them, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 

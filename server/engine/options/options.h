@@ -114,6 +114,10 @@ struct Options {
   bool region_auto_remove = false;
   uint64_t region_history_memory = 64 << 20;
   std::string region_read_quorum = "1", region_write_quorum = "1";
+  // [migration]
+  std::vector<std::string> replicaof;  // a host and a port
+  std::string master_user, master_auth;
+  int64_t repl_timeout_s = 60, repl_ping_period_s = 10;
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;

@@ -25,7 +25,7 @@ void redact_config_set(std::span<std::string_view> shown) {
   for (size_t i = 2; i + 1 < shown.size(); i += 2) {
     const Option* option = OptionTable::find(shown[i]);
     const std::string name = base::lower(shown[i]);
-    // Also those of Redis that are no options here: masterauth, tls-key-file-pass.
+    // Also those of Redis that are no options here: tls-key-file-pass.
     const bool of_redis = name.ends_with("auth") || name.ends_with("-pass");
     if (option != nullptr ? option->secret : of_redis) shown[i + 1] = kRedacted;
   }

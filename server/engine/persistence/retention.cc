@@ -149,6 +149,7 @@ size_t Retention::oldest_wanted(Lsn& first_lsn) const {
     const bool near = wal.bytes_since(position) <= 2 * options_.snapshot_wal_size;
     if (near) first_lsn = std::min(first_lsn, position.next());
   }
+  if (log_.oldest_reader() < first_lsn) first_lsn = log_.oldest_reader().next();
   return first;
 }
 

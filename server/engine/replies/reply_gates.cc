@@ -106,8 +106,9 @@ void ReplyGates::output_grew(Session& session, size_t bytes) {
 }
 
 void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
-  // Another region's link limits its own output.
-  if (session.state() == SessionState::kClosed || session.regions.is_link) return;
+  // Another region's link and a replica's feed limit their own output.
+  if (session.state() == SessionState::kClosed || session.regions.is_link || session.is_replica)
+    return;
   session.close_now();
   ++statistics_.output_limit_disconnections;
   host_.log(LogLevel::kWarning,

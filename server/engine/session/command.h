@@ -78,7 +78,7 @@ inline constexpr uint64_t kShowsOptions = 1ul << 42;  // its reply has values of
 inline constexpr uint64_t kWholeHash = 1ul << 43;     // calls KeyAccess::lookup_whole
 inline constexpr uint64_t kRandomKey = 1ul << 44;     // draws keys until one has not expired
 inline constexpr uint64_t kSetsUsers = 1ul << 45;     // needs version 10
-inline constexpr uint64_t kShowsUsers = 1ul << 46;    // a follower catches up first
+inline constexpr uint64_t kShowsUsers = 1ul << 46;    // a follower catches up first; SYNC too
 inline constexpr uint64_t kLoadsUsers = 1ul << 47;    // ACL LOAD (users_to_load.h)
 inline constexpr uint64_t kOfRegions = 1ul << 48;     // REGION: needs version 11
 inline constexpr uint64_t kSharable = 1ul << 49;      // may write a shared database
@@ -159,6 +159,7 @@ std::span<const Command> access_commands();
 std::span<const Command> server_commands();
 std::span<const Command> sentinel_commands();
 std::span<const Command> region_commands();
+std::span<const Command> migration_commands();
 
 // Case-insensitive; null if unknown.
 const Command* find_command(std::string_view name);

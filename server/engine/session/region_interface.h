@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-#include "server/engine/host/region_dialler.h"
+#include "server/engine/host/dialler.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/keyspace/shared_change.h"
 
@@ -24,7 +24,7 @@ struct RegionStatus {
   }
 
   bool active = false;  // this cluster is a region, or is becoming one
-  // Bit n stands for the clients' database n. Foreign: this region may not write it.
+  // Bit n stands for the clients' database n. Foreign: another region writes it, or a source.
   uint32_t shared = 0, foreign = 0;
   bool writes_users = true;  // and functions: it is the primary, or no region
   // The first record that other regions or a merge may still need. Every node keeps the log from
@@ -68,7 +68,7 @@ class RegionInterface {
   virtual void end_turn() = 0;
   virtual void session_closed(Session& session) = 0;
   // Who is to hear of the connections that Host::region_dialler() has opened.
-  virtual RegionDialler::Events& dialler_events() = 0;
+  virtual Dialler::Events& dialler_events() = 0;
 };
 
 struct RegionHandle {

@@ -109,6 +109,7 @@ class Session {
   // A node of the cluster that has proven who it is (REPLCONF HELLO); 0: a client.
   storage::NodeId peer{0};
   storage::InstanceId peer_instance{};
+  bool is_replica = false;  // it has said SYNC or PSYNC
   bool is_monitor() const { return monitor_; }
 
   // --- Replies.

@@ -29,12 +29,11 @@ bool read_hexadecimal(std::string_view text, uint64_t& number) {
   return error == std::errc() && end == text.data() + text.size() && hexadecimal(number) == text;
 }
 
-// Enough to tell the clusters of one operator apart, without giving the incarnation away.
+}  // namespace
+
 uint32_t cluster_number(const storage::Incarnation& incarnation) {
   return storage::crc32c({reinterpret_cast<const char*>(incarnation.data()), incarnation.size()});
 }
-
-}  // namespace
 
 std::string encode_token(const storage::Incarnation& incarnation, storage::Position position) {
   std::string token =

@@ -12,6 +12,9 @@
 
 namespace kvorum::server {
 
+// Enough to tell the clusters of one operator apart, without giving the incarnation away.
+[[nodiscard]] uint32_t cluster_number(const storage::Incarnation& incarnation);
+
 // REQUIRES: the position is committed, or zeros.
 [[nodiscard]] std::string encode_token(const storage::Incarnation& incarnation,
                                        storage::Position position);

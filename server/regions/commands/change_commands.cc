@@ -68,6 +68,9 @@ void region_create_command(CommandContext& context) {
   if (!storage::is_region_name(options.region_name) || options.region_secret.empty()) {
     return context.reply.error("ERR a region needs the options region-name and region-secret");
   }
+  if (context.node.migration_status().follows_source()) {
+    return context.reply.error("ERR this cluster follows a source: end that by REPLICAOF NO ONE");
+  }
   regions.create();
   context.node.host().log(
       LogLevel::kInfo, base::concat("this cluster is now the region '", options.region_name, "'"));

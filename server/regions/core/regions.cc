@@ -185,6 +185,7 @@ std::string Regions::obstacle_to_joining() const {
     return base::concat("regions need version ", storage::kRegionsVersion,
                         " of the cluster: ", node_.cluster_interface().how_to_upgrade());
   }
+  if (node_.migration_status().follows_source()) return "it follows a source (REPLICAOF)";
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     if (node_.keyspace().size(database) > 0) {
       return base::concat("database ", database, " has keys, and only an empty cluster can join");

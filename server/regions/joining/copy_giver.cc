@@ -79,7 +79,7 @@ std::optional<Refusal> CopyGiver::step(bool may_write) {
     if (id_ == storage::kNoRegion) return refusal;
   }
   if (finished_ || (source_ == nullptr && !all_know_it())) return std::nullopt;
-  if (source_ == nullptr) source_ = CopySource::make(node_, node_.log().last().lsn);
+  if (source_ == nullptr) source_ = std::make_unique<CopySource>(node_, node_.log().last().lsn);
   constexpr int kPartsAtOnce = 8;
   for (int i = 0; i < kPartsAtOnce && sent_bytes_ < taken_bytes_ + link::kWindowBytes; ++i) {
     const std::optional<std::string> part = source_->next_part();

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "server/engine/persistence/snapshot_parts.h"
 #include "storage/disk/types.h"
 #include "storage/regions/region_state.h"
 
@@ -31,16 +32,21 @@ class CopySource {
  public:
   // Uses a snapshot whose cut is `at_least` or later, and has one taken if need be. It may be
   // destroyed at any time.
-  static std::unique_ptr<CopySource> make(Node& node, storage::Lsn at_least);
-  virtual ~CopySource() = default;
+  CopySource(Node& node, storage::Lsn at_least);
 
   // Encoded effects, to be applied in order: about 256 KiB, and more only for a longer element.
   // nullopt: none is ready now. Call it with each tick at least, while there is room to send.
-  virtual std::optional<std::string> next_part() = 0;
+  std::optional<std::string> next_part();
   // Set when next_part() has given out everything.
-  [[nodiscard]] virtual const std::optional<CopiedState>& finished() const = 0;
+  [[nodiscard]] const std::optional<CopiedState>& finished() const { return finished_; }
   // After an error it is of no use.
-  [[nodiscard]] virtual const absl::Status& status() const = 0;
+  [[nodiscard]] const absl::Status& status() const { return parts_.status(); }
+
+ private:
+  // The background thread's until the last part is made.
+  const std::shared_ptr<CopiedState> state_ = std::make_shared<CopiedState>();
+  SnapshotParts parts_;
+  std::optional<CopiedState> finished_;
 };
 
 }  // namespace kvorum::server

@@ -16,6 +16,12 @@ std::optional<Refusal> judge_greeting(const storage::RegionTable& table, bool ta
   };
   if (theirs.version < storage::kRegionsVersion)
     return refuse(Cause::kOther, "its version is too old");
+  // Records travel as they are, and an older cluster must not log what it could not read.
+  if ((theirs.version < storage::kMigrationVersion) !=
+      (ours.version < storage::kMigrationVersion)) {
+    return refuse(Cause::kOther, "one has version ", ours.version, " and the other ",
+                  theirs.version, ": upgrade the older one");
+  }
   if (ours.id == storage::kNoRegion || theirs.id == storage::kNoRegion) {
     if (ours.id == theirs.id) return refuse(Cause::kOther, "both are waiting to join");
     if (table.stage != storage::RegionStage::kCatchingUp) return std::nullopt;

@@ -319,6 +319,9 @@ bool Links::take_copy() {
 }
 
 void Links::tick(bool takes) {
+  for (const auto& contact : contacts_) {
+    if (contact->ours.version != parts_.node.cluster_status().version) end(*contact, 0);
+  }
   std::erase_if(contacts_, [](const auto& each) { return each->ended; });
   const Ledger& ledger = parts_.ledger;
   const int64_t now_us = parts_.node.clock().patience_us();

@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/host/time_slice.h"
 #include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/state/ledger.h"
-#include "server/regions/state/time_slice.h"
 #include "server/regions/transport/link_messages.h"
 #include "server/regions/transport/region_connections.h"
 

@@ -19,9 +19,9 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
+#include "server/engine/host/time_slice.h"
 #include "server/regions/merge/bases.h"
 #include "server/regions/merge/scratch_keyspace.h"
-#include "server/regions/state/time_slice.h"
 #include "storage/regions/version_vector.h"
 
 namespace kvorum::server {

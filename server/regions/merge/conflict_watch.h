@@ -7,13 +7,13 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/host/time_slice.h"
 #include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/merge/conflict_list.h"
 #include "server/regions/merge/own_writes.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/state/ledger.h"
-#include "server/regions/state/time_slice.h"
 
 namespace kvorum::server {
 

@@ -50,8 +50,7 @@ std::string why_no_challenge(const resp::Reply& reply) {
 
 }  // namespace
 
-DialledAddress::DialledAddress(const LinkSetting& setting, RegionDialler::Slot slot,
-                               std::string address)
+DialledAddress::DialledAddress(const LinkSetting& setting, Dialler::Slot slot, std::string address)
     : setting_(setting), slot_(slot), address_(std::move(address)) {
   hurry();
 }
@@ -160,7 +159,7 @@ void DialledAddress::check_answer(resp::Arguments unit) {
 
 void DialledAddress::open() {
   step_ = Step::kOpen;
-  RegionDialler* dialler = &setting_.host.region_dialler();
+  Dialler* dialler = &setting_.host.region_dialler();
   ProvenChannel::Socket socket = {
       .unsent_bytes = [dialler, slot = slot_] { return dialler->unsent_bytes(slot); },
       .write = [dialler,

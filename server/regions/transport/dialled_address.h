@@ -9,14 +9,14 @@
 
 #include "resp/parser.h"
 #include "resp/reply_reader.h"
-#include "server/engine/host/region_dialler.h"
+#include "server/engine/host/dialler.h"
 #include "server/regions/transport/proven_channel.h"
 
 namespace kvorum::server {
 
 class DialledAddress {
  public:
-  DialledAddress(const LinkSetting& setting, RegionDialler::Slot slot, std::string address);
+  DialledAddress(const LinkSetting& setting, Dialler::Slot slot, std::string address);
   DialledAddress(const DialledAddress&) = delete;
   DialledAddress& operator=(const DialledAddress&) = delete;
 
@@ -26,7 +26,7 @@ class DialledAddress {
   // A link has ended, so this node may be about to lead: asks it often again.
   void hurry();
 
-  // See RegionDialler::Events.
+  // See Dialler::Events.
   void connected();
   void received(std::string_view bytes);
   void closed(std::string_view reason);
@@ -49,7 +49,7 @@ class DialledAddress {
   void rest();
 
   const LinkSetting& setting_;
-  const RegionDialler::Slot slot_;
+  const Dialler::Slot slot_;
   const std::string address_;
   Step step_ = Step::kIdle;
   bool has_socket_ = false;

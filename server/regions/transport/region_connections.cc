@@ -13,7 +13,7 @@ namespace kvorum::server {
 
 namespace {
 
-class BothWayConnections final : public RegionConnections, private RegionDialler::Events {
+class BothWayConnections final : public RegionConnections, private Dialler::Events {
  public:
   BothWayConnections(Node& node, RegionConnections::Events events)
       : setting_{node.host(), node.options().values(), node.clock(), std::move(events)},
@@ -46,7 +46,7 @@ class BothWayConnections final : public RegionConnections, private RegionDialler
 
   void handle(CommandContext& context) override { acceptor_.handle(context); }
   void session_closed(Session& session) override { acceptor_.session_closed(session); }
-  RegionDialler::Events& dialler_events() override { return *this; }
+  Dialler::Events& dialler_events() override { return *this; }
 
   [[nodiscard]] std::vector<Trouble> troubles() const override {
     std::vector<Trouble> all;
@@ -57,7 +57,7 @@ class BothWayConnections final : public RegionConnections, private RegionDialler
   }
 
  private:
-  using Slot = RegionDialler::Slot;
+  using Slot = Dialler::Slot;
 
   void connected(Slot slot) override {
     if (DialledAddress* dialled = find(slot)) dialled->connected();

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/host/region_dialler.h"
+#include "server/engine/host/dialler.h"
 #include "server/engine/session/command.h"
 #include "storage/regions/region_record.h"
 
@@ -65,7 +65,7 @@ class RegionConnections {
   // The handler of the command by which another region's leader speaks to this node.
   virtual void handle(CommandContext& context) = 0;
   virtual void session_closed(Session& session) = 0;
-  virtual RegionDialler::Events& dialler_events() = 0;
+  virtual Dialler::Events& dialler_events() = 0;
   // Of the addresses that are dialled. A node that merely does not lead is no trouble.
   [[nodiscard]] virtual std::vector<Trouble> troubles() const = 0;
 };

@@ -179,7 +179,7 @@ absl::Status DirectiveReader::apply(const Directive& directive) {
   if (absl::Status status = check_values(directive, option); !status.ok()) return status;
   saw_name_of_redis_ |= option == nullptr || option->name != directive.name ||
                         option->section == "process" || option->section == "tls" ||
-                        option->name == "aclfile" ||
+                        option->section == "migration" || option->name == "aclfile" ||
                         (option->section == "import" && option->name != "import-dir");
   if (method != nullptr) return (this->*method)(directive);
   if (option != nullptr) return apply_option(directive, *option);

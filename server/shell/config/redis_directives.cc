@@ -16,20 +16,14 @@ struct UnsupportedRow {
   std::string_view reason;
 };
 
-constexpr std::string_view kNoReplicaReason =
-    "kvorum cannot be a replica of Redis, and would take writes of its own; its nodes replicate "
-    "with the option peers";
-
 constexpr UnsupportedRow kUnsupportedRows[] = {
     {"client-default-resp", "2", "connections begin with RESP2; a client chooses with HELLO"},
     {"import-mode", "no", "kvorum cannot hold back expiry and eviction"},
     {"loadmodule", "", "kvorum has no modules"},
     {"rdma-port", "0", "kvorum has no RDMA"},
-    {"replicaof", "no one", kNoReplicaReason},
     {"sentinel", "",
      "kvorum is no Sentinel, and needs none: set sentinel-name on every node, and give clients the "
      "nodes as their Sentinels"},
-    {"slaveof", "no one", kNoReplicaReason},
     {"socket-mark-id", "0",
      "kvorum does not mark its sockets, so rules for the mark would not apply"},
     {"check-system", "", "kvorum has no such test"},
@@ -40,12 +34,8 @@ constexpr UnsupportedRow kUnsupportedRows[] = {
 
 bool takes_several_values(std::string_view name) {
   constexpr std::string_view kNames[] = {"latency-tracking-info-percentiles",
-                                         "oom-score-adj-values",
-                                         "rdma-bind",
-                                         "replicaof",
-                                         "shutdown-on-sigint",
-                                         "shutdown-on-sigterm",
-                                         "slaveof"};
+                                         "oom-score-adj-values", "rdma-bind", "shutdown-on-sigint",
+                                         "shutdown-on-sigterm"};
   return std::ranges::count(kNames, name) != 0;
 }
 

@@ -258,6 +258,14 @@ void PeerConnections::hang_up(NodeId id) {
   peers_.erase(id);
 }
 
+void PeerConnections::pause_input(NodeId id, bool pause) {
+  Peer* peer = find(id);
+  if (peer == nullptr || peer->socket == nullptr) return;
+  if (pause) return peer->socket->transport.stop_reading();
+  const absl::Status status = peer->socket->transport.start_reading();
+  if (!status.ok()) fail(*peer, std::string(status.message()));
+}
+
 void PeerConnections::fail(Peer& peer, std::string reason) {
   if (peer.failed) return;
   peer.release();

@@ -49,6 +49,8 @@ class PeerConnections {
   void send(storage::NodeId peer, std::string head, std::shared_ptr<const std::string> body);
   size_t unsent_bytes(storage::NodeId peer) const;
   void hang_up(storage::NodeId peer);
+  // See Dialler::pause_input.
+  void pause_input(storage::NodeId peer, bool pause);
   // What later connections use; null: no TLS. A change between the two ends the present ones,
   // for this reason.
   void use_tls(std::shared_ptr<const TlsContexts> contexts,

@@ -310,8 +310,8 @@ TEST_F(SharedOptionsTest, AFollowerWithRenamedCommandsSendsNoScriptToALeaderThat
 
 TEST_F(SharedOptionsTest, TheAskedNodeWarnsOfWhatHasNoMeaning) {
   begin();
-  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "masteruser", "x", "maxmemory", "7000000"}), kOk);
-  EXPECT_THAT(follower().host.log_lines, Contains(EndsWith("no meaning here: masteruser")));
+  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "rdbchecksum", "no", "maxmemory", "7000000"}), kOk);
+  EXPECT_THAT(follower().host.log_lines, Contains(EndsWith("no meaning here: rdbchecksum")));
 }
 
 TEST(SharedOptionList, HasNoSecretAndNothingThatNeedsARestart) {

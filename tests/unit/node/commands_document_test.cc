@@ -74,7 +74,7 @@ TEST(CommandsDocument, ListsNoSupportedCommandAsMissing) {
   const Summaries there = table();
   const Names missing = missing_names(read_document());
   EXPECT_TRUE(missing.contains("sentinel|monitor"));
-  EXPECT_TRUE(missing.contains("psync"));
+  EXPECT_TRUE(missing.contains("module|load"));
   for (const std::string& name : missing) EXPECT_FALSE(there.contains(name)) << name;
 }
 

@@ -64,9 +64,9 @@ TEST_F(ConfigCommands, AFixedParameterMayBeSetToItsOwnValue) {
 }
 
 TEST_F(ConfigCommands, WhatHasNoMeaningHereIsTakenAsInAFileAndLogged) {
-  EXPECT_EQ(run({"CONFIG", "SET", "masterauth", "secret", "timeout", "10"}), kOk);
+  EXPECT_EQ(run({"CONFIG", "SET", "rdbchecksum", "no", "timeout", "10"}), kOk);
   EXPECT_EQ(options.values().timeout_s, 10);
-  EXPECT_THAT(host.log_lines.back(), testing::EndsWith("CONFIG SET: no meaning here: masterauth"));
+  EXPECT_THAT(host.log_lines.back(), testing::EndsWith("CONFIG SET: no meaning here: rdbchecksum"));
   EXPECT_THAT(run({"CONFIG", "SET", "masterauht", "x"}), StartsWith("-ERR Unknown option"));
   EXPECT_THAT(run({"CONFIG", "SET", "replica-priority", "0"}), HasSubstr("has no such setting"));
 }

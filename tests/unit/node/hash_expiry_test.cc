@@ -103,7 +103,7 @@ TEST_F(HashExpiryTest, TimeToLiveIsRoundedUpAndSurvivesARestart) {
   EXPECT_EQ(stored_fields("h"), 0u);
 }
 
-TEST_F(HashExpiryTest, AReadWaitsForOneShortRecordAndTheFieldsNeverComeBack) {
+TEST_F(HashExpiryTest, AReadWaitsForOneRecordOfNamesAndTheFieldsNeverComeBack) {
   run({"HSET", "h", "stays", "v"});
   set_expiring("h", 250);
   advance_ms(100);
@@ -111,7 +111,9 @@ TEST_F(HashExpiryTest, AReadWaitsForOneShortRecordAndTheFieldsNeverComeBack) {
   execute(*client, {"HLEN", "h"});
   execute(second, {"HLEN", "h"});
   EXPECT_EQ(take(*client) + take(second), "");
-  EXPECT_LT(node->log().uncommitted_record_bytes(), 100u);
+  EXPECT_EQ(node->log().last().lsn.value(), node->log().commit().lsn.value() + 1);
+  constexpr size_t kBytesOfNames = 10 * 2 + 90 * 3 + 150 * 4;  // each with its length
+  EXPECT_LT(node->log().uncommitted_record_bytes(), 100 + kBytesOfNames);
   settle();
   EXPECT_EQ(take(*client) + take(second), ":1\r\n:1\r\n");
   host.wall_now_us -= 60'000'000;

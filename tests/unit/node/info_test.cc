@@ -60,7 +60,8 @@ TEST_F(Info, ReplicationIsThatOfALoneMaster) {
                 "master_repl_offset:" +
                 std::to_string(node->log().commit().lsn.value()) +
                 "\r\nsecond_repl_offset:-1\r\nrepl_backlog_active:0\r\nrepl_backlog_size:0\r\n"
-                "repl_backlog_first_byte_offset:0\r\nrepl_backlog_histlen:0\r\n\r\n");
+                "repl_backlog_first_byte_offset:0\r\nrepl_backlog_histlen:0\r\n"
+                "source_phase:none\r\n\r\n");
 }
 
 TEST_F(Info, KeyspaceCountsKeysAndExpiries) {

@@ -51,8 +51,10 @@ TEST_F(ServerCommands, RoleIsMasterAtTheCommittedLsn) {
                                            node->log().commit().lsn.value()));
 }
 
-TEST_F(ServerCommands, ReplicaOfAHostIsRefused) {
-  EXPECT_THAT(run({"REPLICAOF", "127.0.0.1", "6379"}), StartsWith("-ERR this node is nobody's"));
+TEST_F(ServerCommands, ReplicaOfAHostIsRefusedWhileThereAreKeys) {
+  run({"SET", "key", "1"});
+  EXPECT_THAT(run({"REPLICAOF", "source", "6379"}), StartsWith("-ERR only a cluster without keys"));
+  EXPECT_EQ(run({"SET", "key", "2"}), "+OK\r\n");
 }
 
 TEST_F(ServerCommands, ReplconfAckGetsNoReply) {

@@ -61,7 +61,7 @@ class ListingRegions final : public RegionInterface {
   bool tick_wanted() const override { return false; }
   void end_turn() override {}
   void session_closed(Session&) override {}
-  RegionDialler::Events& dialler_events() override {
+  Dialler::Events& dialler_events() override {
     CHECK(false) << "it dials nobody";
     std::abort();
   }

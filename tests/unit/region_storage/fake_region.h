@@ -39,7 +39,7 @@ class FakeRegion final : public RegionInterface {
   bool tick_wanted() const override { return false; }
   void end_turn() override {}
   void session_closed(Session&) override {}
-  RegionDialler::Events& dialler_events() override { std::abort(); }
+  Dialler::Events& dialler_events() override { std::abort(); }
 
  private:
   Node& node_;

@@ -45,7 +45,7 @@ class OnlyTransport final : public RegionInterface {
   [[nodiscard]] bool tick_wanted() const override { return false; }
   void end_turn() override {}
   void session_closed(Session& session) override { transport_->session_closed(session); }
-  RegionDialler::Events& dialler_events() override { return transport_->dialler_events(); }
+  Dialler::Events& dialler_events() override { return transport_->dialler_events(); }
 
  private:
   LinkNode& owner_;
@@ -162,7 +162,7 @@ void LinkWorld::pass_ms(int64_t ms) {
 }
 
 void LinkWorld::connect(TestWire& wire) {
-  RegionDialler::Events& events = wire.dialler->transport->dialler_events();
+  Dialler::Events& events = wire.dialler->transport->dialler_events();
   const auto found = nodes_.find(wire.address);
   wire.ended = wire.hung_up || (found == nodes_.end() && !played.contains(wire.address));
   if (wire.ended) {
@@ -194,7 +194,7 @@ void LinkWorld::deliver(TestWire& wire) {
       ++wire.units;
     }
   }
-  RegionDialler::Events& events = wire.dialler->transport->dialler_events();
+  Dialler::Events& events = wire.dialler->transport->dialler_events();
   const std::string answer(session.output.sendable());
   session.output.sent(answer.size());
   if (!wire.hung_up && !sent.empty()) events.sent(wire.slot);

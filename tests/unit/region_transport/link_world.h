@@ -23,7 +23,7 @@ struct LinkNode;
 // One connection. Without an acceptor the test plays that end.
 struct TestWire {
   LinkNode* dialler = nullptr;
-  RegionDialler::Slot slot = 0;
+  Dialler::Slot slot = 0;
   std::string address;
   LinkNode* acceptor = nullptr;
   Session* session = nullptr;
@@ -34,10 +34,10 @@ struct TestWire {
   size_t units = 0;                      // that the acceptor has executed
 };
 
-struct LinkNode final : TestHost, RegionDialler {
+struct LinkNode final : TestHost, Dialler {
   LinkNode(std::deque<TestWire>& all_wires, std::string region);
 
-  RegionDialler& region_dialler() override { return *this; }
+  Dialler& region_dialler() override { return *this; }
   void dial(Slot slot, const std::string& address) override;
   void send(Slot slot, std::string bytes) override { wire(slot).unsent += bytes; }
   size_t unsent_bytes(Slot slot) override { return wire(slot).unsent.size(); }

@@ -54,7 +54,7 @@ TEST(CommandLineTest, NoFileIsLeftOutSilently) {
 
 TEST(CommandLineTest, AFlagWithoutItsValueDoesNotSwallowTheNext) {
   EXPECT_EQ(error_of({"--log-file", "--config=a.toml"}), "--log-file needs a value");
-  EXPECT_EQ(error_of({"--masterauth", "--requirepass", "secret"}), "--masterauth needs a value");
+  EXPECT_EQ(error_of({"--mptcp", "--requirepass", "secret"}), "--mptcp needs a value");
   OptionTable options;
   ASSERT_TRUE(read({"--requirepass", "--port"}, options).ok());
   EXPECT_EQ(options.values().requirepass, "--port");

@@ -124,17 +124,17 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
   EXPECT_EQ(value("tcp-backlog"), "65535");
   EXPECT_THAT(command_line.notes.warnings,
               ElementsAre("r.conf:6: tcp-backlog: beyond the range of this option, using 65535"));
-  EXPECT_THAT(command_line.notes.without_meaning,
-              ElementsAre("hz", "client-output-buffer-limit (soft limits)",
-                          "client-output-buffer-limit (of replicas)", "rdma-port",
-                          "oom-score-adj-values", "replicaof"));
+  EXPECT_THAT(
+      command_line.notes.without_meaning,
+      ElementsAre("hz", "client-output-buffer-limit (soft limits)",
+                  "client-output-buffer-limit (of replicas)", "rdma-port", "oom-score-adj-values"));
   ASSERT_EQ(start_with("auto-aof-rewrite-percentage 0\nauto-aof-rewrite-min-size 64mb\n"), "");
   EXPECT_EQ(value("snapshot-wal-size"), "0");
 }
 
 TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   for (const std::string line :
-       {"tls-auth-clients-user URI", "replicaof 10.0.0.1 6379", "slaveof a 1", "loadmodule json.so",
+       {"tls-auth-clients-user URI", "replicaof 10.0.0.1", "slaveof a b", "loadmodule json.so",
         "cluster-enabled yes", "databases 17", "sentinel monitor m a 1 2", "import-mode yes",
         "rename-command FLUSHAL \"\""}) {
     const std::string name = line.substr(0, line.find(' '));
@@ -155,11 +155,11 @@ TEST_F(RedisConf, UserLinesAreKeptWithTheirOrigin) {
 TEST_F(RedisConf, RenamesBuildOnEachOther) {
   ASSERT_EQ(start_with("rename-command FLUSHALL \"\"\nrename-command GET tmp\n"
                        "rename-command SET get\nrename-command TMP set\nrename-command KEYS k\n"
-                       "rename-command k keys\nrename-command PSYNC \"\"\n"),
+                       "rename-command k keys\nrename-command VADD \"\"\n"),
             "");
   EXPECT_EQ(options.values().command_names,
             (CommandNames{{"flushall", ""}, {"get", "set"}, {"set", "get"}}));
-  EXPECT_THAT(command_line.notes.without_meaning, ElementsAre("rename-command psync"));
+  EXPECT_THAT(command_line.notes.without_meaning, ElementsAre("rename-command vadd"));
   EXPECT_THAT(start_with("rename-command GET set"), HasSubstr("another command has the new name"));
   EXPECT_THAT(start_with("rename-command GET a\nrename-command GET b"), StartsWith("r.conf:2: "));
   EXPECT_THAT(start_with("rename-command GET a secret"), Not(HasSubstr("secret")));

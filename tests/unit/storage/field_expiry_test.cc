@@ -156,8 +156,12 @@ TEST(FieldChangeTest, BytesAreThoseOfTheFormatAndOthersAreRefused) {
   EXPECT_EQ(due, std::string("\5\2\1\0\0\0\0\0\0\xac\2", 11));
   for (size_t size = 0; size <= 12; ++size) {
     EXPECT_EQ(is_change(ValueType::kHash, (expire + "x").substr(0, size)), size == 9 || size == 11);
-    EXPECT_EQ(is_change(ValueType::kHash, (due + '\0').substr(0, size)), size == 11);
+    EXPECT_EQ(is_change(ValueType::kHash, (due + '\2').substr(0, size)), size == 11);
   }
+  EXPECT_TRUE(is_change(ValueType::kHash, due + '\0')) << "all fields";
+  EXPECT_FALSE(is_change(ValueType::kHash, due + '\0' + "\1f"));
+  EXPECT_TRUE(is_change(ValueType::kHash, due + "\1\1f")) << "their names";
+  EXPECT_FALSE(is_change(ValueType::kHash, due + "\1\2f"));
   for (const ValueType type : {ValueType::kSet, ValueType::kList, ValueType::kSortedSet}) {
     EXPECT_FALSE(is_change(type, expire));
     EXPECT_FALSE(is_change(type, due));

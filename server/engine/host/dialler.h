@@ -1,5 +1,5 @@
-// The connections that a node opens to other regions. They are apart from those to its peers: ids
-// of nodes repeat between regions, and TLS is chosen separately. Belongs to the loop.
+// Connections that a node opens to servers outside its cluster. They are apart from those to its
+// peers: ids of nodes repeat between regions, and TLS is chosen separately. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@
 namespace kvorum::server {
 
 // The functions behave as Host's for peers. A host without a network keeps these, which do nothing.
-class RegionDialler {
+class Dialler {
  public:
   // Names a connection; chosen by the caller, not 0.
   using Slot = uint16_t;
@@ -27,11 +27,13 @@ class RegionDialler {
     ~Events() = default;
   };
 
-  virtual ~RegionDialler() = default;
+  virtual ~Dialler() = default;
   virtual void dial(Slot /*slot*/, const std::string& /*address*/) {}
   // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it keep the bytes
   virtual void send(Slot /*slot*/, std::string /*bytes*/) {}
   virtual size_t unsent_bytes(Slot /*slot*/) { return 0; }
+  // Leaves what arrives in the socket, or reads again. REQUIRES: it is connected.
+  virtual void pause_input(Slot /*slot*/, bool /*pause*/) {}
   virtual void hang_up(Slot /*slot*/) {}
 };
 

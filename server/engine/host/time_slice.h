@@ -1,4 +1,4 @@
-// How long the loop may work for the regions before it looks at its clients again.
+// How long the loop may do work of its own before it looks at its clients again.
 #pragma once
 
 #include <cstdint>

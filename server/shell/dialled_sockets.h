@@ -1,34 +1,43 @@
-// The connections that a node opens to other regions. Loop thread only.
+// The connections that a node opens to servers outside its cluster. Loop thread only.
 #pragma once
 
 #include <uv.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "server/engine/host/region_dialler.h"
+#include "server/engine/host/dialler.h"
 #include "server/engine/node.h"
+#include "server/engine/options/tls_options.h"
 #include "server/shell/net/peer_connection.h"
 #include "server/shell/net/tls/certificate_watch.h"
 
 namespace kvorum::server {
 
-class RegionSockets final : public RegionDialler, private PeerEvents {
+class DialledSockets final : public Dialler, private PeerEvents {
  public:
+  enum class Purpose : uint8_t { kRegions, kMigration };
+
   // `node` is set before anything is dialled. See PeerConnections for the end.
-  RegionSockets(uv_loop_t* loop, const std::unique_ptr<Node>& node, const Options& options,
-                CertificateWatch& certificates)
-      : node_(node), options_(options), certificates_(certificates), connections_(loop, *this) {}
+  DialledSockets(uv_loop_t* loop, const std::unique_ptr<Node>& node, const Options& options,
+                 CertificateWatch& certificates, Purpose purpose)
+      : node_(node),
+        options_(options),
+        certificates_(certificates),
+        of_regions_(purpose == Purpose::kRegions),
+        connections_(loop, *this) {}
 
   PeerConnections& connections() { return connections_; }
   const PeerConnections& connections() const { return connections_; }
-  // Call it when region-tls may have changed.
+  // Call it when region-tls or tls-replication may have changed.
   void follow_options() {
-    connections_.use_tls(options_.region_tls ? certificates_.contexts() : nullptr,
-                         "region-tls has changed");
+    const bool tls = of_regions_ ? options_.region_tls : dials_with_tls(options_);
+    connections_.use_tls(tls ? certificates_.contexts() : nullptr,
+                         of_regions_ ? "region-tls has changed" : "tls-replication has changed");
   }
 
   void dial(Slot slot, const std::string& address) override {
@@ -40,6 +49,9 @@ class RegionSockets final : public RegionDialler, private PeerEvents {
   }
   size_t unsent_bytes(Slot slot) override {
     return connections_.unsent_bytes(storage::NodeId{slot});
+  }
+  void pause_input(Slot slot, bool pause) override {
+    connections_.pause_input(storage::NodeId{slot}, pause);
   }
   void hang_up(Slot slot) override {
     connections_.flush_now();  // the last message may say why
@@ -57,14 +69,15 @@ class RegionSockets final : public RegionDialler, private PeerEvents {
   }
 
   // Refreshes the clock first: what arrives must not be judged by a time before its arrival.
-  RegionDialler::Events& events() {
+  Dialler::Events& events() {
     node_->refresh_clock();
-    return node_->regions().dialler_events();
+    return of_regions_ ? node_->regions().dialler_events() : node_->migration().dialler_events();
   }
 
   const std::unique_ptr<Node>& node_;
   const Options& options_;
   CertificateWatch& certificates_;
+  const bool of_regions_;
   PeerConnections connections_;
 };
 

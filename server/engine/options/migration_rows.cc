@@ -1,0 +1,63 @@
+// The rows of [migration].
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "base/text.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/options/option_row.h"
+
+namespace kvorum::server {
+
+namespace {
+
+Option migration_option(std::string_view name, std::string_view other_name, OptionType type,
+                        std::string_view documentation) {
+  const bool is_number = type == OptionType::kInteger;
+  return {.section = "migration",
+          .name = name,
+          .redis_name = other_name,
+          .type = type,
+          .changeable = name != "replicaof",
+          .secret = name == "masterauth",
+          .minimum = is_number ? 1 : 0,
+          .maximum = is_number ? INT32_MAX : 0,
+          .choices = "",
+          .documentation = documentation};
+}
+
+}  // namespace
+
+absl::Status check_migration_value(const Option& option, std::string_view text) {
+  if (option.name != "replicaof") return absl::OkStatus();
+  const std::vector<std::string_view> words = base::split(text, " ,");
+  const bool valid =
+      words.empty() ||
+      (words.size() == 2 &&
+       (join_address(words[0], words[1]).has_value() ||
+        (base::equal_ignoring_case(words[0], "no") && base::equal_ignoring_case(words[1], "one"))));
+  return valid ? absl::OkStatus()
+               : absl::InvalidArgumentError("argument must be a host and a port, or 'no one'");
+}
+
+std::vector<OptionRow> migration_rows() {
+  using enum OptionType;
+  return {
+      {migration_option("replicaof", "slaveof", kStringList,
+                        "Host and port of a Redis or Valkey that an empty cluster follows, once."),
+       &Options::replicaof},
+      {migration_option("masteruser", "primaryuser", kString,
+                        "User as whom the leader logs in at that source."),
+       &Options::master_user},
+      {migration_option("masterauth", "primaryauth", kString, "Password for that source."),
+       &Options::master_auth},
+      {migration_option("repl-timeout", "", kInteger,
+                        "Seconds of silence after which a source or a replica is given up."),
+       &Options::repl_timeout_s},
+      {migration_option("repl-ping-replica-period", "repl-ping-slave-period", kInteger,
+                        "Seconds between two PINGs to a replica."),
+       &Options::repl_ping_period_s},
+  };
+}
+
+}  // namespace kvorum::server

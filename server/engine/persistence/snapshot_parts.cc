@@ -1,0 +1,33 @@
+#include "server/engine/persistence/snapshot_parts.h"
+
+namespace kvorum::server {
+
+SnapshotParts::SnapshotParts(Host& host, const RecordLog& log, Persistence& persistence,
+                             storage::Lsn at_least, Open open)
+    : host_(host), log_(log), persistence_(persistence), cut_(at_least), open_(std::move(open)) {
+  find_snapshot();
+}
+
+std::optional<std::string> SnapshotParts::next() {
+  if (!parts_.has_value() && status_.ok()) find_snapshot();
+  if (!parts_.has_value()) return std::nullopt;
+  if (parts_->made()) snapshot_ = nullptr;
+  return parts_->next();
+}
+
+void SnapshotParts::find_snapshot() {
+  snapshot_ = persistence_.lend_snapshot(cut_);
+  if (snapshot_ != nullptr) {
+    cut_ = snapshot_->lsn;
+    parts_.emplace(host_, [open = open_, path = snapshot_->path] { return open(path); });
+    return;
+  }
+  if (persistence_.snapshot_in_progress() || log_.applied().lsn < cut_) return;
+  if (std::exchange(asked_, true)) {
+    status_ = absl::UnavailableError("the snapshot for the copy could not be written");
+  } else {
+    status_ = persistence_.start_snapshot();
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,48 @@
+// A copy of this node's data for somebody else: parts that are made of a snapshot. Belongs to the
+// loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "server/engine/host/background_parts.h"
+#include "server/engine/persistence/persistence.h"
+
+namespace kvorum::server {
+
+class SnapshotParts {
+ public:
+  // Runs on the background thread. It has to open the file at once.
+  using Open = std::function<absl::StatusOr<std::unique_ptr<PartMaker>>(const std::string& path)>;
+
+  // Uses a snapshot whose cut is `at_least` or later, and has one taken if need be. It may be
+  // destroyed at any time.
+  SnapshotParts(Host& host, const RecordLog& log, Persistence& persistence, storage::Lsn at_least,
+                Open open);
+
+  // nullopt: none is ready now. Call it with each tick at least, while parts are wanted.
+  std::optional<std::string> next();
+  [[nodiscard]] bool finished() const { return parts_.has_value() && parts_->finished(); }
+  // After an error it is of no use.
+  [[nodiscard]] const absl::Status& status() const { return parts_ ? parts_->status() : status_; }
+  // The snapshot's cut; until the first part, the earliest that it may be.
+  [[nodiscard]] storage::Lsn cut() const { return cut_; }
+
+ private:
+  void find_snapshot();
+
+  Host& host_;
+  const RecordLog& log_;
+  Persistence& persistence_;
+  storage::Lsn cut_;
+  const Open open_;
+  bool asked_ = false;  // for a snapshot
+  std::shared_ptr<const PublishedSnapshot> snapshot_;
+  std::optional<BackgroundParts> parts_;
+  absl::Status status_;
+};
+
+}  // namespace kvorum::server

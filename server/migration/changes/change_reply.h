@@ -1,0 +1,64 @@
+// One reply of CHANGES: collects the changes that the client has asked for and may see. Belongs to
+// the loop, and lasts for one step of it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/engine/access/selector.h"
+#include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
+#include "server/migration/changes/change_position.h"
+#include "storage/changes/change.h"
+
+namespace kvorum::server {
+
+struct ChangeRequest {
+  const Command* command = nullptr;
+  uint64_t count = 1000;
+  size_t max_bytes = 0;
+  std::optional<std::string> pattern;
+  std::optional<int> database;
+};
+
+class ChangeReply final : public storage::ChangeSink {
+ public:
+  // Both outlive this.
+  ChangeReply(Session& session, const ChangeRequest& request);
+
+  // For the changes of the next record, or with nullopt of the next key of a snapshot.
+  void set_origin(const std::optional<ChangePosition>& position, uint64_t unix_ms) {
+    position_ = position;
+    position_text_.clear();
+    unix_ms_ = unix_ms;
+    origin_begin_ = changes_.size();
+  }
+  void add(const storage::Change& change) override;
+  [[nodiscard]] bool wants(uint8_t database, std::string_view key) const override;
+
+  [[nodiscard]] bool empty() const { return count_ == 0; }
+  [[nodiscard]] bool full() const;
+  // Writes the reply. `next`: the position to go on from.
+  void send(std::string_view next);
+
+ private:
+  [[nodiscard]] bool too_long() const {
+    return changes_.size() - origin_begin_ > request_.max_bytes;
+  }
+
+  Session& session_;
+  const ChangeRequest& request_;
+  // One of them has to allow a key; nullopt: the user may read all.
+  std::optional<std::vector<const Selector*>> selectors_;
+  std::optional<ChangePosition> position_;
+  std::string position_text_;  // made when it is first needed
+  uint64_t unix_ms_ = 0;
+  uint64_t count_ = 0;
+  std::string changes_;
+  size_t origin_begin_ = 0;
+};
+
+}  // namespace kvorum::server

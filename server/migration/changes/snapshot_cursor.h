@@ -1,0 +1,45 @@
+// Gives out a snapshot as changes that build it from nothing, and then the position of its cut.
+// Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "server/engine/persistence/snapshot_parts.h"
+#include "server/migration/changes/change_cursor.h"
+#include "storage/snapshot/snapshot_format.h"
+
+namespace kvorum::server {
+
+class SnapshotCursor {
+ public:
+  // The snapshot has at least what is committed here now.
+  SnapshotCursor(Node& node, uint64_t id);
+
+  [[nodiscard]] uint64_t id() const { return id_; }
+  // A reader may ask for the next step, or, if its reply was lost, for the last one again.
+  [[nodiscard]] bool has_step(uint64_t step) const {
+    return step == step_ || (step == step_ + 1 && given_);
+  }
+  // Never kAtEnd. After kMore, `next` is the position to go on from. REQUIRES: has_step(step).
+  ReadProgress read(uint64_t step, ChangeReply& reply, std::string& next);
+  [[nodiscard]] std::string error() const;
+  // It has no file open any more.
+  [[nodiscard]] bool ended() const { return parts_.finished() || !parts_.status().ok(); }
+  [[nodiscard]] storage::Lsn needs_after() const { return parts_.cut(); }
+
+ private:
+  Node& node_;
+  const uint64_t id_;
+  // The background thread's until the first part is made.
+  const std::shared_ptr<storage::SnapshotInfo> info_ = std::make_shared<storage::SnapshotInfo>();
+  SnapshotParts parts_;
+  std::string part_;  // effects
+  uint64_t step_ = 0;
+  bool given_ = false;
+  size_t begin_ = 0, end_ = 0;  // of step_ in the part
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,162 @@
+// CHANGES: the change stream (docs/changes.md). Each node answers from its own log.
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/forwarding/forwarded_client.h"
+#include "server/engine/arguments.h"
+#include "server/engine/refusals.h"
+#include "server/migration/commands/handlers.h"
+#include "server/migration/core/migration.h"
+
+namespace kvorum::server {
+
+namespace {
+
+struct ChangesArguments {
+  ChangeRequest request;
+  std::optional<int64_t> block_ms;  // 0: for ever
+};
+
+bool read_changes_options(CommandContext& context, ChangesArguments& given) {
+  const resp::Arguments arguments = context.arguments;
+  given.request.command = &context.command;
+  given.request.max_bytes = context.node.options().values().max_reply_bytes;
+  if (arguments.size() % 2 != 0) return fail_with(context, kSyntaxError);
+  for (size_t i = 2; i < arguments.size(); i += 2) {
+    const std::string_view value = arguments[i + 1];
+    int64_t count = 0;
+    if (is_word(arguments[i], "COUNT")) {
+      if (!read_integer_between(context, value, 1, INT64_MAX, count)) return false;
+      given.request.count = static_cast<uint64_t>(count);
+    } else if (is_word(arguments[i], "BLOCK")) {
+      if (!read_timeout_ms(context, value, given.block_ms.emplace())) return false;
+    } else if (is_word(arguments[i], "MATCH")) {
+      given.request.pattern = value;
+    } else if (is_word(arguments[i], "DB")) {
+      if (!read_database(context, value, given.request.database.emplace())) return false;
+    } else {
+      return fail_with(context, kSyntaxError);
+    }
+  }
+  return true;
+}
+
+// Answers at once if `finish` does, or else as soon as it does.
+void wait_for_changes(CommandContext& context, const ChangesArguments& given,
+                      std::function<bool(Session&)> finish,
+                      std::function<void(Session&)> on_timeout) {
+  Node& node = context.node;
+  if (finish(context.session)) return;
+  const int64_t timeout_ms = given.block_ms.value_or(node.options().values().write_timeout_ms);
+  auto blocked = std::make_unique<Blocked>();
+  if (timeout_ms != 0 && timeout_ms < INT64_MAX / 2000) {
+    blocked->deadline_us = node.clock().monotonic_us() + 1000 * timeout_ms;
+  }
+  blocked->try_finish = std::move(finish);
+  blocked->on_timeout = std::move(on_timeout);
+  node.waits().block(context.session, std::move(blocked));
+}
+
+// False: there is nothing to say yet.
+bool answer_from_log(Node& node, Session& session, const ChangesArguments& given,
+                     ChangeCursor& cursor) {
+  ChangeReply reply(session, given.request);
+  const ReadProgress progress = cursor.read(reply);
+  if (progress == ReadProgress::kFailed) {
+    session.writer().error(cursor.error());
+    return true;
+  }
+  // A node that is cut off would tell its client for ever that nothing changes.
+  if (reply.empty() && progress != ReadProgress::kMore && !cursor.reads_disk()) {
+    if (node.cluster_status().removed || cluster_of(node).outage()) {
+      session.writer().error(node.cluster_status().removed ? std::string(kNoMember)
+                                                           : why_not_sent(cluster_of(node)));
+      return true;
+    }
+  }
+  const bool waits = progress == ReadProgress::kWaits ||
+                     (progress == ReadProgress::kAtEnd && given.block_ms.has_value());
+  if (waits && reply.empty()) return false;
+  reply.send(text_of(cursor.position()));
+  return true;
+}
+
+void read_changes_of_log(CommandContext& context, const ChangesArguments& given,
+                         const ChangePosition& position) {
+  const auto cursor = migration_of(context.node).readers().cursor_at(position);
+  wait_for_changes(
+      context, given,
+      [&node = context.node, given, cursor](Session& session) {
+        return answer_from_log(node, session, given, *cursor);
+      },
+      [given, cursor](Session& session) {
+        if (given.block_ms.has_value()) {
+          return ChangeReply(session, given.request).send(text_of(cursor->position()));
+        }
+        session.writer().error(
+            "TRYAGAIN This node has not reached the position, or read its log, in time.");
+      });
+}
+
+void read_changes_of_snapshot(CommandContext& context, const ChangesArguments& given,
+                              const std::shared_ptr<SnapshotCursor>& cursor, uint64_t step) {
+  const auto send_nothing = [given, cursor, step](Session& session) {
+    ChangeReply(session, given.request).send(text_of(SnapshotPosition{cursor->id(), step}));
+  };
+  const auto finish = [given, cursor, step, send_nothing](Session& session) {
+    if (!cursor->has_step(step)) {  // another connection has gone on with it
+      send_nothing(session);
+      return true;
+    }
+    ChangeReply reply(session, given.request);
+    std::string next;
+    const ReadProgress progress = cursor->read(step, reply, next);
+    if (progress == ReadProgress::kFailed) session.writer().error(cursor->error());
+    if (progress == ReadProgress::kMore) reply.send(next);
+    return progress != ReadProgress::kWaits;
+  };
+  wait_for_changes(context, given, finish, send_nothing);
+}
+
+void begin_changes_with_snapshot(CommandContext& context, const ChangesArguments& given) {
+  if (cluster_of(context.node).keyspace_check().reads_refused()) {
+    return context.reply.error(kDataIsRepaired);
+  }
+  const auto cursor = migration_of(context.node).readers().begin_snapshot();
+  if (cursor != nullptr) return read_changes_of_snapshot(context, given, cursor, /*step=*/0);
+  context.reply.error(base::concat("TRYAGAIN This node gives out ", ChangeReaders::kMaxSnapshots,
+                                   " snapshots already. Ask again later."));
+}
+
+}  // namespace
+
+// CHANGES position|NOW|OLDEST|SNAPSHOT [COUNT count] [BLOCK milliseconds] [MATCH pattern]
+//         [DB index]
+void changes_command(CommandContext& context) {
+  Node& node = context.node;
+  ChangesArguments given;
+  if (!read_changes_options(context, given)) return;
+  if (node.cluster_status().version < storage::kMigrationVersion) {
+    return context.reply.error(needs_version(node, "ERR 'changes'", storage::kMigrationVersion));
+  }
+  const std::string_view from = context.arguments[1];
+  if (is_word(from, "SNAPSHOT")) return begin_changes_with_snapshot(context, given);
+  if (const std::optional<SnapshotPosition> place = parse_snapshot_position(from)) {
+    const auto cursor = migration_of(node).readers().snapshot_at(*place);
+    if (cursor != nullptr) return read_changes_of_snapshot(context, given, cursor, place->step);
+    return context.reply.error(
+        "NOPOSITION The snapshot is another node's, or was idle for a minute: begin again.");
+  }
+  std::optional<ChangePosition> position = parse_change_position(from);
+  if (is_word(from, "NOW")) position = newest_change_position(node.log());
+  if (is_word(from, "OLDEST")) position = oldest_change_position(node.log());
+  if (position.has_value()) return read_changes_of_log(context, given, *position);
+  context.reply.error(
+      "ERR invalid position: expected NOW, OLDEST, SNAPSHOT or one that CHANGES has returned");
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,124 @@
+// MIGRATE: moves keys to another server, by its RESTORE.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "resp/write_command.h"
+#include "server/engine/arguments.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/migration/commands/handlers.h"
+#include "server/migration/core/migration.h"
+#include "storage/rdb/dump_payload.h"
+
+namespace kvorum::server {
+
+namespace {
+
+struct MigrateOptions {
+  bool copy = false, replace = false;
+  std::vector<std::string_view> login;  // the words of AUTH
+  resp::Arguments keys;
+};
+
+bool read_migrate_options(CommandContext& context, MigrateOptions& options) {
+  const resp::Arguments arguments = context.arguments;
+  options.keys = arguments.subspan(3, 1);
+  for (size_t i = 6; i < arguments.size(); ++i) {
+    const size_t more = arguments.size() - 1 - i;
+    if (is_word(arguments[i], "COPY")) {
+      options.copy = true;
+    } else if (is_word(arguments[i], "REPLACE")) {
+      options.replace = true;
+    } else if (is_word(arguments[i], "AUTH") && more >= 1) {
+      options.login = {"AUTH", arguments[++i]};
+    } else if (is_word(arguments[i], "AUTH2") && more >= 2) {
+      options.login = {"AUTH", arguments[i + 1], arguments[i + 2]};
+      i += 2;
+    } else if (is_word(arguments[i], "KEYS")) {
+      options.keys = arguments.subspan(i + 1);
+      return arguments[3].empty() ||
+             fail_with(context,
+                       "ERR When using MIGRATE KEYS option, the key argument must be set to the "
+                       "empty string");
+    } else {
+      return fail_with(context, kSyntaxError);
+    }
+  }
+  return true;
+}
+
+std::string dump_for_target(const storage::Entry& entry, uint64_t hash_seed) {
+  if (entry.type() == storage::ValueType::kString) return storage::dump_string(entry.string());
+  if (entry.type() == storage::ValueType::kStream) return storage::dump_stream(entry.stream());
+  return storage::dump_collection(entry.type(), entry.elements(hash_seed));
+}
+
+void add_restores(CommandContext& context, const MigrateOptions& options,
+                  KeyTransfer::Order& order) {
+  base::LongLoop loop;
+  for (const std::string_view key : options.keys) {
+    loop.step();
+    const storage::Entry* const entry = context.keys.lookup_whole(key, Lookup::kRead);
+    if (entry == nullptr) continue;
+    const int64_t left_ms = entry->expiry_ms() - context.node.clock().now_ms();
+    const std::string lifetime =
+        std::to_string(entry->expiry_ms() == 0 ? 0 : std::max<int64_t>(1, left_ms));
+    const std::string payload = dump_for_target(*entry, context.keys.keyspace().hash_seed());
+    std::vector<std::string_view> words = {"RESTORE", key, lifetime, payload};
+    if (options.replace) words.emplace_back("REPLACE");
+    resp::write_command(words, order.restores);
+    order.keys.emplace_back(key);
+  }
+}
+
+}  // namespace
+
+// MIGRATE host port key|"" destination-db timeout [COPY] [REPLACE] [AUTH password]
+//         [AUTH2 username password] [KEYS key [key ...]]
+void migrate_command(CommandContext& context) {
+  constexpr int64_t kUsualTimeoutMs = 1000;
+  const resp::Arguments arguments = context.arguments;
+  MigrateOptions options;
+  KeyTransfer::Order order;
+  int64_t database = 0;
+  if (!read_migrate_options(context, options) ||
+      !read_integer(context, arguments[5], order.timeout_ms) ||
+      !read_integer(context, arguments[4], database)) {
+    return;
+  }
+  if (context.session.inside.any()) {
+    return context.reply.error("ERR MIGRATE cannot wait for its target in a transaction or script");
+  }
+  add_restores(context, options, order);
+  if (order.keys.empty()) return context.reply.simple_string("NOKEY");
+  const std::optional<std::string> address = join_address(arguments[1], arguments[2]);
+  if (!address) return context.reply.error(kTargetUnreachable);
+  order.address = *address;
+  if (order.timeout_ms <= 0) order.timeout_ms = kUsualTimeoutMs;
+  if (!options.login.empty()) resp::write_command(options.login, order.preparation);
+  resp::write_command({"SELECT", arguments[4]}, order.preparation);
+  order.preparing_commands = options.login.empty() ? 1 : 2;
+  order.database = context.session.database;
+  order.keeps_keys = options.copy;
+
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish =
+      [transfer = migration_of(context.node).begin_transfer(std::move(order))](Session& session) {
+        const std::optional<std::string>& error = transfer->outcome();
+        if (!error.has_value()) return false;
+        if (!error->empty()) {
+          session.writer().error(*error);
+          return true;
+        }
+        session.last_write = transfer->record();
+        session.reads.see(transfer->record());
+        session.writer().ok();
+        return true;
+      };
+  context.node.waits().block(context.session, std::move(blocked));
+}
+
+}  // namespace kvorum::server

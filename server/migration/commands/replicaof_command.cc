@@ -1,0 +1,74 @@
+// REPLICAOF: begins and ends following a source. The leader decides.
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/engine/arguments.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/migration/commands/handlers.h"
+#include "server/migration/core/migration.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// False: this node cannot log it now, and has seen to the reply.
+bool may_change_source(CommandContext& context) {
+  Node& node = context.node;
+  if (context.session.inside.any()) {
+    return fail_with(context, "ERR Command not allowed inside a transaction");
+  }
+  if (node.may_make_records()) return true;
+  if (node.log().leading() && node.log().disk_full()) {
+    return fail_with(context, "TRYAGAIN This node cannot write its log now. Ask again.");
+  }
+  auto blocked = std::make_unique<Blocked>();
+  blocked->command = &context.command;
+  blocked->elsewhere.assign(context.arguments.begin(), context.arguments.end());
+  blocked->unblockable = false;
+  blocked->try_finish = [&node](Session& /*session*/) {
+    return !node.log().leading() || node.log().disk_full() || node.may_make_records();
+  };
+  node.waits().block(context.session, std::move(blocked));
+  return false;
+}
+
+void stop_following(CommandContext& context) {
+  if (context.node.migration_status().follows_source()) {
+    if (!may_change_source(context)) return;
+    migration_of(context.node).source().end();
+  } else if (context.session.proxy.client == nullptr || context.session.inside.any()) {
+    return become_leader(context);
+  }
+  context.keys.depend_on(context.node.log().last().lsn);
+  context.reply.ok();
+}
+
+}  // namespace
+
+std::unique_ptr<MigrationInterface> make_migration(Node& node) {
+  return std::make_unique<Migration>(node);
+}
+
+// REPLICAOF host port | REPLICAOF NO ONE
+void replicaof_command(CommandContext& context) {
+  const resp::Arguments arguments = context.arguments;
+  if (is_word(arguments[1], "no") && is_word(arguments[2], "one")) return stop_following(context);
+  const std::optional<std::string> address = join_address(arguments[1], arguments[2]);
+  if (!address.has_value()) return context.reply.error("ERR Invalid master host or port");
+  if (!may_change_source(context)) return;
+  Source& source = migration_of(context.node).source();
+  if (const std::string why = source.obstacle(*address); !why.empty()) {
+    return context.reply.error(base::concat("ERR ", why));
+  }
+  if (source.link() != nullptr && source.state()->address == *address) {
+    context.keys.depend_on(context.node.log().last().lsn);
+    return context.reply.simple_string("OK Already connected to specified master");
+  }
+  source.follow(*address);
+  context.reply.ok();
+}
+
+}  // namespace kvorum::server

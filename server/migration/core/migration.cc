@@ -1,0 +1,63 @@
+#include "server/migration/core/migration.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kvorum::server {
+
+std::shared_ptr<const KeyTransfer> Migration::begin_transfer(KeyTransfer::Order order) {
+  return transfers_.emplace_back(std::make_shared<KeyTransfer>(node_, std::move(order)));
+}
+
+bool Migration::tick() {
+  source_.tick();
+  replicas_.tick();
+  readers_.tick();
+  hold_log();
+  turn_.reset();
+  return tick_wanted();
+}
+
+void Migration::hold_log() {
+  node_.log().set_oldest_reader(std::min(replicas_.needs_after(), readers_.needs_after()));
+}
+
+void Migration::end_turn() {
+  const bool waiting = readers_.any() || !transfers_.empty();
+  if (!waiting && !replicas_.any() && !node_.migration_status().follows_source()) {
+    source_busy_ = false;
+    return;
+  }
+  // end_turn() can run several times in one turn of the loop, and a turn is to have one slice.
+  const uint64_t turn = node_.statistics().loop_turns;
+  if (std::exchange(turn_, turn) != turn) {
+    source_busy_ = source_.work();
+    replicas_.write();
+    hold_log();
+  }
+  source_.finish_switch();
+  for (const auto& transfer : transfers_) transfer->work();
+  std::erase_if(transfers_, [](const auto& each) { return each->outcome().has_value(); });
+  if (waiting) node_.waits().check();
+}
+
+void Migration::connected(Dialler::Slot slot) {
+  if (slot == kTransferSlot) return transfers_.back()->connected();
+  if (SourceLink* const link = source_.link()) link->connected();
+}
+
+void Migration::received(Dialler::Slot slot, std::string_view bytes) {
+  if (slot == kTransferSlot) return transfers_.back()->received(bytes);
+  if (SourceLink* const link = source_.link()) link->received(bytes);
+}
+
+void Migration::sent(Dialler::Slot slot) {
+  if (slot == kTransferSlot) transfers_.back()->sent();
+}
+
+void Migration::closed(Dialler::Slot slot, std::string_view reason) {
+  if (slot == kTransferSlot) return transfers_.back()->closed();
+  if (SourceLink* const link = source_.link()) link->closed(reason);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,57 @@
+// Plugs the source, the replicas, MIGRATE and the change stream into the engine. Belongs to the
+// loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "server/migration/changes/change_readers.h"
+#include "server/migration/feed/outside_replicas.h"
+#include "server/migration/source/source.h"
+#include "server/migration/transfer/key_transfer.h"
+
+namespace kvorum::server {
+
+class Migration final : public MigrationInterface, private Dialler::Events {
+ public:
+  explicit Migration(Node& node) : node_(node), source_(node), replicas_(node), readers_(node) {}
+
+  Source& source() { return source_; }
+  OutsideReplicas& replicas() { return replicas_; }
+  ChangeReaders& readers() { return readers_; }
+  // It goes on if its client leaves. REQUIRES: see KeyTransfer.
+  std::shared_ptr<const KeyTransfer> begin_transfer(KeyTransfer::Order order);
+
+  void keyspace_changed() override { source_.keyspace_changed(); }
+  bool tick() override;
+  [[nodiscard]] bool tick_wanted() const override { return source_busy_ || replicas_.has_more(); }
+  void end_turn() override;
+  void session_closed(Session& session) override { replicas_.session_closed(session); }
+  Dialler::Events& dialler_events() override { return *this; }
+
+ private:
+  void connected(Dialler::Slot slot) override;
+  void received(Dialler::Slot slot, std::string_view bytes) override;
+  void sent(Dialler::Slot slot) override;
+  void closed(Dialler::Slot slot, std::string_view reason) override;
+  void hold_log();
+
+  Node& node_;
+  Source source_;
+  OutsideReplicas replicas_;
+  ChangeReaders readers_;
+  // Only the last one may have a connection. The others wait for their commit.
+  std::vector<std::shared_ptr<KeyTransfer>> transfers_;
+  std::optional<uint64_t> turn_;  // of the loop, in which the last slices were done
+  bool source_busy_ = false;
+};
+
+// REQUIRES: the node was made with make_migration().
+[[nodiscard]] inline Migration& migration_of(Node& node) {
+  return static_cast<Migration&>(node.migration());
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,161 @@
+#include "server/migration/feed/feed.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "resp/write_command.h"
+#include "server/engine/host/random_hex.h"
+#include "server/engine/shown_text.h"
+#include "storage/changes/effect_commands.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// The key never goes in between, so it keeps its expiry. Only the shorter side is moved.
+constexpr std::string_view kListSpliceScript = R"(local key = KEYS[1]
+local size = redis.call('LLEN', key)
+local from = math.min(tonumber(ARGV[1]), size)
+local to = math.min(from + tonumber(ARGV[2]), size)
+if from < size - to then
+  local head = from > 0 and redis.call('LRANGE', key, 0, from - 1) or {}
+  redis.call('LTRIM', key, to, -1)
+  for i = #ARGV, 3, -1 do redis.call('LPUSH', key, ARGV[i]) end
+  for i = #head, 1, -1 do redis.call('LPUSH', key, head[i]) end
+else
+  local tail = redis.call('LRANGE', key, to, -1)
+  if from > 0 then redis.call('LTRIM', key, 0, from - 1) end
+  for i = 3, #ARGV do redis.call('RPUSH', key, ARGV[i]) end
+  for i = 1, #tail do redis.call('RPUSH', key, tail[i]) end
+  if from == 0 then redis.call('LTRIM', key, size, -1) end
+end)";
+constexpr std::string_view kTruncateScript = R"(local key = KEYS[1]
+local size, length = redis.call('STRLEN', key), tonumber(ARGV[1])
+if size < length then redis.call('SETRANGE', key, length - 1, '\0') end
+if size > length then
+  redis.call('SET', key, redis.call('GET', key):sub(1, length), 'KEEPTTL')
+end)";
+
+// A server that lacks these two would drop the whole transaction. It does not need them: a field
+// that has expired is deleted by a command of its own.
+constexpr std::string_view kExpireFieldsScript = "redis.pcall('HPEXPIREAT', KEYS[1], unpack(ARGV))";
+constexpr std::string_view kPersistFieldsScript = "redis.pcall('HPERSIST', KEYS[1], unpack(ARGV))";
+
+// Empty: every replica takes the command as it is.
+std::string_view script_in_place_of(std::string_view command) {
+  if (command == storage::kListSpliceCommand) return kListSpliceScript;
+  if (command == storage::kTruncateCommand) return kTruncateScript;
+  if (command == "HPEXPIREAT") return kExpireFieldsScript;
+  return command == "HPERSIST" ? kPersistFieldsScript : std::string_view();
+}
+
+constexpr size_t kFeedIdDigits = 40, kClusterDigits = 16;
+
+}  // namespace
+
+std::string new_feed_id(Node& node) {
+  return node.replication_id().substr(0, kClusterDigits) +
+         random_hex(node.host(), kFeedIdDigits - kClusterDigits);
+}
+
+bool is_own_feed_id(Node& node, std::string_view id) {
+  return id.starts_with(node.replication_id().substr(0, kClusterDigits));
+}
+
+Feed::Feed(Node& node, std::string id, storage::Lsn after, int64_t offset)
+    : node_(node), id_(std::move(id)), offset_(offset), acknowledged_(offset), resumed_(offset) {
+  scan_.emplace(node.host(), node.log(), after);
+  add_mark();
+}
+
+void Feed::add_mark() {
+  // Enough for 4 GiB that a replica has not acknowledged.
+  constexpr size_t kMostMarks = size_t{1} << 16;
+  if (marks_.size() == kMostMarks) marks_.pop_front();
+  if (!marks_.empty() && marks_.back().offset == offset_) marks_.pop_back();
+  marks_.push_back({offset_, scan_->position(), database_});
+}
+
+void Feed::add(const storage::Change& change) {
+  const auto words = change.command;
+  if (words.empty()) {
+    failure_ = base::concat("the log does not have the value of \"", shown_text(*change.key), "\"");
+    return;
+  }
+  if (out_->size() - record_begin_ > node_.options().values().max_reply_bytes) {
+    failure_ = "the commands of one record are longer than max-reply-bytes";
+    return;
+  }
+  if (change.database.has_value() && std::exchange(database_, change.database) != change.database) {
+    resp::write_command({"SELECT", std::to_string(*database_)}, *out_);
+  }
+  ++commands_;
+  const std::string_view script = script_in_place_of(words[0]);
+  if (script.empty()) return resp::write_command(words, *out_);
+  std::vector<std::string_view> call = {"EVAL", script, "1"};
+  call.insert(call.end(), words.begin() + 1, words.end());
+  resp::write_command(call, *out_);
+}
+
+bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
+  constexpr int64_t kBytesBetweenMarks = 64 << 10;
+  const storage::Lsn last = newest_settled(node_.log()).position.lsn;
+  if (scan_->position() >= last || !failure_.empty()) return false;
+  const size_t enough = out.size() + bytes;
+  storage::EffectCommands commands(*this, node_.region_status().shared);
+  out_ = &out;
+  const LogScan::Stop stop = scan_->read(last, [&](const storage::RecordView& record) {
+    const size_t begin = record_begin_ = out.size();
+    commands_ = 0;
+    if (!commands.add(record)) failure_ = "a record of the log is malformed";
+    if (commands_ > 1) {
+      out.insert(begin, "*1\r\n$5\r\nMULTI\r\n");
+      resp::write_command({"EXEC"}, out);
+    }
+    if (!failure_.empty()) out.resize(begin);
+    const int64_t had = std::max<int64_t>(0, resumed_ - offset_);
+    offset_ += static_cast<int64_t>(out.size() - begin);
+    out.erase(begin, static_cast<size_t>(had));
+    if (offset_ - marks_.back().offset >= kBytesBetweenMarks) add_mark();
+    return failure_.empty() && out.size() < enough && !time.over(1 + record.bytes.size() / 256);
+  });
+  if (stop == LogScan::Stop::kFailed) failure_ = std::string(scan_->status().message());
+  return stop == LogScan::Stop::kEnough;
+}
+
+void Feed::say(std::initializer_list<std::string_view> words, std::string& out) {
+  if (offset_ < resumed_) return;
+  const size_t begin = out.size();
+  resp::write_command(words, out);
+  offset_ += static_cast<int64_t>(out.size() - begin);
+  add_mark();
+}
+
+void Feed::acknowledged(int64_t offset) {
+  acknowledged_ = offset;
+  if (offset == offset_) add_mark();
+  while (marks_.size() > 1 && marks_[1].offset <= offset) marks_.pop_front();
+}
+
+storage::Lsn Feed::acknowledged_lsn() const {
+  return acknowledged_ == offset_ ? scan_->position() : marks_.front().lsn;
+}
+
+bool Feed::resume(int64_t offset) {
+  if (!failure_.empty() || offset < marks_.front().offset || offset > std::max(offset_, resumed_)) {
+    return false;
+  }
+  while (marks_.back().offset > offset) marks_.pop_back();
+  const Mark& mark = marks_.back();
+  if (mark.lsn.next() < node_.log().wal().oldest_lsn()) return false;
+  // The PINGs after the mark are forgotten, so whoever else has this id would count other bytes.
+  id_ = new_feed_id(node_);
+  scan_.emplace(node_.host(), node_.log(), mark.lsn);
+  offset_ = mark.offset;
+  database_ = mark.database;
+  acknowledged_ = resumed_ = offset;
+  return true;
+}
+
+}  // namespace kvorum::server

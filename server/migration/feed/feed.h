@@ -1,0 +1,72 @@
+// The commands that one replica gets after its copy, made of this node's committed records. Offsets
+// count their bytes. Nothing is kept of them but a few marks: what a replica has missed is made of
+// the log again. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/engine/host/time_slice.h"
+#include "server/engine/log/log_scan.h"
+#include "server/engine/node.h"
+#include "storage/changes/change.h"
+
+namespace kvorum::server {
+
+// Its first digits are the same for all feeds of a cluster.
+[[nodiscard]] std::string new_feed_id(Node& node);
+[[nodiscard]] bool is_own_feed_id(Node& node, std::string_view id);
+
+class Feed final : private storage::ChangeSink {
+ public:
+  // The replica has all up to the record `after`, and calls that `offset`.
+  Feed(Node& node, std::string id, storage::Lsn after, int64_t offset);
+
+  [[nodiscard]] const std::string& id() const { return id_; }
+  // Appends the next commands, until `out` has grown by `bytes`. True: there are more at once.
+  bool write(std::string& out, size_t bytes, TimeSlice& time);
+  // Appends a command that changes nothing.
+  void say(std::initializer_list<std::string_view> words, std::string& out);
+  // Not empty: why the replica needs a new copy.
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+
+  [[nodiscard]] storage::Lsn position() const { return scan_->position(); }
+  void acknowledged(int64_t offset);
+  // The replica has said that it has the records up to this one.
+  [[nodiscard]] storage::Lsn acknowledged_lsn() const;
+  // Goes on after this offset, with a new id. False: it cannot.
+  [[nodiscard]] bool resume(int64_t offset);
+  // See RecordLog::set_oldest_reader.
+  [[nodiscard]] storage::Lsn needs_after() const { return marks_.front().lsn; }
+
+ private:
+  // From here on the bytes follow from the log alone, up to the next mark.
+  struct Mark {
+    int64_t offset = 0;
+    storage::Lsn lsn{0};
+    std::optional<uint8_t> database = {};  // that the replica has selected
+  };
+
+  void add(const storage::Change& change) override;
+  [[nodiscard]] bool wants_functions() const override { return true; }
+  void add_mark();
+
+  Node& node_;
+  std::string id_;
+  std::optional<LogScan> scan_;
+  int64_t offset_, acknowledged_;
+  int64_t resumed_;  // the replica has the bytes up to here already
+  std::optional<uint8_t> database_;
+  std::deque<Mark> marks_;
+  std::string failure_;
+  // While a record is translated.
+  std::string* out_ = nullptr;
+  size_t record_begin_ = 0, commands_ = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,76 @@
+// The connection of a Redis or Valkey that follows this node, or of a tool that acts as one. It
+// gets only as much as its socket takes. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/cluster/commands/follower_view.h"
+#include "server/engine/persistence/snapshot_parts.h"
+#include "server/migration/feed/feed.h"
+#include "server/migration/feed/replica_copy.h"
+
+namespace kvorum::server {
+
+// What it has said by REPLCONF.
+struct ReplconfOptions {
+  std::string host;  // empty: that of its connection
+  uint16_t port = 0;
+  storage::RdbReaderKind reader = storage::RdbReaderKind::kRedis;
+  bool takes_end_mark = false;
+  bool only_copy = false;
+  CopyContents contents = CopyContents::kAll;
+};
+
+class OutsideReplica {
+ public:
+  // From now on the session gets no replies. It outlives this.
+  OutsideReplica(Node& node, Session& session, ReplconfOptions options);
+
+  // One of these comes next. `uses_psync`: it has said PSYNC, so it acknowledges and may resume.
+  void begin_with_copy(bool uses_psync);
+  void go_on_with(std::shared_ptr<Feed> feed);
+  // After go_on_with(): asks for an ACK at once, and calls `then` when the first one comes.
+  void confirm(std::function<void()> then);
+
+  void acknowledged(int64_t offset);
+  void write(TimeSlice& time);
+  [[nodiscard]] bool has_more() const;
+  void tick();
+  // The connection ends.
+  void drop(std::string_view reason);
+
+  // Null until it has its copy, and if it cannot resume.
+  [[nodiscard]] std::shared_ptr<Feed> resumable_feed() const {
+    return uses_psync_ ? feed_ : nullptr;
+  }
+  // See RecordLog::set_oldest_reader.
+  [[nodiscard]] storage::Lsn needs_after() const;
+  [[nodiscard]] FollowerView view() const;
+
+ private:
+  void write_copy();
+  void flush();
+  void log(LogLevel level, std::string_view text) const;
+
+  Node& node_;
+  Session& session_;
+  const ReplconfOptions options_;
+  bool uses_psync_ = true;
+  std::string id_;
+  std::string first_line_;  // waits until the command has ended, whose reply is dropped
+  std::optional<SnapshotParts> copy_;
+  bool copy_begun_ = false;
+  // No commands before its first ACK: Redis finds the end mark only at the end of a read.
+  bool awaits_acknowledgement_ = false;
+  std::shared_ptr<Feed> feed_;
+  std::function<void()> confirmed_;
+  bool more_ = false;
+  uint64_t progress_bytes_ = 0;
+  int64_t progress_us_, pinged_us_;  // TurnClock::patience_us()
+};
+
+}  // namespace kvorum::server

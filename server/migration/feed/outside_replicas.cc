@@ -1,0 +1,83 @@
+#include "server/migration/feed/outside_replicas.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kvorum::server {
+
+OutsideReplica& OutsideReplicas::add(Session& session) {
+  return replicas_.try_emplace(session.id, node_, session, options_of(session)).first->second;
+}
+
+OutsideReplica* OutsideReplicas::find(const Session& session) {
+  const auto found = replicas_.find(session.id);
+  return found == replicas_.end() ? nullptr : &found->second;
+}
+
+std::shared_ptr<Feed> OutsideReplicas::take_feed(std::string_view id, int64_t offset) {
+  std::shared_ptr<Feed> feed;
+  const auto connected = std::find_if(replicas_.begin(), replicas_.end(), [id](const auto& each) {
+    return each.second.resumable_feed() != nullptr && each.second.resumable_feed()->id() == id;
+  });
+  const auto left = std::find_if(left_.begin(), left_.end(),
+                                 [id](const LeftFeed& each) { return each.feed->id() == id; });
+  if (connected != replicas_.end()) {
+    feed = connected->second.resumable_feed();
+    connected->second.drop("it has connected anew");
+    replicas_.erase(connected);
+  } else if (left != left_.end()) {
+    feed = std::move(left->feed);
+    left_.erase(left);
+  }
+  return feed != nullptr && feed->resume(offset) ? feed : nullptr;
+}
+
+void OutsideReplicas::session_closed(const Session& session) {
+  constexpr size_t kMostLeftFeeds = 16;
+  options_.erase(session.id);
+  const OutsideReplica* const replica = find(session);
+  if (replica == nullptr) return;
+  if (std::shared_ptr<Feed> feed = replica->resumable_feed()) {
+    if (left_.size() == kMostLeftFeeds) left_.pop_front();
+    left_.push_back({std::move(feed), node_.clock().monotonic_us()});
+  }
+  replicas_.erase(session.id);
+}
+
+void OutsideReplicas::write() {
+  constexpr int64_t kSliceUs = 2000;
+  for (auto& [id, replica] : replicas_) {
+    TimeSlice time(node_.host(), kSliceUs);
+    replica.write(time);
+  }
+}
+
+bool OutsideReplicas::has_more() const {
+  return std::any_of(replicas_.begin(), replicas_.end(),
+                     [](const auto& each) { return each.second.has_more(); });
+}
+
+void OutsideReplicas::tick() {
+  for (auto& [id, replica] : replicas_) replica.tick();
+}
+
+// For a replica that has left, the log is kept for a minute.
+storage::Lsn OutsideReplicas::needs_after() const {
+  constexpr int64_t kAwaitedUs = 60'000'000;
+  storage::Lsn lsn = storage::Lsn::max();
+  for (const auto& [id, replica] : replicas_) lsn = std::min(lsn, replica.needs_after());
+  for (const LeftFeed& each : left_) {
+    if (node_.clock().monotonic_us() - each.left_us > kAwaitedUs) continue;
+    lsn = std::min(lsn, each.feed->needs_after());
+  }
+  return lsn;
+}
+
+std::vector<FollowerView> OutsideReplicas::views() const {
+  std::vector<FollowerView> views;
+  views.reserve(replicas_.size());
+  for (const auto& [id, replica] : replicas_) views.push_back(replica.view());
+  return views;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,53 @@
+// All replicas that are no members of the cluster, and the feeds of those that may come back.
+// Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "server/migration/feed/outside_replica.h"
+
+namespace kvorum::server {
+
+class OutsideReplicas {
+ public:
+  explicit OutsideReplicas(Node& node) : node_(node) {}
+
+  // They count from the session's SYNC or PSYNC on.
+  ReplconfOptions& options_of(const Session& session) { return options_[session.id]; }
+  // REQUIRES: it is no replica yet.
+  OutsideReplica& add(Session& session);
+  // Null: it is none.
+  OutsideReplica* find(const Session& session);
+  // The feed with this id, wound back to the offset; null: there is none that can be. A connection
+  // that still has it ends.
+  std::shared_ptr<Feed> take_feed(std::string_view id, int64_t offset);
+  void session_closed(const Session& session);
+
+  [[nodiscard]] bool any() const { return !replicas_.empty(); }
+  // A slice of work for each.
+  void write();
+  [[nodiscard]] bool has_more() const;
+  void tick();
+  // See RecordLog::set_oldest_reader.
+  [[nodiscard]] storage::Lsn needs_after() const;
+  [[nodiscard]] std::vector<FollowerView> views() const;
+
+ private:
+  struct LeftFeed {
+    std::shared_ptr<Feed> feed;
+    int64_t left_us = 0;  // monotonic
+  };
+
+  Node& node_;
+  // By the ids of sessions.
+  std::map<uint64_t, ReplconfOptions> options_;
+  std::map<uint64_t, OutsideReplica> replicas_;
+  std::deque<LeftFeed> left_;  // oldest first
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,87 @@
+#include "server/migration/feed/replica_copy.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "storage/snapshot/snapshot_entries.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using storage::SnapshotEntries;
+using storage::SnapshotReader;
+
+// Reads the snapshot twice: first for the version and the length, which the head has to say.
+class ReplicaCopy final : public PartMaker {
+ public:
+  ReplicaCopy(std::unique_ptr<SnapshotReader> first, std::unique_ptr<SnapshotReader> second,
+              CopyForm form)
+      : form_(std::move(form)), second_(std::move(second)) {
+    begin_pass(std::move(first), /*version=*/0);
+  }
+
+  absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
+    absl::StatusOr<bool> more = write_some();
+    if (!more.ok()) return more;
+    if (!*more) writer_->end();
+    std::string part = writer_->take();
+    if (second_ == nullptr) {
+      if (!*more) part += form_.end_mark;
+      parts.push_back(std::move(part));
+      return more;
+    }
+    length_ += part.size();
+    if (*more) return true;
+    parts.push_back(form_.end_mark.empty() ? base::concat("$", length_, "\r\n")
+                                           : base::concat("$EOF:", form_.end_mark, "\r\n"));
+    begin_pass(std::move(second_), writer_->version());
+    return true;
+  }
+
+ private:
+  void begin_pass(std::unique_ptr<SnapshotReader> reader, uint32_t version) {
+    entries_.emplace(std::move(reader));
+    writer_.emplace(form_.reader).begin(version, entries_->info().wall_ms);
+  }
+
+  absl::StatusOr<bool> write_some() {
+    constexpr size_t kStepBytes = size_t{1} << 20;
+    if (form_.contents == CopyContents::kNothing) return false;
+    const bool only_version = second_ != nullptr && !form_.end_mark.empty();
+    storage::EncodedEntry entry;
+    for (size_t bytes = 0; bytes < kStepBytes; bytes += 1 + entry.key_value.size()) {
+      absl::StatusOr<bool> more = entries_->next(entry);
+      if (!more.value_or(false)) return more;
+      const uint8_t database = entries_->database();
+      if ((form_.contents == CopyContents::kFunctions && database != storage::kSystemDatabase) ||
+          (only_version && !storage::RdbWriter::may_need_newer_version(database, entry))) {
+        continue;
+      }
+      writer_->add(database, entries_->info().keys[database], entry);
+    }
+    return true;
+  }
+
+  const CopyForm form_;
+  std::unique_ptr<SnapshotReader> second_;  // null in the second pass
+  std::optional<SnapshotEntries> entries_;
+  std::optional<storage::RdbWriter> writer_;
+  uint64_t length_ = 0;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<PartMaker>> open_replica_copy(storage::FileSystem& files,
+                                                             const std::string& path,
+                                                             const CopyForm& form) {
+  auto first = SnapshotReader::open(files, path);
+  if (!first.ok()) return first.status();
+  auto second = SnapshotReader::open(files, path);
+  if (!second.ok()) return second.status();
+  return std::make_unique<ReplicaCopy>(*std::move(first), *std::move(second), form);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,158 @@
+#include "server/migration/source/copy_loader.h"
+
+#include <array>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/engine/shown_text.h"
+#include "server/regions/joining/entry_effects.h"
+#include "storage/rdb/rdb_reader.h"
+
+namespace kvorum::server {
+
+struct CopyLoader::Rest {
+  std::vector<std::string> libraries;
+  int database = 0;
+  bool module_data = false;
+};
+
+namespace {
+
+using storage::ValueType;
+
+constexpr size_t kSourcePartBytes = size_t{256} << 10;
+
+class CopyEffects final : public PartMaker {
+ public:
+  CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases,
+              std::shared_ptr<CopyLoader::Rest> rest)
+      : file_(std::move(file)), input_(*file_), databases_(databases), rest_(std::move(rest)) {}
+
+  absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
+    if (reader_ == nullptr) {
+      auto opened = storage::RdbReader::open(input_, "its copy");
+      if (!opened.ok()) return opened.status();
+      reader_ = *std::move(opened);
+    }
+    std::string part;
+    part.reserve(kSourcePartBytes + kSourcePartBytes / 8);
+    absl::StatusOr<bool> more = true;
+    while (part.size() < kSourcePartBytes && more.value_or(false)) {
+      if (!effects_.has_value()) {
+        more = next_key();
+      } else if (!effects_->append_next(part)) {
+        effects_.reset();
+      }
+    }
+    if (!part.empty()) parts.push_back(std::move(part));
+    return more;
+  }
+
+ private:
+  absl::StatusOr<bool> next_key() {
+    // The size of an entry's block in a snapshot has 32 bits.
+    constexpr uint64_t kLongestValue = uint64_t{3} << 30;
+    // Readers of the change stream could not put a stream together from pieces.
+    constexpr size_t kStreamPieceBytes = size_t{256} << 20;
+    absl::StatusOr<bool> more = reader_->next(kLongestValue, key_);
+    if (!more.ok()) return more;
+    if (!*more) return end();
+    const storage::RdbValue& value = key_.value;
+    if (!value.unsupported.empty() || key_.database >= databases_) {
+      return absl::FailedPreconditionError(base::concat(
+          "the key \"", shown_text(key_.name), "\" of database ", key_.database,
+          " cannot be taken: ",
+          value.unsupported.empty() ? base::concat("kvorum has ", databases_, " databases")
+                                    : "it is " + shown_text(value.unsupported)));
+    }
+    const ValueType type = value.type;
+    if (type != ValueType::kString && value.bytes.empty()) return true;  // Redis skips it, too
+    storage::EncodedEntry entry;
+    entry.fields.key = key_.name;
+    entry.fields.type = type;
+    entry.fields.raw = value.has_outgrown_packing();
+    entry.fields.expiry_ms = key_.expiry_ms;
+    entry.value = value.bytes;
+    effects_.emplace(static_cast<uint8_t>(key_.database), entry,
+                     type == ValueType::kStream ? kStreamPieceBytes : kSourcePartBytes);
+    return true;
+  }
+
+  absl::StatusOr<bool> end() {
+    const storage::RdbFacts& facts = reader_->facts();
+    if (facts.old_functions > 0) {
+      return absl::FailedPreconditionError("it has functions of a release candidate of Redis 7.0");
+    }
+    if (facts.stream_database >= databases_) {
+      return absl::FailedPreconditionError(base::concat(
+          "it writes database ", facts.stream_database, ", and kvorum has ", databases_));
+    }
+    *rest_ = {reader_->libraries(), static_cast<int>(facts.stream_database),
+              facts.module_parts > 0};
+    return false;
+  }
+
+  const std::unique_ptr<storage::SequentialFile> file_;
+  storage::RdbInput input_;
+  const uint64_t databases_;
+  const std::shared_ptr<CopyLoader::Rest> rest_;
+  std::unique_ptr<storage::RdbReader> reader_;
+  storage::RdbKey key_;
+  std::optional<EntryEffects> effects_;  // of key_
+};
+
+}  // namespace
+
+CopyLoader::CopyLoader(Node& node, const std::string& path)
+    : node_(node),
+      rest_(std::make_shared<Rest>()),
+      parts_(
+          node.host(),
+          [&files = node.host().file_system(), path, rest = rest_,
+           databases =
+               node.options().values().databases]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+            auto opened = files.open(path, storage::OpenMode::kRead);
+            if (!opened.ok()) return opened.status();
+            auto file = storage::SequentialFile::open(*std::move(opened));
+            if (!file.ok()) return file.status();
+            return std::make_unique<CopyEffects>(*std::move(file), databases, rest);
+          }) {}
+
+bool CopyLoader::load_some() {
+  const std::optional<std::string> part = parts_.next();
+  if (!part.has_value()) return false;
+  constexpr size_t kTogether = storage::Keyspace::kMaxPrefetched;
+  std::array<storage::Effect, kTogether> effects;
+  std::array<std::string_view, kTogether> keys;
+  for (std::string_view rest = *part; !rest.empty();) {
+    size_t count = 0;
+    for (; count < kTogether && !rest.empty(); ++count) {
+      CHECK(storage::decode_effect(rest, effects[count]));
+      keys[count] = effects[count].key;
+    }
+    node_.keyspace().prefetch(effects[0].database, {keys.data(), count});
+    for (size_t i = 0; i < count; ++i) node_.keys().changes().apply_here(effects[i]);
+  }
+  return true;
+}
+
+std::string CopyLoader::finish(SourceSession& session) {
+  if (rest_->module_data) {
+    node_.host().log(LogLevel::kWarning,
+                     "the source's copy has data of modules outside its keys, which is left out");
+  }
+  for (const std::string& code : rest_->libraries) {
+    const std::array<std::string_view, 4> load = {"FUNCTION", "LOAD", "REPLACE", code};
+    const std::string error = session.run(load);
+    if (error.empty()) continue;
+    return base::concat("the library \"", shown_text(code.substr(0, code.find('\n'))),
+                        "\": ", error);
+  }
+  return {};
+}
+
+int CopyLoader::database() const { return rest_->database; }
+
+}  // namespace kvorum::server

@@ -1,0 +1,38 @@
+// Logs the source's copy, which is in a file, as ordinary records. Followers get them as any
+// others. Belongs to the loop; the background thread reads the file.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "server/engine/host/background_parts.h"
+#include "server/migration/source/source_session.h"
+
+namespace kvorum::server {
+
+class CopyLoader {
+ public:
+  CopyLoader(Node& node, const std::string& path);
+
+  // Adds the next part to the open record, or opens one. False: none is ready now.
+  bool load_some();
+  // All keys are logged. finish() adds the functions.
+  [[nodiscard]] bool has_all_keys() const { return parts_.finished(); }
+  // Returns why one cannot be taken; empty: all are.
+  [[nodiscard]] std::string finish(SourceSession& session);
+  // kFailedPrecondition and kDataLoss: the copy cannot be taken. Else the disk has failed.
+  [[nodiscard]] const absl::Status& status() const { return parts_.status(); }
+  // The one that the commands after the copy begin in. REQUIRES: has_all_keys().
+  [[nodiscard]] int database() const;
+
+  // What the file has besides its keys.
+  struct Rest;
+
+ private:
+  Node& node_;
+  const std::shared_ptr<Rest> rest_;  // the background thread's until has_all_keys()
+  BackgroundParts parts_;
+};
+
+}  // namespace kvorum::server

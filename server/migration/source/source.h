@@ -1,0 +1,61 @@
+// The Redis or Valkey that the cluster follows. At every node it reads the state from the keyspace;
+// at the leader it keeps a link, and begins and ends following. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/migration/source/source_link.h"
+
+namespace kvorum::server {
+
+class Source {
+ public:
+  explicit Source(Node& node) : node_(node) {}
+
+  // nullopt: there has never been one.
+  [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }
+  void keyspace_changed();
+  // Null unless this node leads and has one.
+  SourceLink* link();
+  // Why the leader does not follow, or not now; empty: all is well.
+  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+
+  // Why it cannot follow that server; empty: it can.
+  [[nodiscard]] std::string obstacle(std::string_view address) const;
+  // Both add to the open record, or open one. REQUIRES: this node leads.
+  // Begins, or takes another address. REQUIRES: no obstacle().
+  void follow(const std::string& address);
+  // A part of a copy is removed. REQUIRES: it follows.
+  void end();
+
+  // The source takes no writes any more: it follows this cluster, which has it up to `offset`.
+  void became_replica(int64_t offset) { switch_at_ = offset; }
+
+  // REQUIRES, for all three: no record is open. True: there is more to do at once.
+  bool work();
+  // Ends following after became_replica().
+  void finish_switch();
+  void tick();
+
+ private:
+  void start_by_option();
+  void take_failure();
+  void note_trouble(std::string text, bool alarm);
+  void report_progress();
+
+  Node& node_;
+  std::string stored_;  // as the keyspace had it at the last look
+  std::optional<SourceState> state_;
+  std::optional<SourceLink> link_;
+  std::string trouble_;
+  std::optional<storage::Term> stopped_in_;  // by a final failure
+  bool cleaned_ = false;                     // of the files that a crash has left
+  std::optional<int64_t> switch_at_;
+  bool told_following_ = false;
+  // Monotonic.
+  int64_t dial_at_us_ = 0, pause_us_ = 0, reported_us_ = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,47 @@
+// The source's commands after its copy: parses them, keeps transactions whole, and runs them.
+// Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "resp/parser.h"
+#include "server/engine/host/time_slice.h"
+#include "server/migration/source/source_session.h"
+#include "server/migration/source/spool.h"
+
+namespace kvorum::server {
+
+class SourceCommands {
+ public:
+  // The first byte of `input` follows `offset`. The three outlive this.
+  SourceCommands(Node& node, SourceSession& session, Spool& input, int64_t offset);
+
+  // Runs about as many as make one record, and leaves that open. True: there may be more at once.
+  bool run_some(TimeSlice& time);
+  // After the last command or transaction that was run.
+  [[nodiscard]] int64_t offset() const { return offset_; }
+  // Not empty: why it cannot go on. No record is open then.
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+
+ private:
+  bool read_on();
+  void take(resp::Arguments arguments);
+  void run_transaction();
+
+  Node& node_;
+  SourceSession& session_;
+  Spool& input_;
+  resp::Parser parser_;
+  std::string piece_;  // of the input
+  size_t piece_read_ = 0;
+  int64_t offset_, parsed_until_;  // the second counts what the parser was given
+  // An open MULTI: its commands, and their bytes.
+  std::optional<std::vector<std::vector<std::string>>> transaction_;
+  uint64_t transaction_bytes_ = 0;
+  std::string failure_;
+};
+
+}  // namespace kvorum::server

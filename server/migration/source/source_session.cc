@@ -1,0 +1,60 @@
+#include "server/migration/source/source_session.h"
+
+#include "base/text.h"
+#include "server/engine/command_record.h"
+#include "server/engine/replayed_command.h"
+#include "server/engine/shown_text.h"
+
+namespace kvorum::server {
+
+SourceSession::SourceSession(Node& node, const std::string& address, int database)
+    : node_(node), session_(/*session_id=*/0, *this) {
+  session_.connection.address = address;
+  session_.database = database;
+  session_.authenticated = true;
+  session_.inside.transaction = true;  // so that no command waits
+}
+
+// It may wait for other nodes to confirm a message.
+SourceSession::~SourceSession() { node_.gates().forget(session_); }
+
+std::string SourceSession::run(resp::Arguments arguments) {
+  static const auto kLongestRecord =
+      static_cast<uint64_t>(OptionTable::find("max-record-bytes")->maximum);
+  std::string error;
+  const Command* const command = node_.commands().resolve(session_, arguments, error);
+  if (command == nullptr || !may_be_replayed(*command)) {
+    // The error of resolve() would show the arguments, which may be secret.
+    error = "kvorum has no such command for data";
+  } else if (error.empty()) {
+    // The source has accepted it, whatever the limit for this cluster's clients is.
+    KeyAccess& keys = node_.keys();
+    keys.changes().set_max_record_bytes(kLongestRecord);
+    node_.clock().set_replays(true);
+    error = run_replayed(node_, session_, *command, arguments);
+    node_.clock().set_replays(false);
+    if (keys.refused()) error = keys.take_back();
+    keys.changes().set_max_record_bytes(node_.options().values().max_record_bytes);
+  }
+  if (error.empty()) return error;
+  take_back();
+  constexpr size_t kLongestName = 64;
+  return base::concat(shown_text(base::upper(arguments[0].substr(0, kLongestName))),
+                      " cannot be taken: ", shown_text(error));
+}
+
+void SourceSession::take_back() {
+  if (node_.log().record_open()) node_.log().abandon();
+  node_.publications().discard();
+}
+
+void SourceSession::seal() {
+  Publications& publications = node_.publications();
+  const storage::Position record =
+      seal_command_record(node_.log(), publications, node_.cluster_status(), session_, true);
+  publications.publish(record, &session_);
+  node_.monitors().send();
+  if (node_.waits().key_waiters().any_filled()) node_.dispatch().serve_key_waiters();
+}
+
+}  // namespace kvorum::server

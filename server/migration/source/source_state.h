@@ -1,0 +1,32 @@
+// What the log says of the source. It is one key of the system database (docs/wal-format.md), so it
+// changes in the same record as the data. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+struct SourceState {
+  SourcePhase phase = SourcePhase::kLoading;  // kNone: following has ended
+  std::string address;
+  // The data is the source's after so many bytes of its commands. Until there is a copy the id is
+  // "?", as in PSYNC.
+  std::string id = "?";
+  int64_t offset = 0;
+  int database = 0;          // that its commands have selected there
+  storage::Lsn ended_at{0};  // the record that has ended following
+};
+
+// nullopt: the cluster has never had a source.
+[[nodiscard]] std::optional<SourceState> parse_source_state(std::string_view text);
+// Adds it to the open record, or opens one.
+void save_source_state(Node& node, const SourceState& state);
+// Empties the clients' databases and removes the functions, in the same way.
+void remove_copy_of_source(Node& node);
+
+}  // namespace kvorum::server

@@ -1,0 +1,140 @@
+#include "server/migration/source/source_wire.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "resp/write_command.h"
+#include "server/engine/shown_text.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr size_t kSourceMarkBytes = 40;
+constexpr size_t kRepliesToReplconf = 3;
+
+bool is_replication_id(std::string_view text) {
+  return text.size() == kSourceMarkBytes &&
+         text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+}  // namespace
+
+// Announcing no more than this keeps the source from opening a second connection, and from
+// compressing. Valkey chooses its format by the version; Redis refuses that word.
+SourceWire::SourceWire(Greeting greeting) : greeting_(std::move(greeting)) {
+  const bool logs_in = !greeting_.password.empty();
+  if (logs_in && greeting_.user.empty()) resp::write_command({"AUTH", greeting_.password}, output_);
+  if (logs_in && !greeting_.user.empty()) {
+    resp::write_command({"AUTH", greeting_.user, greeting_.password}, output_);
+  }
+  resp::write_command({"REPLCONF", "listening-port", std::to_string(greeting_.port)}, output_);
+  resp::write_command({"REPLCONF", "capa", "eof", "capa", "psync2"}, output_);
+  resp::write_command({"REPLCONF", "version", "9.0.0"}, output_);
+  replies_due_ = kRepliesToReplconf + (logs_in ? 1 : 0);
+}
+
+std::string SourceWire::take_output() { return std::exchange(output_, {}); }
+
+void SourceWire::fail(std::string_view what, std::string_view line) {
+  stage_ = Stage::kFailed;
+  failure_ = base::concat(what, ": ", shown_text(line));
+}
+
+std::string_view SourceWire::take(std::string_view& bytes) {
+  constexpr size_t kLongestLine = 4096;
+  if (stage_ == Stage::kCopy) return take_copy(bytes);
+  const size_t end = std::min(bytes.find('\n'), bytes.size());
+  const bool whole = end < bytes.size();
+  line_ += bytes.substr(0, std::min(end, kLongestLine + 1));
+  bytes.remove_prefix(end + (whole ? 1 : 0));
+  if (line_.size() > kLongestLine)
+    fail("it is not a Redis or Valkey, or it needs tls-replication", line_);
+  if (!whole || stage_ == Stage::kFailed) return {};
+  std::string line = std::exchange(line_, {});
+  if (line.ends_with('\r')) line.pop_back();
+  if (line.empty()) return {};  // it is alive, and making its copy
+  if (stage_ == Stage::kGreeting) {
+    take_greeting_reply(line);
+  } else if (stage_ == Stage::kAsking) {
+    take_answer(line);
+  } else {
+    take_copy_head(line);
+  }
+  return {};
+}
+
+void SourceWire::take_greeting_reply(std::string_view line) {
+  if (!line.starts_with('+') && !line.starts_with('-')) {
+    return fail("it is not a Redis or Valkey, or it needs tls-replication", line);
+  }
+  const bool of_login = replies_due_-- > kRepliesToReplconf;
+  if ((of_login && line.starts_with('-')) || line.starts_with("-NOAUTH")) {
+    return fail("it refuses masteruser and masterauth", line.substr(1));
+  }
+  if (line.starts_with('-') && !line.starts_with("-ERR Unrecognized")) {
+    return fail("it refuses REPLCONF", line.substr(1));
+  }
+  // A source refuses PSYNC while it has other replies to send.
+  if (replies_due_ > 0) return;
+  stage_ = Stage::kAsking;
+  const int64_t next = greeting_.id == "?" ? -1 : greeting_.offset + 1;
+  resp::write_command({"PSYNC", greeting_.id, std::to_string(next)}, output_);
+}
+
+void SourceWire::take_answer(std::string_view line) {
+  constexpr int64_t kHighestOffset = INT64_MAX / 2;
+  const std::vector<std::string_view> words = base::split(line, " ");
+  const bool has_id = words.size() >= 2 && is_replication_id(words[1]);
+  if (line.starts_with("+CONTINUE") && greeting_.id != "?" && (has_id || words.size() == 1)) {
+    if (has_id) greeting_.id = words[1];
+    stage_ = Stage::kCommands;
+    return;
+  }
+  const int64_t offset =
+      words.size() == 3 ? base::parse_integer<int64_t>(words[2]).value_or(-1) : -1;
+  if (!has_id || words[0] != "+FULLRESYNC" || offset < 0 || offset > kHighestOffset) {
+    return fail("it refuses PSYNC", line.substr(line.starts_with('-') ? 1 : 0));
+  }
+  greeting_.id = words[1];
+  greeting_.offset = offset;
+  copies_ = true;
+  stage_ = Stage::kBeforeCopy;
+}
+
+void SourceWire::take_copy_head(std::string_view line) {
+  constexpr std::string_view kMarked = "$EOF:";
+  if (line.starts_with(kMarked) && line.size() == kMarked.size() + kSourceMarkBytes) {
+    end_mark_ = line.substr(kMarked.size());
+  } else if (line.starts_with('$')) {
+    copy_left_ = copy_bytes_ = base::parse_integer<uint64_t>(line.substr(1)).value_or(0);
+  }
+  if (end_mark_.empty() && copy_bytes_ == 0) return fail("it sends no copy", line);
+  stage_ = Stage::kCopy;
+}
+
+std::string_view SourceWire::take_copy(std::string_view& bytes) {
+  size_t end = std::string_view::npos;
+  if (end_mark_.empty()) {
+    if (copy_left_ <= bytes.size()) end = copy_left_;
+    copy_left_ -= std::min<uint64_t>(copy_left_, bytes.size());
+  } else {
+    const size_t before = copy_tail_.size();
+    copy_tail_ += bytes.substr(0, kSourceMarkBytes);
+    if (const size_t at = copy_tail_.find(end_mark_); at != std::string::npos) {
+      end = at + kSourceMarkBytes - before;
+    } else if (const size_t later = bytes.find(end_mark_); later != std::string_view::npos) {
+      end = later + kSourceMarkBytes;
+    }
+    if (bytes.size() > kSourceMarkBytes) copy_tail_ = bytes.substr(bytes.size() - kSourceMarkBytes);
+    copy_tail_.erase(0, copy_tail_.size() - std::min(copy_tail_.size(), kSourceMarkBytes - 1));
+  }
+  if (end != std::string_view::npos) stage_ = Stage::kCommands;
+  const std::string_view piece = bytes.substr(0, end);
+  bytes.remove_prefix(piece.size());
+  return piece;
+}
+
+}  // namespace kvorum::server

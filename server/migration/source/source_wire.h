@@ -1,0 +1,56 @@
+// A replica's side of Redis's protocol, up to where the commands begin: the handshake, and the
+// frame around the copy. The bytes may be anything. Pure; one thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace kvorum::server {
+
+class SourceWire {
+ public:
+  struct Greeting {
+    std::string user, password;
+    int64_t port = 0;  // at which this node listens
+    // What to go on from; "?": a copy is wanted.
+    std::string id;
+    int64_t offset = 0;
+  };
+  enum class Stage : uint8_t { kGreeting, kAsking, kBeforeCopy, kCopy, kCommands, kFailed };
+
+  explicit SourceWire(Greeting greeting);
+
+  // Takes what belongs to the present stage from the front of `bytes`. Returns it if that is a
+  // piece of the copy; the last one may end with a mark. REQUIRES: the stage is before kCommands.
+  std::string_view take(std::string_view& bytes);
+  // What has to be sent now.
+  [[nodiscard]] std::string take_output();
+
+  [[nodiscard]] Stage stage() const { return stage_; }
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+  // After kAsking: the source sends a copy, and what that copy or the next command follows.
+  [[nodiscard]] bool copies() const { return copies_; }
+  [[nodiscard]] const std::string& id() const { return greeting_.id; }
+  [[nodiscard]] int64_t offset() const { return greeting_.offset; }
+  // 0: it has not said.
+  [[nodiscard]] uint64_t copy_bytes() const { return copy_bytes_; }
+
+ private:
+  void take_greeting_reply(std::string_view line);
+  void take_answer(std::string_view line);
+  void take_copy_head(std::string_view line);
+  std::string_view take_copy(std::string_view& bytes);
+  void fail(std::string_view what, std::string_view line);
+
+  Greeting greeting_;
+  Stage stage_ = Stage::kGreeting;
+  std::string output_, line_, failure_;
+  size_t replies_due_ = 0;
+  bool copies_ = false;
+  uint64_t copy_bytes_ = 0, copy_left_ = 0;
+  std::string end_mark_, copy_tail_;  // the mark may begin in the tail of what has come
+};
+
+}  // namespace kvorum::server

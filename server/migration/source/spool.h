@@ -1,0 +1,61 @@
+// Bytes that wait in their order: in memory, and beyond a limit in a temporary file. Belongs to the
+// loop; the background thread writes and reads the file.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "server/engine/host/host.h"
+
+namespace kvorum::server {
+
+class Spool {
+ public:
+  // With a limit of 0 everything goes to the file. It is removed at the end.
+  Spool(Host& host, std::string path, size_t memory_bytes);
+  Spool(const Spool&) = delete;
+  Spool& operator=(const Spool&) = delete;
+  ~Spool();
+
+  void add(std::string_view bytes);
+  // The next bytes; empty: none are ready now.
+  [[nodiscard]] std::string take();
+  // Removes the file, and makes no other. REQUIRES: empty().
+  void keep_in_memory();
+
+  [[nodiscard]] bool empty() const { return ready_.empty() && !uses_file(); }
+  // All that was added and is not in memory to be taken is in the file.
+  [[nodiscard]] bool written() const { return !busy_ && unwritten_.empty(); }
+  [[nodiscard]] size_t memory_bytes() const { return ready_bytes_ + unwritten_.size(); }
+  [[nodiscard]] uint64_t file_bytes() const { return written_; }
+  [[nodiscard]] const std::string& path() const;
+  // After an error it is of no use.
+  [[nodiscard]] const absl::Status& status() const { return status_; }
+
+ private:
+  struct Job;
+
+  [[nodiscard]] bool uses_file() const { return !written() || read_ < written_; }
+  void add_ready(std::string bytes);
+  void remove_file();
+  void start_job();
+  void job_done();
+
+  Host& host_;
+  size_t limit_;
+  // The order of the bytes: ready_, the file from read_ on, unwritten_.
+  std::deque<std::string> ready_;
+  size_t ready_bytes_ = 0;
+  uint64_t read_ = 0, written_ = 0;
+  std::string unwritten_;
+  const std::shared_ptr<Job> job_;
+  bool busy_ = false;
+  absl::Status status_;
+};
+
+}  // namespace kvorum::server

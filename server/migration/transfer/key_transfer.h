@@ -1,0 +1,84 @@
+// One MIGRATE: sends keys to another server, and deletes those that it has taken. Meanwhile the
+// leader holds all other writes back, so that the keys do not change. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "resp/reply_reader.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+inline constexpr Dialler::Slot kTransferSlot = 2;
+inline constexpr std::string_view kTargetUnreachable =
+    "IOERR error or timeout connecting to the client";
+
+class KeyTransfer {
+ public:
+  struct Order {
+    std::string address;
+    int64_t timeout_ms = 0;  // of silence
+    // AUTH and SELECT. The keys follow only if all of these have succeeded.
+    std::string preparation;
+    size_t preparing_commands = 0;
+    std::string restores;  // one for each key
+    std::vector<std::string> keys;
+    int database = 0;  // here
+    bool keeps_keys = false;
+  };
+
+  // REQUIRES: this node leads, and no other one is under way.
+  KeyTransfer(Node& node, Order order);
+
+  // --- See Dialler::Events.
+  void connected();
+  void received(std::string_view bytes);
+  void sent() { heard_us_ = node_.clock().patience_us(); }
+  void closed();
+  // REQUIRES: no record is open.
+  void work();
+
+  // Set at the end: the error; empty: all keys are at the target.
+  [[nodiscard]] const std::optional<std::string>& outcome() const { return outcome_; }
+  // The record that has deleted the keys.
+  [[nodiscard]] storage::Position record() const { return record_; }
+
+ private:
+  enum class Step : uint8_t {
+    kSettling,  // the values that it has read are not committed yet
+    kDialling,
+    kPreparing,
+    kRestoring,
+    kDeleting,
+    kCommitting,
+    kEnded,
+  };
+
+  // It holds no writes back any more.
+  [[nodiscard]] bool released() const { return step_ >= Step::kCommitting; }
+  void take(const resp::Reply& reply);
+  void stop_sending(std::string_view error);
+  void delete_taken();
+  void release(Step step);
+
+  Node& node_;
+  Dialler& dialler_;
+  Order order_;
+  const storage::Term term_;
+  const uint64_t undone_records_;
+  storage::Position record_;
+  Step step_ = Step::kSettling;
+  bool has_socket_ = false;
+  int64_t heard_us_;  // TurnClock::patience_us()
+  resp::ReplyReader reader_;
+  size_t answered_ = 0;
+  std::vector<size_t> taken_;
+  std::string error_;  // the first one
+  std::optional<std::string> outcome_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,1 @@
+kvorum_library(kvorum_changes kvorum_snapshot kvorum_rdb)

@@ -1,0 +1,71 @@
+// Puts the command of a change together, word by word. One thread.
+#pragma once
+
+#include <array>
+#include <charconv>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <initializer_list>
+#include <string_view>
+#include <vector>
+
+#include "storage/changes/change.h"
+#include "storage/values/stream_id.h"
+
+namespace kvorum::storage {
+
+class CommandBuilder {
+ public:
+  explicit CommandBuilder(ChangeSink& sink) : sink_(sink) {}
+
+  // What the following commands are about.
+  Change change;
+
+  // Words are not copied: they have to last until send().
+  void begin(std::initializer_list<std::string_view> words) { words_.assign(words); }
+  void add(std::string_view word) { words_.push_back(word); }
+  // These give a word that lasts as long.
+  template <typename Number>
+  requires std::integral<Number> || std::floating_point<Number> std::string_view text(
+      Number number) {
+    Digits& digits = next_digits();
+    return {digits.data(), std::to_chars(digits.begin(), digits.end(), number).ptr};
+  }
+  std::string_view text(StreamId id) {
+    Digits& digits = next_digits();
+    char* const dash = std::to_chars(digits.begin(), digits.begin() + kIdPartBytes, id.ms).ptr;
+    *dash = '-';
+    return {digits.data(), std::to_chars(dash + 1, digits.end(), id.sequence).ptr};
+  }
+
+  [[nodiscard]] size_t words() const { return words_.size(); }
+  // Without words the change has no command.
+  void send() {
+    change.command = words_;
+    sink_.add(change);
+    words_.clear();
+    used_digits_ = 0;
+  }
+  void send(std::initializer_list<std::string_view> words) {
+    begin(words);
+    send();
+  }
+
+ private:
+  static constexpr size_t kIdPartBytes = 20;
+  using Digits = std::array<char, 2 * kIdPartBytes + 1>;
+
+  Digits& next_digits() {
+    if (used_digits_ == digits_.size()) digits_.emplace_back();
+    return digits_[used_digits_++];
+  }
+
+  ChangeSink& sink_;
+  std::vector<std::string_view> words_;
+  std::deque<Digits> digits_;
+  size_t used_digits_ = 0;
+};
+
+}  // namespace kvorum::storage

@@ -1,0 +1,290 @@
+#include "storage/changes/effect_commands.h"
+
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/long_work.h"
+#include "storage/changes/stream_commands.h"
+#include "storage/keyspace/script_keys.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::storage {
+
+namespace {
+
+// A long value takes several commands, so that no reader meets its limit of arguments.
+constexpr size_t kWordsOfLongCommand = 1024;
+
+// REQUIRES: the rows are well-formed.
+template <typename Visit>
+void visit_changed_rows(std::string_view rows, RowTail tail, const Visit& visit) {
+  Row row;
+  base::LongLoop loop;
+  for (const char* at = rows.data(); at < rows.data() + rows.size(); loop.step()) {
+    at = load_row(at, tail, row);
+    visit(row);
+  }
+}
+
+std::string_view event_of_effect(const Effect& effect) {
+  const std::string_view named = event_name(effect.event);
+  if (!named.empty()) return named;
+  switch (effect.kind) {
+    case EffectKind::kSet:
+      return "set";
+    case EffectKind::kSetExpiry:
+      return effect.expiry_ms == 0 ? "persist" : "expire";
+    case EffectKind::kDelete:
+      if (effect.evicted) return "evicted";
+      return effect.expired ? "expired" : "del";
+    case EffectKind::kRename:
+      return "rename";
+    case EffectKind::kMove:
+      return "move";
+    case EffectKind::kCopy:
+      return "copy";
+    case EffectKind::kSwapDatabases:
+      return "swapdb";
+    case EffectKind::kFlush:
+      return effect.database == kAllDatabases ? "flushall" : "flushdb";
+    default:
+      return "update";
+  }
+}
+
+std::string_view command_that_adds(ValueType type) {
+  if (type == ValueType::kHash) return "HSET";
+  if (type == ValueType::kSet) return "SADD";
+  return type == ValueType::kList ? "RPUSH" : "ZADD";
+}
+
+std::string_view command_that_takes(ValueType type) {
+  if (type == ValueType::kHash) return "HDEL";
+  return type == ValueType::kSet ? "SREM" : "ZREM";
+}
+
+}  // namespace
+
+bool EffectCommands::add(const RecordView& record) {
+  if (record.header.kind != RecordKind::kEffects) return true;
+  record_ = record.payload;
+  of_regions_.reset();
+  Effect effect;
+  base::LongLoop loop;
+  for (std::string_view rest = record.payload; !rest.empty(); loop.step()) {
+    if (!decode_effect(rest, effect)) return false;
+    add(effect);
+  }
+  return true;
+}
+
+void EffectCommands::add(const Effect& effect, std::string_view event) {
+  using enum EffectKind;
+  const EffectKind kind = effect.kind;
+  if (kind == kMerge || kind == kForgetTombstones || kind == kRegionNote) return;
+  if (effect.database == kSystemDatabase) return add_functions(effect);
+  const bool carries = kind == kRename || kind == kMove || kind == kCopy;
+  const bool of_key = kind != kFlush && kind != kSwapDatabases;
+  if (!carries && effect.database >= kDatabaseCount && effect.database != kAllDatabases) return;
+  if (!carries && of_key && !sink_.wants(effect.database, effect.key)) return;
+  out_.change = {.database = effect.database,
+                 .key = of_key ? std::optional(effect.key) : std::nullopt,
+                 .event = event.empty() ? event_of_effect(effect) : event};
+  if (carries) return add_rename_move_or_copy(effect);
+  if (kind == kSet) return add_whole_value(effect);
+  if (kind == kSplice) return add_splice(effect);
+  if (kind == kChange) return add_change(effect);
+  if (kind == kDelete) return out_.send({"DEL", effect.key});
+  if (kind == kSwapDatabases) {
+    return out_.send({"SWAPDB", out_.text(effect.database), out_.text(effect.other_database)});
+  }
+  if (kind == kFlush) {
+    if (effect.database == kAllDatabases) out_.change.database.reset();
+    return out_.send({out_.change.database.has_value() ? "FLUSHDB" : "FLUSHALL"});
+  }
+  if (effect.expiry_ms == 0) return out_.send({"PERSIST", effect.key});
+  out_.send({"PEXPIREAT", effect.key, out_.text(effect.expiry_ms)});
+}
+
+void EffectCommands::add_whole_value(const Effect& effect) {
+  if (effect.type == ValueType::kString) {
+    if (effect.expiry_ms == 0) return out_.send({"SET", effect.key, effect.value});
+    return out_.send({"SET", effect.key, effect.value, "PXAT", out_.text(effect.expiry_ms)});
+  }
+  out_.send({"DEL", effect.key});
+  if (effect.type == ValueType::kStream) {
+    add_whole_stream(effect.key, effect.value, out_);
+  } else {
+    add_rows(effect, effect.value);
+  }
+  if (effect.expiry_ms != 0) out_.send({"PEXPIREAT", effect.key, out_.text(effect.expiry_ms)});
+}
+
+// The log names the key that has the value, and not the value.
+void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
+  const bool renames = effect.kind == EffectKind::kRename, moves = effect.kind == EffectKind::kMove;
+  const uint8_t database = renames ? effect.database : effect.other_database;
+  const std::string_view key = moves ? effect.key : effect.other_key;
+  if (database == effect.database && key == effect.key) return;
+  const bool from = effect.database < kDatabaseCount && sink_.wants(effect.database, effect.key);
+  const bool to = database < kDatabaseCount && sink_.wants(database, key);
+  if (from && to) {
+    if (renames) return out_.send({"RENAME", effect.key, key});
+    if (moves) return out_.send({"MOVE", key, out_.text(database)});
+    out_.send({"COPY", effect.key, key, "DB", out_.text(database), "REPLACE"});
+  } else if (to) {
+    out_.change.database = database;
+    out_.change.key = key;
+    out_.send();
+  } else if (from && (renames || moves)) {
+    out_.send({"DEL", effect.key});
+  }
+}
+
+// A splice that changes a string's length reaches the new end, or is empty and stands there.
+void EffectCommands::add_splice(const Effect& effect) {
+  if (!effect.value.empty()) {
+    out_.send({"SETRANGE", effect.key, out_.text(effect.offset), effect.value});
+  } else if (effect.offset == effect.length) {
+    out_.send({kTruncateCommand, effect.key, out_.text(effect.length)});
+  }
+  // PFCOUNT at a replica caches the cardinality in the value's header. This bit invalidates it.
+  if (effect.event == CollectionEvent::kHyperLogLogAdd)
+    out_.send({"SETBIT", effect.key, "120", "1"});
+}
+
+void EffectCommands::add_change(const Effect& effect) {
+  if (effect.type == ValueType::kStream) return add_stream_change(effect, out_);
+  std::string_view change = effect.value.substr(1);
+  ExpiryMs expiry_ms = 0;
+  switch (static_cast<CollectionChange>(effect.value.front())) {
+    case CollectionChange::kPut:
+      return add_rows(effect, change);
+    case CollectionChange::kTake:
+      return add_names(command_that_takes(effect.type), effect.key, change);
+    case CollectionChange::kExchange:
+      return add_exchange(effect, change);
+    case CollectionChange::kExpire:
+      std::ignore = take_field_expiry(change, expiry_ms);
+      return add_field_expiry(effect.key, expiry_ms, change);
+    case CollectionChange::kTakeDue:
+      return add_due_fields(effect.key, change);
+  }
+}
+
+bool EffectCommands::may_be_merged(uint8_t database) {
+  if (!of_regions_.has_value()) {
+    of_regions_ = false;
+    Effect effect;
+    base::LongLoop loop;
+    for (std::string_view rest = record_; !*of_regions_ && decode_effect(rest, effect);
+         loop.step()) {
+      of_regions_ = effect.kind == EffectKind::kRegionNote;
+    }
+  }
+  return *of_regions_ || (shared_ >> database & 1) != 0;
+}
+
+void EffectCommands::add_exchange(const Effect& effect, std::string_view change) {
+  using enum CollectionEvent;
+  const auto [rank, removed] = take_exchanged_range(change, UINT64_MAX);
+  const CollectionEvent event = may_be_merged(effect.database) ? kNone : effect.event;
+  const std::string_view key = effect.key;
+  if (event == kListPushRight) return add_rows(effect, change);
+  if (event == kListPopRight) return out_.send({"RPOP", key, out_.text(removed)});
+  if (change.empty() && removed == 0) return;
+  if (change.empty() && rank == 0) return out_.send({"LPOP", key, out_.text(removed)});
+  if (change.empty() && event == kListTrim) {
+    return out_.send({"LTRIM", key, "0", out_.text(rank - 1)});
+  }
+  std::vector<std::string_view> elements;
+  visit_changed_rows(change, RowTail::kNothing,
+                     [&](const Row& row) { elements.push_back(row.name); });
+  if (event == kListSet) return out_.send({"LSET", key, out_.text(rank), elements.at(0)});
+  if (rank != 0 || removed != 0) {
+    out_.begin({kListSpliceCommand, key, out_.text(rank), out_.text(removed)});
+    for (const std::string_view element : elements) out_.add(element);
+    return out_.send();
+  }
+  for (; !elements.empty(); out_.send()) {
+    out_.begin({"LPUSH", key});
+    for (; !elements.empty() && out_.words() < kWordsOfLongCommand; elements.pop_back()) {
+      out_.add(elements.back());
+    }
+  }
+}
+
+void EffectCommands::add_due_fields(std::string_view key, std::string_view change) {
+  DueFields due;
+  std::ignore = parse_due_fields(change, due);
+  if (change.empty()) return out_.send();
+  if (change.front() == kAllFieldsAreDue) return out_.send({"DEL", key});
+  add_names("HDEL", key, change.substr(1));
+}
+
+void EffectCommands::add_rows(const Effect& effect, std::string_view rows) {
+  const ValueType type = effect.type;
+  bool any_expires = false;
+  visit_changed_rows(rows, row_tail(type), [&](const Row& row) {
+    if (out_.words() == 0) out_.begin({command_that_adds(type), effect.key});
+    if (type == ValueType::kSortedSet) out_.add(out_.text(row.score));
+    out_.add(row.name);
+    if (type == ValueType::kHash) out_.add(row.value);
+    any_expires |= row.expiry_ms != 0;
+    if (out_.words() >= kWordsOfLongCommand) out_.send();
+  });
+  if (out_.words() != 0) out_.send();
+  if (!any_expires) return;
+  visit_changed_rows(rows, row_tail(type), [&](const Row& row) {
+    if (row.expiry_ms == 0) return;
+    out_.send({"HPEXPIREAT", effect.key, out_.text(row.expiry_ms), "FIELDS", "1", row.name});
+  });
+}
+
+void EffectCommands::add_names(std::string_view command, std::string_view key,
+                               std::string_view names) {
+  visit_changed_rows(names, RowTail::kNothing, [&](const Row& row) {
+    if (out_.words() == 0) out_.begin({command, key});
+    out_.add(row.name);
+    if (out_.words() >= kWordsOfLongCommand) out_.send();
+  });
+  if (out_.words() != 0) out_.send();
+}
+
+void EffectCommands::add_field_expiry(std::string_view key, ExpiryMs expiry_ms,
+                                      std::string_view names) {
+  std::vector<std::string_view> fields;
+  const auto send = [&] {
+    out_.begin({expiry_ms == 0 ? "HPERSIST" : "HPEXPIREAT", key});
+    if (expiry_ms != 0) out_.add(out_.text(expiry_ms));
+    out_.add("FIELDS");
+    out_.add(out_.text(fields.size()));
+    for (const std::string_view field : std::exchange(fields, {})) out_.add(field);
+    out_.send();
+  };
+  visit_changed_rows(names, RowTail::kNothing, [&](const Row& row) {
+    fields.push_back(row.name);
+    if (fields.size() == kWordsOfLongCommand) send();
+  });
+  if (!fields.empty()) send();
+}
+
+void EffectCommands::add_functions(const Effect& effect) {
+  if (effect.key != kFunctionsKey || !sink_.wants_functions()) return;
+  out_.change = {.event = "function"};
+  std::string_view rows = effect.value;
+  if (effect.kind == EffectKind::kChange) {
+    rows.remove_prefix(1);
+  } else {
+    out_.send({"FUNCTION", "FLUSH"});
+  }
+  const bool takes = effect.kind == EffectKind::kChange &&
+                     effect.value.front() == static_cast<char>(CollectionChange::kTake);
+  visit_changed_rows(rows, takes ? RowTail::kNothing : RowTail::kValue, [&](const Row& library) {
+    if (takes) return out_.send({"FUNCTION", "DELETE", library.name});
+    out_.send({"FUNCTION", "LOAD", "REPLACE", library.value});
+  });
+}
+
+}  // namespace kvorum::storage

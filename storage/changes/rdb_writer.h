@@ -1,0 +1,56 @@
+// Writes a file in Redis's format (RDB), key by key. The head says which version the keys need, so
+// they are shown twice: to one writer for the version, and to another for the file. One thread.
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "storage/keyspace/effect.h"
+#include "storage/rdb/rdb_format.h"
+#include "storage/snapshot/snapshot_entry.h"
+
+namespace kvorum::storage {
+
+// Who is to read it.
+enum class RdbReaderKind : uint8_t {
+  kRedis,
+  kOldValkey,  // before 9.0
+  kValkey,
+};
+
+class RdbWriter {
+ public:
+  explicit RdbWriter(RdbReaderKind reader) : reader_(reader) {}
+
+  // False: adding the entry would not raise version().
+  [[nodiscard]] static bool may_need_newer_version(uint8_t database, const EncodedEntry& entry);
+  // The oldest that has all that was added.
+  [[nodiscard]] uint32_t version() const { return version_; }
+
+  void begin(uint32_t version, uint64_t unix_ms);
+  // Of the tables that clients do not see, only the functions are written. `keys`: how many the
+  // database has.
+  void add(uint8_t database, uint64_t keys, const EncodedEntry& entry);
+  void end();
+
+  [[nodiscard]] size_t waiting_bytes() const { return out_.size(); }
+  // The file's next bytes.
+  [[nodiscard]] std::string take();
+
+ private:
+  void add_value(const EncodedEntry& entry);
+  void add_functions(const EncodedEntry& entry);
+
+  const RdbReaderKind reader_;
+  uint32_t version_ = 9;  // Redis 5.0
+  std::string out_, value_;
+  uint64_t checksum_ = 0;  // of what was taken
+  bool ended_ = false;
+  std::optional<uint8_t> database_;
+  std::bitset<kDatabaseCount> sized_;
+};
+
+}  // namespace kvorum::storage

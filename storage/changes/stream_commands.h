@@ -1,0 +1,17 @@
+// The commands that make a stream, or a change of one, in Redis 7.0 and later. They leave out what
+// only Redis 8 knows: idempotent IDs; and a released entry goes to a consumer with an empty name.
+#pragma once
+
+#include <string_view>
+
+#include "storage/changes/command_builder.h"
+#include "storage/keyspace/effect.h"
+
+namespace kvorum::storage {
+
+// For a key that does not exist. REQUIRES: are_stream_rows().
+void add_whole_stream(std::string_view key, std::string_view rows, CommandBuilder& out);
+// REQUIRES: is_stream_change(effect.value).
+void add_stream_change(const Effect& effect, CommandBuilder& out);
+
+}  // namespace kvorum::storage

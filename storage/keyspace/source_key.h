@@ -1,0 +1,13 @@
+// The key of the system database that says which Redis or Valkey the cluster follows, and how far
+// (docs/wal-format.md).
+#pragma once
+
+#include <string_view>
+
+namespace kvorum::storage {
+
+inline constexpr std::string_view kSourceKey = "source";
+// The first word of its value while the databases have only a part of the source's copy.
+inline constexpr std::string_view kSourceIsLoading = "loading";
+
+}  // namespace kvorum::storage

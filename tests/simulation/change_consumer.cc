@@ -1,0 +1,153 @@
+#include "tests/simulation/change_consumer.h"
+
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "resp/request.h"
+#include "tests/support/refusal.h"
+
+namespace kvorum::simulation {
+
+namespace {
+
+constexpr Endpoint kFirstChangeConsumer = kFirstClient + 800;
+constexpr int64_t kConsumerPatienceUs = 2'000'000;
+
+}  // namespace
+
+ChangeConsumer::ChangeConsumer(World& world, std::vector<std::unique_ptr<SimulatedNode>>& nodes,
+                               const LogChecker& logs, int number)
+    : world_(world),
+      nodes_(nodes),
+      logs_(logs),
+      number_(number),
+      random_(Random(world.parameters.seed ^ 0x636f6e73756d65u).next() +
+              static_cast<uint64_t>(number)),
+      checker_(logs, world.parameters.begins_old()),
+      position_(random_.one_in(2) ? "OLDEST" : "SNAPSHOT") {}
+
+const server::RecordLog* ChangeConsumer::log_of_node() const {
+  SimulatedNode& machine = *nodes_[node_ - 1];
+  return machine.generation() == generation_ && machine.loaded() ? &machine.node()->log() : nullptr;
+}
+
+void ChangeConsumer::report(const std::string& error) {
+  if (error.empty()) return;
+  world_.fail("consumer ", number_, " at node ", node_, ", after ", position_, ": ", error);
+}
+
+void ChangeConsumer::pause_and_ask() {
+  // During a long pause the log may be shortened, or has to be read from the disk.
+  const bool sleeps = !hurries_ && random_.one_in(60);
+  const int64_t pause_us = sleeps ? random_.between(200'000, 3'000'000) : random_.around(20'000);
+  world_.queue.after(1000 + pause_us, [this, round = ++round_] {
+    if (round != round_) return;
+    if (random_.one_in(in_snapshot() ? 100 : 10)) disconnect();
+    connection_ == 0 ? connect() : ask();
+    world_.queue.after(kConsumerPatienceUs, [this, round] {
+      if (round != round_) return;
+      disconnect();
+      pause_and_ask();
+    });
+  });
+}
+
+void ChangeConsumer::connect() {
+  // Only the node that has begun a snapshot can go on with it.
+  if (!in_snapshot() || random_.one_in(4))
+    node_ = 1 + static_cast<Endpoint>(random_.below(nodes_.size()));
+  generation_ = nodes_[node_ - 1]->generation();
+  ConnectionEnd end;
+  end.connected = [this] { ask(); };
+  end.closed = [this](std::string_view) {
+    disconnect();
+    pause_and_ask();
+  };
+  end.received = [this](std::string bytes) {
+    reader_.feed(bytes);
+    resp::Reply reply;
+    const resp::ReplyReader::Result result = reader_.next(reply);
+    if (result == resp::ReplyReader::Result::kError) report(std::string(reader_.error()));
+    if (result == resp::ReplyReader::Result::kReply) answered(reply);
+  };
+  connection_ = world_.network.dial(kFirstChangeConsumer + static_cast<Endpoint>(number_), node_,
+                                    std::move(end));
+}
+
+void ChangeConsumer::disconnect() {
+  if (connection_ != 0) world_.network.close(std::exchange(connection_, 0), Side::kDialler);
+  reader_ = {};
+}
+
+void ChangeConsumer::ask() {
+  constexpr std::array<std::string_view, 5> kCounts = {"1", "2", "7", "50", "100000"};
+  constexpr std::array<std::string_view, 5> kBlocks = {"1", "20", "300", "1000", "0"};
+  std::vector<std::string_view> words = {"CHANGES", position_};
+  if (!hurries_ && !random_.one_in(4)) words.insert(words.end(), {"COUNT", random_.pick(kCounts)});
+  if (!hurries_ && random_.one_in(2)) words.insert(words.end(), {"BLOCK", random_.pick(kBlocks)});
+  std::string request;
+  resp::append_request(request, words);
+  world_.network.send(connection_, Side::kDialler, std::move(request));
+  // The reply is lost, though the node may have gone on.
+  if (!hurries_ && random_.one_in(30)) {
+    disconnect();
+    pause_and_ask();
+  }
+}
+
+void ChangeConsumer::answered(const resp::Reply& reply) {
+  if (reply.type == resp::Reply::Type::kError) {
+    world_.print("  consumer ", number_, " at node ", node_, ", ", position_, ": ", reply.text);
+    take_error(reply.text);
+    disconnect();
+  } else if (ChangeChecker::is_well_formed(reply)) {
+    take_changes(reply);
+  } else {
+    report("the reply is malformed");
+  }
+  pause_and_ask();
+}
+
+void ChangeConsumer::take_changes(const resp::Reply& reply) {
+  const std::string& next = reply.elements[0].text;
+  const size_t changes = reply.elements[1].elements.size();
+  world_.print("  consumer ", number_, " at node ", node_, ", ", position_, ": ", changes,
+               " changes, then ", next);
+  const server::RecordLog* const log = log_of_node();
+  const std::optional<StreamPosition> end = StreamPosition::parse(next);
+  // The checkers do not see the turn in which a node loses its power. Its reply counts as lost.
+  const bool is_ahead = end.has_value() && end->lsn > logs_.committed();
+  if (log == nullptr && (is_ahead || position_ == "OLDEST")) return;
+  if (position_ == "OLDEST") {
+    report(checker_.take_oldest(reply, log->wal().oldest_lsn().value()));
+  } else if (in_log()) {
+    report(checker_.take_log(reply));
+    if (changes > 0) world_.faults.count(Fault::kChangesRead);
+  } else {
+    report(checker_.take_snapshot(reply));
+    if (end.has_value()) world_.faults.count(Fault::kChangesSnapshot);
+  }
+  position_ = next;
+}
+
+void ChangeConsumer::take_error(const std::string& text) {
+  if (!text.starts_with("NOPOSITION ")) {
+    const bool too_old = world_.parameters.begins_old() && text.starts_with("ERR 'changes'");
+    const bool damaged = world_.faults.of(Fault::kBitFlip) > 0 &&
+                         text.starts_with("ERR this node cannot read its log");
+    if (!is_refusal(text) && !too_old && !damaged) report(text);
+    return;
+  }
+  if (in_log()) {
+    // Its position is committed, so it is of this history, and valid wherever the log still has it.
+    const server::RecordLog* const log = log_of_node();
+    const bool kept = log != nullptr && log->wal().oldest_lsn().value() <= checker_.lsn() + 1;
+    if (kept || text.find("does not go back") == std::string::npos) report(text);
+    world_.faults.count(Fault::kChangesGone);
+    if (random_.one_in(2)) return;  // another node may have it
+  }
+  position_ = "SNAPSHOT";
+}
+
+}  // namespace kvorum::simulation

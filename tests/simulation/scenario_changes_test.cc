@@ -1,0 +1,107 @@
+// The change stream shows what is committed, once, or says that it cannot.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/simulation/scenario.h"
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+// Of "[position [changes]]".
+std::string next_position_in(const std::string& reply) {
+  return reply.substr(1, reply.find(' ') - 1);
+}
+
+// The SETs of a reply: "[SET a 1][SET b 2]". An error is returned as it is.
+std::string sets_in(const std::string& reply) {
+  if (!reply.starts_with('[')) return reply;
+  std::string sets;
+  for (size_t at = reply.find("[SET "); at != std::string::npos; at = reply.find("[SET ", at + 1)) {
+    sets += reply.substr(at, reply.find(']', at) + 1 - at);
+  }
+  return sets;
+}
+
+TEST(ScenarioChangesTest, WritesOfACutOffLeaderAreNeverShown) {
+  Scenario story(3, [](Parameters& parameters) { parameters.write_quorum = "1"; });
+  story.elect();
+  const Endpoint old = story.leader();
+  ScenarioClient writer = story.client(old), consumer = story.client(old);
+  ASSERT_EQ(writer.ask({"SET", "k", "before"}), "OK");
+  const std::string first = consumer.ask({"CHANGES", "OLDEST", "BLOCK", "1000"});
+  ASSERT_EQ(sets_in(first), "[SET k before]");
+  const std::string position = next_position_in(first);
+
+  story.cut_off(old);
+  ASSERT_EQ(writer.ask({"SET", "k", "lost"}), "OK");
+  ASSERT_TRUE(story.node(old).leads());
+  EXPECT_EQ(consumer.ask({"CHANGES", position}), "[" + position + " []]");
+
+  ASSERT_TRUE(step_until(
+      story, [&] { return story.leader() != 0 && story.leader() != old; }, 5 * kSecondUs));
+  story.wait_for_leader();
+  ASSERT_EQ(story.client(story.leader()).ask({"SET", "k", "after"}), "OK");
+  // It does not say for ever that nothing has changed.
+  EXPECT_THAT(consumer.ask({"CHANGES", position, "BLOCK", "0"}, 20'000),
+              testing::StartsWith("-CLUSTERDOWN "));
+  story.reconnect();
+  for (Endpoint id = 1; id <= 3; ++id) {
+    story.run_ms(1000);
+    EXPECT_EQ(sets_in(story.client(id).ask({"CHANGES", position})), "[SET k after]") << id;
+  }
+  story.expect_recovery();
+}
+
+TEST(ScenarioChangesTest, PositionOutlastsRestartsAndHoldsAtEveryNode) {
+  Scenario story(3);
+  story.elect();
+  ScenarioClient writer = story.client(story.leader());
+  std::string position = next_position_in(writer.ask({"CHANGES", "NOW"}));
+  for (const char* value : {"1", "2", "3"}) ASSERT_EQ(writer.ask({"SET", "k", value}), "OK");
+  for (Endpoint id = 1; id <= 3; ++id) {
+    for (Endpoint each = 1; each <= 3; ++each) story.power_cut(each);
+    story.elect();
+    story.run_ms(1000);
+    const std::string reply = story.client(id).ask({"CHANGES", position, "COUNT", "1"});
+    ASSERT_EQ(sets_in(reply), base::concat("[SET k ", id, "]"));
+    position = next_position_in(reply);
+  }
+  EXPECT_EQ(sets_in(story.client(1).ask({"CHANGES", position})), "");
+  story.expect_recovery();
+}
+
+TEST(ScenarioChangesTest, PositionThatIsGoneIsAnErrorAndASnapshotGoesOn) {
+  Scenario story(3, [](Parameters& parameters) {
+    parameters.segment_bytes = 4 << 10;
+    parameters.snapshot_wal_bytes = 8 << 10;
+  });
+  story.elect();
+  const Endpoint follower = story.follower();
+  ScenarioClient writer = story.client(story.leader()), consumer = story.client(follower);
+  // At another node: the one that a consumer has asked keeps its log for a while.
+  const std::string gone = next_position_in(writer.ask({"CHANGES", "NOW"}));
+  for (int i = 0; i < 60; ++i) ASSERT_EQ(writer.ask({"SET", "k", std::string(1000, 'v')}), "OK");
+  ASSERT_EQ(writer.ask({"SET", "k", "last"}), "OK");
+  story.run_ms(500);
+  ASSERT_GT(log_of(story, follower).wal().oldest_lsn().value(), 10u);
+  EXPECT_THAT(consumer.ask({"CHANGES", gone}).substr(0, 80), testing::StartsWith("-NOPOSITION "));
+
+  std::string position = "SNAPSHOT", sets;
+  for (int step = 0; step < 10 && !position.starts_with("c1-"); ++step) {
+    const std::string reply = consumer.ask({"CHANGES", position, "COUNT", "1"});
+    sets += sets_in(reply);
+    position = next_position_in(reply);
+    if (step == 0) {
+      ASSERT_EQ(writer.ask({"SET", "k", "later"}), "OK");
+    }
+  }
+  EXPECT_EQ(sets, "[SET k last]");
+  EXPECT_EQ(sets_in(consumer.ask({"CHANGES", position, "BLOCK", "1000"})), "[SET k later]");
+  story.expect_recovery();
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
