@@ -76,3 +76,30 @@ foreach(class IN ITEMS Tls ClusterInUse Join Garbage Misconfiguration)
   set_tests_properties(regions.${class} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT
                                                    "${programs}")
 endforeach()
+
+set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>)
+foreach(test IN ITEMS migration.Following migration.Obstacles migration.Switch migration.Moves
+                      moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
+                      changes.Example)
+  string(REPLACE "." "_test.py;" file_and_class ${test})
+  add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
+                                ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})
+  set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "${programs}")
+endforeach()
+set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
+
+# The same with each server in the folders of KVORUM_PEERS.
+string(REPLACE ":" ";" folders "$ENV{KVORUM_PEERS}")
+foreach(folder IN LISTS folders)
+  file(GLOB peer ${folder}/valkey-server)
+  if(NOT peer)
+    file(GLOB peer ${folder}/redis-server)
+  endif()
+  if(peer)
+    add_test(NAME migration.with${peer}
+             COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer migration_test moving_out_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties(migration.with${peer} PROPERTIES LABELS integration TIMEOUT 2400
+                                                          ENVIRONMENT "${programs};KVORUM_PEER=${peer}")
+  endif()
+endforeach()
