@@ -4,10 +4,12 @@
   examples/hashes_to_sqlite.py FILE PATTERN HOST:PORT [HOST:PORT ...]
 
 The rows and the position change in one transaction. So the program, or any node, may be killed at
-any time. It needs python3-redis. docs/changes.md explains CHANGES.
+any time. It needs python3-redis, and logs in with KVORUM_USER and KVORUM_PASSWORD if they are set.
+docs/changes.md explains CHANGES.
 """
 
 import itertools
+import os
 import sqlite3
 import sys
 import time
@@ -69,7 +71,10 @@ def main(path: str, pattern: str, addresses: Sequence[str]) -> None:
     for address in itertools.cycle(addresses):
         host, port = address.rsplit(":", 1)
         try:
-            follow(table, redis.Redis(host, int(port), socket_timeout=5), pattern)
+            node = redis.Redis(host, int(port), socket_timeout=5,
+                               username=os.environ.get("KVORUM_USER"),
+                               password=os.environ.get("KVORUM_PASSWORD"))
+            follow(table, node, pattern)
         except (NeedsSnapshot, redis.RedisError) as error:
             print(f"{address}: {error!r}", file=sys.stderr)
             if isinstance(error, NeedsSnapshot) or str(error).startswith("NOPOSITION"):

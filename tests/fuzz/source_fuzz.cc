@@ -166,6 +166,7 @@ void run(Input input) {
 }  // namespace
 }  // namespace kvorum::fuzz::source
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls it by this name
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   kvorum::fuzz::source::run({data, size});
   return 0;

@@ -77,7 +77,8 @@ foreach(class IN ITEMS Tls ClusterInUse Join Garbage Misconfiguration)
                                                    "${programs}")
 endforeach()
 
-set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>)
+set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>
+             KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>)
 foreach(test IN ITEMS migration.Following migration.Obstacles migration.Switch migration.Moves
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example)

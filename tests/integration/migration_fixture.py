@@ -1,5 +1,5 @@
-"""What the tests of migration share. KVORUM_SERVER and KVORUM_WAL name our programs; KVORUM_PEER
-names a redis-server or valkey-server, if it is not to be the installed one."""
+"""What the tests of migration share. KVORUM_SERVER, KVORUM_WAL and KVORUM_QUOTA_LIBRARY name what
+we build; KVORUM_PEER names a redis-server or valkey-server, if it is not the installed one."""
 
 import contextlib
 import os
@@ -136,6 +136,17 @@ class MigrationTest(unittest.TestCase):
 
     def node(self, *flags):
         return self.cluster(1, *flags).nodes[0]
+
+    def node_with_quota(self):
+        """Returns also a path: while that file exists, the node's disk is full."""
+        (node,) = self.world.add_cluster("quota").nodes
+        full = self.directory / "full"
+        node.command += ["--segment-size", "1mb"]
+        node.environment = {"LD_PRELOAD": os.environ["KVORUM_QUOTA_LIBRARY"],
+                            "KVORUM_QUOTA_USED_UP": str(full)}
+        node.start()
+        wait_for(lambda: node.ask("DBSIZE") == 0, "it serves")
+        return node, full
 
     def peer(self, *flags):
         """It stops at a command of its master that fails."""

@@ -79,6 +79,16 @@ class Following(MigrationTest):
         self.check_follows(node, source)
         wait_for(lambda: not list((self.directory / node.name).glob("*.part")), "no file waits")
 
+    def test_it_waits_until_the_disk_has_room(self):
+        source, (node, full) = self.peer(), self.node_with_quota()
+        self.follow(node, source)
+        self.check_follows(node, source)
+        full.touch()
+        source.ask_all(*[["APPEND", "k", "x" * 100_000]] * 60)
+        self.wait_for_trouble(node, "the disk is full")
+        full.unlink()
+        self.check_follows(node, source)
+
     def test_messages_and_monitors_work_and_outlast_the_link(self):
         source, cluster = self.peer(), self.cluster(3)
         leader = cluster.leader()
@@ -263,14 +273,18 @@ class Switch(MigrationTest):
             node.ask("SET", "k", "v")
         self.check_follows(node, source)
 
-    def test_it_ends_when_the_leader_finds_that_the_old_server_follows_the_cluster(self):
+    def test_an_old_server_that_follows_the_cluster_is_named_and_nobody_takes_writes(self):
         source, cluster = self.peer(), self.cluster(3)
         follower = next(node for node in cluster.nodes if node is not cluster.leader())
         self.follow(cluster.leader(), source)
         source.ask("SET", "k", "v")
         self.check_follows(follower, source)
         self.follow(source, follower)
-        wait_for(lambda: follower.ask("APPEND", "k", "w") == 2, "it takes writes")
+        self.wait_for_trouble(cluster.leader(), "a replica of this cluster")
+        with self.assertRaisesRegex(Refused, "^READONLY"):
+            follower.ask("APPEND", "k", "w")
+        follower.ask("REPLICAOF", "NO", "ONE")
+        self.assertEqual(follower.ask("APPEND", "k", "w"), 2)
         self.check_follows(source, follower)
 
     def test_a_switch_to_a_cluster_that_lacks_writes_is_refused(self):
@@ -321,9 +335,11 @@ class Moves(MigrationTest):
         cluster.start()
 
     def switch(self, source, cluster, kills):
-        """A FAILOVER that has come to nothing leaves the old server a master."""
-        while replication(source).get("master_link_status") != "up":
-            self.leader = cluster.leader()
+        """As docs/migrating.md says."""
+        self.leader = cluster.leader()
+        while (ours := replication(self.leader))["source_phase"] != "none":
+            if "a replica of this cluster" in ours.get("source_trouble", ""):
+                self.leader.ask("REPLICAOF", "NO", "ONE")
             state = replication(source)
             if state["role"] == "master" and state["master_failover_state"] == "no-failover":
                 with contextlib.suppress(Refused):
@@ -333,6 +349,7 @@ class Moves(MigrationTest):
                         kills = False
             self.assertLess(time.monotonic(), self.deadline, "the switch does not end")
             time.sleep(0.02)
+            self.leader = cluster.leader()
 
     def move(self, moment):
         self.deadline = time.monotonic() + 120

@@ -5,6 +5,7 @@ import os
 import signal
 import socket
 import subprocess
+import time
 import unittest
 from pathlib import Path
 
@@ -88,6 +89,16 @@ class Replicas(MigrationTest):
         self.check_follows(replica, node)
         self.assertIn("resumes without a full copy", node.log())
         self.assertEqual(node.log().count("gets a full copy"), 1)
+
+    def test_a_copy_that_finds_no_room_is_an_error_after_a_pause(self):
+        node, full = self.node_with_quota()
+        node.ask("SET", "k", "v" * 500_000)
+        full.touch()
+        begin = time.monotonic()
+        with socket.create_connection(("127.0.0.1", node.port), 60) as replica:
+            replica.sendall(b"SYNC\r\n")
+            self.assertRegex(replica.makefile("rb").read().strip(), b"^-ERR no copy can be made: ")
+        self.assertGreater(time.monotonic() - begin, 1)
 
     def test_a_user_who_may_not_sync_gets_no_copy(self):
         node = self.node()

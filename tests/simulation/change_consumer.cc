@@ -64,7 +64,7 @@ void ChangeConsumer::connect() {
     disconnect();
     pause_and_ask();
   };
-  end.received = [this](std::string bytes) {
+  end.received = [this](const std::string& bytes) {
     reader_.feed(bytes);
     resp::Reply reply;
     const resp::ReplyReader::Result result = reader_.next(reply);

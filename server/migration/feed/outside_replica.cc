@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/shown_text.h"
 
 namespace kvorum::server {
 
@@ -18,8 +19,9 @@ OutsideReplica::OutsideReplica(Node& node, Session& session, ReplconfOptions opt
     : node_(node),
       session_(session),
       options_(std::move(options)),
-      progress_us_(node.clock().patience_us()),
-      pinged_us_(progress_us_) {
+      began_us_(node.clock().patience_us()),
+      progress_us_(began_us_),
+      pinged_us_(began_us_) {
   session.is_replica = true;
   session.reply_mode = ReplyMode::kOff;
 }
@@ -80,9 +82,7 @@ void OutsideReplica::write_copy() {
   more_ = part.has_value();
   copy_begun_ |= more_;
   if (more_) base::append_long(session_.output.buffer(), *part);
-  if (!copy_->status().ok()) {
-    return drop(base::concat("its copy has failed: ", copy_->status().message()));
-  }
+  if (!copy_->status().ok()) return refuse_copy();
   if (!copy_->finished()) return;
   feed_ = std::make_shared<Feed>(node_, id_, copy_->cut(), /*offset=*/0);
   copy_.reset();
@@ -91,6 +91,18 @@ void OutsideReplica::write_copy() {
   pinged_us_ = node_.clock().patience_us();
   log(LogLevel::kInfo, "was sent its copy");
   if (options_.only_copy) session_.close_when_sent();
+}
+
+void OutsideReplica::refuse_copy() {
+  // A replica asks again at once, and each copy may cost a snapshot.
+  constexpr int64_t kShortestAttemptUs = 2'000'000;
+  const std::string cause = shown_text(std::string(copy_->status().message()));
+  const std::string reason = "its copy has failed: " + cause;
+  if (copy_begun_) return drop(reason);
+  if (!options_.only_copy && node_.clock().patience_us() - began_us_ < kShortestAttemptUs) return;
+  log(LogLevel::kWarning, base::concat("is dropped: ", reason));
+  session_.output.buffer() += base::concat("-ERR no copy can be made: ", cause, "\r\n");
+  session_.close_when_sent();
 }
 
 void OutsideReplica::flush() {

@@ -53,6 +53,7 @@ class OutsideReplica {
 
  private:
   void write_copy();
+  void refuse_copy();
   void flush();
   void log(LogLevel level, std::string_view text) const;
 
@@ -70,7 +71,7 @@ class OutsideReplica {
   std::function<void()> confirmed_;
   bool more_ = false;
   uint64_t progress_bytes_ = 0;
-  int64_t progress_us_, pinged_us_;  // TurnClock::patience_us()
+  int64_t began_us_, progress_us_, pinged_us_;  // TurnClock::patience_us()
 };
 
 }  // namespace kvorum::server

@@ -131,11 +131,7 @@ void Source::start_by_option() {
 bool Source::work() {
   if (link() == nullptr) return false;
   const bool more = link_->work();
-  if (link_->source_is_replica()) {
-    became_replica(state_->offset);
-    finish_switch();
-  }
-  if (link_.has_value() && link_->failure().has_value()) take_failure();
+  if (link_->failure().has_value()) take_failure();
   return more;
 }
 
@@ -180,6 +176,9 @@ void Source::tick() {
   }
   if (!node_.log().leading()) return trouble_.clear();
   const bool wanted = state_->phase != SourcePhase::kNone && stopped_in_ != node_.log().term();
+  if (wanted && node_.log().disk_full()) {
+    note_trouble("the disk is full: the move waits until there is room", /*alarm=*/true);
+  }
   if (!wanted || !node_.may_make_records() || node_.clock().monotonic_us() < dial_at_us_) return;
   link_.emplace(node_, *state_);
   told_following_ = false;

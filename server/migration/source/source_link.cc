@@ -81,9 +81,11 @@ void SourceLink::received(std::string_view bytes) {
     const std::string_view piece = wire_.take(bytes);
     if (wire_.stage() == Stage::kFailed) return fail(wire_.failure());
     // A restored copy of a cluster, which has its ids, may have followed it from the beginning.
-    source_is_replica_ = state_.phase == SourcePhase::kFollowing &&
-                         is_own_feed_id(node_, wire_.id()) && !is_own_feed_id(node_, state_.id);
-    if (source_is_replica_) return fail("it is a replica of this cluster");
+    if (is_own_feed_id(node_, wire_.id()) && state_.phase == SourcePhase::kFollowing &&
+        !is_own_feed_id(node_, state_.id)) {
+      return fail("it is a replica of this cluster. If a switch was cut short: REPLICAOF NO ONE",
+                  /*final=*/true);
+    }
     // It may have restarted without its data. Only an operator may give up what is here.
     if (wire_.copies() && state_.phase == SourcePhase::kFollowing) {
       return fail(

@@ -48,8 +48,6 @@ class SourceLink {
   [[nodiscard]] bool is_current() const;
   // After one it does nothing more.
   [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
-  // The failure is that the source follows this cluster: a switch was cut short.
-  [[nodiscard]] bool source_is_replica() const { return source_is_replica_; }
   [[nodiscard]] Figures figures() const;
 
   // --- See Dialler::Events.
@@ -80,7 +78,7 @@ class SourceLink {
   const uint64_t undone_records_;
   SourceState state_;
   Socket socket_ = Socket::kDialling;
-  bool input_paused_ = false, source_is_replica_ = false;
+  bool input_paused_ = false;
   SourceWire wire_;
   std::optional<Spool> copy_;
   Spool input_;
