@@ -10,14 +10,18 @@ from typing import Dict
 
 Reasons = Dict[str, Dict[str, str]]
 
-REPLICAOF = "needs REPLICAOF; kvorum replicates among the members of a cluster"
+REDIS_LOG = "waits for a line of Redis's log; kvorum has its own words"
+ONLY_EMPTY = "makes a server with keys a replica; kvorum refuses that"
 
 AT_ANY_NODE: Reasons = {
     "unit/acl": {
         "ACLs can block all DEBUG subcommands except one": "needs DEBUG OBJECT, which kvorum lacks",
-        "First server should have role slave after SLAVEOF": REPLICAOF,
     },
-    "unit/auth": {"MASTERAUTH test with binary password": REPLICAOF},
+    "unit/auth": {"MASTERAUTH test with binary password": REDIS_LOG},
+    "unit/multi": {
+        "MULTI / EXEC with REPLICAOF": ONLY_EMPTY,
+        "exec with read commands and stale replica state change": ONLY_EMPTY,
+    },
     "unit/latency-monitor": {
         "LATENCY of expire events are correctly collected": (
             "expects the expiry of a large set to stop the server for 20 ms; kvorum frees it in"
@@ -123,7 +127,7 @@ WORDS = "expects Valkey's words for an error; kvorum has Redis's"
 
 OF_VALKEY: Reasons = {
     "unit/auth": {
-        f"primaryauth test with binary password dualchannel = {value}": REPLICAOF
+        f"primaryauth test with binary password dualchannel = {value}": REDIS_LOG
         for value in ("yes", "no")
     },
     "unit/functions": {
@@ -173,6 +177,9 @@ THROUGH_A_FOLLOWER: Reasons = {
     },
     "unit/introspection": {
         "CONFIG SET rollback on apply error": "a member of a cluster cannot change its port",
+    },
+    "unit/multi": {
+        "exec with write commands and state change": "expects a server without replicas",
     },
     "unit/pause": {
         "Test both active and passive expires are skipped during client pause": (

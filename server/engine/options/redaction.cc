@@ -27,7 +27,9 @@ void redact_config_set(std::span<std::string_view> shown) {
     const std::string name = base::lower(shown[i]);
     // Also those of Redis that are no options here: tls-key-file-pass.
     const bool of_redis = name.ends_with("auth") || name.ends_with("-pass");
-    if (option != nullptr ? option->secret : of_redis) shown[i + 1] = kRedacted;
+    const bool hidden =
+        option != nullptr ? option->secret || option->name == "masteruser" : of_redis;
+    if (hidden) shown[i + 1] = kRedacted;
   }
 }
 

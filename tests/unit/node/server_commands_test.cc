@@ -195,6 +195,8 @@ TEST(Redaction, HidesWhateverIsSecret) {
               ElementsAre("CONFIG", "SET", "timeout", "1", "REQUIREPASS", "(redacted)"));
   EXPECT_THAT(redact(Words{"CONFIG", "SET", "MasterAuth", "pw", "save", "1 1"}),
               ElementsAre("CONFIG", "SET", "MasterAuth", "(redacted)", "save", "1 1"));
+  EXPECT_THAT(redact(Words{"CONFIG", "SET", "primaryuser", "mover"}),
+              ElementsAre("CONFIG", "SET", "primaryuser", "(redacted)"));
   EXPECT_THAT(redact(Words{"SET", "auth", "pw"}), ElementsAre("SET", "auth", "pw"));
 }
 
