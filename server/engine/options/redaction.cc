@@ -59,9 +59,10 @@ std::vector<std::string_view> redact(resp::Arguments arguments) {
              base::equal_ignoring_case(shown[1], "hello")) {
     for (size_t i = 2; i < shown.size(); ++i) shown[i] = kRedacted;  // the cluster's secret
   } else if (base::equal_ignoring_case(shown[0], "acl") && shown.size() > 2) {
-    // A rule may be a password, a mistyped one too. DRYRUN may be given any command.
-    const bool has_secrets = base::equal_ignoring_case(shown[1], "setuser") ||
-                             base::equal_ignoring_case(shown[1], "dryrun");
+    // A rule may be a password, a mistyped one too. DRYRUN may be given any command. Redis hides
+    // the names of users as well.
+    const std::string subcommand = base::lower(shown[1]);
+    const bool has_secrets = subcommand.ends_with("user") || subcommand == "dryrun";
     for (size_t i = 2; has_secrets && i < shown.size(); ++i) shown[i] = kRedacted;
   } else if (base::equal_ignoring_case(shown[0], "config") && shown.size() > 3 &&
              base::equal_ignoring_case(shown[1], "set")) {

@@ -197,6 +197,7 @@ TEST(Redaction, HidesWhateverIsSecret) {
               ElementsAre("CONFIG", "SET", "MasterAuth", "(redacted)", "save", "1 1"));
   EXPECT_THAT(redact(Words{"CONFIG", "SET", "primaryuser", "mover"}),
               ElementsAre("CONFIG", "SET", "primaryuser", "(redacted)"));
+  EXPECT_THAT(redact(Words{"ACL", "GETUSER", "bob"}), ElementsAre("ACL", "GETUSER", "(redacted)"));
   EXPECT_THAT(redact(Words{"SET", "auth", "pw"}), ElementsAre("SET", "auth", "pw"));
 }
 
