@@ -32,7 +32,9 @@ class Entry {
   Entry(const Entry&) = delete;
   Entry& operator=(const Entry&) = delete;
 
-  std::string_view key() const { return {bytes() + key_offset(), key_size()}; }
+  [[gnu::always_inline]] std::string_view key() const {
+    return {bytes() + key_offset(), key_size()};
+  }
   ValueType type() const { return static_cast<ValueType>(flags_ & kTypeMask); }
   // The whole string, contiguous. REQUIRES: type() == ValueType::kString. Valid until the entry
   // changes.
