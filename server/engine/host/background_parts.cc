@@ -51,13 +51,15 @@ void BackgroundParts::make_more() {
 
 void BackgroundParts::job_done() {
   busy_ = false;
-  status_ = work_->more.status();
+  // Not a copy: that would share its text with the background thread, which destroys the work.
+  const absl::StatusOr<bool> more = std::exchange(work_->more, false);
+  status_ = more.status();
   if (!status_.ok()) {
     parts_.clear();
     return release_file();
   }
   for (std::string& part : std::exchange(work_->parts, {})) parts_.push_back(std::move(part));
-  *work_->more ? make_more() : release_file();
+  *more ? make_more() : release_file();
 }
 
 // Closing a file that has lost its name frees its blocks, which takes too long for the loop.

@@ -53,7 +53,7 @@ void LogScan::forget_disk() {
 bool LogScan::take_slice() {
   if (job_ != nullptr && job_->busy) return false;
   if (job_ != nullptr && !job_->status.ok()) {
-    status_ = job_->status;
+    status_ = std::exchange(job_->status, absl::OkStatus());
     return false;
   }
   if (job_ == nullptr || !job_->has_slice) {

@@ -101,7 +101,7 @@ void Spool::start_job() {
 
 void Spool::job_done() {
   busy_ = false;
-  status_ = job_->status;
+  status_ = std::exchange(job_->status, absl::OkStatus());
   if (!status_.ok()) return;
   written_ += job_->to_write.size();
   read_ += job_->to_read.size();
