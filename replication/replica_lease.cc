@@ -99,7 +99,9 @@ bool Replica::transfer(NodeId to) {
 }
 
 void Replica::hold_transfer(bool held) {
-  if (std::exchange(transfer_held_, held)) continue_transfer();
+  if (!std::exchange(transfer_held_, held) || held) return;
+  if (leading() && !is_voter() && membership_committed()) return step_down_after_removal();
+  continue_transfer();
 }
 
 void Replica::continue_transfer() {

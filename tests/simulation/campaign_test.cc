@@ -60,6 +60,7 @@ TEST(SeedTest, SeedsThatFailedOncePass) {
     parameters.change_consumers = 0;  // there were none, and they would change the course of events
     EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
+  EXPECT_EQ(Simulation(Parameters::draw(3311146), /*print=*/false).run().failure, "");
 }
 
 }  // namespace

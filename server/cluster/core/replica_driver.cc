@@ -108,8 +108,11 @@ void ReplicaDriver::propose_sealed() {
     proposed_ = log_.last();
     replica_->propose(proposed_);
   }
+  // A leader that removes itself must not step down in the same step as it commits: the reads that
+  // wait for that commit would fail.
+  const bool owes_reads = cluster_.being_removed() && log_.commit() != log_.last();
   // The next leader's messages would overtake those that are still on their way from here.
-  replica_->hold_transfer(message_sender_.confirmed() != UINT64_MAX);
+  replica_->hold_transfer(owes_reads || message_sender_.confirmed() != UINT64_MAX);
 }
 
 void ReplicaDriver::receive(const Session& from, Message& message) {
@@ -246,7 +249,7 @@ void ReplicaDriver::ship() {
 
 void ReplicaDriver::send(const Message& message) {
   // The log of the node that is asked may lack the membership that makes it a voter, or have lost
-  // it.
+  // wait for that commit would fail.
   if (message.kind == replication::MessageKind::kVoteRequest)
     member_links_.tell_members(message.to);
   PeerLink* const link = member_links_.member_link(message.to);
