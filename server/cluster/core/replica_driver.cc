@@ -249,7 +249,7 @@ void ReplicaDriver::ship() {
 
 void ReplicaDriver::send(const Message& message) {
   // The log of the node that is asked may lack the membership that makes it a voter, or have lost
-  // wait for that commit would fail.
+  // it.
   if (message.kind == replication::MessageKind::kVoteRequest)
     member_links_.tell_members(message.to);
   PeerLink* const link = member_links_.member_link(message.to);
