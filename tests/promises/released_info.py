@@ -2,12 +2,15 @@
 
 The section `default` stands for INFO without arguments; its fields are the sections in that.
 `followerN` stands for the line of a follower, whichever id it has.
+
+The roles `region`, `moving` (it follows a source) and `source` (it has a replica) have lines of
+their own, for the one section that they add to.
 """
 
 import re
 from collections import defaultdict
 from pathlib import Path
-from typing import Dict, Iterator, List, Set
+from typing import Dict, Iterator, List, Set, Tuple
 
 from build import Build
 from harness.cluster import lasting_ports
@@ -18,21 +21,25 @@ def sections(node: Node, *words: str) -> List[str]:
     return re.findall(r"^# (\w+)", text(node.do("INFO", *words)), re.MULTILINE)
 
 
+def fields_of_section(node: Node, section: str) -> Iterator[str]:
+    for name, value in node.info(section.lower()).items():
+        if name.startswith(("cmdstat_", "latency_percentiles_")) and name[-4:] != "_get":
+            continue
+        if name.startswith("errorstat_") and name != "errorstat_ERR":
+            continue
+        name = re.sub(r"^follower\d+$", "followerN", name)
+        yield f"{section} {name}"
+        for part in re.findall(r"(?:^|,)([\w.]+)=", value):
+            yield f"{section} {name}.{part}"
+
+
 def fields(node: Node) -> Iterator[str]:
     # Some sections are empty until there has been a read and an error.
     node.do("GET", "key")
     node.ask("GET")
     yield from (f"default {section}" for section in sections(node))
     for section in sections(node, "everything"):
-        for name, value in node.info(section.lower()).items():
-            if name.startswith(("cmdstat_", "latency_percentiles_")) and name[-4:] != "_get":
-                continue
-            if name.startswith("errorstat_") and name != "errorstat_ERR":
-                continue
-            name = re.sub(r"^follower\d+$", "followerN", name)
-            yield f"{section} {name}"
-            for part in re.findall(r"(?:^|,)([\w.]+)=", value):
-                yield f"{section} {name}.{part}"
+        yield from fields_of_section(node, section)
 
 
 def roles_by_field(build: Build, work: Path) -> Dict[str, Set[str]]:
@@ -59,13 +66,36 @@ def roles_by_field(build: Build, work: Path) -> Dict[str, Set[str]]:
     return roles
 
 
+def fields_of_linked_nodes(build: Build, work: Path) -> Iterator[Tuple[str, str]]:
+    """Each with its role."""
+    secret = ["--region-secret", "the secret of the promises"]
+    eu = Node(build.server, work / "eu", [*secret, "--region-name", "eu"])
+    us = Node(build.server, work / "us",
+              [*secret, "--region-name", "us", "--region-join", f"127.0.0.1:{eu.port}"])
+    with running([eu]):
+        eu.do("REGION", "CREATE")
+        with running([us]):
+            wait_until(lambda: us.info("regions").get("region_state") == "member", "it has joined")
+            yield from ((field, "region") for field in fields_of_section(eu, "Regions"))
+    source, moving = (Node(build.server, work / name) for name in ("source", "moving"))
+    with running([source]), running([moving]):
+        moving.do("REPLICAOF", "127.0.0.1", source.port)
+        wait_until(lambda: moving.info("replication").get("master_link_status") == "up"
+                   and "slave0" in source.info("replication"), "it follows its source")
+        for role, node in ("source", source), ("moving", moving):
+            yield from ((field, role) for field in fields_of_section(node, "Replication"))
+
+
 def record(build: Build, work: Path) -> Iterator[str]:
     for field, roles in roles_by_field(build, work).items():
         yield " ".join([field, *sorted(roles)])
+    yield from map(" ".join, fields_of_linked_nodes(build, work))
 
 
 def check(build: Build, work: Path, lines: List[str]) -> Iterator[str]:
     today = roles_by_field(build, work)
+    for field, role in fields_of_linked_nodes(build, work):
+        today[field].add(role)
     for line in lines:
         section, field, *roles = line.split()
         if missing := set(roles) - today[f"{section} {field}"]:

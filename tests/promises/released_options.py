@@ -35,6 +35,15 @@ SAFE_VALUES = {
     "write-quorum": ["majority", "all", "1"],
     "heartbeat-ms": ["20"],
     "election-timeout-ms": ["400"],
+    "databases": ["16"],
+    "daemonize": ["no"],
+    "tls-port": ["0"],
+    "tls-replication": ["no"],
+    "tls-cluster": ["no"],
+    "tls-refuse-plain-peers": ["no"],
+    "metrics-port": ["0"],
+    "rescue-access": ["no"],
+    "region-tls": ["no"],
 }
 # The default of io-threads follows the cores. The lists are those of a machine with two.
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
@@ -43,6 +52,13 @@ MORE_VALUES = {
     "fsync": ["no"],
     "maxmemory": ["3000k", "3000KB", "3m", "3Mb", "3g", "3GB"],
     "maxmemory-clients": ["10%", "1gb"],
+    "masterauth": ["secret"],
+    "masteruser": ["name"],
+    "region-name": ["eu"],
+    "region-read-quorum": ["2"],
+    "region-secret": ["secret"],
+    "region-sources": ["127.0.0.1:{port}"],
+    "region-write-quorum": ["2"],
     "notify-keyspace-events": ["KEA", "Eg$lshzxe", "Ktdmn"],
     "unix-socket-permissions": ["770"],
 }
@@ -162,7 +178,7 @@ def record(build: Build, work: Path) -> Iterator[str]:
             questions.append(["flag", row.name, value])
             questions.append(["file", row.name, row.section, row.key, as_toml(row, value)])
             questions.append(["set", row.name, value])
-        questions += [["set", alias, row.values[-1]] for alias in row.aliases]
+        questions += [["set", alias, row.values[-1]] for alias in row.aliases if row.values]
     lines = list(dict.fromkeys(map(shlex.join, questions)))
     for question, answer in answers(build, work, lines).items():
         if not answer.startswith("refused"):

@@ -40,6 +40,9 @@ WAL_ARGUMENTS = [
     "import --keep-expired dump.rdb new",
     "import --dry-run dump.rdb",
     "import dump.rdb --dry-run",
+    "export node-1 new.rdb",
+    "export backup new.rdb --valkey",
+    "export node-1 new.rdb --until 50 --snapshot backup",
 ]
 ACCEPTED = [
     *(f"kvorum-server {flag}" for flag in ("--help", "-h", "--version", "-v")),
@@ -59,6 +62,8 @@ REFUSED = [
     "kvorum-wal verify --no-such-flag node-1",
     "kvorum-wal diff node-1",
     "kvorum-wal restore --from node-1",
+    "kvorum-wal export node-1",
+    "kvorum-wal --json export node-1 dump.rdb",
     "kvorum-wal --json verify missing",
     "kvorum-wal --json restore --from node-1 --to node-2",
     "kvorum-wal --json restore --from node-1 --to new --until 4000",
@@ -90,6 +95,7 @@ def members(value: object, prefix: str = "") -> Iterator[str]:
 def outcome(build: Build, work: Path, command_line: str) -> List[str]:
     program, *words = command_line.split()
     shutil.rmtree(work / "new", ignore_errors=True)
+    (work / "new.rdb").unlink(missing_ok=True)
     programs: Dict[str, Path] = {"kvorum-server": build.server, "kvorum-wal": build.wal}
     result = subprocess.run([str(programs[program]), *words], cwd=work, capture_output=True,
                             timeout=60, check=False)
