@@ -9,8 +9,8 @@ add_custom_target(
   COMMENT "Looking for the commit"
   VERBATIM)
 
-# The two programs that name it (base/build.h).
-foreach(program IN ITEMS kvorum-server kvorum-wal)
+# The programs that name it (base/build.h).
+foreach(program IN ITEMS kvorum-server kvorum-wal kvorum-compare)
   target_sources(${program} PRIVATE ${KVORUM_COMMIT_SOURCE})
   add_dependencies(${program} kvorum_commit)
 endforeach()

@@ -36,8 +36,10 @@ endmacro()
 
 server_help_as_roff("${built_programs}/kvorum-server" usage description options)
 install_configured(man/kvorum-server.1.in kvorum-server.1 "${prefix}/share/man/man1")
-tool_help_as_roff("${built_programs}/kvorum-wal" usage description)
-install_configured(man/kvorum-wal.1.in kvorum-wal.1 "${prefix}/share/man/man1")
+foreach(tool IN ITEMS kvorum-wal kvorum-compare)
+  tool_help_as_roff("${built_programs}/${tool}" usage description)
+  install_configured(man/${tool}.1.in ${tool}.1 "${prefix}/share/man/man1")
+endforeach()
 
 install_configured(kvorum.service.in kvorum.service "${prefix}/lib/systemd/system")
 install_if_missing(kvorum.toml.in kvorum.toml "${etc}/kvorum" PERMISSIONS OWNER_READ OWNER_WRITE

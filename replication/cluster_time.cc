@@ -25,6 +25,7 @@ void ClusterTime::read_clocks(int64_t monotonic_us, int64_t wall_us) {
   monotonic_us_ = monotonic_us;
   wall_offset_us_ = possible(wall_us) - monotonic_us;
   if (!known_) offset_us_ = wall_offset_us_;
+  announced_offset_us_.reset();
 }
 
 int64_t ClusterTime::wall_ahead_us(NodeId voter) const {

@@ -40,6 +40,13 @@ class ClusterTime {
   // it.
   int64_t wall_ahead_us(storage::NodeId voter) const;
 
+  // The cluster is a region, and goes by this time in place of now_us(): followers are told that
+  // one. It holds until the clocks are read again.
+  void announce(int64_t time_us) { announced_offset_us_ = time_us - monotonic_us_; }
+  int64_t announced_at(int64_t monotonic_us) const {
+    return monotonic_us + announced_offset_us_.value_or(offset_us_);
+  }
+
   // --- Follower: the leader says what time it is. A long step back is taken only when this node's
   // wall clock or later heartbeats confirm it: the heartbeat may have waited in a socket.
   void follow(int64_t time_us);
@@ -80,6 +87,7 @@ class ClusterTime {
   int64_t monotonic_us_ = 0;
   int64_t wall_offset_us_ = 0;  // this node's wall clock minus the monotonic clock
   int64_t offset_us_ = 0;       // the cluster's time minus the monotonic clock
+  std::optional<int64_t> announced_offset_us_;
   bool known_ = false;
   std::optional<StepBack> unconfirmed_;
   int64_t deadline_us_ = 0;

@@ -244,7 +244,9 @@ void Replica::send(Message message) {
 }
 
 // The cluster's time of day, as others are told it; 0: not known.
-int64_t Replica::told_time_us(int64_t now_us) const { return time_.known() ? time_.at(now_us) : 0; }
+int64_t Replica::told_time_us(int64_t now_us) const {
+  return time_.known() ? time_.announced_at(now_us) : 0;
+}
 
 void Replica::enter_term(Term term, NodeId vote) {
   CHECK_GT(term, hard_.term);

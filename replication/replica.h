@@ -293,6 +293,7 @@ class Replica {
   void set_lease_based_reads(bool lease_based);
   // The cluster's time of day at the last read_clocks().
   const ClusterTime& time() const { return time_; }
+  void announce_time(int64_t time_us) { time_.announce(time_us); }
   // How far the member's wall clock is ahead of the cluster's time; 0 if not known.
   int64_t clock_ahead_us(storage::NodeId member) const;
   // Some follower does not know the commit index yet. The first tick after commit_news_delay_us_

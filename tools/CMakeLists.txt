@@ -5,3 +5,5 @@ kvorum_build_together(kvorum_wal_parts ${parts})
 target_link_libraries(kvorum_wal_parts PUBLIC kvorum_import nlohmann_json::nlohmann_json
                       PRIVATE CLI11::CLI11)
 kvorum_program(kvorum-wal kvorum_wal.cc kvorum_wal_parts)
+
+add_subdirectory(compare)

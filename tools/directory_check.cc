@@ -1,5 +1,7 @@
 #include "tools/directory_check.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "storage/log/identity.h"
 #include "storage/log/orphan_file.h"
@@ -116,6 +118,8 @@ absl::Status verify_directory(storage::FileSystem& files, const std::string& dir
   options.directory = directory;
   options.identity = *identity;
   options.read_only = true;
+  const storage::SectorSize sector = files.sector_size(storage::join_path(directory, "identity"));
+  options.sector_bytes = std::min(sector.bytes, storage::kMaxSectorBytes);
   options.log = line;
   absl::Status result = verify_snapshots(files, directory, line, options.cut, progress);
   if (identity->restored) {

@@ -41,6 +41,11 @@ std::string state_text(const storage::RegionTable& table) {
   return text + "; copied " + vector_text(table.copied);
 }
 
+std::string state_text(const storage::StoredTime& time) {
+  return base::concat("sure of ", time.time_ms, " ms, stamps ahead by ", time.stamps_ahead_ms,
+                      " ms");
+}
+
 std::string state_text(const storage::RegionProgress& progress) {
   std::string text =
       "logged " + vector_text(progress.logged) + " shown " + vector_text(progress.shown);
@@ -101,10 +106,10 @@ bool has_effect(const storage::Item& item) {
 }
 
 std::string_view name_of(const storage::Item& item) {
-  constexpr std::array<std::string_view, 15> kChanges = {
-      "unknown",      "overwrite", "keep-expiry", "expiry",     "delete-if-due",
-      "elements",     "add",       "push-left",   "push-right", "remove-left",
-      "remove-right", "append",    "bit",         "raise",      "evict-if-due"};
+  constexpr std::array<std::string_view, 16> kChanges = {
+      "unknown", "overwrite", "keep-expiry",  "expiry",      "delete-if-due", "elements",
+      "add",     "push-left", "push-right",   "remove-left", "remove-right",  "append",
+      "bit",     "raise",     "evict-if-due", "first-expiry"};
   switch (item.kind) {
     case storage::ItemKind::kChange: {
       const auto kind = static_cast<size_t>(item.change.kind);
@@ -133,6 +138,9 @@ std::optional<std::string> describe_region_state(const storage::Effect& effect) 
   }
   if (effect.key == storage::kRegionProgressKey) {
     return text_if_decoded(storage::decode_region_progress(effect.value));
+  }
+  if (effect.key == storage::kRegionTimeKey) {
+    return text_if_decoded(storage::decode_stored_time(effect.value));
   }
   if (effect.key == storage::kRegionMarkKey) {
     return text_if_decoded(storage::decode_region_mark(effect.value));

@@ -56,7 +56,7 @@ absl::StatusOr<bool> SegmentWalker::read_frame(FrameHeader& header) {
     buffer_.resize(*got);
     return absl::OkStatus();
   };
-  if (absl::Status status = read(storage::kSectorBytes); !status.ok()) return status;
+  if (absl::Status status = read(storage::kFrameUnitBytes); !status.ok()) return status;
   if (decode_frame_header(start_.instance, buffer_, header) != FrameError::kNone) return false;
   const bool in_place = header.offset == summary_.end &&
                         (header.kind == FrameKind::kSegmentStart) == (summary_.end == 0) &&
@@ -71,6 +71,7 @@ absl::StatusOr<bool> SegmentWalker::read_frame(FrameHeader& header) {
 absl::Status SegmentWalker::take_frame(const FrameHeader& header) {
   const std::string_view payload =
       std::string_view(buffer_).substr(storage::kFrameHeaderBytes, header.payload_bytes);
+  if (storage::is_padding(header)) return absl::OkStatus();
   ++summary_.frames;
   summary_.clean_stop = header.kind == FrameKind::kCleanStop;
   visitor_.frame(header);
@@ -148,8 +149,8 @@ absl::Status SegmentWalker::judge_tail() {
   if (row.verdict == storage::Verdict::kCorrupt) return damaged(row.reason);
   summary_.tail = row.reason;
   if (row.verdict == storage::Verdict::kTornTail) {
-    summary_.tail =
-        base::concat("torn tail, ", scan->torn_end - summary_.end, " bytes: ", row.reason);
+    summary_.tail = base::concat("torn tail, ", scan->torn_end - summary_.end,
+                                 " bytes: ", row.reason, "; ", storage::kMayHaveBeenSynced);
   }
   visitor_.end(summary_.end, summary_.tail);
   return absl::OkStatus();

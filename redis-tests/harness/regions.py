@@ -232,7 +232,7 @@ class Regions(contextlib.ExitStack):
         """Starts all, and waits until they are members. The first is the primary."""
         first, *others = self.all
         first.start()
-        wait_for(lambda: first.ask("DBSIZE") == 0, f"{first.name} serves")
+        wait_for(lambda: first.leader().ask("PING"), f"{first.name} serves")
         first.ask("REGION", "CREATE")
         if shared is not None:
             first.ask("REGION", "SHARE", shared)

@@ -1,7 +1,10 @@
 """Regions that were apart: merging their backlogs, and the section absence."""
 
+import os
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 
 from comparison import compare_once
@@ -22,6 +25,19 @@ def write(bench: Bench, server: Server, requests: int, **load: Any) -> Load:
                       slice_ms=0, **load)
 
 
+def longest_plain_sync_ms(path: Path, done: threading.Event) -> float:
+    """What the machine alone makes a synced write wait."""
+    longest = 0.0
+    with open(path, "wb", buffering=0) as file:
+        while not done.wait(1 / PROBE_RATE):
+            begin = time.monotonic()
+            os.pwrite(file.fileno(), bytes(4096), 0)
+            os.fdatasync(file.fileno())
+            longest = max(longest, time.monotonic() - begin)
+    path.unlink()
+    return 1000 * longest
+
+
 def merge_rows(bench: Bench, pair: RegionPair, section: str, label: str,
                records: int) -> list[Row]:
     """Heals the link. The time runs from then until both regions show all writes. Meanwhile each
@@ -33,6 +49,9 @@ def merge_rows(bench: Bench, pair: RegionPair, section: str, label: str,
     probes = [bench.load([server], workload="set", key_prefix=f"probe{i}", keys=1000,
                          connections=CONNECTIONS, rate=PROBE_RATE, slice_ms=36_000_000)
               for i, server in enumerate(leaders)]
+    merged = threading.Event()
+    pool = ThreadPoolExecutor()
+    plain = pool.submit(longest_plain_sync_ms, pair.near.data_dir.with_name("sync-probe"), merged)
     try:
         pair.heal()
         begin = time.monotonic()
@@ -44,6 +63,8 @@ def merge_rows(bench: Bench, pair: RegionPair, section: str, label: str,
     finally:
         for probe in probes:
             probe.stop()
+        merged.set()
+        pool.shutdown()
     longest_ms = max(probe.results()[0]["latency_us"]["max"] for probe in probes) / 1000
     elections = max(int(info(server, "quorum")["term"]) for server in pair.near_nodes) - term
     wait_until(lambda: ask(pair.far, "REGION", "WAIT", 1, 1000) == 1, "the last writes arrive")
@@ -52,7 +73,8 @@ def merge_rows(bench: Bench, pair: RegionPair, section: str, label: str,
                          higher_is_better=True, goal=Goal("ours", at_least=200_000),
                          note=f"{records:,} records in {seconds:.2f} s"),
             compare_once(section, f"{label}: longest wait of a client", "ms", {label: longest_ms},
-                         goal=Goal("ours", at_most=50))]
+                         goal=Goal("ours", at_most=50),
+                         note=f"a plain file's longest sync meanwhile: {plain.result():.0f} ms")]
     if len(pair.near_nodes) > 1:
         rows.append(compare_once(section, f"{label}: elections", "", {label: elections},
                                  goal=Goal("ours", at_most=0)))

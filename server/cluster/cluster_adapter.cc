@@ -225,9 +225,9 @@ Placement ClusterAdapter::catch_up(Session& session) {
 
 // To every node, as each may be the next leader. A report that finds no room is dropped.
 void ClusterAdapter::report_used_keys() {
-  KeyUsage& usage = node_.eviction().usage();
-  usage.set_reporting(node_.cluster_status().version >= storage::kEvictionVersion &&
-                      !cluster_.links().empty());
+  UsageSample& usage = node_.eviction().usage().for_nodes();
+  usage.set_wanted(node_.cluster_status().version >= storage::kEvictionVersion &&
+                   !cluster_.links().empty());
   std::vector<UsedKey> keys = usage.take_report(node_.clock().monotonic_us());
   if (keys.empty()) return;
   const peer::Message report = peer::Used{std::move(keys)};

@@ -9,11 +9,19 @@
 
 namespace kvorum::server {
 
-// If so, a write that has an event and changes nothing must log an empty change.
 [[nodiscard]] inline bool logs_all_events(const CommandContext& context) {
   const ClusterStatus& cluster = context.node.cluster_status();
   return (cluster.members > 1 && cluster.version >= storage::kAllEventsVersion) ||
          context.keys.regions().active;
+}
+
+// Whether a write that has an event and changes nothing logs an empty change. As in Redis, it is a
+// change for WATCH and for client-side caches too.
+[[nodiscard]] inline bool logs_empty_changes(const CommandContext& context) {
+  Node& node = context.node;
+  return logs_all_events(context) ||
+         ((node.transactions().watched_keys() > 0 || node.tracking().anyone()) &&
+          node.cluster_status().version >= storage::kAllEventsVersion);
 }
 
 // What the effect on a string may say of this event.

@@ -1,12 +1,14 @@
 #include "server/commands/long_reply.h"
 
 #include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 
 bool LongReply::grow() {
   OutputQueue& output = context_.session.output;
-  if (output.unsealed().size() > context_.node.options().values().max_reply_bytes) {
+  if (output.unsealed().size() > context_.node.options().values().max_reply_bytes &&
+      !replays_source(context_.node)) {
     context_.keys.refuse("ERR the reply would be larger than max-reply-bytes");
     return false;
   }

@@ -1,6 +1,6 @@
 #include "server/commands/shared_writes.h"
 
-#include "server/engine/keys/key_access.h"
+#include "server/engine/node.h"
 #include "storage/regions/change_values.h"
 
 namespace kvorum::server {
@@ -10,10 +10,13 @@ using storage::EffectKind;
 
 namespace {
 
-void log_if_shared(CommandContext& context, EffectKind kind, std::string_view key) {
+void log_if_shared(CommandContext& context, EffectKind kind, std::string_view key,
+                   storage::ExpiryMs expiry_ms = 0) {
   if (!context.keys.shared()) return;
-  context.keys.change(
-      {.kind = kind, .database = static_cast<uint8_t>(context.session.database), .key = key});
+  context.keys.change({.kind = kind,
+                       .database = static_cast<uint8_t>(context.session.database),
+                       .key = key,
+                       .expiry_ms = expiry_ms});
 }
 
 }  // namespace
@@ -40,6 +43,11 @@ void share_delete_of_missing(CommandContext& context, std::string_view key) {
 
 void share_persist_without_expiry(CommandContext& context, std::string_view key) {
   log_if_shared(context, EffectKind::kSetExpiry, key);
+}
+
+void share_expiry_of_missing(CommandContext& context, std::string_view key, int64_t time_ms) {
+  if (time_ms <= context.node.clock().due_ms()) return share_delete_of_missing(context, key);
+  log_if_shared(context, EffectKind::kSetExpiry, key, time_ms);
 }
 
 }  // namespace kvorum::server

@@ -20,7 +20,9 @@ void share_amount(CommandContext& context, std::string_view key, int64_t amount)
 // These do nothing unless the database is shared.
 // For a command that deletes the key whatever it holds, and has not found it.
 void share_delete_of_missing(CommandContext& context, std::string_view key);
-// For a command that removes the expiry of a key that has none.
+// For a command that removes the expiry of a key that has none, or is missing.
 void share_persist_without_expiry(CommandContext& context, std::string_view key);
+// For a command that sets the expiry of a missing key. A time that is past deletes.
+void share_expiry_of_missing(CommandContext& context, std::string_view key, int64_t time_ms);
 
 }  // namespace kvorum::server

@@ -47,7 +47,8 @@ void change_string(CommandContext& context, std::string_view key, const Entry* e
     size_t bytes = 0;
     for (const Stretch& stretch : changed) bytes += stretch.end - stretch.begin + key.size();
     if (bytes <= value.size() / 2) {
-      if (changed.empty() && event != CollectionEvent::kStringSilent && logs_all_events(context)) {
+      if (changed.empty() && event != CollectionEvent::kStringSilent &&
+          logs_empty_changes(context)) {
         splice(context, key, 0, "", value.size(), event);
       }
       for (const auto& [begin, end] : changed) {

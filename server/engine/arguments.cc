@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/expiry_time.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -76,18 +77,14 @@ ExpiryForm expiry_form(std::string_view word) {
 
 bool read_expiry(CommandContext& context, std::string_view text, ExpiryForm form,
                  storage::ExpiryMs& expiry_ms) {
-  constexpr int64_t kMaximum = std::numeric_limits<int64_t>::max();
   int64_t value = 0;
   if (!read_integer(context, text, value)) return false;
-  const bool seconds = form == ExpiryForm::kSeconds || form == ExpiryForm::kUnixSeconds;
-  const bool from_now = form == ExpiryForm::kSeconds || form == ExpiryForm::kMilliseconds;
-  const int64_t scale = seconds ? kMillisecondsPerSecond : 1;
-  const int64_t base = from_now ? context.node.clock().now_ms() : 0;
-  if (value <= 0 || value > kMaximum / scale || value * scale > kMaximum - base) {
+  const auto time_ms = expiry_time(value, form, context.node.clock().now_ms());
+  if (!time_ms.has_value()) {
     reply_invalid_expiry(context);
     return false;
   }
-  expiry_ms = value * scale + base;
+  expiry_ms = *time_ms;
   return true;
 }
 

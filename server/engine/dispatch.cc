@@ -18,6 +18,7 @@
 #include "server/engine/request_ids.h"
 #include "server/engine/rights.h"
 #include "server/engine/row_choice.h"
+#include "server/engine/sentinel_hello.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
@@ -98,6 +99,15 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
   const Placement placement = node.cluster_interface().catch_up(session);
   return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
+}
+
+// Its options or its session ask for regions, so it may have to refuse keys while it is none.
+bool expects_regions(Node& node, const Session& session) {
+  const Options& options = node.options().values();
+  return (!options.region_join.empty() || options.region_read_quorum != std::string_view("1") ||
+          options.region_write_quorum != std::string_view("1") ||
+          session.regions.write_quorum.has_value()) &&
+         node.keys().changes().regions().implementation != nullptr;
 }
 
 void reply_discarded(Session& session, std::string_view error) {
@@ -193,7 +203,7 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
     if (const auto waits = wait_until_users_are_trusted(session, *command)) return *waits;
   }
-  if (node_.region_status().active) [[unlikely]] {
+  if (node_.region_status().active || expects_regions(node_, session)) [[unlikely]] {
     if (const auto waits = place_in_region(session, *command, arguments)) return *waits;
   }
   if ((command->flags & ExpiryPiles::kMayMeetPile) &&
@@ -257,7 +267,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
     if (basis.reads) session.reads.see(position_shown(node_));
   }
   if (node_.region_status().active) [[unlikely]]
-    node_.regions().extend_gate(session, written.lsn != Lsn{0}, gate);
+    node_.regions().extend_gate(session, writing || written.lsn != Lsn{0}, gate);
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
   OutputKind read_kind = OutputKind::kRead;
   if (node_.publications().any()) {
@@ -438,6 +448,12 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
   if (denial.reason != Denial::Reason::kNoLogin) {
     if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
       return waits;
+  }
+  // A source's Sentinel that cannot log in would let the other replicas wait for this one after a
+  // failover. It passes over a replica that has hung up.
+  if (denial.reason == Denial::Reason::kNoLogin && node_.migration_status().follows_source() &&
+      arguments.size() > 1 && arguments[1] == kSentinelHelloChannel) {
+    session.close_when_sent();
   }
   refuse(session, &command, deny(node_, session, command, denial));
   return Execution::kDone;

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
+#include "base/text.h"
 #include "server/engine/node.h"
 #include "server/engine/session/script_interface.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/source_key.h"
 
 namespace kvorum::server {
 
@@ -23,6 +27,16 @@ bool may_be_replayed(const Command& command) {
   return std::ranges::find(kAlso, command.name) != kAlso.end();
 }
 
+bool replays_source(Node& node) {
+  return node.clock().replays() && node.migration_status().follows_source();
+}
+
+uint64_t longest_string(Node& node) {
+  if (!replays_source(node)) return node.options().values().max_bulk_bytes;
+  static const auto kLongest = static_cast<uint64_t>(OptionTable::find("max-bulk-bytes")->maximum);
+  return kLongest;
+}
+
 std::string_view run_replayed(Node& node, Session& session, const Command& command,
                               resp::Arguments arguments) {
   session.output.drop_unsealed();
@@ -39,6 +53,29 @@ std::string_view run_replayed(Node& node, Session& session, const Command& comma
   keys.command_ended();
   const std::string_view reply = session.output.unsealed();
   return reply.starts_with('-') ? reply.substr(1, reply.find('\r') - 1) : std::string_view();
+}
+
+void save_source_server(Node& node, std::string_view server) {
+  if (node.cluster_status().version < storage::kSourceServerVersion) return;
+  node.keys().changes().apply_here(
+      {.database = storage::kSystemDatabase, .key = storage::kSourceServerKey, .value = server});
+}
+
+bool replays_source_before(Node& node, int version) {
+  constexpr int kOriginOfValkey = 70'204;
+  constexpr std::string_view kRedis = "Redis ";
+  if (!replays_source(node)) return false;
+  const storage::Entry* const entry =
+      node.keyspace().find(storage::kSystemDatabase, storage::kSourceServerKey);
+  const std::string_view server = entry == nullptr ? std::string_view() : entry->string();
+  if (!server.starts_with(kRedis)) return !server.empty() && kOriginOfValkey < version;
+  const std::vector<std::string_view> parts = base::split(server.substr(kRedis.size()), ".");
+  if (parts.size() != 3) return false;
+  int found = 0;
+  for (const std::string_view part : parts) {
+    found = 100 * found + base::parse_integer<uint8_t>(part).value_or(0);
+  }
+  return found < version;
 }
 
 }  // namespace kvorum::server

@@ -33,11 +33,11 @@ class DialledSockets final : public Dialler, private PeerEvents {
 
   PeerConnections& connections() { return connections_; }
   const PeerConnections& connections() const { return connections_; }
-  // Call it when region-tls or tls-replication may have changed.
+  // Call it when region-tls, source-tls or tls-replication may have changed.
   void follow_options() {
-    const bool tls = of_regions_ ? options_.region_tls : dials_with_tls(options_);
+    const bool tls = of_regions_ ? options_.region_tls : dials_source_with_tls(options_);
     connections_.use_tls(tls ? certificates_.contexts() : nullptr,
-                         of_regions_ ? "region-tls has changed" : "tls-replication has changed");
+                         of_regions_ ? "region-tls has changed" : "source-tls has changed");
   }
 
   void dial(Slot slot, const std::string& address) override {

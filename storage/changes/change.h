@@ -34,6 +34,9 @@ class ChangeSink {
     return true;
   }
   [[nodiscard]] virtual bool wants_functions() const { return false; }
+  // The commands go to a Redis or Valkey as they are, so scripts take the place of those that it
+  // may lack (server_scripts.h).
+  [[nodiscard]] virtual bool is_server() const { return false; }
 
  protected:
   ~ChangeSink() = default;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "storage/changes/change.h"
+#include "storage/changes/server_scripts.h"
 #include "storage/values/stream_id.h"
 
 namespace kvorum::storage {
@@ -25,6 +26,13 @@ class CommandBuilder {
 
   // Words are not copied: they have to last until send().
   void begin(std::initializer_list<std::string_view> words) { words_.assign(words); }
+  // For a command that Redis 7.0 lacks. A server skips it if it does not know it.
+  void begin_newer(std::string_view command, std::string_view key) {
+    for_server() ? begin({"EVAL", kTryScript, "1", key, command}) : begin({command, key});
+  }
+  void add_all(std::initializer_list<std::string_view> words) {
+    words_.insert(words_.end(), words);
+  }
   void add(std::string_view word) { words_.push_back(word); }
   // These give a word that lasts as long.
   template <typename Number>
@@ -40,6 +48,7 @@ class CommandBuilder {
     return {digits.data(), std::to_chars(dash + 1, digits.end(), id.sequence).ptr};
   }
 
+  [[nodiscard]] bool for_server() const { return sink_.is_server(); }
   [[nodiscard]] size_t words() const { return words_.size(); }
   // Without words the change has no command.
   void send() {

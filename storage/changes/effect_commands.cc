@@ -1,5 +1,6 @@
 #include "storage/changes/effect_commands.h"
 
+#include <cmath>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -26,6 +27,21 @@ void visit_changed_rows(std::string_view rows, RowTail tail, const Visit& visit)
     visit(row);
   }
 }
+
+bool is_negative_zero(double score) { return score == 0 && std::signbit(score); }
+
+struct ListSplice {
+  // `change`: an exchange, behind its kind.
+  explicit ListSplice(std::string_view change)
+      : range(take_exchanged_range(change, UINT64_MAX)), rows(change) {
+    visit_changed_rows(rows, RowTail::kNothing, [this](const Row&) { ++count; });
+  }
+  [[nodiscard]] bool shrinks() const { return range.removed > count; }
+
+  ExchangedRange range;
+  std::string_view rows;
+  uint64_t count = 0;  // of the rows
+};
 
 std::string_view event_of_effect(const Effect& effect) {
   const std::string_view named = event_name(effect.event);
@@ -72,8 +88,8 @@ bool EffectCommands::add(const RecordView& record) {
   of_regions_.reset();
   Effect effect;
   base::LongLoop loop;
-  for (std::string_view rest = record.payload; !rest.empty(); loop.step()) {
-    if (!decode_effect(rest, effect)) return false;
+  for (unread_ = record.payload; !unread_.empty(); loop.step()) {
+    if (!decode_effect(unread_, effect)) return false;
     add(effect);
   }
   return true;
@@ -95,16 +111,23 @@ void EffectCommands::add(const Effect& effect, std::string_view event) {
   if (kind == kSet) return add_whole_value(effect);
   if (kind == kSplice) return add_splice(effect);
   if (kind == kChange) return add_change(effect);
-  if (kind == kDelete) return out_.send({"DEL", effect.key});
+  if (kind == kDelete) return add_delete(effect.key);
   if (kind == kSwapDatabases) {
     return out_.send({"SWAPDB", out_.text(effect.database), out_.text(effect.other_database)});
   }
   if (kind == kFlush) {
     if (effect.database == kAllDatabases) out_.change.database.reset();
-    return out_.send({out_.change.database.has_value() ? "FLUSHDB" : "FLUSHALL"});
+    out_.begin({out_.change.database.has_value() ? "FLUSHDB" : "FLUSHALL"});
+    if (out_.for_server()) out_.add("ASYNC");
+    return out_.send();
   }
   if (effect.expiry_ms == 0) return out_.send({"PERSIST", effect.key});
   out_.send({"PEXPIREAT", effect.key, out_.text(effect.expiry_ms)});
+}
+
+// DEL would keep a server busy until it has freed all elements.
+void EffectCommands::add_delete(std::string_view key) {
+  out_.send({out_.for_server() ? "UNLINK" : "DEL", key});
 }
 
 void EffectCommands::add_whole_value(const Effect& effect) {
@@ -112,7 +135,7 @@ void EffectCommands::add_whole_value(const Effect& effect) {
     if (effect.expiry_ms == 0) return out_.send({"SET", effect.key, effect.value});
     return out_.send({"SET", effect.key, effect.value, "PXAT", out_.text(effect.expiry_ms)});
   }
-  out_.send({"DEL", effect.key});
+  add_delete(effect.key);
   if (effect.type == ValueType::kStream) {
     add_whole_stream(effect.key, effect.value, out_);
   } else {
@@ -138,7 +161,7 @@ void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
     out_.change.key = key;
     out_.send();
   } else if (from && (renames || moves)) {
-    out_.send({"DEL", effect.key});
+    add_delete(effect.key);
   }
 }
 
@@ -146,6 +169,8 @@ void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
 void EffectCommands::add_splice(const Effect& effect) {
   if (!effect.value.empty()) {
     out_.send({"SETRANGE", effect.key, out_.text(effect.offset), effect.value});
+  } else if (effect.offset == effect.length && out_.for_server()) {
+    out_.send({"EVAL", kTruncateScript, "1", effect.key, out_.text(effect.length)});
   } else if (effect.offset == effect.length) {
     out_.send({kTruncateCommand, effect.key, out_.text(effect.length)});
   }
@@ -188,6 +213,7 @@ bool EffectCommands::may_be_merged(uint8_t database) {
 
 void EffectCommands::add_exchange(const Effect& effect, std::string_view change) {
   using enum CollectionEvent;
+  const std::string_view exchange = change;
   const auto [rank, removed] = take_exchanged_range(change, UINT64_MAX);
   const CollectionEvent event = may_be_merged(effect.database) ? kNone : effect.event;
   const std::string_view key = effect.key;
@@ -203,6 +229,7 @@ void EffectCommands::add_exchange(const Effect& effect, std::string_view change)
                      [&](const Row& row) { elements.push_back(row.name); });
   if (event == kListSet) return out_.send({"LSET", key, out_.text(rank), elements.at(0)});
   if (rank != 0 || removed != 0) {
+    if (out_.for_server()) return add_exchanges_as_script(effect, exchange);
     out_.begin({kListSpliceCommand, key, out_.text(rank), out_.text(removed)});
     for (const std::string_view element : elements) out_.add(element);
     return out_.send();
@@ -215,30 +242,85 @@ void EffectCommands::add_exchange(const Effect& effect, std::string_view change)
   }
 }
 
+// LREM logs one exchange for each run of equal elements, from the end of the list to its beginning,
+// and only the last has an event. One by one, each would cost the server a pass over the list.
+void EffectCommands::add_exchanges_as_script(const Effect& effect, std::string_view change) {
+  std::vector<ListSplice> splices = {ListSplice(change)};
+  const bool merged = may_be_merged(effect.database);
+  CollectionEvent event = effect.event;
+  for (base::LongLoop loop; splices.back().shrinks(); loop.step()) {
+    std::string_view rest = unread_;
+    Effect next;
+    if ((event != CollectionEvent::kNone && !merged) || !decode_effect(rest, next) ||
+        next.kind != EffectKind::kChange || next.type != ValueType::kList ||
+        next.database != effect.database || next.key != effect.key) {
+      break;
+    }
+    const ListSplice splice(next.value.substr(1));
+    const auto [rank, removed] = splice.range;
+    // LTRIM at both ends must not rewrite what is between them.
+    const bool pops = rank == 0 && (merged || next.event == CollectionEvent::kListTrim);
+    const uint64_t before = splices.back().range.rank;
+    if (pops || rank >= before || removed >= before - rank) break;
+    splices.push_back(splice);
+    event = next.event;
+    unread_ = rest;
+  }
+  if (event == CollectionEvent::kListRemove && !merged) {
+    uint64_t count = 0;
+    for (const ListSplice& each : splices) count += each.range.removed - each.count;
+    const ExchangedRange last = splices.front().range;
+    return out_.send({"EVAL", kRemoveEqualScript, "1", effect.key,
+                      out_.text(splices.back().range.rank), out_.text(last.rank + last.removed - 1),
+                      out_.text(count)});
+  }
+  out_.begin({"EVAL", kListSpliceScript, "1", effect.key});
+  for (const ListSplice& each : splices) {
+    out_.add_all(
+        {out_.text(each.range.rank), out_.text(each.range.removed), out_.text(each.count)});
+    visit_changed_rows(each.rows, RowTail::kNothing, [&](const Row& row) { out_.add(row.name); });
+  }
+  out_.send();
+}
+
 void EffectCommands::add_due_fields(std::string_view key, std::string_view change) {
   DueFields due;
   std::ignore = parse_due_fields(change, due);
   if (change.empty()) return out_.send();
-  if (change.front() == kAllFieldsAreDue) return out_.send({"DEL", key});
+  if (change.front() == kAllFieldsAreDue) return add_delete(key);
   add_names("HDEL", key, change.substr(1));
 }
 
 void EffectCommands::add_rows(const Effect& effect, std::string_view rows) {
   const ValueType type = effect.type;
-  bool any_expires = false;
+  bool any_expires = false, any_negative_zero = false;
+  uint64_t count = 0;
   visit_changed_rows(rows, row_tail(type), [&](const Row& row) {
     if (out_.words() == 0) out_.begin({command_that_adds(type), effect.key});
     if (type == ValueType::kSortedSet) out_.add(out_.text(row.score));
     out_.add(row.name);
     if (type == ValueType::kHash) out_.add(row.value);
     any_expires |= row.expiry_ms != 0;
+    any_negative_zero |= type == ValueType::kSortedSet && is_negative_zero(row.score);
+    ++count;
     if (out_.words() >= kWordsOfLongCommand) out_.send();
   });
   if (out_.words() != 0) out_.send();
+  if (any_negative_zero && count > 1) add_negative_zeros(effect.key, rows);
   if (!any_expires) return;
   visit_changed_rows(rows, row_tail(type), [&](const Row& row) {
     if (row.expiry_ms == 0) return;
-    out_.send({"HPEXPIREAT", effect.key, out_.text(row.expiry_ms), "FIELDS", "1", row.name});
+    out_.begin_newer("HPEXPIREAT", effect.key);
+    out_.add_all({out_.text(row.expiry_ms), "FIELDS", "1", row.name});
+    out_.send();
+  });
+}
+
+// Redis drops the sign of -0 until the sorted set has outgrown its small encoding, and sees no
+// change from 0 to -0. So these members get another score, and then theirs again.
+void EffectCommands::add_negative_zeros(std::string_view key, std::string_view rows) {
+  visit_changed_rows(rows, RowTail::kScore, [&](const Row& row) {
+    if (is_negative_zero(row.score)) out_.send({"ZADD", key, "1", row.name, "-0", row.name});
   });
 }
 
@@ -256,7 +338,7 @@ void EffectCommands::add_field_expiry(std::string_view key, ExpiryMs expiry_ms,
                                       std::string_view names) {
   std::vector<std::string_view> fields;
   const auto send = [&] {
-    out_.begin({expiry_ms == 0 ? "HPERSIST" : "HPEXPIREAT", key});
+    out_.begin_newer(expiry_ms == 0 ? "HPERSIST" : "HPEXPIREAT", key);
     if (expiry_ms != 0) out_.add(out_.text(expiry_ms));
     out_.add("FIELDS");
     out_.add(out_.text(fields.size()));

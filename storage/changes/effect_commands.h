@@ -32,8 +32,12 @@ class EffectCommands {
   // The event of a merged change does not say at which end of a list it is.
   [[nodiscard]] bool may_be_merged(uint8_t database);
   void add_exchange(const Effect& effect, std::string_view change);
+  // For a server: this exchange, and those after it that belong to the same removal.
+  void add_exchanges_as_script(const Effect& effect, std::string_view change);
+  void add_delete(std::string_view key);
   void add_due_fields(std::string_view key, std::string_view change);
   void add_rows(const Effect& effect, std::string_view rows);
+  void add_negative_zeros(std::string_view key, std::string_view rows);
   void add_names(std::string_view command, std::string_view key, std::string_view names);
   void add_field_expiry(std::string_view key, ExpiryMs expiry_ms, std::string_view names);
   void add_functions(const Effect& effect);
@@ -41,8 +45,8 @@ class EffectCommands {
   ChangeSink& sink_;
   CommandBuilder out_;
   const uint32_t shared_;
-  std::string_view record_;
-  std::optional<bool> of_regions_;  // the record; found out when it is first needed
+  std::string_view record_, unread_;  // the second is the end of the first
+  std::optional<bool> of_regions_;    // the record; found out when it is first needed
 };
 
 }  // namespace kvorum::storage

@@ -79,7 +79,8 @@ void RdbWriter::add_value(const EncodedEntry& entry) {
   if (type == ValueType::kStream && reader_ == RdbReaderKind::kRedis) {
     append_stream_value(*Stream::create(/*seed=*/0, entry.value), value_);
   } else if (type == ValueType::kStream) {
-    append_stream_value(*Stream::create(/*seed=*/0, without_stream_extras(entry.value)), value_);
+    append_stream_value(*Stream::create(/*seed=*/0, without_stream_extras(entry.value)), value_,
+                        /*active_times=*/true);
   } else if (reader_ != RdbReaderKind::kRedis && may_need_newer_version(0, entry)) {
     const bool expiries = reader_ == RdbReaderKind::kValkey;
     append_valkey_hash(inline_elements(type, /*seed=*/0, entry.value), expiries, value_);

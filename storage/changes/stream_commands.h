@@ -1,5 +1,6 @@
-// The commands that make a stream, or a change of one, in Redis 7.0 and later. They leave out what
-// only Redis 8 knows: idempotent IDs; and a released entry goes to a consumer with an empty name.
+// The commands that make a stream, or a change of one, in Redis 7.0 and later. What only Redis 8
+// knows needs scripts (ChangeSink::is_server). Without them, idempotent IDs are left out, and a
+// released entry goes to a consumer with an empty name.
 #pragma once
 
 #include <string_view>

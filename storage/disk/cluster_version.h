@@ -20,6 +20,9 @@
 // | 10 | users; forwarded commands name their user; the secret is proven by challenge |
 // | 11 | regions: notes in records, the tables of bases, links |
 // | 12 | records tell expiries from deletes, and name due fields; the state of a source |
+// | 13 | regions agree on the time of day |
+// |    | the source's server and version |
+// |    | notices between regions; their common version; evictions that spare concurrent writes |
 #pragma once
 
 #include <cstdint>
@@ -68,6 +71,12 @@ inline constexpr uint32_t kRegionsVersion = 11;
 
 // Since when the log alone tells every change, and a cluster can follow a Redis or Valkey.
 inline constexpr uint32_t kMigrationVersion = 12;
+// Since when the log says which server and version the source is.
+inline constexpr uint32_t kSourceServerVersion = 13;
+// Since when regions judge by the time that most of their clocks agree on.
+inline constexpr uint32_t kRegionTimeVersion = 13;
+// Since when regions send each other notices, and an eviction spares concurrent writes.
+inline constexpr uint32_t kRegionEvictionVersion = 13;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

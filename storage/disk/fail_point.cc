@@ -252,6 +252,7 @@ class FailPointFileSystem final : public FileSystem {
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override {
     return files_.free_bytes(directory);
   }
+  SectorSize sector_size(const std::string& path) override { return files_.sector_size(path); }
   absl::StatusOr<bool> share_disk(const std::string& one, const std::string& other) override {
     return files_.share_disk(one, other);
   }

@@ -55,6 +55,13 @@ class FileLock {
   virtual ~FileLock() = default;
 };
 
+// The unit in which a file's bytes are written to the medium. A power cut may destroy all of a unit
+// that is being written.
+struct SectorSize {
+  uint64_t bytes = 0;  // a power of two, at least 512
+  std::string source;  // where the number comes from, for the log
+};
+
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
@@ -71,6 +78,8 @@ class FileSystem {
   virtual absl::StatusOr<std::string> birthmark(const std::string& path) = 0;
   // Free bytes on the file system of `directory`. A quota may allow less.
   virtual absl::StatusOr<uint64_t> free_bytes(const std::string& directory) = 0;
+  // Of the existing file `path`. A safe guess where the device does not tell.
+  virtual SectorSize sector_size(const std::string& path) = 0;
   // True if both directories are on one file system and share its free space.
   virtual absl::StatusOr<bool> share_disk(const std::string& one, const std::string& other) = 0;
   // Exclusive lock, kUnavailable if another process (or another holder here) has it.

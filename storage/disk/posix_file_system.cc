@@ -22,6 +22,7 @@
 
 #include "base/text.h"
 #include "storage/disk/posix_direct_writes.h"
+#include "storage/disk/posix_sector_size.h"
 
 namespace kvorum::storage {
 namespace {
@@ -337,6 +338,16 @@ class PosixFileSystem final : public FileSystem {
     // Some blocks are kept for root.
     const uint64_t blocks = ::geteuid() == 0 ? status.f_bfree : status.f_bavail;
     return blocks * status.f_frsize;
+  }
+
+  SectorSize sector_size(const std::string& path) override {
+    const DeviceFacts facts = device_facts(path);
+    const std::string_view flaw = misalignment(facts);
+    if (warn_ != nullptr && !flaw.empty()) {
+      warn_(base::concat("files do not begin at the disk's physical sectors, so a power cut may ",
+                         "destroy synced writes: ", flaw));
+    }
+    return choose_sector_size(facts);
   }
 
   absl::StatusOr<bool> share_disk(const std::string& one, const std::string& other) override {

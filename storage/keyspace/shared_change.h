@@ -30,7 +30,19 @@ enum class ChangeKind : uint8_t {
   kBit = 12,     // kSet with the bit's number times two, plus its value, as a varint
   kRaise = 13,   // kSet with registers of a HyperLogLog: for each its index (2 bytes) and value (1)
   kEvictIfDue = 14,  // as kDeleteIfDue, for the volatile policies of eviction
+  // kSetExpiry, for a counter that an increment has just created: an earlier expiry stays. Since
+  // version 13.
+  kFirstExpiry = 15,
+  // kSet with what the evicting region held, as a hash (resolve.h): the key goes only if it still
+  // holds that. Since version 13.
+  kEvictIfSame = 16,
 };
+
+// Expiry and eviction: no client has asked for these.
+[[nodiscard]] constexpr bool frees_key(ChangeKind kind) {
+  return kind == ChangeKind::kDeleteIfDue || kind == ChangeKind::kEvictIfDue ||
+         kind == ChangeKind::kEvictIfSame;
+}
 
 struct SharedChange {
   ChangeKind kind = ChangeKind::kOverwrite;

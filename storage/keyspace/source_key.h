@@ -9,5 +9,7 @@ namespace kvorum::storage {
 inline constexpr std::string_view kSourceKey = "source";
 // The first word of its value while the databases have only a part of the source's copy.
 inline constexpr std::string_view kSourceIsLoading = "loading";
+// Which server has made the copy, as that says: "Redis 7.0.15". Since version 13.
+inline constexpr std::string_view kSourceServerKey = "source-server";
 
 }  // namespace kvorum::storage

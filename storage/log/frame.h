@@ -14,15 +14,17 @@
 
 namespace kvorum::storage {
 
-// Frames begin and end on these boundaries: no write ever touches a sector with synced bytes in it.
-inline constexpr size_t kSectorBytes = 512;
+// Frames begin and end on these boundaries, on every disk.
+inline constexpr size_t kFrameUnitBytes = 512;
+// The largest sector that the log pads to.
+inline constexpr uint64_t kMaxSectorBytes = 64 << 10;
 inline constexpr size_t kFrameHeaderBytes = 96;
 inline constexpr size_t kMaxFramePayloadBytes = kMaxRecordPayloadBytes + kRecordHeaderBytes;
 inline constexpr uint32_t kWalFormatVersion = 1;
 
 enum class FrameKind : uint8_t {
   kSegmentStart = 1,  // payload: SegmentStart; the first frame of a segment, and only that
-  kRecords = 2,       // payload: records with first_lsn … last_lsn
+  kRecords = 2,       // payload: records with first_lsn … last_lsn; none: padding
   kHardState = 3,     // payload: HardState
   kCleanStop = 4,     // no payload: the log was synced and closed here on purpose
 };
@@ -67,10 +69,17 @@ inline constexpr size_t kHardStateBytes = 16;
 
 // Size of a frame on disk, padding included.
 [[nodiscard]] constexpr uint64_t frame_bytes(uint64_t payload_bytes) {
-  return (kFrameHeaderBytes + payload_bytes + kSectorBytes - 1) / kSectorBytes * kSectorBytes;
+  return (kFrameHeaderBytes + payload_bytes + kFrameUnitBytes - 1) / kFrameUnitBytes *
+         kFrameUnitBytes;
 }
 
-// As padding is, and what was never written.
+// Padding fills the rest of a sector before a sync, one unit at a time. It is a frame of no
+// records, so that builds which do not pad can read it.
+[[nodiscard]] constexpr bool is_padding(const FrameHeader& header) {
+  return header.kind == FrameKind::kRecords && header.payload_bytes == 0;
+}
+
+// As the end of a frame is, and what was never written.
 [[nodiscard]] bool all_zero(std::string_view bytes);
 
 // Fills in the header of a frame, both checksums included. `behind`: the rest of a frame that is

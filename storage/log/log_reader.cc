@@ -73,6 +73,9 @@ absl::Status LogReader::locate() {
 }
 
 absl::Status LogReader::enter(const LogPlan::Segment& segment) {
+  // A backlog of gigabytes would fill the page cache, and be freed all at once. A virtual machine
+  // that gives free memory back to its host may hold up every sync meanwhile.
+  if (file_ != nullptr) file_->forget_cached(0, 0);
   file_ = nullptr;
   payload_ = {};
   buffer_bytes_ = 0;
@@ -111,7 +114,7 @@ absl::Status LogReader::find_frame() {
 }
 
 absl::StatusOr<FrameHeader> LogReader::read_header() {
-  if (absl::Status status = fill(kSectorBytes); !status.ok()) return status;
+  if (absl::Status status = fill(kFrameUnitBytes); !status.ok()) return status;
   FrameHeader header;
   const bool valid = decode_frame_header(plan_.instance, buffered(), header) == FrameError::kNone &&
                      header.segment == segment_ && header.offset == offset_;

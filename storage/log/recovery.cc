@@ -88,6 +88,7 @@ class RecoveryReader::Implementation {
   bool joined_ = true;     // the log and the snapshot's cut are of one history, as far as is known
   bool replaced_ = false;  // not joined, but a later leader's snapshot explains it: no damage
   bool done_ = false;
+  bool shares_sectors_ = false;  // this segment's writer went on in sectors with synced frames
   // Until the log's end, `last` is the newest record read, even if a later segment supersedes it.
   RecoveredLog result_;
 };
@@ -174,6 +175,7 @@ absl::Status RecoveryReader::Implementation::enter_segment(size_t index) {
   result_.cut_by_damage = next.start.cut_by_damage;
   result_.commit = std::max(result_.commit, next.header.commit);
   result_.clean_stop = false;
+  shares_sectors_ = false;
   position_ = kStartFrameBytes;
   return absl::OkStatus();
 }
@@ -202,7 +204,7 @@ absl::Status RecoveryReader::Implementation::check_cut() {
 absl::StatusOr<bool> RecoveryReader::Implementation::read_some(size_t max_bytes,
                                                                RecoverySlice& slice) {
   slice.records_.clear();
-  uint64_t want = std::max<uint64_t>(max_bytes, kSectorBytes);
+  uint64_t want = std::max<uint64_t>(max_bytes, kFrameUnitBytes);
   while (!done_ && slice.records_.empty()) {
     absl::Status status = read_frames(want, slice);
     if (options_.member && absl::IsDataLoss(status))
@@ -250,7 +252,7 @@ absl::StatusOr<RecoveryReader::Implementation::Parsed> RecoveryReader::Implement
     if (decode_frame_header(instance, bytes, header) != FrameError::kNone) {
       // At the end of a buffer, not of the segment, the header may just not have been read.
       const bool cut_short = bytes.size() < kFrameHeaderBytes && position_ + bytes.size() < limit();
-      return Parsed{.stopped = !cut_short, .need = cut_short ? kSectorBytes : 0};
+      return Parsed{.stopped = !cut_short, .need = cut_short ? kFrameUnitBytes : 0};
     }
     const uint64_t size = frame_bytes(header.payload_bytes);
     const bool ours = header.segment == segment().number && header.offset == position_ &&
@@ -274,6 +276,7 @@ absl::Status RecoveryReader::Implementation::take_frame(const FrameHeader& heade
                                                         RecoverySlice& slice) {
   const std::string_view payload = frame.substr(kFrameHeaderBytes, header.payload_bytes);
   result_.clean_stop = header.kind == FrameKind::kCleanStop;
+  shares_sectors_ |= header.synced_up_to % options_.sector_bytes != 0;
   if (header.first_lsn != result_.last.lsn.next()) {
     return corrupt(segment(), position_,
                    base::concat("a frame that begins with lsn ", header.first_lsn.value(),
@@ -345,6 +348,7 @@ absl::StatusOr<TailScan> RecoveryReader::Implementation::scan_end() const {
   place.recycled_bytes = segment().start.recycled_bytes;
   place.file_bytes = segment().file_bytes;
   place.offset = position_;
+  if (shares_sectors_ && !result_.clean_stop) place.shared_sector_bytes = options_.sector_bytes;
   return scan_tail(*file_, place);
 }
 
@@ -392,14 +396,19 @@ void RecoveryReader::Implementation::note_tail(const TailScan& scan, const Recov
     result_.hard_state = std::max(result_.hard_state, scan.hard_state);
     result_.claim_unknown |= scan.claim_unknown || scan.missed;
     message = base::concat(segment().path, ": torn tail at offset ", position_, ": ", row.reason,
-                           "; nothing of it was synced; ", scan.torn_end - position_,
+                           "; the log ends with lsn ", result_.last.lsn.value(), "; ",
+                           scan.torn_end - position_,
                            options_.read_only ? " bytes do not count" : " bytes are put aside in ",
-                           options_.read_only ? "" : torn_file_name(segment().number, position_));
-  } else if (bytes_left > 0 && scan.at != AtEnd::kZeros) {  // a file that has grown ahead
+                           options_.read_only ? "" : torn_file_name(segment().number, position_),
+                           "; ", kMayHaveBeenSynced);
+  } else if (bytes_left > 0 && scan.at != AtEnd::kZeros && !result_.clean_stop) {
+    // Zeros are a file that has grown ahead, and nothing is written after a clean stop.
     message = base::concat(segment().path, ": the log ends at offset ", position_, ", before ",
                            bytes_left, " bytes: ", row.reason);
   }
   if (!message.empty()) log(message);
+  // The first sector of the next segment may have held acknowledged writes beside its start.
+  result_.claim_unknown |= shares_sectors_ && !result_.clean_stop && list_.start_unreadable;
 }
 
 void RecoveryReader::Implementation::log(const std::string& message) const {

@@ -1,5 +1,5 @@
 // Recovery: reads the log of a data directory from a position on, in slices, every byte verified,
-// and tells a power cut's torn tail from corruption by the table in recovery_table.h.
+// and tells a torn tail from corruption by the table in recovery_table.h.
 // A RecoveryReader belongs to one thread at a time; its calls block on the disk. It changes
 // nothing: Wal::start makes the cut that it found durable.
 #pragma once
@@ -29,7 +29,8 @@ struct RecoveryOptions {
   // For a member of a cluster with several: damage ends the log and does not refuse the start, as
   // the peers have the records after it (RecoveredLog::damaged, restart_needed).
   bool member = false;
-  bool read_only = false;  // a tool's: the identity's boot may be the one that wrote the log
+  uint64_t sector_bytes = 512;  // of the disk; the log may have been written for another size
+  bool read_only = false;       // a tool's: the identity's boot may be the one that wrote the log
   // Receives what an operator should know: a torn tail, leftovers that were passed over. May be
   // null.
   std::function<void(std::string_view)> log;

@@ -18,10 +18,7 @@ absl::Status copy_range(FileSystem& files, const std::string& from, const std::s
                         uint64_t begin, uint64_t end) {
   auto source = files.open(from, OpenMode::kRead);
   if (!source.ok()) return source.status();
-  auto target = files.open(to, OpenMode::kCreate);
-  if (absl::IsAlreadyExists(target.status())) {
-    target = files.open(to, OpenMode::kReadWrite);  // from an earlier start that did not finish
-  }
+  auto target = create_anew(files, to);
   if (!target.ok()) return target.status();
   std::string piece;
   for (uint64_t at = begin; at < end; at += piece.size()) {

@@ -40,7 +40,20 @@ class TailScanner {
     if (in_torn_) result_.torn_end = std::max(result_.torn_end, offset + sector.size());
   }
 
-  const TailScan& result() const { return result_; }
+  // Where sectors are shared, the one behind the last readable header may have held any number of
+  // synced frames.
+  TailScan result() const {
+    TailScan scan = result_;
+    const uint64_t sector = place_.shared_sector_bytes;
+    if (sector == 0) return scan;
+    const bool no_frame = scan.at == AtEnd::kZeros || scan.at == AtEnd::kUnknown;
+    if (no_frame && place_.offset % sector == 0) {
+      scan.at = AtEnd::kSharedSector;
+      scan.torn_end = std::max(scan.torn_end, std::min(place_.offset + sector, place_.file_bytes));
+    }
+    scan.claim_unknown |= scan.at == AtEnd::kSharedSector || scan.at == AtEnd::kTornFrame;
+    return scan;
+  }
 
  private:
   bool belongs(const FrameHeader& header, uint64_t offset) const {
@@ -85,10 +98,10 @@ class TailScanner {
     if (ours) return AtEnd::kTornFrame;
     if (decodes) return AtEnd::kLeftover;
     if (all_zero(sector)) {
-      return sector.size() < kSectorBytes ? AtEnd::kEndOfFile : AtEnd::kZeros;
+      return sector.size() < kFrameUnitBytes ? AtEnd::kEndOfFile : AtEnd::kZeros;
     }
     const bool damaged =
-        offset >= place_.recycled_bytes || sector.size() < kSectorBytes ||
+        offset >= place_.recycled_bytes || sector.size() < kFrameUnitBytes ||
         (place_.boot != 0 && resembles_frame_header(sector, place_.segment, offset, place_.boot));
     return damaged ? AtEnd::kDamagedHeader : AtEnd::kUnknown;
   }
@@ -108,8 +121,9 @@ absl::StatusOr<TailScan> scan_tail(const File& file, const ScanPlace& place) {
     const auto got = file.read_at(at, buffer.data(), buffer.size());
     if (!got.ok()) return got.status();
     if (*got == 0) break;
-    for (size_t i = 0; i < *got; i += kSectorBytes) {
-      scanner.look_at(at + i, std::string_view(buffer).substr(i, std::min(kSectorBytes, *got - i)));
+    for (size_t i = 0; i < *got; i += kFrameUnitBytes) {
+      scanner.look_at(at + i,
+                      std::string_view(buffer).substr(i, std::min(kFrameUnitBytes, *got - i)));
     }
     at += *got;
   }

@@ -74,9 +74,10 @@ absl::StatusOr<SegmentFile> read_segment_start(FileSystem& files, const Recovery
   return segment;
 }
 
-// A file without a valid start may be the last one only, and only if nothing in it was ever synced.
+// A file without a valid start may be the last one only, and only if no frame in it says that the
+// start was synced.
 absl::Status check_unbegun(FileSystem& files, const RecoveryOptions& options,
-                           const SegmentFile& segment) {
+                           const SegmentFile& segment, SegmentList& list) {
   auto file = files.open(segment.path, OpenMode::kRead);
   if (!file.ok()) return file.status();
   (*file)->forget_cached(0, 0);
@@ -91,9 +92,11 @@ absl::Status check_unbegun(FileSystem& files, const RecoveryOptions& options,
   if (row.verdict == Verdict::kCorrupt) {
     return absl::DataLossError(base::concat(segment.path, ": corrupt at offset 0: ", row.reason));
   }
-  if (row.verdict == Verdict::kTornTail && options.log != nullptr) {
+  list.start_unreadable =
+      row.verdict == Verdict::kTornTail || (segment.file_bytes > 0 && scan->at != AtEnd::kLeftover);
+  if (list.start_unreadable && options.log != nullptr) {
     options.log(
-        base::concat(segment.path, ": begun, but its start did not reach the disk: passed over"));
+        base::concat(segment.path, ": no valid start, so it is passed over; ", kMayHaveBeenSynced));
   }
   return absl::OkStatus();
 }
@@ -223,7 +226,7 @@ void take_chain(std::vector<SegmentFile>& all, const Chain& chain, size_t wanted
 absl::Status take_unbegun(FileSystem& files, const RecoveryOptions& options,
                           std::vector<SegmentFile>& all, SegmentList& list) {
   if (all.empty() || all.back().begun) return absl::OkStatus();
-  if (absl::Status status = check_unbegun(files, options, all.back()); !status.ok()) {
+  if (absl::Status status = check_unbegun(files, options, all.back(), list); !status.ok()) {
     if (!options.member || !absl::IsDataLoss(status)) return status;
     list.damage = std::string(status.message());
     list.next_segment = all.back().number + 1;

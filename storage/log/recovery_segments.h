@@ -29,6 +29,7 @@ struct SegmentList {
   // Before a gap that a snapshot covers, or before the log began anew: nothing is read from them.
   std::vector<SegmentFile> older;
   std::optional<SegmentFile> unbegun;  // a last file without a valid start
+  bool start_unreadable = false;       // it may have had one: no older start is in its place
   std::vector<uint64_t> spares;
   size_t first = 0;           // in `begun`: the segment with the first record wanted
   uint64_t next_segment = 1;  // number of `unbegun`, or one more than any

@@ -10,7 +10,7 @@ namespace {
 constexpr std::optional<AtEnd> kAnything = std::nullopt;
 constexpr std::optional<Beyond> kAnyBeyond = std::nullopt;
 
-constexpr std::array<RecoveryRow, 11> kRows = {{
+constexpr std::array<RecoveryRow, 12> kRows = {{
     // The next segment has begun: it was written only after all of this one was synced.
     {kAnything, kAnyBeyond, Successor::kHere, Verdict::kNextSegment, "the segment is complete"},
     {kAnything, kAnyBeyond, Successor::kFurther, Verdict::kCorrupt,
@@ -20,21 +20,23 @@ constexpr std::array<RecoveryRow, 11> kRows = {{
     // The last segment, with a later frame that vouches for this place.
     {kAnything, Beyond::kSynced, Successor::kNone, Verdict::kCorrupt,
      "damaged below what a later frame says was synced"},
-    // The last segment, with later frames that do not: sectors of one or more unfinished writes
+    // The last segment, with later frames that do not: perhaps sectors of unfinished writes
     // reached the disk out of order.
     {kAnything, Beyond::kUnsynced, Successor::kNone, Verdict::kTornTail,
-     "the last writes did not reach the disk whole"},
+     "the last writes are not whole"},
     // Nothing of ours further on.
     {AtEnd::kEndOfFile, Beyond::kNothing, Successor::kNone, Verdict::kEndOfLog, "end of file"},
     {AtEnd::kZeros, Beyond::kNothing, Successor::kNone, Verdict::kEndOfLog, "zero-filled tail"},
     {AtEnd::kLeftover, Beyond::kNothing, Successor::kNone, Verdict::kEndOfLog,
      "leftover frames of a recycled segment"},
     {AtEnd::kUnknown, Beyond::kNothing, Successor::kNone, Verdict::kEndOfLog,
-     "leftover bytes of a recycled segment"},
+     "leftover bytes of a recycled segment, unless the disk has destroyed a last write there"},
     {AtEnd::kDamagedHeader, Beyond::kNothing, Successor::kNone, Verdict::kTornTail,
-     "the last write did not reach the disk whole, its header is damaged"},
+     "the header of the last write is damaged"},
     {AtEnd::kTornFrame, Beyond::kNothing, Successor::kNone, Verdict::kTornTail,
-     "the last write did not reach the disk whole"},
+     "the last write is not whole"},
+    {AtEnd::kSharedSector, Beyond::kNothing, Successor::kNone, Verdict::kTornTail,
+     "the log was written for smaller sectors, and this one may have held several writes"},
 }};
 
 }  // namespace

@@ -15,11 +15,14 @@ enum class AtEnd : uint8_t {
   kZeros,          // a sector of zeros
   kLeftover,       // an old frame in a recycled file: other segment, other offset or earlier boot
   kUnknown,        // no frame, in the part of the file that existed before: leftover bytes, or a
-                   // sector that never reached the disk
+                   // destroyed sector
   kDamagedHeader,  // no frame, though this segment's writer must have written here
   kTornFrame,      // a header of this segment whose payload does not verify
+  // Zeros or unknown bytes from the beginning of a sector on, in a segment whose writer went on in
+  // sectors with synced frames. So a power cut may have destroyed those.
+  kSharedSector,
 };
-inline constexpr int kAtEndCount = 6;
+inline constexpr int kAtEndCount = 7;
 
 // Headers of this segment and boot further on.
 enum class Beyond : uint8_t {
@@ -34,8 +37,8 @@ enum class Successor : uint8_t { kNone, kHere, kFurther, kBefore };
 inline constexpr int kSuccessorCount = 4;
 
 enum class Verdict : uint8_t {
-  kEndOfLog,  // nothing was lost
-  kTornTail,  // what follows was never synced: cut, kept aside
+  kEndOfLog,  // nothing shows a further write
+  kTornTail,  // the last writes are damaged, and may have been synced: cut, kept aside, doubted
   kNextSegment,
   kCorrupt,  // synced bytes are damaged: refuse to start
 };
@@ -49,6 +52,11 @@ struct RecoveryRow {
 
   bool matches(AtEnd at_end, Beyond is_beyond, Successor is_successor) const;
 };
+
+// What is said with every torn tail. No frame can say that it was synced itself.
+inline constexpr std::string_view kMayHaveBeenSynced =
+    "whether it was synced and acknowledged is not known: a power cut during a write leaves this, "
+    "and so does later damage";
 
 std::span<const RecoveryRow> recovery_rows();
 

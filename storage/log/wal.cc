@@ -16,7 +16,6 @@ namespace {
 constexpr size_t kMaxBatchBytes = size_t{1} << 20;
 constexpr size_t kMaxFreeBuffers = 4;
 constexpr uint64_t kSyncIntervalMs = 1000;  // everysec
-constexpr uint64_t kSegmentStartFrameBytes = frame_bytes(kSegmentStartBytes);
 
 }  // namespace
 
@@ -33,6 +32,7 @@ Wal::Wal(FileSystem& files, WalOptions options, const Identity& identity,
               .monotonic_us = options_.monotonic_us,
               .segment_bytes = options_.segment_bytes,
               .grow_bytes = options_.grow_bytes,
+              .sector_bytes = options_.sector_bytes,
               .next_segment = recovered.next_segment,
               .next_segment_exists = recovered.next_segment_exists,
               .previous_segment = recovered.segments.empty() ? 0 : recovered.segments.back().number,
@@ -225,9 +225,10 @@ std::unique_ptr<WriteJob> Wal::take_stop_job(uint64_t now_ms) {
 }
 
 bool Wal::needs_segment(uint64_t job_bytes) const {
-  if (must_begin_segment_ || cut_.has_value()) return true;
+  if (must_begin_segment_ || cut_.has_value() || !writer_.takes_frames()) return true;
   const uint64_t end = segments_.back().end;
-  return end > kSegmentStartFrameBytes && end + job_bytes > options_.segment_bytes;
+  const bool only_its_start = end <= options_.sector_bytes;
+  return !only_its_start && end + job_bytes > options_.segment_bytes;
 }
 
 absl::StatusOr<std::vector<Wal::Spare>> Wal::measure_spares(FileSystem& files,
@@ -301,11 +302,12 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   job->clean_stop_ = stop;
   job->sync_ = stop || job->hard_state_.has_value() || job->ends_segment_ || sync_is_due(now_ms);
   if (job->sync_) sync_requested_ = false;
+  job->written_bytes_ = 0;
   job->began_segment_ = false;
   job->left_empty_.reset();
   const uint64_t small_frames = (job->hard_state_.has_value() ? 1 : 0) + (stop ? 1 : 0);
   job->begin_segment_ = needs_segment((job->records_.empty() ? 0 : frame_bytes(job_bytes_)) +
-                                      small_frames * kSectorBytes);
+                                      small_frames * kFrameUnitBytes);
   CHECK(!cut_.has_value() || cut_->last == written_);
   job->makes_cut_ = job_has_cut_ = cut_.has_value();
   job->restart_ = cut_.has_value() && cut_->restart;
@@ -374,6 +376,7 @@ void Wal::note_segment(const WriteJob& job) {
 
 void Wal::note_success(const WriteJob& job) {
   if (!job.records_.empty()) ++batches_;
+  appended_bytes_ += job.written_bytes_ - job.record_bytes_;
   if (job.hard_state_.has_value()) hard_state_ = *job.hard_state_;
   if (job.began_segment_) {
     // If doubt has ended meanwhile, the new segment's start still records it: begin another one.

@@ -32,6 +32,7 @@ struct WalOptions {
   std::string directory;
   uint64_t segment_bytes = 64 << 20;
   uint64_t grow_bytes = 0;  // how far a segment's file may grow ahead of what is written
+  uint64_t sector_bytes = kFrameUnitBytes;  // the disk's (SectorSize); a sync ends with a sector
   FsyncPolicy fsync = FsyncPolicy::kAlways;
   uint64_t keep_bytes = 0;  // retention beyond what the newest snapshot needs
   size_t max_spares = 2;    // retired segments kept to be overwritten
@@ -151,9 +152,12 @@ class Wal {
 
   bool job_is_out() const { return job_is_out_; }
   size_t queued_bytes() const { return queued_bytes_; }
-  uint64_t appended_bytes() const { return appended_bytes_; }  // of records, since the start
-  Position last() const { return last_; }                      // newest queued or written record
-  Position written() const { return written_; }                // newest record in the file
+  // By how much the log has grown since the start: a record counts when it is queued, frame headers
+  // and padding when they are written.
+  uint64_t appended_bytes() const { return appended_bytes_; }
+  uint64_t sector_bytes() const { return options_.sector_bytes; }
+  Position last() const { return last_; }        // newest queued or written record
+  Position written() const { return written_; }  // newest record in the file
   Position synced() const { return synced_; }  // newest record that is synced, whatever the policy
   Position durable() const { return options_.fsync == FsyncPolicy::kAlways ? synced_ : written_; }
   Lsn oldest_lsn() const;  // first lsn that the segments on disk can still give

@@ -34,7 +34,11 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
   }
   if (clean_stop_ && writer_->synced() < writer_->end()) {
     // The marker says that everything before it is durable: so sync that before writing the marker.
-    if (absl::Status status = writer_->sync(); !status.ok()) return status;
+    pieces_.clear();
+    add_padding(writer_->end());
+    absl::Status status = write_pieces();
+    if (status.ok()) status = writer_->sync();
+    if (!status.ok()) return status;
   }
   absl::Status status = write_frames();
   if (status.ok() && sync_ && writer_->synced() < writer_->end()) status = writer_->sync();
@@ -54,8 +58,23 @@ absl::Status WriteJob::write_frames() {
   if (clean_stop_) {
     stop_frame_.assign(kFrameHeaderBytes, '\0');
     add_small_frame(FrameKind::kCleanStop, last_, stop_frame_, at);
+  } else if (sync_) {  // the marker has to be the last frame, and nothing is written behind it
+    add_padding(at);
   }
-  return pieces_.empty() ? absl::OkStatus() : writer_->write(pieces_);
+  return write_pieces();
+}
+
+absl::Status WriteJob::write_pieces() {
+  if (pieces_.empty()) return absl::OkStatus();
+  const uint64_t begin = writer_->end();
+  absl::Status status = writer_->write(pieces_);
+  written_bytes_ += writer_->end() - begin;
+  return status;
+}
+
+void WriteJob::add_padding(uint64_t at) {
+  const std::string_view padding = writer_->padding(at, last_, commit_);
+  if (!padding.empty()) pieces_.push_back(padding);
 }
 
 void WriteJob::add_small_frame(FrameKind kind, Position last, std::string& frame, uint64_t& at) {
@@ -72,7 +91,7 @@ void WriteJob::add_small_frame(FrameKind kind, Position last, std::string& frame
 }
 
 void WriteJob::add_records(uint64_t& at) {
-  static constexpr std::array<char, kSectorBytes> kZeros{};
+  static constexpr std::array<char, kFrameUnitBytes> kZeros{};
   const bool shared = long_record_ != nullptr;
   FrameHeader header;
   header.kind = FrameKind::kRecords;

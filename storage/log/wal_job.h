@@ -24,8 +24,8 @@ struct LogOpening {
   std::function<absl::Status()> after;
 };
 
-// One gather write and one sync: hard state, records, clean-stop marker, whichever there are. Where
-// the segment is full the next one is begun first.
+// One gather write and one sync: hard state, records, padding or clean-stop marker, whichever there
+// are. Where the segment is full the next one is begun first.
 class WriteJob {
  public:
   // Blocks on the disk. Call once.
@@ -39,6 +39,8 @@ class WriteJob {
   absl::Status write_frames();
   void add_small_frame(FrameKind kind, Position last, std::string& frame, uint64_t& at);
   void add_records(uint64_t& at);
+  void add_padding(uint64_t at);
+  absl::Status write_pieces();
 
   WalWriter* writer_ = nullptr;
   std::shared_ptr<const LogOpening> opening_;  // null once the log has begun
@@ -71,6 +73,7 @@ class WriteJob {
 
   // Outcome:
   absl::Status status_;
+  uint64_t written_bytes_ = 0;  // of frames
   bool began_segment_ = false;
   bool found_full_ = false;  // the disk was full at the first try
   // A segment that this job began and then had no room to write to: it holds nothing but its start.

@@ -1,6 +1,7 @@
 #include "storage/log/wal_writer.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 #include <vector>
 
@@ -22,7 +23,9 @@ absl::Status fatal(const absl::Status& status) {
 }  // namespace
 
 WalWriter::WalWriter(FileSystem& files, Options options)
-    : files_(files), options_(std::move(options)) {}
+    : files_(files), options_(std::move(options)) {
+  CHECK(std::has_single_bit(options_.sector_bytes) && options_.sector_bytes >= kFrameUnitBytes);
+}
 
 absl::Status WalWriter::sync() {
   const uint64_t begin_us = options_.monotonic_us != nullptr ? options_.monotonic_us() : 0;
@@ -66,10 +69,9 @@ absl::Status WalWriter::begin_segment(const LogState& state, std::optional<uint6
     options_.previous_segment = 0;
     options_.previous_end = 0;
   }
-  absl::Status status = open_next(spare);
-  if (status.ok()) status = write_start(state);
+  const absl::Status status = open_next(spare);
   if (absl::IsResourceExhausted(status)) note_full();
-  return status;
+  return status.ok() ? write_start(state) : status;
 }
 
 absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
@@ -127,14 +129,13 @@ absl::Status WalWriter::write_start(const LogState& state) {
   header.last = state.last;
   header.commit = state.commit;
   seal(header, 0, frame.data(), frame.size());
-  const std::array<std::string_view, 1> pieces = {std::string_view(frame.data(), frame.size())};
-  if (absl::Status status = file_->write_at(0, pieces); !status.ok()) {
+  const std::array<std::string_view, 2> pieces = {std::string_view(frame.data(), frame.size()),
+                                                  padding(frame.size(), state.last, state.commit)};
+  if (absl::Status status = write(pieces); !status.ok()) {
     // Without its start nothing in the file counts: the next try writes it again.
     file_.reset();
     return status;
   }
-  end_ = frame.size();
-  if (absl::Status status = grow_ahead(end_); !status.ok()) return status;
   if (absl::Status status = sync(); !status.ok()) return status;
   ++options_.next_segment;
   options_.next_segment_exists = false;
@@ -146,16 +147,31 @@ void WalWriter::seal(FrameHeader header, uint64_t at, char* frame, size_t size,
   header.segment = segment_;
   header.offset = at;
   header.boot = options_.identity.boot;
-  header.batch = ++batch_;
+  header.batch = is_padding(header) ? batch_ : ++batch_;
   header.synced_up_to = synced_;
   seal_frame(options_.identity.instance, header, frame, size, behind);
 }
 
+std::string_view WalWriter::padding(uint64_t at, Position last, Lsn commit) {
+  const uint64_t sector = options_.sector_bytes;
+  const uint64_t size = (sector - at % sector) % sector;
+  // Sealing writes only the headers, so the zeros between them are never written again.
+  if (padding_.size() < size) padding_.resize(size);
+  FrameHeader header;
+  header.first_lsn = last.lsn.next();
+  header.last = last;
+  header.commit = commit;
+  for (uint64_t done = 0; done < size; done += kFrameUnitBytes) {
+    seal(header, at + done, padding_.data() + done, kFrameUnitBytes);
+  }
+  return {padding_.data(), size};
+}
+
 absl::Status WalWriter::write(std::span<const std::string_view> frames) {
-  CHECK(file_ != nullptr) << "a segment has begun";
+  CHECK(takes_frames()) << "a segment has begun, and its last sector holds nothing synced";
   uint64_t size = 0;
   for (const std::string_view frame : frames) size += frame.size();
-  CHECK(size % kSectorBytes == 0);
+  CHECK(size % kFrameUnitBytes == 0);
   absl::Status status = file_->write_at(end_, frames);
   if (status.ok()) {
     end_ += size;
@@ -200,12 +216,13 @@ absl::Status WalWriter::write_zeros(uint64_t begin, uint64_t end) {
 // twice the work. So the file grows by many frames at a time, and most syncs find its size
 // unchanged. Writing the zeros takes time too, so the step follows the size of the last write.
 absl::Status WalWriter::grow_ahead(uint64_t written) {
-  constexpr uint64_t kLeastGrowthBytes = 128 << 10;
+  constexpr uint64_t kLeastGrowthSectors = 256;
   constexpr uint64_t kWritesPerGrowth = 32;
   if (end_ <= file_bytes_) return absl::OkStatus();
   file_bytes_ = end_;
+  const uint64_t least = kLeastGrowthSectors * options_.sector_bytes;
   const uint64_t growth =
-      std::min(std::max(kLeastGrowthBytes, kWritesPerGrowth * written), options_.grow_bytes);
+      std::min(std::max(least, kWritesPerGrowth * written), options_.grow_bytes);
   const uint64_t target = std::min(end_ + growth, options_.segment_bytes);
   if (!always_syncs_ || !may_grow_ || target <= end_) return absl::OkStatus();
   const absl::Status status = write_zeros(end_, target);

@@ -1,6 +1,9 @@
 // The disk side of the WAL: the segment being written, and how the next one begins. Driven by one
 // job at a time (wal_job.h), on whatever thread that runs.
 //
+// No write touches a sector that holds synced frames: a sync is preceded by padding up to the end
+// of the sector, or else it is the last one of its segment.
+//
 // Errors: kResourceExhausted only if the disk was full and nothing of the call took effect;
 // every other error, and any failed sync whatever its reason, ends the process and is never
 // retried.
@@ -44,6 +47,7 @@ class WalWriter {
     uint64_t (*monotonic_us)() = nullptr;  // null: syncs are not timed
     uint64_t segment_bytes = 0;            // how large a segment is meant to become
     uint64_t grow_bytes = 0;               // how far a file may grow ahead of the frames
+    uint64_t sector_bytes = kFrameUnitBytes;
     uint64_t next_segment = 1;
     bool next_segment_exists = false;  // as a file without a valid start
     uint64_t previous_segment = 0;     // of the log; 0: there is none
@@ -70,8 +74,12 @@ class WalWriter {
   void seal(FrameHeader header, uint64_t at, char* frame, size_t size,
             std::span<const std::string_view> behind = {});
 
+  // Sealed frames that fill the rest of the sector from `at` on; valid until the next call. `last`
+  // is the newest record before them.
+  std::string_view padding(uint64_t at, Position last, Lsn commit);
+
   // Writes whole frames at the end. On kResourceExhausted nothing of them is left, and that is
-  // synced; the file keeps the blocks that it had.
+  // synced; the file keeps the blocks that it had. REQUIRES: takes_frames().
   absl::Status write(std::span<const std::string_view> frames);
   absl::Status sync();
   // Begins to write unsynced frames to the disk, a full MiB at a time. Under every policy replies
@@ -84,6 +92,8 @@ class WalWriter {
   uint64_t synced() const { return synced_; }
   uint64_t file_bytes() const { return file_bytes_; }
   bool open() const { return file_ != nullptr; }
+  // False also after a sync inside a sector: the log has to go on in the next segment.
+  bool takes_frames() const { return open() && synced_ % options_.sector_bytes == 0; }
   bool next_segment_exists() const { return options_.next_segment_exists; }
   uint64_t syncs() const { return syncs_; }
   uint64_t last_sync_us() const { return last_sync_us_; }
@@ -102,6 +112,7 @@ class WalWriter {
   FileSystem& files_;
   Options options_;
   std::unique_ptr<File> file_;
+  std::string padding_;
   uint64_t segment_ = 0;
   uint64_t end_ = 0;           // of the frames written
   uint64_t synced_ = 0;        // ≤ end_

@@ -158,6 +158,7 @@ bool RdbReader::take_fact() {
   if (!input_.take_string(text)) return false;
   const std::string name(text.substr(0, 64));
   if (!input_.take_string(text)) return false;
+  if (name == "lua" && keeps_scripts_) scripts_.emplace_back(text);
   text = text.substr(0, 64);
   // Valkey says both, and as redis-ver the one that it has come from.
   if (name == "valkey-ver") {

@@ -55,6 +55,9 @@ class RdbReader {
   [[nodiscard]] const RdbFacts& facts() const { return facts_; }
   // The code of each library of functions, as far as the file has been read.
   [[nodiscard]] const std::vector<std::string>& libraries() const { return libraries_; }
+  // The scripts of EVALSHA, which Redis up to 6.2 writes for replicas. Only after keep_scripts().
+  [[nodiscard]] const std::vector<std::string>& scripts() const { return scripts_; }
+  void keep_scripts() { keeps_scripts_ = true; }
 
  private:
   RdbReader(RdbInput& input, std::string path) : input_(input), path_(std::move(path)) {}
@@ -67,7 +70,8 @@ class RdbReader {
   RdbInput& input_;
   const std::string path_;
   RdbFacts facts_;
-  std::vector<std::string> libraries_;
+  std::vector<std::string> libraries_, scripts_;
+  bool keeps_scripts_ = false;
   RdbFieldNames field_names_;
   uint64_t database_ = 0;
 };

@@ -35,8 +35,9 @@ inline constexpr uint64_t kRdbEntryHasNamesOfNode = 2;
                                std::string& rows);
 
 // Appends a type and the stream: the oldest type from which Redis gets the whole state, except for
-// the active times of consumers. These are written only if that type has them.
-void append_stream_value(const Stream& stream, std::string& out);
+// the active times of consumers. These are written only if that type has them, or with
+// `active_times`, for a reader that is known to be as new as Redis 7.2.
+void append_stream_value(const Stream& stream, std::string& out, bool active_times = false);
 
 // Type 15 does not say how many entries a group has read. This is what Redis assumes.
 [[nodiscard]] inline uint64_t assumed_entries_read(StreamId delivered, uint64_t length,

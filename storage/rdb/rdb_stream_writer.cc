@@ -33,13 +33,14 @@ bool fits_oldest_stream_type(const Stream& stream) {
   return true;
 }
 
-// Active times do not count: nearly every stream with a consumer has some, and Redis before 7.2
-// could load none of these streams.
-RdbType oldest_type_of_stream(const Stream& stream) {
+// Active times count only on request: nearly every stream with a consumer has some, and Redis
+// before 7.2 could load none of these streams.
+RdbType oldest_type_of_stream(const Stream& stream, bool active_times) {
   for (const StreamGroup& group : stream.groups()) {
     if (!stream.released(group.name).empty()) return RdbType::kStream5;
   }
   if (stream.idempotence().has_value()) return RdbType::kStream4;
+  if (active_times && !stream.groups().empty()) return RdbType::kStream3;
   return fits_oldest_stream_type(stream) ? RdbType::kStream : RdbType::kStream2;
 }
 
@@ -144,8 +145,8 @@ void append_idempotence(const Stream& stream, std::string& out) {
 
 }  // namespace
 
-void append_stream_value(const Stream& stream, std::string& out) {
-  const RdbType type = oldest_type_of_stream(stream);
+void append_stream_value(const Stream& stream, std::string& out, bool active_times) {
+  const RdbType type = oldest_type_of_stream(stream, active_times);
   const bool oldest = type == RdbType::kStream;
   out += static_cast<char>(type);
   const auto entries = stream.entries();

@@ -152,6 +152,20 @@ std::optional<RegionProgress> decode_region_progress(std::string_view bytes) {
   return fields.done() ? std::optional(std::move(progress)) : std::nullopt;
 }
 
+std::string encode(const StoredTime& time) {
+  std::string out;
+  append_varint(static_cast<uint64_t>(time.time_ms), out);
+  append_varint(static_cast<uint64_t>(time.stamps_ahead_ms), out);
+  return out;
+}
+
+std::optional<StoredTime> decode_stored_time(std::string_view bytes) {
+  constexpr int64_t kMostMs = int64_t{1} << 48;
+  FieldReader fields(bytes);
+  const StoredTime time{fields.number(kMostMs), fields.number(kMostMs)};
+  return fields.done() ? std::optional(time) : std::nullopt;
+}
+
 std::string encode(const RegionMark& mark) {
   std::string out;
   append_hlc(mark.settled, out);

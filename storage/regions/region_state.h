@@ -1,4 +1,4 @@
-// What a region's log says about the regions: three strings of the system database. The leader
+// What a region's log says about the regions: four strings of the system database. The leader
 // writes them with ordinary effects, so undo, snapshots and digests need no code for them.
 // docs/wal-format.md has the bytes. Plain values, any thread.
 #pragma once
@@ -19,9 +19,12 @@ namespace kvorum::storage {
 inline constexpr std::string_view kRegionTableKey = "regions";
 inline constexpr std::string_view kRegionProgressKey = "regions-progress";
 inline constexpr std::string_view kRegionMarkKey = "regions-mark";
+inline constexpr std::string_view kRegionTimeKey = "regions-time";
 // A list of the newest conflicts (conflict.h), and a string that counts all.
 inline constexpr std::string_view kConflictsKey = "regions-conflicts";
 inline constexpr std::string_view kConflictCountKey = "regions-conflict-count";
+// In decimal, a format version that all regions have. The primary writes it for all.
+inline constexpr std::string_view kRegionVersionKey = "regions-version";
 
 // 1 to 64 letters, digits, dots, dashes and underscores.
 [[nodiscard]] bool is_region_name(std::string_view name);
@@ -121,6 +124,13 @@ struct RegionMark {
   bool operator==(const RegionMark&) const = default;
 };
 
+struct StoredTime {
+  // The newest time of day that the leader was sure of.
+  int64_t time_ms = 0;
+  // By how much stamps run ahead of the time of day.
+  int64_t stamps_ahead_ms = 0;
+};
+
 // The key of a base in its table. `missing`: of the entry that says that there was no such key.
 [[nodiscard]] std::string base_key(int database, std::string_view key, bool missing = false);
 inline constexpr uint8_t kMissingBaseFlag = 0x80;  // in the first byte, with the database
@@ -128,7 +138,9 @@ inline constexpr uint8_t kMissingBaseFlag = 0x80;  // in the first byte, with th
 [[nodiscard]] std::string encode(const RegionTable& table);
 [[nodiscard]] std::string encode(const RegionProgress& progress);
 [[nodiscard]] std::string encode(const RegionMark& mark);
+[[nodiscard]] std::string encode(const StoredTime& time);
 // nullopt: the bytes are none.
+[[nodiscard]] std::optional<StoredTime> decode_stored_time(std::string_view bytes);
 [[nodiscard]] std::optional<RegionTable> decode_region_table(std::string_view bytes);
 [[nodiscard]] std::optional<RegionProgress> decode_region_progress(std::string_view bytes);
 [[nodiscard]] std::optional<RegionMark> decode_region_mark(std::string_view bytes);

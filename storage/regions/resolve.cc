@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "base/check.h"
+#include "storage/disk/byte_order.h"
 #include "storage/regions/change_values.h"
+#include "storage/regions/content_digest.h"
 #include "storage/regions/list_removal.h"
 #include "storage/values/string_differences.h"
 
@@ -81,6 +83,9 @@ class Resolution {
  private:
   bool make_effects(ChangeKind kind) {
     if (kind == ChangeKind::kOverwrite || kind == ChangeKind::kExpiry) return replace();
+    if (kind == ChangeKind::kFirstExpiry) {
+      return (expiry_ms_ != 0 && expiry_ms_ <= own_.expiry_ms) || replace();
+    }
     if (kind == ChangeKind::kKeepExpiry) return set_string(own_.value);
     if (entry_ != nullptr && entry_->type() != own_.type) return false;
     switch (kind) {
@@ -324,15 +329,23 @@ class Resolution {
 
 }  // namespace
 
+std::string fingerprint(const Entry& entry) {
+  std::string bytes(kFingerprintBytes, '\0');
+  store_little_endian(bytes.data(), content_digest(entry));
+  return bytes;
+}
+
 bool resolve(const SharedChange& change, ExpiryMs time_ms, const Entry* entry, uint64_t hash_seed,
              absl::FunctionRef<void(const Effect&)> apply) {
-  if (change.kind != ChangeKind::kDeleteIfDue && change.kind != ChangeKind::kEvictIfDue) {
+  if (!frees_key(change.kind)) {
     return Resolution(change, time_ms, entry, hash_seed, apply).run(change.kind);
   }
-  if (entry != nullptr && entry->expires_by(change.effect.expiry_ms)) {
+  if (entry == nullptr) return true;
+  if (change.kind == ChangeKind::kEvictIfSame ? fingerprint(*entry) == change.effect.value
+                                              : entry->expires_by(change.effect.expiry_ms)) {
     apply({.kind = EffectKind::kDelete,
            .database = change.effect.database,
-           .evicted = change.kind == ChangeKind::kEvictIfDue,
+           .evicted = change.kind != ChangeKind::kDeleteIfDue,
            .key = change.effect.key});
   }
   return true;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "storage/keyspace/entry.h"
@@ -14,13 +15,17 @@ namespace kvorum::storage {
 // for all that comes from outside. REQUIRES: decode_effect() has given the effect.
 [[nodiscard]] bool is_valid(const SharedChange& change);
 
+// The value of a kEvictIfSame: a hash of type, contents and expiry that is equal in all regions.
+inline constexpr size_t kFingerprintBytes = 8;
+[[nodiscard]] std::string fingerprint(const Entry& entry);
+
 // Calls `apply` with the effects that the change has on `entry` (null: no key), in order; with none
 // if it changes nothing, except that a set, a new expiry, an append or an added integer always has
 // one, for its event. They name the change's database and key. Where the change's own effect can be
 // applied as it is, that very object is passed. `entry` is not used after the first call.
 //
 // `time_ms`: the time of day of the change's record. A key that is due by then counts as missing,
-// and is deleted first; but kDeleteIfDue and kEvictIfDue ignore the time. A seen expiry that is due
+// and is deleted first; but expiries and evictions ignore the time. A seen expiry that is due
 // by then counts as none.
 //
 // False: one server would refuse it (wrong type, no number, overflow, too large). It then does

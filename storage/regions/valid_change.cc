@@ -82,7 +82,10 @@ bool is_valid(const SharedChange& change) {
       return effect.kind == EffectKind::kSetExpiry;
     case ChangeKind::kDeleteIfDue:
     case ChangeKind::kEvictIfDue:
+    case ChangeKind::kFirstExpiry:
       return effect.kind == EffectKind::kSetExpiry && effect.expiry_ms != 0;
+    case ChangeKind::kEvictIfSame:
+      return sets_shared_string(effect) && effect.value.size() == kFingerprintBytes;
     case ChangeKind::kElements:
       return puts_or_takes_elements(effect);
     case ChangeKind::kAdd:

@@ -37,11 +37,9 @@ IncomingSnapshot::~IncomingSnapshot() {
 absl::Status IncomingSnapshot::write(uint64_t offset, std::string_view bytes) {
   CHECK(file_ != nullptr) << "finished";
   CHECK_EQ(offset, offset_);
-  if (absl::Status status = file_->write_at(offset, {&bytes, 1}); !status.ok()) return status;
+  if (absl::Status status = write_snapshot_bytes(*file_, offset, bytes); !status.ok())
+    return status;
   offset_ += bytes.size();
-  if (offset_ - synced_offset_ < kSnapshotSyncBytes) return absl::OkStatus();
-  if (absl::Status status = file_->sync(); !status.ok()) return status;
-  synced_offset_ = offset_;
   return absl::OkStatus();
 }
 

@@ -54,7 +54,6 @@ class IncomingSnapshot {
   const std::string temporary_path_;
   std::unique_ptr<File> file_;
   uint64_t offset_ = 0;
-  uint64_t synced_offset_ = 0;
   bool temporary_ = false;  // the file with the temporary name is there
 };
 

@@ -43,6 +43,18 @@ bool parse_name(std::string_view name, std::string_view prefix, std::string_view
 
 }  // namespace
 
+absl::Status write_snapshot_bytes(File& file, uint64_t offset, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const std::string_view part = bytes.substr(0, kSnapshotSyncBytes - offset % kSnapshotSyncBytes);
+    absl::Status status = file.write_at(offset, {&part, 1});
+    offset += part.size();
+    bytes.remove_prefix(part.size());
+    if (status.ok() && offset % kSnapshotSyncBytes == 0) status = file.sync();
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 SnapshotFile::SnapshotFile(FileSystem& files, std::string directory, Lsn cut)
     : files_(files),
       directory_(std::move(directory)),
@@ -93,9 +105,6 @@ SnapshotFile::~SnapshotFile() {
 absl::Status SnapshotFile::write(const std::vector<UnwrittenBlock>& blocks) {
   for (const UnwrittenBlock& block : blocks) {
     if (absl::Status status = write_block(block); !status.ok()) return status;
-    if (offset_ - synced_offset_ < kSnapshotSyncBytes) continue;
-    if (absl::Status status = file_->sync(); !status.ok()) return status;
-    synced_offset_ = offset_;
   }
   return absl::OkStatus();
 }
@@ -117,12 +126,16 @@ absl::Status SnapshotFile::write_block(const UnwrittenBlock& block) {
   const std::string_view head_bytes(head.data(), head.size());
   if (next_number_ == 0) seed_ = block_header_crc(head_bytes);
 
-  const std::array<std::string_view, 2> pieces = {head_bytes, block.bytes};
-  if (absl::Status status = file_->write_at(offset_, pieces); !status.ok()) return status;
-  if (block.value != nullptr) {
-    const uint64_t behind = offset_ + head.size() + block.bytes.size();
-    if (absl::Status status = write_value(*block.value, behind); !status.ok()) return status;
+  const uint64_t behind = offset_ + head.size() + block.bytes.size();
+  absl::Status status;
+  if (behind / kSnapshotSyncBytes == offset_ / kSnapshotSyncBytes) {  // one call will do
+    status = file_->write_at(offset_, std::array<std::string_view, 2>{head_bytes, block.bytes});
+  } else {
+    status = write_snapshot_bytes(*file_, offset_, head_bytes);
+    if (status.ok()) status = write_snapshot_bytes(*file_, offset_ + head.size(), block.bytes);
   }
+  if (status.ok() && block.value != nullptr) status = write_value(*block.value, behind);
+  if (!status.ok()) return status;
   offset_ += head.size() + block.size();
   ++next_number_;
   footer_written_ = block.kind == SnapshotBlockKind::kFooter;
@@ -135,11 +148,8 @@ absl::Status SnapshotFile::write_value(const LargeValue& value, uint64_t offset)
   absl::Status status;
   std::string collected;
   const auto write = [&](std::string_view bytes) {
-    if (status.ok() && !bytes.empty()) status = file_->write_at(offset, {&bytes, 1});
+    if (status.ok()) status = write_snapshot_bytes(*file_, offset, bytes);
     offset += bytes.size();
-    if (!status.ok() || offset - synced_offset_ < kSnapshotSyncBytes) return;
-    status = file_->sync();
-    synced_offset_ = offset;
   };
   value.visit_encoded([&](std::string_view piece) {
     if (collected.size() + piece.size() > kTogether) {

@@ -20,6 +20,11 @@ namespace kvorum::storage {
 // long.
 inline constexpr uint64_t kSnapshotSyncBytes = 4 << 20;
 
+// Writes the next bytes of a snapshot's file, and syncs it exactly at each multiple of that. So no
+// later write touches a sector with synced bytes.
+[[nodiscard]] absl::Status write_snapshot_bytes(File& file, uint64_t offset,
+                                                std::string_view bytes);
+
 class SnapshotFile {
  public:
   // Begins `snapshot-<lsn>.tmp`, in place of one that was left behind; or overwrites the spare, if
@@ -57,7 +62,6 @@ class SnapshotFile {
   uint64_t spare_bytes_ = 0;  // that the file had before; 0: it is a new one
   std::unique_ptr<File> file_;
   uint64_t offset_ = 0;
-  uint64_t synced_offset_ = 0;
   uint32_t next_number_ = 0;
   uint32_t seed_;
   bool footer_written_ = false;

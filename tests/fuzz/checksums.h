@@ -45,7 +45,7 @@ inline void seal_log(const storage::Identity& identity, std::string& file) {
     const bool frame_is_whole =
         std::string_view(frame + 4, 4) == "KVW1" && size <= file.size() - at;
     if (!frame_is_whole) {
-      at += storage::kSectorBytes;
+      at += storage::kFrameUnitBytes;
       continue;
     }
     if (kind == static_cast<uint64_t>(storage::FrameKind::kRecords)) {

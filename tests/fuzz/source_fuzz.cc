@@ -1,6 +1,7 @@
 // All that a source sends to a node after REPLICAOF: handshake, copy and commands. The node
 // acknowledges no more than it got, finds the same data after a restart, and can take writes again.
 // The first byte chooses the size of the pieces. An RDB file whose checksum is 0 is not checked.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -16,7 +17,8 @@
 #include "server/commands/whole_node.h"
 #include "server/engine/node.h"
 #include "server/engine/options/options.h"
-#include "server/migration/source/source_wire.h"
+#include "server/engine/session/script_interface.h"
+#include "server/migration/source/source_connection.h"
 #include "tests/fuzz/input.h"
 #include "tests/support/keyspace_contents.h"
 #include "tests/support/test_host.h"
@@ -24,10 +26,11 @@
 namespace kvorum::fuzz::source {
 namespace {
 
-// Opens no socket. It notes what the node does with its one connection.
+// Opens no socket. It notes what the node does with its link, and lets no probe through.
 class FakeDialler final : public server::Dialler {
  public:
   void dial(Slot dialled, const std::string& /*address*/) override {
+    if (dialled != server::kSourceSlot) return;
     CHECK(slot == 0) << "dialled twice";
     slot = dialled;
     ++dials;
@@ -40,7 +43,9 @@ class FakeDialler final : public server::Dialler {
     CHECK(offset >= acknowledged) << "takes an acknowledgement back";
     acknowledged = offset;
   }
-  void hang_up(Slot /*slot*/) override { slot = 0; }
+  void hang_up(Slot ended) override {
+    if (ended == slot) slot = 0;
+  }
 
   Slot slot = 0;  // 0: there is no connection
   int dials = 0;
@@ -53,7 +58,10 @@ class DiallingHost final : public server::TestHost {
   void log(server::LogLevel /*level*/, std::string_view message) override {
     if (traces) std::printf("%s\n", std::string(message).c_str());
   }
+  // No time limit ends a source's script.
+  void serve_while_busy(const server::Session& /*running*/) override { node->scripts().kill(); }
 
+  server::Node* node = nullptr;
   FakeDialler dialler;
   const bool traces = std::getenv("KVORUM_TRACE") != nullptr;
 };
@@ -61,8 +69,6 @@ class DiallingHost final : public server::TestHost {
 class Follower {
  public:
   Follower() {
-    // Or one short SETRANGE would take more memory than a fuzzer has.
-    CHECK(options_.set(*server::OptionTable::find("proto-max-bulk-len"), "1mb").ok());
     CHECK(options_.set(*server::OptionTable::find("segment-size"), "64kb").ok());
     open();
   }
@@ -106,6 +112,7 @@ class Follower {
  private:
   void open() {
     node_ = std::make_unique<server::Node>(options_, host_, server::whole_node());
+    host_.node = node_.get();
     CHECK(node_->start().ok());
     settle();
     CHECK(node_->loaded());
@@ -154,9 +161,22 @@ int64_t offset_after(std::string_view bytes) {
   return wire.offset() + static_cast<int64_t>(bytes.size());
 }
 
+// A source may build strings of 2 GiB with one short command. That is more than a fuzzer has.
+bool may_build_long_string(std::string_view bytes) {
+  constexpr size_t kLongOffsetDigits = 7;
+  const std::string text = base::lower(bytes);
+  size_t digits = 0;
+  for (size_t i = std::min({text.find("setrange"), text.find("setbit"), text.find("bitfield")});
+       i < text.size() && digits < kLongOffsetDigits; ++i) {
+    digits = text[i] >= '0' && text[i] <= '9' ? digits + 1 : 0;
+  }
+  return digits == kLongOffsetDigits;
+}
+
 void run(Input input) {
   const size_t piece_bytes = 7 * (size_t{1} + input.number());
   const std::string_view bytes = input.bytes(SIZE_MAX);
+  if (may_build_long_string(bytes)) return;
   Follower follower;
   CHECK(follower.follow(bytes, piece_bytes) <= offset_after(bytes)) << "acknowledges too much";
   follower.restart();

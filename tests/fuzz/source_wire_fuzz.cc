@@ -17,7 +17,7 @@ using Stage = SourceWire::Stage;
 
 struct Outcome {
   Stage stage = Stage::kGreeting;
-  std::string sent, copy, id;
+  std::string sent, copy, id, info;
   int64_t offset = 0;
   size_t command_bytes = 0;
   bool operator==(const Outcome&) const = default;
@@ -40,6 +40,7 @@ Outcome receive(const SourceWire::Greeting& greeting, std::string_view bytes, si
   }
   outcome.stage = wire.stage();
   outcome.id = wire.id();
+  outcome.info = wire.info();
   outcome.offset = wire.offset();
   CHECK(wire.failure().empty() == (outcome.stage != Stage::kFailed));
   // It goes into the log and into INFO.
@@ -64,6 +65,8 @@ void run(Input input) {
     greeting.id = std::string(40, 'a');
     greeting.offset = 1000;
   }
+  if ((choices & 8) != 0) greeting.host = "host";
+  greeting.asks_for_info = (choices & 16) != 0;
   const std::string_view bytes = input.bytes(SIZE_MAX);
   const Outcome whole = receive(greeting, bytes, SIZE_MAX);
   CHECK(receive(greeting, bytes, 1) == whole);

@@ -78,16 +78,35 @@ foreach(class IN ITEMS Tls ClusterInUse Join Garbage Misconfiguration)
 endforeach()
 
 set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>
-             KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>)
-foreach(test IN ITEMS migration.Following migration.Obstacles migration.Switch migration.Moves
+             KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare>
+             KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>
+             KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)
+set(source_tests source.Sentinels source.Orders source.Switch source.Overwrites source.Burden
+                 source.Settings)
+# A sanitizer's runtime has to be loaded first, and the clock of the node is preloaded.
+if(NOT KVORUM_SANITIZE)
+  list(APPEND source_tests source.WrongClock)
+endif()
+list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE source_classes)
+foreach(test IN ITEMS compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
+                      changes.LateConsumer
+                      equal_copy.In equal_copy.Out copy_cases.FromSource copy_cases.ToReplica
+                      copy_cases.ForServer
+                      migration.Following migration.Obstacles migration.Switch migration.Moves
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
-                      changes.Example)
+                      changes.Example power_loss.DestroyedSector ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
                                 ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})
   set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "${programs}")
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
+
+add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B
+                                            ${CMAKE_CURRENT_SOURCE_DIR}/equal_copy_test.py)
+set_tests_properties(
+  equal_copy.more_seeds PROPERTIES LABELS integration TIMEOUT 1800 ENVIRONMENT
+                                   "${programs};KVORUM_TEST_SEED=2;KVORUM_COPY_ROUNDS=5")
 
 # The same with each server in the folders of KVORUM_PEERS.
 string(REPLACE ":" ";" folders "$ENV{KVORUM_PEERS}")
@@ -99,7 +118,19 @@ foreach(folder IN LISTS folders)
   if(peer)
     add_test(NAME migration.with${peer}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer migration_test moving_out_test
+                     ${source_classes}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    add_test(NAME equal_copy.with${peer}
+             COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer equal_copy_test copy_cases_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties(equal_copy.with${peer} PROPERTIES LABELS integration TIMEOUT 900 ENVIRONMENT
+                                                           "${programs};KVORUM_PEER=${peer}")
+    add_test(NAME compare.with${peer}
+             COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer compare_test
+                     changes_test.LateConsumer
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties(compare.with${peer} PROPERTIES LABELS integration TIMEOUT 900
+                                                        ENVIRONMENT "${programs};KVORUM_PEER=${peer}")
     set_tests_properties(migration.with${peer} PROPERTIES LABELS integration TIMEOUT 2400
                                                           ENVIRONMENT "${programs};KVORUM_PEER=${peer}")
   endif()

@@ -5,8 +5,8 @@ import sqlite3
 import subprocess
 import unittest
 
-from migration_fixture import (ROOT, MigrationTest, Refused, contents, value_of, wait_for,
-                               write_at_random)
+from migration_fixture import (ROOT, MigrationTest, Refused, contents, encode_command, value_of,
+                               wait_for, write_at_random)
 
 
 def read_on(node, position, *options, login=()):
@@ -147,6 +147,120 @@ class Changes(MigrationTest):
         for start in ("OLDEST", "SNAPSHOT"):
             self.assertLessEqual({change[3] for change in read_on(node, start)[0]},
                                  {None, b"mine:1", b"mine:2", b"theirs", b"drop:1"})
+
+
+def replies_from(node, position, *options):
+    """Each as (position asked, position returned, changes), until there are no more."""
+    replies = []
+    while True:
+        following, changes = node.ask("CHANGES", position, *options)
+        if following == position and position.startswith(b"c"):
+            return replies
+        replies.append((position, following, changes))
+        position = following
+
+
+def bytes_of(changes):
+    return sum(100 + sum(map(len, change[5])) for change in changes)
+
+
+class LargeValues(MigrationTest):
+    def check_bounded(self, replies):
+        self.assertLess(max(bytes_of(changes) for _, _, changes in replies), 1_200_000)
+
+    def replay_in_pipeline(self, replies, copy):
+        with contextlib.closing(copy.endpoint.connect()) as connection:
+            for _, _, changes in replies:
+                connection.send_raw(b"".join(encode_command(change[5]) for change in changes))
+                for _ in changes:
+                    value_of(connection.read())
+
+    def test_a_snapshot_gives_large_keys_in_short_replies(self):
+        node, copy = self.node(), self.peer()
+        node.ask("EVAL", """
+            local long = string.rep('v', 20000)
+            for i = 1, 9000 do redis.call('XADD', 'stream', i, 'f', 'v') end
+            redis.call('XGROUP', 'CREATE', 'stream', 'g', 0)
+            redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'stream', '>')
+            redis.call('XTRIM', 'stream', 'MAXLEN', 8000)
+            for i = 1, 100 do
+              redis.call('HSET', 'hash', i, long)
+              redis.call('RPUSH', 'list', i .. long)
+              redis.call('SADD', 'set', i .. long)
+              redis.call('ZADD', 'zset', i, i .. long)
+              redis.call('XGROUP', 'CREATE', long .. long, i, 0, 'MKSTREAM')
+            end""", 0)
+        node.ask("SET", "string", self.rng.randbytes(5 << 20), "EX", 1000)
+        replies = replies_from(node, b"SNAPSHOT", "COUNT", 10**9)
+        self.check_bounded(replies)
+        self.replay_in_pipeline(replies, copy)
+        self.check_same(contents(copy), contents(node))
+
+    def test_a_large_record_comes_in_parts_whose_positions_hold_at_every_node(self):
+        cluster, copy = self.cluster(3, "--election-timeout-ms", "3000"), self.peer()
+        copy.ask("HSET", "hash", *(word for i in range(50) for word in (i, "v" * 100_000)))
+        payload = copy.ask_all(["DUMP", "hash"], ["FLUSHALL"])[0]
+        leader = cluster.leader()
+        start, _ = leader.ask("CHANGES", "NOW")
+        leader.ask_all(["SET", "before", 1], ["MULTI"], ["SET", "a", 1],
+                       ["RESTORE", "hash", 10**6, payload], ["RENAME", "a", "b"], ["EXEC"],
+                       ["SET", "string", self.rng.randbytes(5 << 20), "EX", 1000],
+                       ["COPY", "string", "again"])
+        replies = replies_from(leader, start)
+        self.check_bounded(replies)
+        self.replay_in_pipeline(replies, copy)
+        self.check_same(contents(copy), contents(leader))
+        inside = [reply for reply in replies if reply[0].startswith(b"p")]
+        self.assertGreater(len(inside), 30)
+        for node in cluster.nodes:
+            for asked, following, changes in self.rng.sample(inside, 3):
+                self.assertEqual(node.ask("CHANGES", asked), [following, changes])
+                self.assertEqual({change[0] for change in changes}, {following})
+        with self.assertRaisesRegex(Refused, "^NOPOSITION .* inside a large record"):
+            leader.ask("CHANGES", inside[0][0].rsplit(b"-", 1)[0] + b"-1")
+        # Without the large values, the transaction is whole.
+        whole = [commands_of(changes)
+                 for _, _, changes in replies_from(leader, start, "MATCH", "?")]
+        self.assertIn(["SET a 1", "RENAME a b"], whole)
+
+
+class LateConsumer(MigrationTest):
+    def test_grace_keeps_keys_and_fields_that_were_renewed_in_time(self):
+        node, copy = self.node(), self.peer()
+        fields_expire = copy.ask("COMMAND", "INFO", "HPEXPIREAT") != [None]
+        start, _ = node.ask("CHANGES", "NOW")
+        node.ask_all(["MULTI"], ["SET", "string", "v", "PX", 300], ["RPUSH", "list", "a"],
+                     ["PEXPIRE", "list", 300], ["HSET", "hash", "kept", 1, "gone", 2],
+                     ["HPEXPIRE", "hash", 300, "FIELDS", 2, "kept", "gone"],
+                     ["SET", "gone", "v", "PX", 300], ["EXPIRE", "string", 1000],
+                     ["PERSIST", "list"], ["HPERSIST", "hash", "FIELDS", 1, "kept"], ["EXEC"])
+        wait_for(lambda: {b"expired", b"hexpired"} <= {each[4] for each in read_on(node, start)[0]},
+                 "the first expiries have passed")
+
+        def copied(*options):
+            copy.ask("FLUSHALL")
+            replay([change for change in read_on(node, start, *options)[0]
+                    if fields_expire or not change[5][0].startswith(b"HP")], copy)
+            return sorted(copy.ask("KEYS", "*"))
+
+        self.assertEqual(copied(), [] if fields_expire else [b"hash"])
+        self.assertEqual(copied("GRACE", 3_600_000), [b"hash", b"list", b"string"])
+        self.assertEqual(copy.ask("HGETALL", "hash"), [b"kept", b"1"])
+        self.assertEqual(copy.ask("PEXPIRETIME", "string"),
+                         node.ask("PEXPIRETIME", "string") + 3_600_000)
+        with self.assertRaisesRegex(Refused, "^NOPOSITION .* older than GRACE"):
+            node.ask("CHANGES", start, "GRACE", 200)
+
+    def test_grace_moves_every_expiry_in_the_log_and_in_a_snapshot(self):
+        node, at = self.node(), 4_000_000_000_000
+        node.ask_all(["SET", "s", at, "PXAT", at], ["HSET", "h", "f", at], ["PEXPIREAT", "h", at],
+                     ["HPEXPIREAT", "h", at, "FIELDS", 1, "f"], ["SET", "far", 1, "PXAT", 2**62])
+        later = at + 1_000_000
+        for start in ("OLDEST", "SNAPSHOT"):
+            self.assertLessEqual(
+                {f"SET s {at} PXAT {later}", f"HSET h f {at}", f"PEXPIREAT h {later}",
+                 f"HPEXPIREAT h {later} FIELDS 1 f", f"SET far 1 PXAT {2**62}"},
+                set(commands_of(read_on(node, start, "GRACE", 1_000_000)[0])))
 
 
 class Example(MigrationTest):

@@ -5,7 +5,9 @@ import contextlib
 import os
 import random
 import shlex
+import socket
 import sys
+import threading
 import unittest
 from pathlib import Path
 
@@ -24,7 +26,8 @@ from harness.regions import Node, Refused, Regions, as_map, value_of, wait_for  
 from harness.resp import encode_command  # noqa: E402
 from harness.servers import free_port  # noqa: E402
 
-__all__ = ["ROOT", "Refused", "encode_command", "free_port", "value_of", "wait_for"]
+__all__ = ["ROOT", "Node", "Refused", "as_map", "encode_command", "free_port", "value_of",
+           "wait_for"]
 
 PEER = os.environ.get("KVORUM_PEER", "redis-server")
 SEED = int(os.environ.get("KVORUM_TEST_SEED", "1"))
@@ -112,6 +115,34 @@ def replication(node):
     return node.info("replication")
 
 
+class Writer(threading.Thread):
+    """Pushes rising numbers to whichever server takes them. It repeats none that may be done."""
+
+    def __init__(self, key, servers):
+        super().__init__(daemon=True)
+        self.key, self.servers = key, servers
+        self.acknowledged, self.unknown = [], set()
+        self.ended = threading.Event()
+
+    def run(self):
+        number = 0
+        while not self.ended.is_set():
+            for server in list(self.servers):
+                with contextlib.suppress(OSError, Refused):
+                    with contextlib.closing(server.endpoint.connect()) as connection:
+                        while not self.ended.wait(0.002):
+                            number += 1
+                            self.unknown.add(number)
+                            value_of(connection.command("RPUSH", self.key, number))
+                            self.unknown.remove(number)
+                            self.acknowledged.append(number)
+            self.ended.wait(0.01)
+
+    def wait_for_more(self):
+        before = len(self.acknowledged)
+        wait_for(lambda: len(self.acknowledged) > before + 10, "writes are acknowledged")
+
+
 class MigrationTest(unittest.TestCase):
     def setUp(self):
         command = shlex.quote(os.environ["KVORUM_SERVER"]) + " --port {port} --data-dir {dir}"
@@ -161,6 +192,21 @@ class MigrationTest(unittest.TestCase):
         peer.start()
         wait_for(lambda: peer.ask("PING"), "the peer answers")
         return peer
+
+    def fake_source(self, answer):
+        """It answers the greeting, and then PSYNC with these bytes."""
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+
+        def serve():
+            with contextlib.suppress(OSError), listener.accept()[0] as link:
+                while b"PSYNC" not in (said := link.recv(1000)) and said:
+                    link.sendall(b"+OK\r\n" * said.count(b"*"))
+                link.sendall(answer)
+                while link.recv(1000):
+                    pass
+
+        threading.Thread(target=serve, daemon=True).start()
+        return listener.getsockname()[1]
 
     def follow(self, node, master):
         self.assertEqual(node.ask("REPLICAOF", "127.0.0.1", master.port), b"OK")

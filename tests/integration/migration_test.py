@@ -3,14 +3,13 @@
 import contextlib
 import os
 import signal
-import socket
 import subprocess
-import threading
 import time
 import unittest
 
-from migration_fixture import (LIBRARY, ROOT, MigrationTest, Refused, contents, encode_command,
-                               free_port, replication, value_of, wait_for, write_at_random)
+from migration_fixture import (LIBRARY, ROOT, MigrationTest, Refused, Writer, contents,
+                               encode_command, free_port, replication, value_of, wait_for,
+                               write_at_random)
 
 
 class Following(MigrationTest):
@@ -170,21 +169,6 @@ class Following(MigrationTest):
 
 
 class Obstacles(MigrationTest):
-    def fake_source(self, answer):
-        """It answers the greeting, and then PSYNC with these bytes."""
-        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-
-        def serve():
-            with contextlib.suppress(OSError), listener.accept()[0] as link:
-                while b"PSYNC" not in (said := link.recv(1000)) and said:
-                    link.sendall(b"+OK\r\n" * said.count(b"*"))
-                link.sendall(answer)
-                while link.recv(1000):
-                    pass
-
-        threading.Thread(target=serve, daemon=True).start()
-        return listener.getsockname()[1]
-
     def test_a_cluster_with_keys_or_functions_is_refused(self):
         node = self.node()
         node.ask_all(["SELECT", 9], ["SET", "k", "v"])
@@ -296,34 +280,6 @@ class Switch(MigrationTest):
             node.ask("PSYNC", state["master_replid"], int(state["master_repl_offset"]) + 100,
                      "FAILOVER")
         self.check_follows(node, source)
-
-
-class Writer(threading.Thread):
-    """Pushes rising numbers to whichever server takes them. It repeats none that may be done."""
-
-    def __init__(self, key, servers):
-        super().__init__(daemon=True)
-        self.key, self.servers = key, servers
-        self.acknowledged, self.unknown = [], set()
-        self.ended = threading.Event()
-
-    def run(self):
-        number = 0
-        while not self.ended.is_set():
-            for server in list(self.servers):
-                with contextlib.suppress(OSError, Refused):
-                    with contextlib.closing(server.endpoint.connect()) as connection:
-                        while not self.ended.wait(0.002):
-                            number += 1
-                            self.unknown.add(number)
-                            value_of(connection.command("RPUSH", self.key, number))
-                            self.unknown.remove(number)
-                            self.acknowledged.append(number)
-            self.ended.wait(0.01)
-
-    def wait_for_more(self):
-        before = len(self.acknowledged)
-        wait_for(lambda: len(self.acknowledged) > before + 10, "writes are acknowledged")
 
 
 class Moves(MigrationTest):

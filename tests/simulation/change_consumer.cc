@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "resp/request.h"
 #include "tests/support/refusal.h"
 
@@ -37,7 +38,32 @@ void ChangeConsumer::report(const std::string& error) {
   world_.fail("consumer ", number_, " at node ", node_, ", after ", position_, ": ", error);
 }
 
+bool ChangeConsumer::is_bound(Endpoint node) const {
+  constexpr int64_t kMinuteOfFastClockUs = 50'000'000;
+  const auto found = promises_.find(node);
+  if (found == promises_.end()) return false;
+  const Promise& promise = found->second;
+  SimulatedNode& machine = *nodes_[node - 1];
+  // A node also gives up its log if its disk is full, or when it takes the leader's snapshot.
+  return machine.generation() == promise.generation && machine.loaded() &&
+         world_.now_us() - promise.given_us < kMinuteOfFastClockUs &&
+         world_.faults.of(Fault::kDiskFull) == 0 &&
+         world_.faults.of(Fault::kLogReplaced) == promise.replaced_logs;
+}
+
+// The consumer seldom returns to a node, so this looks at the logs instead of waiting for an error.
+void ChangeConsumer::check_promises() {
+  for (const auto& [node, promise] : promises_) {
+    const std::optional<StreamPosition> at = StreamPosition::parse(promise.position);
+    if (!at.has_value() || !is_bound(node)) continue;
+    if (nodes_[node - 1]->node()->log().wal().oldest_lsn().value() <= at->lsn + 1) continue;
+    report(base::concat("node ", node, " has removed the log after ", promise.position,
+                        " within a minute"));
+  }
+}
+
 void ChangeConsumer::pause_and_ask() {
+  check_promises();
   // During a long pause the log may be shortened, or has to be read from the disk.
   const bool sleeps = !hurries_ && random_.one_in(60);
   const int64_t pause_us = sleeps ? random_.between(200'000, 3'000'000) : random_.around(20'000);
@@ -86,6 +112,7 @@ void ChangeConsumer::ask() {
   std::vector<std::string_view> words = {"CHANGES", position_};
   if (!hurries_ && !random_.one_in(4)) words.insert(words.end(), {"COUNT", random_.pick(kCounts)});
   if (!hurries_ && random_.one_in(2)) words.insert(words.end(), {"BLOCK", random_.pick(kBlocks)});
+  replaced_logs_ = world_.faults.of(Fault::kLogReplaced);
   std::string request;
   resp::append_request(request, words);
   world_.network.send(connection_, Side::kDialler, std::move(request));
@@ -129,6 +156,7 @@ void ChangeConsumer::take_changes(const resp::Reply& reply) {
     if (end.has_value()) world_.faults.count(Fault::kChangesSnapshot);
   }
   position_ = next;
+  promises_[node_] = {next, generation_, world_.now_us(), replaced_logs_};
 }
 
 void ChangeConsumer::take_error(const std::string& text) {
@@ -139,6 +167,8 @@ void ChangeConsumer::take_error(const std::string& text) {
     if (!is_refusal(text) && !too_old && !damaged) report(text);
     return;
   }
+  const bool promised = is_bound(node_) && promises_.at(node_).position == position_;
+  if (in_snapshot() && promised && text.find("was idle") != std::string::npos) report(text);
   if (in_log()) {
     // Its position is committed, so it is of this history, and valid wherever the log still has it.
     const server::RecordLog* const log = log_of_node();

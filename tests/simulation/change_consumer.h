@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,6 +41,9 @@ class ChangeConsumer {
   void answered(const resp::Reply& reply);
   void take_changes(const resp::Reply& reply);
   void take_error(const std::string& text);
+  // Whether the node still has to keep what its last reply has promised.
+  [[nodiscard]] bool is_bound(Endpoint node) const;
+  void check_promises();
   void report(const std::string& error);
 
   World& world_;
@@ -53,7 +57,16 @@ class ChangeConsumer {
   uint64_t generation_ = 0;  // of that node when it was dialled
   SimulatedNetwork::ConnectionId connection_ = 0;
   resp::ReplyReader reader_;
-  uint64_t round_ = 0;  // a timer of an earlier one does nothing
+  // A position that a node has given is valid there for a minute.
+  struct Promise {
+    std::string position;
+    uint64_t generation = 0;
+    int64_t given_us = 0;
+    uint64_t replaced_logs = 0;  // in the whole cluster, until then
+  };
+  std::map<Endpoint, Promise> promises_;
+  uint64_t replaced_logs_ = 0;  // when it last asked
+  uint64_t round_ = 0;          // a timer of an earlier one does nothing
   bool hurries_ = false;
 };
 

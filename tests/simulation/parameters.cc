@@ -81,6 +81,15 @@ void draw_change_consumers(Parameters& p) {
 
 }  // namespace
 
+void Parameters::draw_sectors() {
+  if (!Random(seed ^ 0x736563746f72u).one_in(3)) return;
+  sector_bytes = 4096;
+  // Each sync takes eight times the log. Segments, snapshots and full disks still come more often.
+  segment_bytes *= 4;
+  snapshot_wal_bytes *= 4;
+  if (disk_bytes != UINT64_MAX) disk_bytes *= 4;
+}
+
 Parameters Parameters::draw(uint64_t seed) {
   Random random(seed * 0x9e3779b97f4a7c15u + 1);
   Parameters p;
@@ -148,6 +157,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_deliveries(p);
   draw_users(p);
   draw_change_consumers(p);
+  p.draw_sectors();
   return p;
 }
 

@@ -53,6 +53,7 @@ struct Parameters {
 
   // The disk.
   int64_t sync_us = 200;
+  uint64_t sector_bytes = 512;       // physical
   uint64_t disk_bytes = UINT64_MAX;  // that each machine has
 
   // The clients.
@@ -92,6 +93,8 @@ struct Parameters {
   }
   uint32_t& weight(Fault fault) { return weights[static_cast<size_t>(fault)]; }
 
+  // A third of the worlds get sectors of 4 KiB. Call it when the sizes of disk and log are drawn.
+  void draw_sectors();
   static Parameters draw(uint64_t seed);
 };
 

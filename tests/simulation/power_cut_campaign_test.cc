@@ -45,7 +45,14 @@ struct Coverage {
 class Campaign {
  public:
   Campaign(uint64_t seed, Coverage& coverage)
-      : random_(seed), coverage_(coverage), log_(disk_, draw_options()) {
+      : random_(seed),
+        coverage_(coverage),
+        sector_bytes_(seed % 3 == 0 ? 4096 : 512),
+        log_(disk_, draw_options()) {
+    disk_.set_physical_sector_bytes(sector_bytes_);
+    disk_.on_rewritten_sector([](const std::string& path, uint64_t offset) {
+      ADD_FAILURE() << "a write to a sector with synced bytes: " << path << " at " << offset;
+    });
     disk_.set_zeros_behind_writes(seed % 2 == 1);
   }
 
@@ -69,7 +76,7 @@ class Campaign {
     WalOptions options;
     options.directory = "data";
     constexpr std::array<uint64_t, 4> kSegmentBytes = {2048, 4096, 8192, 32768};
-    options.segment_bytes = kSegmentBytes[below(kSegmentBytes.size())];
+    options.segment_bytes = kSegmentBytes[below(kSegmentBytes.size())] * sector_bytes_ / 512;
     options.fsync = static_cast<FsyncPolicy>(below(3));
     options.max_spares = below(4);
     if (one_in(2)) options.grow_bytes = uint64_t{512} << below(4);
@@ -112,6 +119,8 @@ class Campaign {
   bool start() {
     disk_.set_capacity(UINT64_MAX);
     log_.set_member(member_);
+    // An operator may choose larger sectors than the disk has, and change that between starts.
+    log_.set_sector_bytes(one_in(8) ? 2 * sector_bytes_ : sector_bytes_);
     const absl::Status status = log_.start(cut_, cut_hlc_);
     if (power_lost_) {
       expect_clean_stop_ = false;  // the next segment may have begun
@@ -204,7 +213,7 @@ class Campaign {
   void step() {
     now_ms_ += below(400);
     if (fills_up_ && one_in(8)) {
-      disk_.set_capacity(one_in(2) ? UINT64_MAX : disk_.used_bytes() + below(4000));
+      disk_.set_capacity(one_in(2) ? UINT64_MAX : disk_.used_bytes() + below(8 * sector_bytes_));
     }
     for (uint64_t records = below(4); records > 0; --records) append();
     if (one_in(10)) {
@@ -364,6 +373,7 @@ class Campaign {
 
   std::mt19937_64 random_;
   Coverage& coverage_;
+  const uint64_t sector_bytes_;
   SimulatedDisk disk_;
   FsyncPolicy fsync_ = FsyncPolicy::kAlways;
   uint64_t max_record_ = 0;

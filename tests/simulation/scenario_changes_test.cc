@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "tests/simulation/scenario.h"
 #include "tests/simulation/scenario_support.h"
@@ -101,6 +103,86 @@ TEST(ScenarioChangesTest, PositionThatIsGoneIsAnErrorAndASnapshotGoesOn) {
   EXPECT_EQ(sets, "[SET k last]");
   EXPECT_EQ(sets_in(consumer.ask({"CHANGES", position, "BLOCK", "1000"})), "[SET k later]");
   story.expect_recovery();
+}
+
+// The leader of a cluster that takes a snapshot after every few writes.
+class ScenarioPositionsTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    story_.elect();
+    writer_.emplace(story_.client(story_.leader()));
+  }
+  ScenarioClient consumer() { return story_.client(story_.leader()); }
+  std::string newest_position() { return next_position_in(writer_->ask({"CHANGES", "NOW"})); }
+  void write_through_snapshots() {
+    for (int i = 0; i < 40; ++i) {
+      ASSERT_EQ(writer_->ask({"SET", "busy", std::string(1000, 'v')}), "OK");
+    }
+    story_.run_ms(500);
+  }
+  std::string first_set_after(const std::string& position) {
+    return sets_in(writer_->ask({"CHANGES", position, "MATCH", "quiet:*", "COUNT", "1"}));
+  }
+
+  Scenario story_{3, [](Parameters& parameters) {
+                    parameters.segment_bytes = 4 << 10;
+                    parameters.snapshot_wal_bytes = 8 << 10;
+                  }};
+  std::optional<ScenarioClient> writer_;
+};
+
+TEST_F(ScenarioPositionsTest, PositionOfALostReplyLastsAMinuteAndNoLonger) {
+  const std::string position = newest_position();
+  ASSERT_EQ(writer_->ask({"SET", "quiet:1", "a"}), "OK");
+  write_through_snapshots();
+  ASSERT_EQ(sets_in(consumer().ask({"CHANGES", position, "MATCH", "quiet:*"})), "[SET quiet:1 a]");
+  story_.run_ms(55'000);
+  write_through_snapshots();
+  EXPECT_EQ(first_set_after(position), "[SET quiet:1 a]");
+  story_.run_ms(62'000);
+  write_through_snapshots();
+  EXPECT_THAT(first_set_after(position), testing::StartsWith("-NOPOSITION "));
+}
+
+TEST_F(ScenarioPositionsTest, WaitForRareKeysKeepsItsPositionAndEndsWithANewerOne) {
+  const std::string position = newest_position();
+  ScenarioClient waiting = consumer();
+  ASSERT_EQ(waiting.ask({"CHANGES", position, "BLOCK", "0", "MATCH", "quiet:*"}, 10), "silence");
+  write_through_snapshots();
+  EXPECT_EQ(first_set_after(position), "");  // as after a reconnect
+  EXPECT_EQ(waiting.answer(30'000), "[" + newest_position() + " []]");
+}
+
+TEST_F(ScenarioPositionsTest, ManyPausedConsumersKeepTheirPositions) {
+  std::vector<std::string> positions;
+  for (int i = 0; i < 40; ++i) {
+    positions.push_back(newest_position());
+    ASSERT_EQ(writer_->ask({"SET", base::concat("quiet:", i), std::string(1000, 'v')}), "OK");
+  }
+  write_through_snapshots();
+  for (size_t i = 0; i < positions.size(); ++i) {
+    EXPECT_THAT(first_set_after(positions[i]),
+                testing::StartsWith(base::concat("[SET quiet:", i, " ")));
+  }
+}
+
+TEST_F(ScenarioPositionsTest, ManyPausedConsumersKeepTheirPlacesInSnapshots) {
+  ASSERT_EQ(writer_->ask({"SET", "quiet:1", "a"}), "OK");
+  std::vector<std::string> positions;
+  positions.reserve(40);
+  while (positions.size() < 40) {
+    positions.push_back(next_position_in(writer_->ask({"CHANGES", "SNAPSHOT", "COUNT", "1"})));
+  }
+  for (const std::string& position : positions) {
+    EXPECT_EQ(first_set_after(position), "[SET quiet:1 a]");
+  }
+}
+
+TEST_F(ScenarioPositionsTest, RepeatedStepOfASnapshotHasTheSameChanges) {
+  ASSERT_EQ(writer_->ask({"MSET", "a", "1", "b", "2", "c", "3"}), "OK");
+  const std::string step = next_position_in(writer_->ask({"CHANGES", "SNAPSHOT", "COUNT", "1"}));
+  const std::string reply = writer_->ask({"CHANGES", step, "COUNT", "1"});
+  EXPECT_EQ(writer_->ask({"CHANGES", step, "COUNT", "2"}), reply);
 }
 
 }  // namespace

@@ -35,7 +35,8 @@ inline std::pair<std::string, size_t> place_in_log(SimulatedNode& node, std::str
 inline void damage_log(Scenario& story, SimulatedNode& node, std::string_view value,
                        bool header = false) {
   const auto [path, at] = place_in_log(node, value);
-  node.disk().flip_bit(path, header ? at / storage::kSectorBytes * storage::kSectorBytes : at, 0);
+  node.disk().flip_bit(path, header ? at / storage::kFrameUnitBytes * storage::kFrameUnitBytes : at,
+                       0);
   note_damage(story, node);
 }
 
@@ -43,9 +44,9 @@ inline void damage_log(Scenario& story, SimulatedNode& node, std::string_view va
 inline void damage_behind(Scenario& story, SimulatedNode& node, std::string_view value) {
   const auto [path, at] = place_in_log(node, value);
   const size_t end = node.disk().contents(path).find_last_not_of('\0');
-  for (size_t sector = at / storage::kSectorBytes + 1; sector * storage::kSectorBytes <= end;
+  for (size_t sector = at / storage::kFrameUnitBytes + 1; sector * storage::kFrameUnitBytes <= end;
        ++sector) {
-    node.disk().flip_bit(path, sector * storage::kSectorBytes, 0);
+    node.disk().flip_bit(path, sector * storage::kFrameUnitBytes, 0);
   }
   note_damage(story, node);
 }

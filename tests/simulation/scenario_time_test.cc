@@ -257,6 +257,27 @@ TEST_F(ScenarioTimeTest, AFollowerWithoutALeaderHidesExpiredKeys) {
   }
 }
 
+// Right clocks differ by milliseconds, and a lock's owner may check that its time has not grown.
+TEST_F(ScenarioTimeTest, NoNodeShowsMoreTimeToLiveThanWasSet) {
+  Scenario story(3);
+  story.elect();
+  for (Endpoint behind = 1; behind <= 3; ++behind) {
+    for (Endpoint id = 1; id <= 3; ++id) set_clock(story, id, id == behind ? -8 : 0);
+    story.run_ms(1500);
+    ScenarioClient client = story.client(behind);
+    client.send({"SET", "key", "v", "PX", "9499"});
+    client.send({"PTTL", "key"});
+    client.send({"TTL", "key"});
+    client.send({"HSETEX", "hash", "PX", "9000", "FIELDS", "1", "f", "v"});
+    client.send({"HTTL", "hash", "FIELDS", "1", "f"});
+    ASSERT_EQ(client.answer(), "OK");
+    EXPECT_THAT(std::stoi(client.answer()), testing::AllOf(testing::Gt(9400), testing::Le(9499)));
+    EXPECT_EQ(client.answer(), "9");
+    ASSERT_EQ(client.answer(), "1");
+    EXPECT_EQ(client.answer(), "[9]");
+  }
+}
+
 // While its clock is wrong, a node alone behaves as Redis does. Once it is corrected, times are
 // right again, though the stamps of the log are two hours ahead.
 TEST_F(ScenarioTimeTest, ANodeAloneFollowsItsClockOnceThatIsCorrected) {

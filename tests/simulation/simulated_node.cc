@@ -41,6 +41,10 @@ void SimulatedNode::new_disk() {
   disk_ = std::make_unique<storage::SimulatedDisk>();
   disk_->set_capacity(world_.parameters.disk_bytes);
   disk_->set_zeros_behind_writes((world_.parameters.seed + id_) % 2 == 1);
+  disk_->set_physical_sector_bytes(world_.parameters.sector_bytes);
+  disk_->on_rewritten_sector([this](const std::string& path, uint64_t offset) {
+    world_.fail("node ", id_, " writes to a sector with synced bytes: ", path, " at ", offset);
+  });
   disk_->set_fault([this](storage::DiskOperation operation, const std::string&) {
     return disk_fault(operation);
   });

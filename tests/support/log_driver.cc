@@ -72,6 +72,7 @@ absl::Status LogDriver::start(Position cut, Hlc cut_hlc) {
   options.cut = cut;
   options.cut_hlc = cut_hlc;
   options.member = member_;
+  options.sector_bytes = options_.sector_bytes;
   recovered_ = recover_log(files_, options);
   if (!recovered_.status.ok()) return recovered_.status;
   WalOptions wal_options = options_;

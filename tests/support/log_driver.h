@@ -43,6 +43,8 @@ class LogDriver {
 
   // Recover as a member of a cluster does.
   void set_member(bool member) { member_ = member; }
+  // For the next start.
+  void set_sector_bytes(uint64_t bytes) { options_.sector_bytes = bytes; }
   // Opens the directory, recovers from `cut` on, and begins to write.
   [[nodiscard]] absl::Status start(Position cut = {}, Hlc cut_hlc = {});
   // Forgets everything in memory, as a crash does (also stop() leaves that to the caller).

@@ -53,6 +53,7 @@ class SimulatedFile final : public File {
   absl::Status write_at(uint64_t offset, std::span<const std::string_view> pieces) override {
     const std::lock_guard<std::mutex> guard(disk_.mutex_);
     if (absl::Status status = check_alive(); !status.ok()) return status;
+    disk_.check_write(*inode_, path_, offset);
     if (!direct_allowed_ || !disk_.zeros_behind_writes_) {
       return disk_.write(*inode_, path_, offset, pieces);
     }
@@ -222,7 +223,31 @@ void SimulatedDisk::forget_lost(Inode& inode, uint64_t offset, uint64_t size) {
   }
 }
 
-void SimulatedDisk::cut(Inode& inode, std::mt19937_64& random) {
+void SimulatedDisk::check_write(const Inode& inode, const std::string& path,
+                                uint64_t offset) const {
+  if (report_rewrite_ == nullptr || offset % physical_sector_bytes_ == 0) return;
+  const bool follows_synced =
+      offset <= inode.durable.size() && !inode.dirty_sectors.contains((offset - 1) / kSectorBytes);
+  if (follows_synced) report_rewrite_(path, offset);
+}
+
+// A disk reads a physical sector, changes it, and writes all of it again.
+void SimulatedDisk::destroy_sectors(Inode& inode, std::mt19937_64& random) const {
+  std::set<uint64_t> begins;
+  for (const size_t sector : inode.dirty_sectors) {
+    begins.insert(sector * kSectorBytes / physical_sector_bytes_ * physical_sector_bytes_);
+  }
+  for (const uint64_t begin : begins) {
+    if (random() % 3 != 0) continue;
+    const bool zeros = random() % 2 == 0;
+    const uint64_t end = std::min<uint64_t>(begin + physical_sector_bytes_, inode.durable.size());
+    for (uint64_t at = begin; at < end; ++at) {
+      inode.durable[at] = zeros ? '\0' : static_cast<char>(random());
+    }
+  }
+}
+
+void SimulatedDisk::cut(Inode& inode, std::mt19937_64& random) const {
   inode.dirty_sectors.merge(inode.lost_sectors);
   inode.lost_sectors.clear();
   if (!inode.dirty()) return;
@@ -244,6 +269,7 @@ void SimulatedDisk::cut(Inode& inode, std::mt19937_64& random) {
     std::memcpy(medium.data() + begin, bytes.data(),
                 std::min<size_t>(kSectorBytes, larger - begin));
   }
+  if (physical_sector_bytes_ > kSectorBytes) destroy_sectors(inode, random);
   const std::array<uint64_t, 3> sizes = {before.size(), inode.data.size(),
                                          smaller + random() % (larger - smaller + 1)};
   medium.resize(sizes[random() % sizes.size()]);

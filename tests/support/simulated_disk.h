@@ -39,6 +39,7 @@ inline constexpr size_t kDiskOperationCount = 13;
 
 class SimulatedDisk final : public FileSystem {
  public:
+  // The logical sector: the unit in which unsynced bytes are tracked.
   static constexpr size_t kSectorBytes = 512;
 
   SimulatedDisk() = default;
@@ -53,6 +54,9 @@ class SimulatedDisk final : public FileSystem {
   absl::Status sync_directory(const std::string& path) override;
   absl::StatusOr<std::string> birthmark(const std::string& path) override;
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override;
+  SectorSize sector_size(const std::string& /*path*/) override {
+    return {physical_sector_bytes_, "as the device says"};
+  }
   absl::StatusOr<bool> share_disk(const std::string& /*one*/,
                                   const std::string& /*other*/) override {
     return true;
@@ -62,8 +66,16 @@ class SimulatedDisk final : public FileSystem {
   // The process dies, the machine lives: locks are free, files opened before fail every call.
   void crash();
   // The machine dies. Of everything unsynced, `random` decides: each 512-byte sector is lost, kept
-  // or torn (half old and half new, or garbage), sizes and names are the old or the new ones.
+  // or torn (half old and half new, or garbage), sizes and names are the old or the new ones. A
+  // larger physical sector with anything unsynced may be destroyed whole, with what was synced in
+  // it.
   void power_cut(std::mt19937_64& random);
+  // A multiple of kSectorBytes.
+  void set_physical_sector_bytes(uint64_t bytes) { physical_sector_bytes_ = bytes; }
+  // Is told of each write that continues synced bytes inside their physical sector.
+  void on_rewritten_sector(std::function<void(const std::string& path, uint64_t offset)> report) {
+    report_rewrite_ = std::move(report);
+  }
 
   // Called before every operation: what is not OK becomes its result. A write that is refused
   // writes a part first, as real ones do. Null: nothing fails.
@@ -113,7 +125,9 @@ class SimulatedDisk final : public FileSystem {
   static void mark_dirty(Inode& inode, uint64_t begin, uint64_t end);
   static void sync(Inode& inode);
   static void forget_lost(Inode& inode, uint64_t offset, uint64_t size);
-  static void cut(Inode& inode, std::mt19937_64& random);
+  void check_write(const Inode& inode, const std::string& path, uint64_t offset) const;
+  void cut(Inode& inode, std::mt19937_64& random) const;
+  void destroy_sectors(Inode& inode, std::mt19937_64& random) const;
   static void apply(const NameChange& change, Names& names);
 
   mutable std::mutex mutex_;
@@ -127,6 +141,8 @@ class SimulatedDisk final : public FileSystem {
   std::function<absl::Status(DiskOperation, const std::string&)> fault_;
   uint64_t capacity_ = UINT64_MAX;
   bool zeros_behind_writes_ = false;
+  uint64_t physical_sector_bytes_ = kSectorBytes;
+  std::function<void(const std::string&, uint64_t)> report_rewrite_;
   std::vector<std::pair<uint64_t, uint64_t>> written_back_;
   mutable std::array<uint64_t, kDiskOperationCount> calls_{};
 };

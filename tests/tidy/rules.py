@@ -26,7 +26,7 @@ ENGINE_ROOMS = "options host session log stats replies keys access persistence"
 CLUSTER_ROOMS = (
     "wire links view members leadership shipping merge pubsub requests core forwarding commands"
 )
-REGION_ROOMS = "state transport backlog merge writes joining links core commands"
+REGION_ROOMS = "state transport time backlog merge writes joining links core commands"
 MIGRATION_ROOMS = "changes feed source transfer core commands"
 
 
@@ -92,6 +92,7 @@ ARROWS = {
     "server/shell/http/": NODE + ["server/shell/http/", "server/shell/net/"],
     "server/shell/": NODE + ["server/import/", "server/shell/"],
     "tools/": ["base/", "storage/", "server/import/", "tools/"],
+    "tools/compare/": ["base/", "resp/", "tools/compare/"],
     "tests/support/": ["base/", "storage/", "server/engine/host/host.h", "tests/support/"],
     "tests/unit/base/": ["base/", "tests/unit/base/"],
     "tests/unit/lua/": ["base/", "lua/", "tests/unit/lua/"],
@@ -130,7 +131,7 @@ PACKAGES = [
     (r"toml\+\+/", ["server/shell/", "tests/unit/shell/"]),
     (r"jemalloc/", ["server/shell/", "server/import/thread_memory.cc"]),
     (r"spdlog/", ["server/shell/log_writer.cc"]),
-    (r"CLI/", ["tools/arguments.cc"]),
+    (r"CLI/", ["tools/arguments.cc", "tools/compare/options.cc"]),
     (r"nlohmann/", ["tools/json.", "server/shell/http/"]),
     (r"isa-l", ["storage/"]),
     (r"zlib\.h$", ["storage/disk/sequential_file.cc", "tests/"]),
@@ -146,7 +147,7 @@ PACKAGES = [
             "tests/",
         ],
     ),
-    (r"openssl/", ["server/shell/net/", "tests/"]),
+    (r"openssl/", ["server/shell/net/", "tools/compare/connection.", "tests/"]),
     (r"microhttpd\.h$", ["server/shell/http/"]),
     (r"hiredis/", ["tests/", "redis-tests/"]),
     (r"(gtest|gmock|benchmark)/", ["tests/"]),

@@ -54,7 +54,9 @@ void write_leader_link(Node& node, InfoLines& lines) {
     lines.add("master_link_down_since_seconds",
               std::max<int64_t>(0, seconds_since(node, cluster.leader_watch().leader_lost_us())));
   }
-  lines.add("slave_priority", 100);
+  // No Sentinel is to promote a node that has lost its data, or whose cluster follows a source.
+  const bool promotable = cluster.started() && !node.migration_status().follows_source();
+  lines.add("slave_priority", promotable ? 100 : 0);
   lines.add("slave_read_only", node.options().values().follower_writes == "readonly" ? 1 : 0);
   lines.add("replica_announced", 1);
 }

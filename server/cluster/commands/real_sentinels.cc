@@ -48,7 +48,8 @@ bool ask_for_leadership(Node& node) {
 
 }  // namespace
 
-bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand> queued) {
+bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand> queued,
+                          bool (*first)(CommandContext&, std::span<const QueuedCommand>)) {
   if (!is_sentinels_transaction(queued)) return false;
   // The right may have been withdrawn since the command was queued.
   const std::vector<std::string_view> words(queued[0].arguments.begin(), queued[0].arguments.end());
@@ -57,6 +58,7 @@ bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand
     context.reply.error(base::concat("EXECABORT Transaction discarded because of: ", denial));
     return true;
   }
+  if (first(context, queued)) return true;
   const bool promotes = is_word(words[1], "no") && is_word(words[2], "one") &&
                         context.session.proxy.client == nullptr;
   const bool asked = promotes && ask_for_leadership(context.node);

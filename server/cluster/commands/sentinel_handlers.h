@@ -23,8 +23,11 @@ void sentinel_sentinels_command(CommandContext& context);
 // real_sentinels.cc
 // For EXEC. True: this is the transaction with which a real Sentinel reconfigures a server. It has
 // been answered, and must not run: it would rewrite the configuration file and disconnect all
-// clients, again and again, as no node ever follows the server that the Sentinel names.
+// clients, again and again, as no node ever follows the server that the Sentinel names. If the
+// Sentinel has the right, `first` may answer it instead, and says whether it has.
 [[nodiscard]] bool answer_real_sentinel(CommandContext& context,
-                                        std::span<const QueuedCommand> queued);
+                                        std::span<const QueuedCommand> queued,
+                                        bool (*first)(CommandContext&,
+                                                      std::span<const QueuedCommand>));
 
 }  // namespace kvorum::server

@@ -175,7 +175,11 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
   if (!started()) return std::max<int64_t>(wall_us, 0);
   driver_.replica().read_clocks(monotonic_us, wall_us);
   if (time_unknown() != node_.cluster_status().time_unknown) driver_.update_status();
-  return replica().time().now_us();
+  const int64_t own_us = replica().time().now_us();
+  if (!node_.region_status().active) return own_us;
+  const int64_t time_us = node_.regions().judge_time(monotonic_us, own_us);
+  if (leads()) driver_.replica().announce_time(time_us);
+  return time_us;
 }
 
 void Cluster::tick() {
@@ -541,7 +545,7 @@ void Cluster::handle(Session& session, const peer::Subscribers& report) {
 }
 
 void Cluster::handle(Session&, const peer::Used& used) {
-  if (started()) KeyUsage::note_reported(node_.keyspace(), used.keys);
+  if (started()) node_.eviction().usage().note_reported(node_.keyspace(), used.keys);
 }
 
 void Cluster::handle(Session& session, const peer::DigestReport& report) {

@@ -15,8 +15,9 @@ using storage::NodeId;
 namespace {
 
 // They touch no keys, so they need nothing of Dispatch but their handler.
-constexpr std::string_view kRequestedCommands[] = {
-    "client|kill", "client|unblock", "failover", "function|kill", "function|stats", "script|kill"};
+constexpr std::string_view kRequestedCommands[] = {"client|kill",   "client|unblock", "failover",
+                                                   "function|kill", "function|stats", "replicaof",
+                                                   "script|kill"};
 
 // A request has to be short: it overtakes the log, and a busy node does not put parts together.
 bool fits_request(resp::Arguments words) {

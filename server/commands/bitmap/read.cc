@@ -6,6 +6,7 @@
 #include "server/commands/bitmap/offset.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 
@@ -53,7 +54,7 @@ bool read_bit_offset(CommandContext& context, std::string_view text, int field_b
                      uint64_t& offset) {
   const bool counts_fields = field_bits != 0 && text.starts_with('#');
   int64_t number = 0;
-  const auto limit = static_cast<int64_t>(context.node.options().values().max_bulk_bytes);
+  const auto limit = static_cast<int64_t>(longest_string(context.node));
   if (parse_integer(text.substr(counts_fields ? 1 : 0), number) && number >= 0 &&
       !__builtin_mul_overflow(number, counts_fields ? field_bits : 1, &number) &&
       number / 8 < limit) {

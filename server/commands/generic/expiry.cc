@@ -86,6 +86,8 @@ void expire(CommandContext& context, int64_t scale, int64_t base) {
   if (!read_time(context, scale, base, time_ms)) return;
   const Entry* entry = node.keys().lookup(key, Lookup::kWrite);
   if (entry == nullptr || !conditions.allow(entry->expiry_ms(), time_ms)) {
+    const bool unconditional = context.arguments.size() == 3;
+    if (unconditional) share_expiry_of_missing(context, key, time_ms);
     context.reply.integer(0);
     return;
   }
@@ -130,12 +132,12 @@ void pexpireat_command(CommandContext& context) { expire(context, 1, 0); }
 
 // TTL key
 void ttl_command(CommandContext& context) {
-  reply_expiry(context, TimeUnit::kSeconds, context.node.clock().now_ms());
+  reply_expiry(context, TimeUnit::kSeconds, start_of_time_to_live(context));
 }
 
 // PTTL key
 void pttl_command(CommandContext& context) {
-  reply_expiry(context, TimeUnit::kMilliseconds, context.node.clock().now_ms());
+  reply_expiry(context, TimeUnit::kMilliseconds, start_of_time_to_live(context));
 }
 
 // EXPIRETIME key
@@ -151,7 +153,7 @@ void persist_command(CommandContext& context) {
   const std::string_view key = context.arguments[1];
   const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
   if (entry == nullptr || entry->expiry_ms() == 0) {
-    if (entry != nullptr) share_persist_without_expiry(context, key);
+    share_persist_without_expiry(context, key);
     context.reply.integer(0);
     return;
   }

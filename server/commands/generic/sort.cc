@@ -12,8 +12,10 @@
 #include "server/commands/collections.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/long_reply.h"
+#include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -151,6 +153,46 @@ void sort_range(const SortOptions& options, std::vector<Sorted>& elements, size_
   std::sort(at(begin), at(end), compare);
 }
 
+// Whether elements with equal weights give different results within the range. REQUIRES: sorted.
+bool ties_show(CommandContext& context, const SortOptions& options,
+               const std::vector<Sorted>& elements, size_t begin, size_t end) {
+  const auto differ = [&](const Sorted& a, const Sorted& b) {
+    return options.get.empty() || std::ranges::any_of(options.get, [&](const ElementPattern& get) {
+             const std::string first(get.look_up(context, a.element).value_or(""));
+             return first != get.look_up(context, b.element).value_or("");
+           });
+  };
+  base::LongLoop loop;
+  for (size_t i = 1, first = 0; i < elements.size() && begin < end; ++i, loop.step()) {
+    if (elements[i].text != elements[first].text) {
+      first = i;
+    } else if (first < end && (i >= begin || elements[i].text == elements[begin].text) &&
+               differ(elements[first], elements[i])) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// With BY and ALPHA, Redis does not break ties by the element. Their order follows from that of a
+// list, and from the memory of a set. False: the error has been answered.
+bool sort_replayed(CommandContext& context, const SortOptions& options, ValueType type,
+                   std::vector<Sorted>& elements, size_t begin, size_t end) {
+  if (type == ValueType::kList) {
+    base::LongLoop loop;
+    sort_as_redis_does(elements, begin, end, [&](const Sorted& a, const Sorted& b) {
+      loop.step_over(a.text ? a.text->size() : 0);
+      return options.descending ? b.text <=> a.text : a.text <=> b.text;
+    });
+    return true;
+  }
+  sort_range(options, elements, 0, elements.size());
+  return !replays_source(context.node) || !ties_show(context, options, elements, begin, end) ||
+         fail_with(context,
+                   "ERR with BY and ALPHA, only the source knows the order of members with equal "
+                   "weights");
+}
+
 std::vector<Sorted> load_elements(const Elements& elements, uint64_t rank, uint64_t count) {
   std::vector<Sorted> found;
   found.reserve(count);
@@ -189,7 +231,11 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
     context.reply.error("ERR One or more scores can't be converted into double");
     return false;
   }
-  sort_range(options, selected, begin, begin + count);
+  if (!options.by || !options.as_text || !context.node.clock().replays()) {
+    sort_range(options, selected, begin, begin + count);
+  } else if (!sort_replayed(context, options, type, selected, begin, begin + count)) {
+    return false;
+  }
   selected.resize(begin + count);
   selected.erase(selected.begin(), selected.begin() + static_cast<ptrdiff_t>(begin));
   return true;

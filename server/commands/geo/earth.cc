@@ -114,16 +114,21 @@ int grid_bits_around(GeoPoint center, double radius_m, const GeoBounds& bounds) 
   return fits ? bits : std::max(bits - 1, 1);
 }
 
+// As Redis estimates them.
+GeoBounds estimated_bounds(const GeoShape& shape) {
+  const double north = latitude_reach(shape);
+  const double east = shape.half_width * shape.unit_m / kEarthRadiusM /
+                      std::cos((std::abs(shape.center.latitude) + north) * kRadiansPerDegree) /
+                      kRadiansPerDegree;
+  return bounds_around(shape.center, east, north);
+}
+
 int grid_bits_for(const GeoShape& shape) {
   const double width = shape.half_width;
   const double height = shape.half_height;
   const double radius_m =
       (shape.box ? std::sqrt(width * width + height * height) : width) * shape.unit_m;
-  const double north = latitude_reach(shape);
-  const double east = width * shape.unit_m / kEarthRadiusM /
-                      std::cos((std::abs(shape.center.latitude) + north) * kRadiansPerDegree) /
-                      kRadiansPerDegree;
-  return grid_bits_around(shape.center, radius_m, bounds_around(shape.center, east, north));
+  return grid_bits_around(shape.center, radius_m, estimated_bounds(shape));
 }
 
 int grid_bits_for_polygon(GeoPoint center, const GeoBounds& bounds) {
@@ -172,6 +177,15 @@ std::set<uint64_t> cells_touching(const GeoBounds& bounds, GridAxis columns, Gri
     if (first < 0 || last >= columns.parts()) cells.insert(grid_cell(columns.parts(), row));
   }
   return cells;
+}
+
+// The center's cell and its neighbors, in Redis's order.
+constexpr std::pair<int, int> kEastAndNorth[] = {{0, 0}, {0, 1},  {0, -1}, {1, 0},  {-1, 0},
+                                                 {1, 1}, {-1, 1}, {1, -1}, {-1, -1}};
+
+ScoreRange range_of_cell(uint64_t cell, int bits) {
+  const int shift = 2 * (kFinestGridBits - bits);
+  return {static_cast<double>(cell << shift), static_cast<double>((cell + 1) << shift)};
 }
 
 }  // namespace
@@ -236,8 +250,6 @@ bool GeoShape::contains(GeoPoint point) const {
 }
 
 std::vector<ScoreRange> ranges_covering(const GeoShape& shape) {
-  constexpr std::pair<int, int> kEastAndNorth[] = {{0, 0}, {0, 1},  {0, -1}, {1, 0},  {-1, 0},
-                                                   {1, 1}, {-1, 1}, {1, -1}, {-1, -1}};
   const bool polygon = !shape.corners.empty();
   const GeoBounds bounds =
       polygon ? bounds_of_corners(shape.corners)
@@ -246,18 +258,41 @@ std::vector<ScoreRange> ranges_covering(const GeoShape& shape) {
   const GridAxis columns = {kMaxLongitude, bits};
   const GridAxis rows = {kMaxLatitude, bits};
   std::vector<ScoreRange> ranges;
-  const auto add = [&ranges, shift = 2 * (kFinestGridBits - bits)](uint64_t cell) {
-    ranges.push_back(
-        {static_cast<double>(cell << shift), static_cast<double>((cell + 1) << shift)});
-  };
   // Redis looks at the center's cell and its neighbors. Near the poles that is not always enough.
   std::set<uint64_t> cells = cells_touching(bounds, columns, rows);
   for (const auto& [east, north] : kEastAndNorth) {
     const uint64_t cell = grid_cell(columns.neighbor(shape.center.longitude, east),
                                     rows.neighbor(shape.center.latitude, north));
-    if (cells.erase(cell) != 0) add(cell);
+    if (cells.erase(cell) != 0) ranges.push_back(range_of_cell(cell, bits));
   }
-  for (const uint64_t cell : cells) add(cell);
+  for (const uint64_t cell : cells) ranges.push_back(range_of_cell(cell, bits));
+  return ranges;
+}
+
+std::vector<ScoreRange> ranges_that_redis_searches(const GeoShape& shape) {
+  const bool polygon = !shape.corners.empty();
+  const GeoBounds bounds = polygon ? bounds_of_corners(shape.corners) : estimated_bounds(shape);
+  const int bits = polygon ? grid_bits_for_polygon(shape.center, bounds) : grid_bits_for(shape);
+  const GridAxis columns = {kMaxLongitude, bits};
+  const GridAxis rows = {kMaxLatitude, bits};
+  // It skips a neighbor if the center's own cell reaches beyond the bounds on that side.
+  const auto skips = [bits](GridAxis axis, double degrees, int direction, double low, double high) {
+    const int64_t part = axis.part_of(degrees);
+    return bits >= 2 && ((direction < 0 && axis.begin_of(part) < low) ||
+                         (direction > 0 && axis.begin_of(part + 1) > high));
+  };
+  const auto [longitude, latitude] = shape.center;
+  std::vector<ScoreRange> ranges;
+  std::set<uint64_t> seen;
+  for (const auto& [east, north] : kEastAndNorth) {
+    if (skips(columns, longitude, east, bounds.west, bounds.east) ||
+        skips(rows, latitude, north, bounds.south, bounds.north)) {
+      continue;
+    }
+    const uint64_t cell =
+        grid_cell(columns.neighbor(longitude, east), rows.neighbor(latitude, north));
+    if (seen.insert(cell).second) ranges.push_back(range_of_cell(cell, bits));
+  }
   return ranges;
 }
 

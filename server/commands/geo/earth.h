@@ -48,5 +48,7 @@ struct ScoreRange {
 };
 // A few disjoint ranges that hold every point of the shape, in the order in which Redis answers.
 [[nodiscard]] std::vector<ScoreRange> ranges_covering(const GeoShape& shape);
+// The ranges in which Redis looks. They miss points near the poles and the edges of the map.
+[[nodiscard]] std::vector<ScoreRange> ranges_that_redis_searches(const GeoShape& shape);
 
 }  // namespace kvorum::server

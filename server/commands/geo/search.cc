@@ -1,5 +1,6 @@
 // Commands that find the members in a circle, a box or a polygon.
 #include <algorithm>
+#include <compare>
 #include <vector>
 
 #include "base/long_work.h"
@@ -7,7 +8,9 @@
 #include "server/commands/geo/handlers.h"
 #include "server/commands/geo/points.h"
 #include "server/commands/geo/query.h"
+#include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
+#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -24,10 +27,11 @@ struct GeoMatch {
 };
 using GeoMatches = std::vector<GeoMatch>;
 
-GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query) {
+GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query, bool replays) {
   GeoMatches matches;
   base::LongLoop loop;
-  for (const ScoreRange range : ranges_covering(query.shape)) {
+  for (const ScoreRange range :
+       replays ? ranges_that_redis_searches(query.shape) : ranges_covering(query.shape)) {
     for (auto place = members.lower_bound(range.first, {}); !place.at_end(); place.next()) {
       const storage::Row row = place.row();
       if (row.score >= range.end) break;
@@ -58,6 +62,18 @@ void sort_by_distance(GeoMatches& matches, const GeoQuery& query) {
   std::sort(matches.begin(), matches.end(), before);
 }
 
+// If COUNT ends among members at the same distance, this keeps the same ones as Redis.
+void sort_replayed_by_distance(GeoMatches& matches, const GeoQuery& query) {
+  const double sign = query.order == GeoQuery::Order::kNearestFirst ? 1 : -1;
+  const size_t count = std::min<size_t>(query.count, matches.size());
+  base::LongLoop loop;
+  sort_as_redis_does(matches, 0, count, [&](const GeoMatch& a, const GeoMatch& b) {
+    loop.step();
+    return std::weak_order(sign * a.distance_m, sign * b.distance_m);
+  });
+  matches.resize(count);
+}
+
 void reply_geo_matches(CommandContext& context, const GeoMatches& matches, const GeoQuery& query) {
   context.reply.array(matches.size());
   base::LongLoop loop;
@@ -78,8 +94,12 @@ void search_shape(CommandContext& context, GeoSyntax syntax) {
   if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
   GeoQuery query;
   if (!read_geo_query(context, syntax, entry, query)) return;
-  GeoMatches matches = find_in_shape(elements_of(context, entry, ValueType::kSortedSet), query);
-  if (query.order != GeoQuery::Order::kAsFound) sort_by_distance(matches, query);
+  const bool replays = context.node.clock().replays();
+  GeoMatches matches =
+      find_in_shape(elements_of(context, entry, ValueType::kSortedSet), query, replays);
+  if (query.order != GeoQuery::Order::kAsFound) {
+    replays ? sort_replayed_by_distance(matches, query) : sort_by_distance(matches, query);
+  }
   if (!query.destination) return reply_geo_matches(context, matches, query);
 
   NewCollection result(context, ValueType::kSortedSet);

@@ -9,6 +9,7 @@
 #include "server/commands/hash/field_arguments.h"
 #include "server/commands/hash/handlers.h"
 #include "server/commands/long_reply.h"
+#include "server/commands/observe.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -58,6 +59,10 @@ class FieldExpiryEdit {
     if (!changed_.insert(name).second) return;
     if (deletes_) return edit_.take(name);
     edit_.expire(name, expiry_ms_);
+  }
+  // For a command that deletes all these names, whatever is there.
+  void make_deleting(resp::Arguments names) {
+    edit_.make_naming(CollectionEvent::kHashDelete, names);
   }
   void make() {
     edit_.make(deletes_          ? CollectionEvent::kHashDelete
@@ -125,7 +130,8 @@ void reply_field_expiries(CommandContext& context, int64_t unit_ms, int64_t begi
     if (field.at_end() || field.row().expiry_ms == 0) {
       context.reply.integer(field.at_end() ? kNoSuchField : kFieldHasNoExpiry);
     } else {
-      context.reply.integer((field.row().expiry_ms - begin_ms - 1) / unit_ms + 1);
+      context.reply.integer(std::max<int64_t>(field.row().expiry_ms - begin_ms - 1, 0) / unit_ms +
+                            1);
     }
   }
 }
@@ -145,29 +151,23 @@ void get_and_expire_fields(CommandContext& context, const Entry* entry,
     context.reply.bulk(field->value);
     if (options.expiry_ms || (options.persist && field->expiry_ms != 0)) edit.change(name);
   }
-  edit.make();
+  edit.deletes() ? edit.make_deleting(options.fields) : edit.make();
 }
 
 // HSETEX has two events, and a change has room for one: so a second change follows the fields. It
-// names none, and removes them again if their time is past.
+// names none.
 void follow_with_field_expiry(CommandContext& context, ExpiryMs expiry_ms) {
-  const bool past = expiry_ms <= context.node.clock().due_ms();
   std::string change;
-  if (past) {
-    change = storage::encode_due_fields({expiry_ms});
-  } else {
-    storage::begin_expire(expiry_ms, change);
-  }
-  context.keys.change_collection(
-      {.kind = storage::EffectKind::kChange,
-       .database = static_cast<uint8_t>(context.session.database),
-       .type = ValueType::kHash,
-       .event = past ? CollectionEvent::kHashDelete : CollectionEvent::kHashExpire,
-       .key = context.arguments[1],
-       .value = change});
+  storage::begin_expire(expiry_ms, change);
+  context.keys.change_collection({.kind = storage::EffectKind::kChange,
+                                  .database = static_cast<uint8_t>(context.session.database),
+                                  .type = ValueType::kHash,
+                                  .event = CollectionEvent::kHashExpire,
+                                  .key = context.arguments[1],
+                                  .value = change});
 }
 
-// For a time that is past, where "all that are due" would be a pile.
+// For a time that is past. It names them, as readers of the log do not have the hash.
 void take_fields_just_set(CommandContext& context, const FieldOptions& options) {
   const Entry* entry = context.node.keyspace().find(context.session.database, context.arguments[1]);
   FieldExpiryEdit edit(context, entry, kLongAgoMs);
@@ -199,12 +199,12 @@ void hpexpireat_command(CommandContext& context) {
 
 // HTTL key FIELDS numfields field [field ...]
 void httl_command(CommandContext& context) {
-  reply_field_expiries(context, kMillisecondsPerSecond, context.node.clock().now_ms());
+  reply_field_expiries(context, kMillisecondsPerSecond, start_of_time_to_live(context));
 }
 
 // HPTTL key FIELDS numfields field [field ...]
 void hpttl_command(CommandContext& context) {
-  reply_field_expiries(context, 1, context.node.clock().now_ms());
+  reply_field_expiries(context, 1, start_of_time_to_live(context));
 }
 
 // HEXPIRETIME key FIELDS numfields field [field ...]
@@ -278,10 +278,9 @@ void hsetex_command(CommandContext& context) {
     if (options.keep_expiry && exists) field.expiry_ms = old.row().expiry_ms;
     edit.put(field, !exists && added.insert(field.name).second);
   }
-  const bool has_pile = entry != nullptr && context.keys.expiry().has_pile(*entry);
   edit.make(CollectionEvent::kHashSet);
   if (context.keys.refused()) return;
-  if (has_pile && options.expiry_ms && *options.expiry_ms <= context.node.clock().due_ms()) {
+  if (options.expiry_ms && *options.expiry_ms <= context.node.clock().due_ms()) {
     take_fields_just_set(context, options);
   } else if (options.expiry_ms) {
     follow_with_field_expiry(context, *options.expiry_ms);

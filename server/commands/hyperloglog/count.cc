@@ -54,7 +54,11 @@ void keep_count(CommandContext& context, const Entry& entry, uint64_t count) {
   if (context.keys.shared() || regions.is_foreign(context.session.database)) return;
   std::string bytes(entry.string());
   sketch::store_count(bytes, count);
-  change_string(context, context.arguments[1], &entry, bytes, CollectionEvent::kStringSilent);
+  // All its bytes are logged, also unchanged ones: a replica may have cached another count.
+  constexpr size_t kCountOffset = 8;
+  splice_string(context, context.arguments[1], bytes.size(), kCountOffset,
+                std::string_view(bytes).substr(kCountOffset, sizeof(count)),
+                CollectionEvent::kStringSilent);
 }
 
 // Other regions get the registers of all elements, also those that raise nothing here.

@@ -185,9 +185,9 @@ void ltrim_command(CommandContext& context) {
     if (kept.end() < size) gone.push_back({kept.end(), size - kept.end()});
   }
   if (context.keys.shared()) return trim_shared_list(context, entry, gone);
-  // Lists are often trimmed after every push, so if all is kept, an empty change is logged only for
-  // the subscribers of other nodes.
-  if (gone.empty() && logs_all_events(context)) gone.push_back({size, 0});
+  // Lists are often trimmed after every push, so if all is kept, an empty change is logged only if
+  // somebody may notice it.
+  if (gone.empty() && logs_empty_changes(context)) gone.push_back({size, 0});
   if (gone.empty()) context.keys.notify('l', "ltrim", key, context.session.database);
   remove_ranges(context, entry, gone, CollectionEvent::kListTrim);
 }

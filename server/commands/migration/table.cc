@@ -14,7 +14,7 @@ constexpr uint64_t kFeeds = kAdmin | kNoScript | kNoMulti | kNoAsyncLoading | kS
 constexpr Command kMigrationCommands[] = {
     {"changes", -2, kBlocking | kNoScript | kNoMulti, kNoKeys, changes_command, "server", "7.0.0",
      "position count<integer>=COUNT? milliseconds<integer>=BLOCK? pattern<pattern>=MATCH? "
-     "index<integer>=DB?",
+     "grace<integer>=GRACE? index<integer>=DB? reader(SERVER)=FOR?",
      "The committed changes after a position", "nondeterministic_output",
      "keyspace read dangerous"},
     {"migrate", -6, kWrite | kMovableKeys | kSharable, keys_at(3, 3, 1, "RW access delete"),

@@ -15,6 +15,7 @@
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
+#include "server/engine/replayed_command.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
@@ -30,7 +31,8 @@ ScriptRun::ScriptRun(CommandContext& context, std::string_view name, ScriptFlags
       read_only_(flags.no_writes() || !(context.command.flags & kWrite)),
       client_database_(context.session.database),
       usage_(Scripts::of(context.node).usage()) {
-  lacks_memory_ = !flags.allow_oom() && context.node.eviction().out_of_memory();
+  lacks_memory_ = !flags.allow_oom() && context.node.eviction().out_of_memory() &&
+                  !replays_source(context.node);
 }
 
 ScriptRun::~ScriptRun() {
@@ -166,7 +168,7 @@ bool ScriptRun::may_continue() {
   Host& host = context_.node.host();
   const int64_t now_ms = elapsed_ms();
   const auto passed = [now_ms](int64_t limit_ms) { return limit_ms != 0 && now_ms >= limit_ms; };
-  if (passed(options.script_time_limit_ms)) {
+  if (passed(options.script_time_limit_ms) && !replays_source(context_.node)) {
     host.log(LogLevel::kWarning,
              base::concat("a script was ended by script-time-limit-ms: ", name_));
     context_.keys.refuse("ERR the script ran for longer than script-time-limit-ms");

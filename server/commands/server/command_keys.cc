@@ -10,6 +10,7 @@
 #include "server/engine/renamed_commands.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/session/key_places.h"
 
 namespace kvorum::server {
 namespace {
@@ -22,18 +23,6 @@ struct FoundKey {
 bool has_word(resp::Arguments arguments, std::string_view word) {
   return std::any_of(arguments.begin(), arguments.end(),
                      [word](std::string_view each) { return is_word(each, word); });
-}
-
-// As Redis finds them: after the first STREAMS, even if that is the value of an option.
-bool find_stream_keys(CommandContext& context, const KeySpec& spec, resp::Arguments arguments,
-                      std::vector<FoundKey>& keys) {
-  auto at = static_cast<size_t>(spec.first);
-  while (at < arguments.size() && !is_word(arguments[at++], spec.keyword)) continue;
-  for (const std::string_view key : arguments.subspan(at, (arguments.size() - at) / 2)) {
-    keys.push_back({key, spec.flags});
-  }
-  if (keys.empty()) context.reply.error("ERR Invalid arguments specified for command");
-  return !keys.empty();
 }
 
 // What SET, DELEX and BITFIELD do with a key depends on their options.
@@ -54,30 +43,6 @@ std::vector<std::string_view> flags_of(const Command& command, const KeySpec& sp
     flags = {compares ? "RW" : "OW", "update"};
   }
   return flags;
-}
-
-// SORT … STORE destination: the last one counts. 0: there is none.
-size_t find_destination(resp::Arguments arguments) {
-  size_t found = 0;
-  for (size_t i = 2; i + 1 < arguments.size(); ++i) {
-    if (is_word(arguments[i], "STORE")) {
-      found = i + 1;
-    } else if (is_word(arguments[i], "BY") || is_word(arguments[i], "GET")) {
-      i += 1;
-    } else if (is_word(arguments[i], "LIMIT")) {
-      i += 2;
-    }
-  }
-  return found;
-}
-
-// The key behind an option. 0: there is none.
-size_t find_optional_key(const KeySpec& spec, resp::Arguments arguments) {
-  if (spec.keyword.empty()) return spec.flags.front() == "OW" ? find_destination(arguments) : 0;
-  for (auto i = static_cast<size_t>(spec.first); i + 1 < arguments.size(); ++i) {
-    if (is_word(arguments[i], spec.keyword)) return i + 1;
-  }
-  return 0;
 }
 
 // The keys of a whole command. False if it has replied with an error.
@@ -107,25 +72,17 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
     context.reply.error("ERR Invalid number of arguments specified for command");
     return false;
   }
-  if (command->keys.streams_from != 0) return find_stream_keys(context, specs[0], arguments, keys);
-  const auto count = static_cast<int>(arguments.size());
   for (const KeySpec& spec : specs) {
-    if (spec.first == 0 || !spec.keyword.empty()) {
-      const size_t destination = find_optional_key(spec, arguments);
-      if (destination != 0) keys.push_back({arguments[destination], spec.flags});
-      continue;
-    }
-    int first = spec.first;
-    int last = spec.last < 0 ? count + spec.last : spec.first + spec.last;
-    if (spec.counted) {
-      last = first + count_keys(command->keys, arguments) * spec.step;
-      if (last == first++ && !(command->flags & command_flag::kNoMandatoryKeys)) {
-        context.reply.error("ERR Invalid arguments specified for command");
-        return false;
-      }
-    }
-    for (int i = first; i <= std::min(last, count - 1); i += spec.step) {
-      keys.push_back({arguments[static_cast<size_t>(i)], flags_of(*command, spec, arguments)});
+    const size_t before = keys.size();
+    const bool optional =
+        spec.first == 0 || (!spec.keyword.empty() && command->keys.streams_from == 0);
+    for_each_key_place(command->name, command->keys, spec, arguments, [&](size_t index) {
+      keys.push_back({arguments[index], flags_of(*command, spec, arguments)});
+      return !optional;  // of a repeated option, Redis names the first key
+    });
+    if (keys.size() == before && !optional && !(command->flags & command_flag::kNoMandatoryKeys)) {
+      context.reply.error("ERR Invalid arguments specified for command");
+      return false;
     }
   }
   return true;

@@ -43,12 +43,14 @@ constexpr Section kSections[] = {
 
 }  // namespace
 
-void write_info(Node& node, const std::function<bool(std::string_view, bool)>& wanted,
-                std::string& out) {
+void write_info(Node& node, const Session& asker,
+                const std::function<bool(std::string_view, bool)>& wanted, std::string& out) {
   InfoLines lines(out);
   for (const Section& section : kSections) {
     if (!wanted(section.name, section.shown_by_default)) continue;
     lines.heading(section.heading);
+    if (section.name == "replication" && write_replication_for_sentinel(node, asker, lines))
+      continue;
     section.write(node, lines);
   }
 }

@@ -18,7 +18,7 @@ void info_command(CommandContext& context) {
   const bool defaults = names.empty() || names.contains("default");
   std::string text;
   write_info(
-      context.node,
+      context.node, context.session,
       [&](std::string_view name, bool shown_by_default) {
         return everything || (defaults && shown_by_default) || names.contains(name);
       },

@@ -71,6 +71,7 @@ void write_wal(const PersistenceFigures& figures, InfoLines& lines) {
   lines.add("wal_fsync", figures.fsync_policy);
   lines.add("wal_last_write_error", figures.wal_last_error);
   lines.add("wal_segments", figures.wal_segments);
+  lines.add("wal_sector_size", figures.wal_sector_bytes);
   lines.add("wal_batches", figures.wal_batches);
   lines.add("wal_fsyncs", figures.wal_fsyncs);
   lines.add("wal_last_fsync_usec", figures.wal_last_fsync_us);

@@ -11,6 +11,7 @@
 #include "server/commands/collections.h"
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/rank_span.h"
+#include "server/commands/sorted_set/source_zeros.h"
 #include "server/engine/arguments.h"
 
 namespace kvorum::server {
@@ -74,7 +75,8 @@ class Adder {
   Adder(CommandContext& context, const Entry* entry, const AddOptions& options, size_t members)
       : options_(options),
         members_(elements_by_name(context, entry, ValueType::kSortedSet)),
-        edit_(context, context.arguments[1], entry, ValueType::kSortedSet) {
+        edit_(context, context.arguments[1], entry, ValueType::kSortedSet),
+        zeros_(context, entry, members) {
     if (members > 1) scores_.reserve(members);
   }
 
@@ -89,7 +91,7 @@ class Adder {
     if (old && options_.only_less && score >= *old) return true;
     result_ = score;
     if (old == score) return true;
-    edit_.put({.name = name, .score = score}, !old);
+    edit_.put({.name = name, .score = zeros_.stored(name, score, !old)}, !old);
     ++(old ? changed_ : added_);
     if (others) scores_[name] = score;
     return true;
@@ -134,6 +136,7 @@ class Adder {
   const AddOptions options_;
   const Elements members_;
   CollectionEdit edit_;
+  SourceZeros zeros_;
   absl::flat_hash_map<std::string_view, double> scores_;  // of those added so far
   int64_t added_ = 0;
   int64_t changed_ = 0;
@@ -173,6 +176,7 @@ void remove_span(CommandContext& context, RangeBy by, CollectionEvent event) {
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
   const Elements members = elements_of(context, entry, ValueType::kSortedSet);
+  if (!check_source_limits(context, members, limits)) return;
   const RankSpan span = find_span(members, limits);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
   base::LongLoop loop;

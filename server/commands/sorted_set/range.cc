@@ -8,6 +8,7 @@
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/member_reply.h"
 #include "server/commands/sorted_set/rank_span.h"
+#include "server/commands/sorted_set/source_zeros.h"
 #include "server/engine/arguments.h"
 
 namespace kvorum::server {
@@ -155,9 +156,13 @@ void zrangestore_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup(context.arguments[2], Lookup::kRead);
   if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
   const Elements members = elements_of(context, entry, ValueType::kSortedSet);
+  if (!check_source_limits(context, members, request.limits)) return;
   NewCollection result(context, ValueType::kSortedSet);
-  visit_span(members, requested_span(members, request), false,
-             [&](const Row& member) { result.add(member); });
+  const RankSpan span = requested_span(members, request);
+  SourceZeros zeros(context, nullptr, request.limits.by == RangeBy::kRank ? span.size() : 0);
+  visit_span(members, span, request.reverse.value_or(false), [&](const Row& member) {
+    result.add({.name = member.name, .score = zeros.stored(member.name, member.score, true)});
+  });
   result.store(context.arguments[1], storage::CollectionEvent::kSortedSetRangeStore);
   context.reply.integer(static_cast<int64_t>(result.size()));
 }

@@ -8,6 +8,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 
@@ -132,6 +133,30 @@ RankSpan find_span(const Elements& elements, const RangeLimits& limits) {
                                                : span_by_name(elements, limits.from, limits.to);
   span.end = std::max(span.first, span.end);  // the limits may be the wrong way round
   return span;
+}
+
+// Where names are out of order, Redis finds what the random levels of its skiplist lead to.
+bool check_source_limits(CommandContext& context, const Elements& elements,
+                         const RangeLimits& limits) {
+  const uint64_t size = elements.size();
+  if (limits.by != RangeBy::kName || size == 0 || !replays_source(context.node) ||
+      elements.begin().row().score == elements.at_rank(size - 1).row().score) {
+    return true;
+  }
+  for (const Cut& cut : {limits.from, limits.to}) {
+    base::LongLoop loop;
+    bool passed = false;
+    for (auto place = elements.begin(); !place.at_end(); place.next(), loop.step()) {
+      const bool behind = is_behind(place.row().name, cut);
+      if (passed && !behind) {
+        return fail_with(context,
+                         "ERR the scores differ, so the names are out of order, and only the "
+                         "source knows which it has found");
+      }
+      passed = behind;
+    }
+  }
+  return true;
 }
 
 }  // namespace kvorum::server

@@ -40,5 +40,9 @@ struct RangeLimits {
 
 // REQUIRES: the elements are those of a sorted set, in its own order.
 [[nodiscard]] RankSpan find_span(const storage::Elements& elements, const RangeLimits& limits);
+// For a command that writes what is within the limits. False, after replying with an error, if it
+// is a source's and its result there cannot be known.
+[[nodiscard]] bool check_source_limits(CommandContext& context, const storage::Elements& elements,
+                                       const RangeLimits& limits);
 
 }  // namespace kvorum::server

@@ -46,6 +46,12 @@ void StreamEdit::limit_name(std::string_view name) {
   context_.keys.refuse("ERR the name of a group or consumer is longer than 4096 bytes");
 }
 
+void StreamEdit::show_high_count(const StreamGroup& group) {
+  if (group.entries_read == storage::kUnknownEntriesRead) return;
+  const storage::StreamHead head = stream_ == nullptr ? storage::StreamHead() : stream_->head();
+  if (group.entries_read > head.entries_added) put(head);
+}
+
 bool StreamEdit::fits() const {
   // Groups have to be able to work off a stream that takes no more entries.
   constexpr uint64_t kMoreForGroups = uint64_t{512} << 20;

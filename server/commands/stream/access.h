@@ -56,6 +56,7 @@ class StreamEdit {
                   std::is_same_v<Part, storage::StreamConsumer>) {
       limit_name(part.name);
     }
+    if constexpr (std::is_same_v<Part, StreamGroup>) show_high_count(part);
   }
   void take(std::string_view name) { storage::append_take_step(name, change_); }
   void take_range(std::string_view first, std::string_view last) {
@@ -71,6 +72,8 @@ class StreamEdit {
 
  private:
   void limit_name(std::string_view name);
+  // Readers of the log need the head to pass on a count of read entries above that of added ones.
+  void show_high_count(const StreamGroup& group);
 
   CommandContext& context_;
   const std::string_view key_;

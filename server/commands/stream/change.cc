@@ -10,6 +10,7 @@
 #include "server/commands/stream/idempotence.h"
 #include "server/commands/stream/trim.h"
 #include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
 #include "storage/values/stream_node.h"
 #include "storage/values/stream_token.h"
 
@@ -157,6 +158,11 @@ void xadd_command(CommandContext& context) {
     const std::optional<StreamId> known = tokens.find(options.producer, token);
     if (known.has_value() && options.given == XaddOptions::Given::kNothing) {
       return answer_duplicate(context, stream, tokens, *known);
+    }
+    // A source leaves the * only in a duplicate, whether or not the token is still known here.
+    if (options.given == XaddOptions::Given::kNothing && stream != nullptr &&
+        replays_source(context.node)) {
+      return answer_duplicate(context, stream, tokens, {});
     }
   }
   StreamHead head = stream == nullptr ? StreamHead() : stream->head();

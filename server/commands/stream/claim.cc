@@ -7,6 +7,8 @@
 #include "server/commands/stream/access.h"
 #include "server/commands/stream/consumers.h"
 #include "server/commands/stream/handlers.h"
+#include "server/commands/stream/progress.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 
@@ -76,6 +78,9 @@ class Claims {
   void make() {
     StreamGroup group = *stream_.find_group(group_);
     if (group.last_id < options_.last_id) {
+      if (is_read_at_source(group)) {
+        StreamProgress(stream_).advance_as_redis_7(group, options_.last_id);
+      }
       group.last_id = options_.last_id;
       edit_.put(group);
     }
@@ -85,6 +90,13 @@ class Claims {
   }
 
  private:
+  // Redis 7.0 sends XREADGROUP as one such XCLAIM for each entry, without the group's new count.
+  [[nodiscard]] bool is_read_at_source(const StreamGroup& group) const {
+    return options_.force && options_.deliveries == 1 && claimed_.size() == 1 &&
+           claimed_[0].id == options_.last_id && replays_source_before(context_.node, 70'400) &&
+           stream_.entries(next_id(group.last_id), options_.last_id).size() == 1;
+  }
+
   CommandContext& context_;
   const Stream& stream_;
   const ClaimOptions& options_;
@@ -114,8 +126,11 @@ bool read_xclaim_options(CommandContext& context, resp::Arguments words, ClaimOp
       int64_t number = 0;
       if (!read_number(number)) return false;
       const auto ms = static_cast<uint64_t>(number);
-      // A time in the future or before 1970 counts as now.
+      // A time in the future or before 1970 counts as now. A source's clock may be ahead.
       options.delivered_ms = ms > now_ms ? now_ms : is_word(word, "IDLE") ? now_ms - ms : ms;
+      if (number > 0 && is_word(word, "TIME") && replays_source(context.node)) {
+        options.delivered_ms = ms;
+      }
     } else if (has_value && is_word(word, "RETRYCOUNT")) {
       if (!read_number(options.deliveries)) return false;
     } else if (has_value && is_word(word, "LASTID")) {

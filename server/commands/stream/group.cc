@@ -4,6 +4,7 @@
 #include "server/commands/stream/access.h"
 #include "server/commands/stream/consumers.h"
 #include "server/commands/stream/handlers.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 
@@ -34,9 +35,10 @@ bool read_xgroup_options(CommandContext& context, StreamGroup& group, bool* crea
   return true;
 }
 
-// More would make the lag negative.
-void limit_entries_read(const Stream* stream, StreamGroup& group) {
+// More would make the lag negative. Valkey and older versions of Redis allow that.
+void limit_entries_read(CommandContext& context, const Stream* stream, StreamGroup& group) {
   if (group.entries_read == storage::kUnknownEntriesRead) return;
+  if (replays_source_before(context.node, 80'202)) return;
   const uint64_t added = stream == nullptr ? 0 : stream->head().entries_added;
   group.entries_read = std::min(group.entries_read, added);
 }
@@ -74,7 +76,7 @@ void xgroup_create_command(CommandContext& context) {
   if (stream != nullptr && stream->find_group(group.name)) {
     return context.reply.error("BUSYGROUP Consumer Group name already exists");
   }
-  limit_entries_read(stream, group);
+  limit_entries_read(context, stream, group);
   StreamEdit edit(context, arguments[2], stream);
   edit.put(group);
   edit.make(CollectionEvent::kStreamCreateGroup);
@@ -91,7 +93,7 @@ void xgroup_setid_command(CommandContext& context) {
   if (arguments.size() > 7) return reply_subcommand_syntax(context);
   group.last_id = stream->head().last_id;
   if (arguments[4] != "$" && !read_id_or_extreme(context, arguments[4], group.last_id)) return;
-  limit_entries_read(stream, group);
+  limit_entries_read(context, stream, group);
   StreamEdit edit(context, arguments[2], stream);
   edit.put(group);
   edit.make(CollectionEvent::kStreamSetGroupId);

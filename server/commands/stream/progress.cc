@@ -28,6 +28,12 @@ void StreamProgress::advance(StreamGroup& group, StreamId id) const {
   group.last_id = id;
 }
 
+void StreamProgress::advance_as_redis_7(StreamGroup& group, StreamId id) const {
+  const bool counts = group.entries_read != kUnknownEntriesRead && id > head_.max_deleted_id;
+  group.entries_read = counts ? group.entries_read + 1 : added_up_to(id);
+  group.last_id = id;
+}
+
 std::optional<int64_t> StreamProgress::lag(const StreamGroup& group) const {
   if (length_ == 0) return 0;
   const uint64_t read = counts_on(group) ? group.entries_read : added_up_to(group.last_id);

@@ -17,6 +17,8 @@ class StreamProgress {
   [[nodiscard]] storage::StreamId first_id() const { return first_id_; }
   // The group is given its next entry.
   void advance(storage::StreamGroup& group, storage::StreamId id) const;
+  // The same as Redis 7 counts, which does not notice entries that were trimmed away unread.
+  void advance_as_redis_7(storage::StreamGroup& group, storage::StreamId id) const;
   [[nodiscard]] std::optional<int64_t> lag(const storage::StreamGroup& group) const;
 
  private:

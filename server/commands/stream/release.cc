@@ -94,7 +94,10 @@ void xnack_command(CommandContext& context) {
     const auto earlier = changed.find(id);
     const std::optional<StreamPending> old =
         earlier != changed.end() ? earlier->second : stream->find_pending(group, id);
-    if (!old && !(options.force && stream->find_entry(id))) continue;
+    const bool in_stream = stream->find_entry(id).has_value();
+    if (!old && !(options.force && in_stream)) continue;
+    // This changes nothing, but tells readers of the log that XCLAIM cannot pass the release on.
+    if (!in_stream) edit.take(storage::stream_name::entry(id));
     const uint64_t deliveries = deliveries_after_release(options, old ? old->deliveries : 0);
     edit.put(
         changed[id] = {.group = group, .id = id, .deliveries = deliveries, .released = ++place});

@@ -1,10 +1,14 @@
 // Commands that answer whole strings. GET is a hot path: one lookup, one copy into the reply.
+#include <optional>
+
+#include "base/text.h"
 #include "server/commands/long_reply.h"
 #include "server/commands/shared_writes.h"
 #include "server/commands/string/handlers.h"
 #include "server/commands/string/options.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
+#include "server/engine/expiry_time.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
 
@@ -35,7 +39,11 @@ void get_command(CommandContext& context) { reply_string(context); }
 
 // GETDEL key
 void getdel_command(CommandContext& context) {
-  if (reply_string(context) != nullptr) delete_string(context, context.arguments[1]);
+  const std::string_view key = context.arguments[1];
+  if (reply_string(context) != nullptr) return delete_string(context, key);
+  const Entry* other = context.keys.keyspace().find(context.session.database, key);
+  const bool missing = other == nullptr || other->expires_by(context.node.clock().due_ms());
+  if (missing) share_delete_of_missing(context, key);
 }
 
 // GETEX key [EX seconds | PX milliseconds | EXAT unix-time-seconds |
@@ -46,6 +54,13 @@ void getex_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
   if (entry == nullptr) {
     context.reply.null();
+    if (options.persist) share_persist_without_expiry(context, context.arguments[1]);
+    if (options.form == ExpiryForm::kNone) return;
+    const std::optional<int64_t> value = base::parse_integer<int64_t>(options.expiry);
+    if (const auto time_ms =
+            expiry_time(value.value_or(0), options.form, context.node.clock().now_ms())) {
+      share_expiry_of_missing(context, context.arguments[1], *time_ms);
+    }
     return;
   }
   if (refuse_other_type(context, entry, ValueType::kString)) return;

@@ -10,6 +10,7 @@
 #include "server/commands/string/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 
@@ -155,7 +156,7 @@ void lcs_command(CommandContext& context) {
   const std::string_view a = first == nullptr ? "" : first->string();
   const std::string_view b = second == nullptr ? "" : second->string();
 
-  const uint64_t limit = context.node.options().values().max_bulk_bytes;
+  const uint64_t limit = longest_string(context.node);
   if (a.size() + 1 > limit / sizeof(uint32_t) / (b.size() + 1)) {
     context.reply.error(
         "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");

@@ -7,6 +7,7 @@
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
 #include "storage/regions/change_values.h"
 
 namespace kvorum::server {
@@ -21,7 +22,7 @@ namespace {
 
 // True, after replying with an error, if a string may not end at `offset` + `bytes`.
 bool refuse_length(CommandContext& context, uint64_t offset, uint64_t bytes) {
-  uint64_t limit = context.node.options().values().max_bulk_bytes;
+  uint64_t limit = longest_string(context.node);
   if (context.keys.shared()) limit = std::min(limit, storage::kMaxSharedStringBytes);
   if (offset <= limit && bytes <= limit - offset) return false;
   context.reply.error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");

@@ -15,6 +15,7 @@
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/session.h"
+#include "server/migration/commands/handlers.h"
 
 namespace kvorum::server {
 
@@ -117,7 +118,7 @@ void exec(CommandContext& context) {
     context.reply.error("EXECABORT Transaction discarded because of previous errors.");
     return;
   }
-  if (answer_real_sentinel(context, queued)) return;
+  if (answer_real_sentinel(context, queued, answer_sentinel_of_source)) return;
   std::optional<IdentifiedRequest> request;
   if (!identify_transaction(context, queued, request)) return;
   // Check for a retry before WATCH: the first attempt itself may have changed the watched key.

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/access/selector.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/session/key_places.h"
 
 namespace kvorum::server {
 
@@ -14,35 +14,6 @@ namespace {
 bool has_option(resp::Arguments options, std::string_view word) {
   return std::ranges::any_of(
       options, [word](std::string_view each) { return base::equal_ignoring_case(each, word); });
-}
-
-// Calls `visit` with each option of SORT that has one value, and the index of that value.
-template <class Visit>
-void for_each_sort_option(resp::Arguments arguments, const Visit& visit) {
-  for (size_t i = 2; i + 1 < arguments.size(); ++i) {
-    if (base::equal_ignoring_case(arguments[i], "LIMIT")) {
-      i += 2;
-      continue;
-    }
-    for (const std::string_view option : {"BY", "GET", "STORE"}) {
-      if (!base::equal_ignoring_case(arguments[i], option)) continue;
-      visit(option, ++i);
-      break;
-    }
-  }
-}
-
-// MIGRATE host port key|"" database timeout [options] [KEYS key [key ...]]
-std::pair<size_t, size_t> keys_of_migrate(resp::Arguments arguments) {
-  for (size_t i = 6; i < arguments.size() && arguments[3].empty(); ++i) {
-    if (base::equal_ignoring_case(arguments[i], "KEYS")) return {i + 1, arguments.size()};
-    if (base::equal_ignoring_case(arguments[i], "AUTH")) {
-      i += 1;
-    } else if (base::equal_ignoring_case(arguments[i], "AUTH2")) {
-      i += 2;
-    }
-  }
-  return {3, 4};
 }
 
 }  // namespace
@@ -86,40 +57,9 @@ void CommandReach::for_each_key(resp::Arguments arguments, KeyVisitor visit) con
 }
 
 bool CommandReach::visit_keys(const Keys& keys, resp::Arguments arguments, KeyVisitor visit) const {
-  const KeySpec& spec = keys.spec;
   const uint8_t uses = uses_of(keys, arguments);
-  if (spec.first == 0) {
-    size_t destination = 0;
-    for_each_sort_option(arguments, [&](std::string_view option, size_t at) {
-      if (option == "STORE") destination = at;
-    });
-    return destination == 0 || visit(destination, uses);
-  }
-  const auto count = static_cast<ptrdiff_t>(arguments.size());
-  auto first = static_cast<size_t>(spec.first);
-  auto end = static_cast<size_t>((spec.last < 0 ? count + spec.last : spec.first + spec.last) + 1);
-  const auto step = static_cast<size_t>(std::max(spec.step, 1));
-  const bool follows_keyword = !spec.keyword.empty() && range_.streams_from == 0;
-  if (range_.streams_from != 0) {
-    const StreamArguments streams = find_stream_arguments(arguments);
-    first = streams.first_key;
-    end = first + streams.keys;
-  } else if (follows_keyword) {  // the handler takes the last one, so all are looked at
-    ++first;
-    end = arguments.size();
-  } else if (spec.counted) {
-    ++first;
-    end = first + static_cast<size_t>(count_keys(range_, arguments)) * step;
-  } else if (name_ == "migrate") {
-    std::tie(first, end) = keys_of_migrate(arguments);
-  }
-  base::LongLoop loop;
-  for (size_t i = first; i < std::min(end, arguments.size()); i += step) {
-    loop.step_over(arguments[i].size());
-    if (follows_keyword && !base::equal_ignoring_case(arguments[i - 1], spec.keyword)) continue;
-    if (!visit(i, uses)) return false;
-  }
-  return true;
+  return for_each_key_place(name_, range_, keys.spec, arguments,
+                            [&](size_t index) { return visit(index, uses); });
 }
 
 size_t CommandReach::channels_end(resp::Arguments arguments) const {

@@ -2,13 +2,17 @@
 
 #include <algorithm>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "base/check.h"
+#include "server/engine/keys/request_id_usage.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/table.h"
+#include "storage/regions/region_state.h"
+#include "storage/regions/resolve.h"
 
 namespace kvorum::server {
 
@@ -37,6 +41,22 @@ std::vector<SampledKey> soonest_to_expire(const storage::Keyspace& keyspace,
   }
   if (soonest.entry == nullptr) return {};
   return {soonest};
+}
+
+// Due keys of shared databases stay until the other regions' clocks agree.
+std::vector<SampledKey> due_shared_key(const storage::Keyspace& keyspace,
+                                       const RegionStatus& regions, int64_t now_ms) {
+  for (int database = 0; regions.shared != 0 && database < storage::kDatabaseCount; ++database) {
+    const Entry* entry = regions.is_shared(database) ? keyspace.next_to_expire(database) : nullptr;
+    if (entry != nullptr && entry->expires_by(now_ms)) return {{database, entry}};
+  }
+  return {};
+}
+
+// These have limits of their own, other regions add to them, and no delete frees them.
+size_t bytes_of_ids_and_conflicts(const storage::Keyspace& keyspace) {
+  const Entry* conflicts = keyspace.find(storage::kSystemDatabase, storage::kConflictsKey);
+  return request_id_bytes(keyspace) + (conflicts == nullptr ? 0 : conflicts->memory_bytes());
 }
 
 }  // namespace
@@ -69,18 +89,39 @@ void Eviction::options_changed() {
   const bool by_frequency = order_ == Order::kLeastFrequent;
   keys_.keyspace().access_clock().count_frequency(
       by_frequency, static_cast<uint64_t>(options_.lfu_decay_minutes) * 60);
-  keys_.set_usage(by_frequency || order_ == Order::kLeastRecent ? &usage_ : nullptr);
+  follow_use_of_keys();
   ceiling_bytes_ = SIZE_MAX;
   fitted_at_ = {};
+  wait_.reset();
+}
+
+void Eviction::follow_use_of_keys() {
+  keys_.set_usage(ranks_by_use() || others_.rank_by_use ? &usage_ : nullptr);
+  usage_.for_regions().set_wanted(others_.rank_by_use);
+}
+
+void Eviction::set_other_regions(OtherRegions others) {
+  others_ = others;
+  follow_use_of_keys();
+}
+
+void Eviction::note_arrivals(size_t bytes_before) {
+  if (others_.wait_us == 0 || limit_bytes() == 0) return;
+  const size_t used = used_bytes();
+  if (used <= bytes_before) return;
+  ceiling_bytes_ =
+      std::max(ceiling_bytes_, std::min(ceiling_bytes_, bytes_before) + (used - bytes_before));
 }
 
 // A deleted entry stays in memory until its record is committed, or longer. If it counted, a write
 // right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. With an
-// eviction policy, tombstones and request ids do not count either: evicting cannot remove them.
-// Nor do databases that only other regions may write.
+// eviction policy, tombstones and scripts do not count either: evicting cannot remove them.
+// Databases that only other regions may write never count.
 size_t Eviction::used_bytes() const {
   const storage::Keyspace& keyspace = keys_.keyspace();
-  size_t bytes = order_ == Order::kNone ? keyspace.kept_bytes() : keyspace.live_bytes();
+  size_t bytes = order_ == Order::kNone
+                     ? keyspace.kept_bytes() - bytes_of_ids_and_conflicts(keyspace)
+                     : keyspace.live_bytes();
   if (keys_.regions().foreign == 0) return bytes;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     if (keys_.regions().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
@@ -96,6 +137,8 @@ bool Eviction::has_candidates() const {
 bool Eviction::out_of_memory() const {
   if (options_.maxmemory == 0) return false;
   if (fitted_at_ == log_.last() && !log_.record_open()) return false;
+  // The cheap upper bound first: every write asks.
+  if (keys_.keyspace().kept_bytes() <= options_.maxmemory) return false;
   return used_bytes() > options_.maxmemory && !has_candidates();
 }
 
@@ -115,11 +158,28 @@ size_t Eviction::measure() {
   const size_t used = used_bytes();
   ceiling_bytes_ = std::max<size_t>(options_.maxmemory, std::min(ceiling_bytes_, used));
   fitted_at_ = used <= options_.maxmemory ? log_.last() : storage::Position();
+  update_wait(used);
   return used;
 }
 
+void Eviction::update_wait(size_t used) {
+  constexpr size_t kProgressPart = 16;
+  if (others_.wait_us == 0 || ceiling_bytes_ <= options_.maxmemory) return wait_.reset();
+  if (wait_ && wait_->over) return;
+  const size_t excess = used - options_.maxmemory;
+  const int64_t now_us = clock_.monotonic_us();
+  if (!wait_ || excess < wait_->excess_bytes - wait_->excess_bytes / kProgressPart) {
+    wait_ = Wait{.since_us = now_us, .excess_bytes = excess};
+  }
+  wait_->over = now_us - wait_->since_us >= others_.wait_us;
+}
+
+size_t Eviction::goal_bytes() const {
+  return wait_ && !wait_->over ? ceiling_bytes_ : options_.maxmemory;
+}
+
 bool Eviction::should_evict(size_t used) const {
-  if (used <= options_.maxmemory) return false;
+  if (used <= goal_bytes()) return false;
   const uint64_t backlog = std::min(kEvictionBacklogBytes, options_.max_uncommitted_bytes / 2);
   if (used <= ceiling_bytes_ && log_.uncommitted_bytes() > backlog) return false;
   return may_remove_keys_() && has_candidates();
@@ -129,6 +189,7 @@ void Eviction::evict_slice(size_t enough_bytes) {
   if (order_ == Order::kNone || options_.maxmemory == 0 || !log_.leading()) {
     ceiling_bytes_ = SIZE_MAX;
     fitted_at_ = {};
+    wait_.reset();
     unfinished_ = false;
     return;
   }
@@ -147,7 +208,9 @@ bool Eviction::evict_batch() {
   CHECK(!log_.record_open());
   const size_t bytes_before = used_bytes();
   if (keys_.expiry().expire_some()) return true;  // what has expired goes first
-  const size_t target_bytes = options_.maxmemory - options_.maxmemory / kHeadroomPart;
+  // The ceiling follows the used memory down, so headroom below it would add up.
+  const size_t goal = goal_bytes();
+  const size_t target_bytes = goal > options_.maxmemory ? goal : goal - goal / kHeadroomPart;
   std::vector<SampledKey> victims;
   size_t next = 0;
   for (size_t count = 0; count < kEvictedPerRecord; ++count) {
@@ -167,7 +230,14 @@ bool Eviction::evict_batch() {
 
 void Eviction::evict(int database, const Entry& entry) {
   const std::string_view key = entry.key();
-  if (only_expiring_ && keys_.regions().is_shared(database)) {
+  const bool shared = keys_.regions().is_shared(database);
+  if (shared && keys_.regions().common_version >= storage::kRegionEvictionVersion) {
+    // If another region has changed the key meanwhile, it comes back.
+    const std::string seen = storage::fingerprint(entry);
+    keys_.changes().regions()->change_shared(
+        {.kind = storage::ChangeKind::kEvictIfSame,
+         .effect = {.database = static_cast<uint8_t>(database), .key = key, .value = seen}});
+  } else if (shared && (only_expiring_ || entry.expires_by(clock_.now_ms()))) {
     // If another region has renewed the key or made it last, it comes back.
     keys_.changes().regions()->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
                                               .effect = {.kind = storage::EffectKind::kSetExpiry,
@@ -187,6 +257,8 @@ void Eviction::evict(int database, const Entry& entry) {
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
   if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.keyspace(), keys_.regions());
+  std::vector<SampledKey> due = due_shared_key(keys_.keyspace(), keys_.regions(), clock_.now_ms());
+  if (!due.empty()) return due;
   const auto samples = static_cast<size_t>(options_.maxmemory_samples);
   const std::vector<SampledKey> sample = sampler_.draw(
       keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord, keys_.regions().foreign);

@@ -25,6 +25,23 @@ class Eviction {
 
   void options_changed();
   KeyUsage& usage() { return usage_; }
+  // Whether the policy goes by the use of keys.
+  bool ranks_by_use() const {
+    return order_ == Order::kLeastRecent || order_ == Order::kLeastFrequent;
+  }
+  // The memory above which keys are evicted; 0: they never are.
+  uint64_t limit_bytes() const { return order_ == Order::kNone ? 0 : options_.maxmemory; }
+
+  // --- Regions. An eviction holds for all of them, so only one should evict for an excess.
+  struct OtherRegions {
+    bool rank_by_use = false;  // one of them does
+    // An excess that this region's clients have not caused is left to the others, until it has not
+    // shrunk for so long.
+    int64_t wait_us = 0;
+  };
+  void set_other_regions(OtherRegions others);
+  // Writes of other regions have been applied since used_bytes() was this.
+  void note_arrivals(size_t bytes_before);
 
   // What is compared with `maxmemory`.
   size_t used_bytes() const;
@@ -53,7 +70,18 @@ class Eviction {
     kSoonestExpiry
   };
 
+  // An excess over the limit that is left to other regions.
+  struct Wait {
+    int64_t since_us = 0;
+    size_t excess_bytes = 0;  // at that time
+    bool over = false;
+  };
+
+  void follow_use_of_keys();
   bool has_candidates() const;
+  void update_wait(size_t used);
+  // What this leader evicts down to at present.
+  size_t goal_bytes() const;
   // Returns used_bytes(), and updates `ceiling_bytes_` and `fitted_at_`.
   size_t measure();
   bool should_evict(size_t used) const;
@@ -81,11 +109,14 @@ class Eviction {
   storage::KeySampler sampler_;
   Order order_ = Order::kNone;
   bool only_expiring_ = false;
-  // What writes must not exceed. It is `maxmemory`, unless that was lowered: then it follows the
-  // used memory down, so that writes need not wait until all the excess is gone.
+  // What writes must not exceed. It is `maxmemory`, unless that was lowered or other regions have
+  // added to the data: then it follows the used memory down, so that writes need not wait until all
+  // the excess is gone.
   size_t ceiling_bytes_ = SIZE_MAX;
   storage::Position fitted_at_;  // the end of the log when the keys last were within the limit
-  bool unfinished_ = false;      // the last slice has left more to evict
+  OtherRegions others_;
+  std::optional<Wait> wait_;  // nullopt: there is no excess, or no region to wait for
+  bool unfinished_ = false;   // the last slice has left more to evict
   std::optional<int64_t> exceeded_since_us_;
   int64_t counted_until_us_ = 0;
 };

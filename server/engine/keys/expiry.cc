@@ -87,10 +87,19 @@ bool Expiry::may_delete_expired() const {
   return !reads || !alone_();
 }
 
+bool Expiry::doubted(const Entry& entry) const {
+  const ClockDoubt& doubt = changes_.regions().doubt;
+  if (!doubt.refuses_keys() || entry.stamp().hlc > doubt.changed_until) return false;
+  if (entry.expires_by(clock_.due_ms())) return !entry.expires_by(doubt.due_ms);
+  return entry.has_due_fields(clock_.due_ms()) &&
+         entry.count_due_fields({clock_.due_ms()}) > entry.count_due_fields({doubt.due_ms});
+}
+
 const Entry* Expiry::without_expired(int database, const Entry& entry) {
   if (!expired(entry)) {
     return entry.fields_expire() && !has_pile(entry) ? without_due_fields(database, entry) : &entry;
   }
+  if (log_.leading() && doubted(entry)) return &entry;
   if (hides_due(database)) {
     depend_on_expiry_of(entry);
   } else if (may_delete_expired()) {
@@ -136,6 +145,7 @@ bool Expiry::expire_some() {
     while (expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0) {
       const Entry* entry = keyspace().next_to_expire(database);
       if (entry == nullptr || !expired(*entry)) break;
+      if (entry->expiry_ms() > changes_.regions().doubt.due_ms) break;
       expire(database, *entry);
       ++expired_keys;
     }
@@ -154,6 +164,7 @@ bool Expiry::expire_some() {
 bool Expiry::has_pile(const Entry& entry) const {
   const DueFields due{clock_.due_ms()};
   if (!entry.has_due_fields(due.until_ms) || expired(entry) || !is_pile(entry, due)) return false;
+  if (doubted(entry)) return false;
   return !told_expired_.any_fields() ||
          told_expired_.fields_until(keyspace().entry_digest(entry)) == 0;
 }
@@ -165,7 +176,7 @@ ExpiryMs Expiry::fields_due_until(const Entry& hash) const {
 
 const Entry* Expiry::without_due_fields(int database, const Entry& hash) {
   const ExpiryMs until_ms = fields_due_until(hash);
-  if (!hash.has_due_fields(until_ms)) return &hash;
+  if (!hash.has_due_fields(until_ms) || (log_.leading() && doubted(hash))) return &hash;
   if (hides_due(database)) {
     depend_on_expiry_of(hash);
   } else if (may_delete_expired()) {
@@ -247,8 +258,8 @@ bool Expiry::expire_some_fields() {
     if (hides_due(database)) continue;
     while (work < kFieldsPerRecord && changes_.room_in_record() > 0) {
       const Entry* hash = keyspace().next_with_expiring_field(database);
-      if (hash == nullptr || !hash->has_due_fields(clock_.due_ms())) break;
-      DueFields due{clock_.due_ms()};
+      DueFields due{std::min(clock_.due_ms(), changes_.regions().doubt.due_ms)};
+      if (hash == nullptr || !hash->has_due_fields(due.until_ms) || doubted(*hash)) break;
       // A hash that goes as a whole does so at once, and is freed in slices like any other.
       if (!hash->all_fields_due(due)) due.most = fields_per_slice(*hash);
       work += kFieldsPerHash + field_weight(*hash) * hash->count_due_fields(due);

@@ -50,14 +50,19 @@ class Expiry {
   }
   // A look-up would find nothing: the key has expired, or all of its fields have.
   bool gone(const storage::Entry& entry) const {
-    return expired(entry) ||
-           (entry.fields_expire() && entry.all_fields_due({fields_due_until(entry)}));
+    return (expired(entry) ||
+            (entry.fields_expire() && entry.all_fields_due({fields_due_until(entry)}))) &&
+           !doubted(entry);
   }
   // The key has expired, or one of its fields has.
   bool anything_due(const storage::Entry& entry) const {
     return expired(entry) ||
            (entry.fields_expire() && entry.has_due_fields(fields_due_until(entry)));
   }
+
+  // The key or a field is due only by a clock that may be wrong (ClockDoubt). The leader leaves
+  // such a key as it is.
+  bool doubted(const storage::Entry& entry) const;
 
   // --- For look-ups. Each returns what commands see of the entry afterwards; null: nothing.
   // Removes the key if it has expired, and due fields unless they are a pile.

@@ -21,8 +21,8 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
   size_t bytes = keyspace.table(kSystemDatabase)->memory_bytes();
   for (const std::string_view other :
        {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
-        storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kConflictsKey,
-        storage::kConflictCountKey}) {
+        storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
+        storage::kRegionVersionKey, storage::kConflictsKey, storage::kConflictCountKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

@@ -151,8 +151,11 @@ Position RecordLog::add(RecordKind kind, std::string_view payload, uint64_t now_
 
 void RecordLog::open_record(uint64_t now_ms) {
   open_ = true;
-  open_stamp_ = {clock_.next(now_ms), identity_.node};
-  time_ms_ = now_ms;
+  const auto shifted = [now_ms](int64_t offset_ms) {
+    return static_cast<uint64_t>(std::max<int64_t>(static_cast<int64_t>(now_ms) + offset_ms, 0));
+  };
+  open_stamp_ = {clock_.next(shifted(offsets_.stamp_ms)), identity_.node};
+  time_ms_ = shifted(offsets_.time_ms);
   storage::begin_record(record_);
   Uncommitted& record = uncommitted_.emplace_back();
   record.lsn = next().lsn;

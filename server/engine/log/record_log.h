@@ -116,6 +116,12 @@ class RecordLog {
   size_t open_bytes() const { return record_.size(); }
   // The next record's stamp is above this one.
   void observe(storage::Hlc hlc) { clock_.observe(hlc); }
+  // What is added to the time of day for the stamp and for the time of each new record. Only a
+  // region sets them.
+  struct TimeOffsets {
+    int64_t stamp_ms = 0, time_ms = 0;
+  };
+  void set_time_offsets(TimeOffsets offsets) { offsets_ = offsets; }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
   storage::Position seal(storage::RecordSource source = {},
                          const storage::RecordOutput* output = nullptr);
@@ -266,6 +272,7 @@ class RecordLog {
   const Events events_;
   std::unique_ptr<storage::Wal> wal_;
   storage::HybridLogicalClock clock_;
+  TimeOffsets offsets_;
   std::string directory_;
   storage::Identity identity_;
   storage::HardState hard_state_, job_hard_state_, saved_hard_state_;

@@ -29,6 +29,11 @@ Option migration_option(std::string_view name, std::string_view other_name, Opti
 }  // namespace
 
 absl::Status check_migration_value(const Option& option, std::string_view text) {
+  // The source shows it between commas in INFO.
+  if (option.name == "replica-announce-ip" && !text.empty() &&
+      (!join_address(text, "1").has_value() || text.find(',') != std::string_view::npos)) {
+    return absl::InvalidArgumentError("argument must be an IP address or a host name");
+  }
   if (option.name != "replicaof") return absl::OkStatus();
   const std::vector<std::string_view> words = base::split(text, " ,");
   const bool valid =
@@ -42,6 +47,14 @@ absl::Status check_migration_value(const Option& option, std::string_view text) 
 
 std::vector<OptionRow> migration_rows() {
   using enum OptionType;
+  Option port = migration_option("replica-announce-port", "slave-announce-port", kInteger,
+                                 "Port that the source is told for this node; 0: its own.");
+  port.minimum = 0;
+  port.maximum = UINT16_MAX;
+  Option tls = migration_option(
+      "source-tls", "", kChoice,
+      "Connect to a source or the target of MIGRATE with TLS; auto: as to the other nodes.");
+  tls.choices = "auto|yes|no";
   return {
       {migration_option("replicaof", "slaveof", kStringList,
                         "Host and port of a Redis or Valkey that an empty cluster follows, once."),
@@ -51,6 +64,12 @@ std::vector<OptionRow> migration_rows() {
        &Options::master_user},
       {migration_option("masterauth", "primaryauth", kString, "Password for that source."),
        &Options::master_auth},
+      {tls, &Options::source_tls},
+      {migration_option(
+           "replica-announce-ip", "slave-announce-ip", kString,
+           "Host that the source is told for this node; empty: that of the connection."),
+       &Options::replica_announce_ip},
+      {port, &Options::replica_announce_port},
       {migration_option("repl-timeout", "", kInteger,
                         "Seconds of silence after which a source or a replica is given up."),
        &Options::repl_timeout_s},

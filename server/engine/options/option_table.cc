@@ -1,5 +1,6 @@
 // OptionTable: finds options, and converts their values from and to text.
 #include <algorithm>
+#include <bit>
 #include <utility>
 #include <variant>
 
@@ -61,6 +62,11 @@ absl::Status parse_number(const Option& option, std::string_view text, int64_t& 
   if (value < option.minimum || value > option.maximum) {
     return absl::InvalidArgumentError(base::concat("argument must be between ", option.minimum,
                                                    " and ", option.maximum, " inclusive"));
+  }
+  const auto sector = static_cast<uint64_t>(value);
+  if (option.name == "sector-size" && sector != 0 &&
+      (sector < 512 || !std::has_single_bit(sector))) {
+    return absl::InvalidArgumentError("argument must be 0, or a power of two from 512 on");
   }
   return absl::OkStatus();
 }

@@ -264,6 +264,10 @@ std::vector<Row> wal_rows() {
       {{"wal", "segment-size", "", kBytes, false, false, 64 * kKiB, 4 * kGiB, "",
         "Bytes after which a new log segment is begun; fewer on a small disk."},
        &Options::segment_size},
+      {{"wal", "sector-size", "", kBytes, false, false, 0, 64 * kKiB, "",
+        "Bytes that a power cut may destroy at once: a power of two from 512 on. Each sync of the "
+        "log ends with such a sector. 0: what the device says, and at least 4kb."},
+       &Options::sector_size},
       {{"wal", "keep-for", "", kSeconds, true, false, 0, kNoLimit, "",
         "Seconds of log to keep, with the snapshot before it, beyond what a restart needs."},
        &Options::keep_for_s},

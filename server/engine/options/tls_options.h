@@ -12,9 +12,14 @@ inline bool dials_with_tls(const Options& options) {
   return options.tls_replication || options.tls_cluster;
 }
 
-// It opens TLS connections, to nodes or to regions, so it needs a certificate for that.
+// The same for a source, and for the target of MIGRATE.
+inline bool dials_source_with_tls(const Options& options) {
+  return options.source_tls == "auto" ? dials_with_tls(options) : options.source_tls == "yes";
+}
+
+// It opens TLS connections, to nodes, regions or a source, so it needs a certificate for that.
 inline bool opens_tls_connections(const Options& options) {
-  return dials_with_tls(options) || options.region_tls;
+  return dials_with_tls(options) || options.region_tls || dials_source_with_tls(options);
 }
 
 // The port that stands for this node where only one can be named; 0: it has no TCP port.

@@ -62,7 +62,7 @@ std::vector<OptionRow> tls_identity_rows() {
                   0, "off|cn"),
        &Options::tls_auth_clients_user},
       {tls_option("tls-replication", kBoolean,
-                  "Connect to the other nodes, a source or the target of MIGRATE with TLS."),
+                  "Connect to the other nodes with TLS; see also source-tls."),
        &Options::tls_replication},
       {tls_option("tls-cluster", kBoolean, "The same: either of the two turns it on."),
        &Options::tls_cluster},

@@ -175,6 +175,7 @@ absl::Status Loader::open_log() {
   options.directory = settings_.directory;
   options.identity = settings_.identity;
   options.member = settings_.member;
+  options.sector_bytes = settings_.sector_bytes;
   if (snapshot_ != nullptr) {
     options.cut = snapshot_->info().position;
     options.cut_hlc = snapshot_->info().hlc;

@@ -58,6 +58,7 @@ class Loader {
     storage::Identity identity;
     std::string directory;
     bool member = false;
+    uint64_t sector_bytes = 0;
     std::function<storage::Keyspace&()> reset;
   };
   Loader(Host& host, storage::Keyspace& keyspace, Settings settings, Done done);

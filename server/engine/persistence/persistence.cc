@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/region_fsync.h"
+#include "server/engine/persistence/sector_choice.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/wal.h"
 
@@ -63,7 +64,7 @@ absl::Status differing_keyspace() {
 }
 
 storage::WalOptions wal_options(const Options& options, Host& host,
-                                const storage::DataDirectory& directory) {
+                                const storage::DataDirectory& directory, uint64_t sector_bytes) {
   storage::WalOptions result;
   if (!directory.saved) {
     result.prepare = [&files = host.file_system(), path = directory.path,
@@ -75,6 +76,7 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   result.directory = options.data_dir;
   result.segment_bytes = options.segment_size;
   result.grow_bytes = growth_of_segments(options.segment_size);
+  result.sector_bytes = sector_bytes;
   result.max_spares = kHeldSpares + 2;
   result.held_spares = kHeldSpares;
   result.fsync = options.fsync;
@@ -122,6 +124,7 @@ absl::Status Persistence::open() {
                                    host_.newest_version(), options_.data_dir_is_shared);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
+  sector_bytes_ = choose_sector_bytes(host_, options_);
   return cluster().admit(directory_, [this] { load(); });
 }
 
@@ -132,6 +135,7 @@ void Persistence::load() {
   settings.identity = directory_.identity;
   settings.directory = directory_.path;
   settings.member = cluster().has_peers();
+  settings.sector_bytes = sector_bytes_;
   settings.reset = [this]() -> storage::Keyspace& {
     changes_.reset(directory_.identity.hash_seed);
     return changes_.keyspace();
@@ -183,6 +187,12 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
               base::concat("ALARM: ", result.log.damage,
                            "; the log ends before it, the rest comes from the other nodes"));
   }
+  if (!result.log.clean_stop && !empty) {
+    host_.log(LogLevel::kInfo,
+              base::concat("the log ends with lsn ", result.log.last.lsn.value(),
+                           " and without a clean stop, so a later write that the disk has erased "
+                           "would not show"));
+  }
   // The log shows a member even if its founding record is lost.
   const bool member =
       cluster().has_peers() ||
@@ -212,8 +222,9 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
 absl::Status Persistence::start_log(Loader::Result result) {
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
   storage::FileSystem& files = host_.file_system();
-  absl::StatusOr<std::unique_ptr<storage::Wal>> wal = storage::Wal::start(
-      files, wal_options(options_, host_, directory_), directory_.identity, result.log);
+  absl::StatusOr<std::unique_ptr<storage::Wal>> wal =
+      storage::Wal::start(files, wal_options(options_, host_, directory_, sector_bytes_),
+                          directory_.identity, result.log);
   if (!wal.ok()) return wal.status();
   const storage::Identity found = directory_.identity;
   if ((*wal)->begun()) {
@@ -504,6 +515,7 @@ uint64_t Persistence::changes_since_snapshot() const {
 PersistenceFigures Persistence::figures() const {
   PersistenceFigures figures;
   figures.backup = backup_.figures();
+  figures.wal_sector_bytes = sector_bytes_;
   figures.fsync_policy = fsync_name(fsync_policy());
   if (loader_ != nullptr) figures.loading = loader_->progress();
   figures.snapshot_in_progress = taker_.in_progress();

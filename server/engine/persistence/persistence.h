@@ -45,6 +45,7 @@ struct PersistenceFigures {
   uint64_t wal_room_bytes = 0;  // how much the log can grow before the disk is full
   bool wal_waits = false;       // writes wait for a snapshot that makes room
   uint64_t wal_segments = 0, wal_fsyncs = 0, wal_batches = 0, wal_last_fsync_us = 0;
+  uint64_t wal_sector_bytes = 0;
   std::string fsync_policy;
   BackupFigures backup;
 };
@@ -168,6 +169,7 @@ class Persistence {
   const ClusterHandle& cluster_;
   const Events events_;
   storage::DataDirectory directory_;
+  uint64_t sector_bytes_ = 0;
   std::string replication_id_;
   bool newborn_ = false;  // its log begins with this start
   std::unique_ptr<Loader> loader_;

@@ -15,7 +15,7 @@ constexpr int64_t kCopiesIntervalUs = 10'000'000;
 constexpr int64_t kForbiddenUs = 60'000'000;
 // The free space if the file system does not tell it: more than any disk has.
 constexpr uint64_t kPlenty = uint64_t{1} << 60;
-constexpr uint64_t kMinSegmentBytes = 4096;
+constexpr uint64_t kMinSegmentSectors = 8;
 constexpr uint64_t kGrowBytes = 1 << 20;
 constexpr uint64_t kGrowthsPerSegment = 16;
 
@@ -109,7 +109,8 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   appended_bytes_ = wal.appended_bytes();
 
   const uint64_t wanted = options_.segment_size;
-  const uint64_t segment_bytes = std::min(wanted, std::max(plan_.segment_bytes, kMinSegmentBytes));
+  const uint64_t least = kMinSegmentSectors * wal.sector_bytes();
+  const uint64_t segment_bytes = std::min(wanted, std::max(plan_.segment_bytes, least));
   wal.set_sizes(segment_bytes, growth_of_segments(segment_bytes));
   if (plan_.hold > 0 && !taker_.in_progress()) retention_.hold(plan_.hold);
   if (plan_.excess == 0 || retention_.retiring()) return;

@@ -9,6 +9,7 @@
 
 #include "server/engine/host/dialler.h"
 #include "server/engine/session/cluster_interface.h"
+#include "storage/disk/types.h"
 #include "storage/keyspace/shared_change.h"
 
 namespace kvorum::server {
@@ -27,9 +28,21 @@ struct RegionStatus {
   // Bit n stands for the clients' database n. Foreign: another region writes it, or a source.
   uint32_t shared = 0, foreign = 0;
   bool writes_users = true;  // and functions: it is the primary, or no region
+  // Every region has this format version or a later one, so records may use it. 0: not known.
+  uint32_t common_version = 0;
   // The first record that other regions or a merge may still need. Every node keeps the log from
   // there on, as each may be the next leader.
   storage::Lsn backlog_from = storage::Lsn::max();
+};
+
+// A region that has restarted and reaches no other one cannot tell whether its clock is right.
+struct ClockDoubt {
+  [[nodiscard]] bool refuses_keys() const { return changed_until != storage::Hlc{0}; }
+
+  // What expires by then is certainly due. Nothing later is removed unless a command names it.
+  int64_t due_ms = INT64_MAX;
+  // Commands are refused on keys that are due only by the clock, and were last changed by then.
+  storage::Hlc changed_until{0};
 };
 
 class RegionInterface {
@@ -58,6 +71,10 @@ class RegionInterface {
   // The open record is about to be sealed, or was taken back.
   virtual void record_ends(bool sealed) = 0;
 
+  // The time of day that the region goes by, if its own clocks show `own_us`. Called whenever the
+  // clocks are read. REQUIRES: RegionStatus::active.
+  virtual int64_t judge_time(int64_t /*monotonic_us*/, int64_t own_us) { return own_us; }
+
   // --- Events.
   // See RecordLog::Events::keyspace_changed.
   virtual void keyspace_changed() = 0;
@@ -75,6 +92,7 @@ struct RegionHandle {
   RegionInterface* operator->() const { return implementation; }
 
   RegionStatus status;
+  ClockDoubt doubt;
   RegionInterface* implementation = nullptr;  // null in a node without that part
 };
 

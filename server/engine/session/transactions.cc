@@ -72,6 +72,9 @@ void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& 
         effect.event == kStreamAdd || effect.event == kStreamTrim || effect.event == kStreamDelete;
     if (!of_entries && keyspace.find(effect.database, effect.key) != nullptr) return;
   }
+  // A shared database logs the delete of a key that it lacks.
+  if (effect.kind == EffectKind::kDelete && keyspace.find(effect.database, effect.key) == nullptr)
+    return;
   storage::for_each_changed_key(
       effect, [&](int database, std::string_view key) { touch_key(database, key); });
   const uint32_t replaced = storage::replaced_databases(effect);

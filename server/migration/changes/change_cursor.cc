@@ -17,6 +17,13 @@ constexpr std::string_view kPositionIsGone =
 constexpr std::string_view kPositionIsForeign =
     "NOPOSITION The position is of another cluster, or of a history that was given up: begin with "
     "SNAPSHOT.";
+constexpr std::string_view kPartIsUnknown =
+    "NOPOSITION The position is inside a large record, which this node cuts into other parts: ask "
+    "the node that gave it, with the same options, or begin with SNAPSHOT.";
+
+std::string record_is_malformed(Lsn lsn) {
+  return base::concat("ERR the record at lsn ", lsn.value(), " is malformed");
+}
 
 }  // namespace
 
@@ -29,10 +36,6 @@ ChangePosition oldest_change_position(const RecordLog& log) {
   return {cluster_number(log.identity().incarnation),
           {Term{0}, log.wal().oldest_lsn().previous()},
           storage::Hlc{0}};
-}
-
-Lsn ChangeCursor::needs_after() const {
-  return scan_.has_value() && error_.empty() ? scan_->position() : Lsn::max();
 }
 
 bool ChangeCursor::confirm(Term term, std::optional<storage::Hlc> stamp) {
@@ -54,11 +57,11 @@ bool ChangeCursor::begin(const SettledRecord& settled) {
   }
   const Lsn oldest = log.wal().oldest_lsn();
   Lsn after = lsn;
-  if (lsn == settled.position.lsn) {
+  if (lsn == settled.position.lsn && position_.inside == 0) {
     confirm(settled.position.term, settled.hlc);
   } else if (lsn >= oldest) {
     after = lsn.previous();  // read() looks at the record itself
-  } else if (lsn.next() == oldest) {
+  } else if (position_.passed().next() == oldest) {
     confirm(node_.cluster_interface().term_at(lsn).value_or(term), std::nullopt);
   } else if (error_.empty()) {
     error_ = kPositionIsGone;
@@ -68,23 +71,54 @@ bool ChangeCursor::begin(const SettledRecord& settled) {
 }
 
 ReadProgress ChangeCursor::read(ChangeReply& reply) {
-  // Some milliseconds of work, if no key matches.
-  constexpr size_t kMostReadBytes = size_t{2} << 20;
+  if (large_ != nullptr && large_->for_server() != reply.is_server()) {  // another consumer's
+    large_ = nullptr;
+    scan_.reset();
+  }
   const SettledRecord settled = newest_settled(node_.log());
   if (!scan_.has_value() && !begin(settled)) {
     return error_.empty() ? ReadProgress::kWaits : ReadProgress::kFailed;
   }
+  if (large_ != nullptr) return read_part(reply);
+  const ReadProgress progress = read_records(settled, reply);
+  if (large_ == nullptr || progress == ReadProgress::kFailed) return progress;
+  return reply.empty() ? read_part(reply) : ReadProgress::kMore;
+}
+
+ReadProgress ChangeCursor::read_part(ChangeReply& reply) {
+  const LargeRecord::Given given = large_->give_part(next_part_, reply);
+  if (given == LargeRecord::Given::kNotYet) return ReadProgress::kWaits;
+  if (given == LargeRecord::Given::kNoSuchPart) error_ = kPartIsUnknown;
+  if (given == LargeRecord::Given::kMalformed) error_ = record_is_malformed(next_part_.record.lsn);
+  if (!error_.empty() || next_part_.inside == 0) large_ = nullptr;
+  if (!error_.empty()) return ReadProgress::kFailed;
+  position_ = next_part_;
+  return ReadProgress::kMore;
+}
+
+ReadProgress ChangeCursor::read_records(const SettledRecord& settled, ChangeReply& reply) {
+  // Some milliseconds of work, if no key matches.
+  constexpr size_t kMostReadBytes = size_t{2} << 20;
   if (scan_->position() >= settled.position.lsn) return ReadProgress::kAtEnd;
   storage::EffectCommands commands(reply, node_.region_status().shared);
   size_t bytes = 0;
   const auto stop = scan_->read(settled.position.lsn, [&](const storage::RecordView& record) {
     const storage::RecordHeader& header = record.header;
-    if (header.lsn == position_.record.lsn) return confirm(header.term, header.stamp.hlc);
-    position_ = {position_.cluster, {header.term, header.lsn}, header.stamp.hlc};
-    reply.set_origin(position_, header.unix_ms());
-    if (!commands.add(record)) {
-      error_ = base::concat("ERR the record at lsn ", header.lsn.value(), " is malformed");
+    const ChangePosition after{position_.cluster, {header.term, header.lsn}, header.stamp.hlc};
+    if (header.lsn == position_.record.lsn) {
+      if (!confirm(header.term, header.stamp.hlc)) return false;
+      if (position_.inside == 0) return true;
     }
+    if (position_.inside != 0 || is_large_record(record, reply)) {
+      if (header.kind != storage::RecordKind::kEffects) error_ = kPartIsUnknown;
+      if (error_.empty()) large_ = large_records_.open(record, reply.is_server());
+      next_part_ = after;
+      next_part_.inside = position_.inside;
+      return false;
+    }
+    position_ = after;
+    reply.set_origin(position_, header.unix_ms());
+    if (!commands.add(record)) error_ = record_is_malformed(header.lsn);
     bytes += record.bytes.size();
     return error_.empty() && !reply.full() && bytes < kMostReadBytes;
   });

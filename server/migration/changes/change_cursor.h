@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "server/engine/node.h"
 #include "server/migration/changes/change_position.h"
 #include "server/migration/changes/change_reply.h"
+#include "server/migration/changes/large_record.h"
 
 namespace kvorum::server {
 
@@ -27,29 +29,36 @@ enum class ReadProgress : uint8_t {
 
 class ChangeCursor {
  public:
-  ChangeCursor(Node& node, const ChangePosition& position) : node_(node), position_(position) {}
+  // `large_records` outlives each call of read().
+  ChangeCursor(Node& node, LargeRecords& large_records, const ChangePosition& position)
+      : node_(node), large_records_(large_records), position_(position) {}
 
-  // Whole records only.
+  // Whole records, or one part of a large one.
   ReadProgress read(ChangeReply& reply);
   [[nodiscard]] const ChangePosition& position() const { return position_; }
   // The reply after kFailed.
   [[nodiscard]] const std::string& error() const { return error_; }
   // It knows that this node has records for it.
   [[nodiscard]] bool reads_disk() const {
-    return scan_.has_value() && scan_->position() < newest_settled(node_.log()).position.lsn;
+    return large_ != nullptr ||
+           (scan_.has_value() && scan_->position() < newest_settled(node_.log()).position.lsn);
   }
-  // It needs the log after this record.
-  [[nodiscard]] storage::Lsn needs_after() const;
 
  private:
   // False: not yet, or never.
   bool begin(const SettledRecord& settled);
   // False, with an error, if the position names another record.
   bool confirm(storage::Term term, std::optional<storage::Hlc> stamp);
+  ReadProgress read_records(const SettledRecord& settled, ChangeReply& reply);
+  ReadProgress read_part(ChangeReply& reply);
 
   Node& node_;
+  LargeRecords& large_records_;
   ChangePosition position_;
   std::optional<LogScan> scan_;
+  // The record that scan_ has read last, until its last part is given; and where the next begins.
+  std::shared_ptr<LargeRecord> large_;
+  ChangePosition next_part_;
   std::string error_;
 };
 

@@ -1,5 +1,6 @@
 #include "server/migration/changes/change_position.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -8,7 +9,8 @@ namespace kvorum::server {
 namespace {
 
 // Behind these come hexadecimal numbers, each after a dash.
-constexpr std::string_view kLogPositionPrefix = "c1", kSnapshotPositionPrefix = "s1";
+constexpr std::string_view kLogPositionPrefix = "c1", kSnapshotPositionPrefix = "s1",
+                           kPartPositionPrefix = "p1";
 
 template <size_t kCount>
 std::string join_position(std::string_view prefix, const std::array<uint64_t, kCount>& numbers) {
@@ -37,6 +39,11 @@ bool split_position(std::string_view text, std::string_view prefix,
 }  // namespace
 
 std::string text_of(const ChangePosition& position) {
+  if (position.inside != 0) {
+    return join_position<5>(kPartPositionPrefix,
+                            {position.cluster, position.record.term.value(),
+                             position.record.lsn.value(), position.stamp.value(), position.inside});
+  }
   return join_position<4>(kLogPositionPrefix,
                           {position.cluster, position.record.term.value(),
                            position.record.lsn.value(), position.stamp.value()});
@@ -47,13 +54,18 @@ std::string text_of(const SnapshotPosition& position) {
 }
 
 std::optional<ChangePosition> parse_change_position(std::string_view text) {
-  std::array<uint64_t, 4> numbers = {};
-  if (!split_position(text, kLogPositionPrefix, numbers) || numbers[0] > UINT32_MAX) {
+  std::array<uint64_t, 5> numbers = {};
+  if (std::array<uint64_t, 4> whole = {}; split_position(text, kLogPositionPrefix, whole)) {
+    std::ranges::copy(whole, numbers.begin());
+  } else if (!split_position(text, kPartPositionPrefix, numbers) || numbers[2] == 0 ||
+             numbers[4] == 0) {
     return std::nullopt;
   }
+  if (numbers[0] > UINT32_MAX) return std::nullopt;
   return ChangePosition{static_cast<uint32_t>(numbers[0]),
                         {storage::Term{numbers[1]}, storage::Lsn{numbers[2]}},
-                        storage::Hlc{numbers[3]}};
+                        storage::Hlc{numbers[3]},
+                        numbers[4]};
 }
 
 std::optional<SnapshotPosition> parse_snapshot_position(std::string_view text) {

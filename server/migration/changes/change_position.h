@@ -15,6 +15,13 @@ struct ChangePosition {
   uint32_t cluster = 0;
   storage::Position record;  // term 0: whichever is there
   storage::Hlc stamp{0};
+  // Not 0: inside that record, after so many bytes of its parts (large_record.h).
+  uint64_t inside = 0;
+
+  // The last record that it has passed whole.
+  [[nodiscard]] storage::Lsn passed() const {
+    return inside == 0 ? record.lsn : record.lsn.previous();
+  }
   bool operator==(const ChangePosition&) const = default;
 };
 

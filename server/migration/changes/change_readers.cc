@@ -1,12 +1,24 @@
 #include "server/migration/changes/change_readers.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kvorum::server {
 
+namespace {
+
+constexpr int64_t kPositionLastsS = 60, kMicrosecondsInSecond = 1'000'000;
+
+}  // namespace
+
 std::shared_ptr<ChangeCursor> ChangeReaders::cursor_at(const ChangePosition& position) {
-  // Each may hold 3 MiB of the log.
+  // Each may hold 3 MiB of the log, or share a large record.
   constexpr size_t kMostIdleCursors = 32;
+  hold_ended_calls();
+  RecordLog& log = node_.log();
+  if (position.passed().next() >= log.wal().oldest_lsn()) {
+    log.set_oldest_reader(std::min(log.oldest_reader(), position.passed()));
+  }
   const int64_t now_us = node_.clock().monotonic_us();
   auto oldest = cursors_.end();
   size_t idle = 0;
@@ -14,23 +26,39 @@ std::shared_ptr<ChangeCursor> ChangeReaders::cursor_at(const ChangePosition& pos
     if (!each->idle()) continue;
     if (each->cursor->position() == position && each->cursor->error().empty()) {
       each->used_us = now_us;
+      each->asked_after = position.passed();
       return each->cursor;
     }
     if (idle++ == 0 || each->used_us < oldest->used_us) oldest = each;
   }
   if (idle >= kMostIdleCursors) cursors_.erase(oldest);
-  cursors_.push_back({std::make_shared<ChangeCursor>(node_, position), now_us});
+  cursors_.push_back(
+      {std::make_shared<ChangeCursor>(node_, large_records_, position), now_us, position.passed()});
   return cursors_.back().cursor;
 }
 
-std::shared_ptr<SnapshotCursor> ChangeReaders::begin_snapshot() {
-  const auto reading = std::count_if(snapshots_.begin(), snapshots_.end(),
-                                     [](const auto& each) { return !each.cursor->ended(); });
-  if (static_cast<size_t>(reading) >= kMaxSnapshots) return nullptr;
-  if (snapshots_.size() >= 2 * kMaxSnapshots) {
-    std::erase_if(snapshots_, [](const auto& each) { return each.cursor->ended(); });
+void ChangeReaders::hold_ended_calls() {
+  const int64_t second = node_.clock().monotonic_us() / kMicrosecondsInSecond;
+  for (auto& each : cursors_) {
+    if (!each.idle() || !each.asked_after.has_value()) continue;
+    const storage::Lsn lsn = *std::exchange(each.asked_after, std::nullopt);
+    // A consumer that repeats a position that is gone must not keep all of the log.
+    if (!each.cursor->error().empty()) continue;
+    storage::Lsn& held = held_.try_emplace(second, lsn).first->second;
+    held = std::min(held, lsn);
   }
-  snapshots_.push_back({std::make_shared<SnapshotCursor>(node_, node_.host().random()),
+}
+
+std::shared_ptr<SnapshotCursor> ChangeReaders::begin_snapshot(bool for_server) {
+  // One that has ended keeps its last part for its minute, so that the last call can be repeated.
+  constexpr size_t kMostKeptBytes = size_t{256} << 20, kLeastCountedBytes = size_t{32} << 10;
+  size_t reading = 0, kept_bytes = 0;
+  for (const auto& each : snapshots_) {
+    if (!each.cursor->ended()) ++reading;
+    kept_bytes += std::max(each.cursor->part_bytes(), kLeastCountedBytes);
+  }
+  if (reading >= kMaxSnapshots || kept_bytes >= kMostKeptBytes) return nullptr;
+  snapshots_.push_back({std::make_shared<SnapshotCursor>(node_, node_.host().random(), for_server),
                         node_.clock().monotonic_us()});
   return snapshots_.back().cursor;
 }
@@ -45,10 +73,12 @@ std::shared_ptr<SnapshotCursor> ChangeReaders::snapshot_at(const SnapshotPositio
 }
 
 void ChangeReaders::tick() {
-  const auto is_left = [now_us = node_.clock().monotonic_us()](auto& each) {
-    constexpr int64_t kKeptUs = 60'000'000;
+  const int64_t now_us = node_.clock().monotonic_us();
+  hold_ended_calls();
+  held_.erase(held_.begin(), held_.lower_bound(now_us / kMicrosecondsInSecond - kPositionLastsS));
+  const auto is_left = [now_us](auto& each) {
     if (!each.idle()) each.used_us = now_us;
-    return now_us - each.used_us > kKeptUs;
+    return now_us - each.used_us > kPositionLastsS * kMicrosecondsInSecond;
   };
   cursors_.erase(std::remove_if(cursors_.begin(), cursors_.end(), is_left), cursors_.end());
   snapshots_.erase(std::remove_if(snapshots_.begin(), snapshots_.end(), is_left), snapshots_.end());
@@ -56,7 +86,10 @@ void ChangeReaders::tick() {
 
 storage::Lsn ChangeReaders::needs_after() const {
   storage::Lsn lsn = storage::Lsn::max();
-  for (const auto& each : cursors_) lsn = std::min(lsn, each.cursor->needs_after());
+  for (const auto& each : cursors_) {
+    if (each.cursor->error().empty()) lsn = std::min(lsn, each.asked_after.value_or(lsn));
+  }
+  for (const auto& [second, held] : held_) lsn = std::min(lsn, held);
   for (const auto& each : snapshots_) lsn = std::min(lsn, each.cursor->needs_after());
   return lsn;
 }

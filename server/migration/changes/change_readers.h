@@ -1,9 +1,13 @@
 // The cursors of the change stream at this node. They outlast a command, so that the next one need
-// not search the log, whichever connection it comes by. Belongs to the loop.
+// not search the log, whichever connection it comes by. The log after the position of each call is
+// kept until a minute after that call has ended: its reply may be lost, and its cursor has gone on
+// or may be dropped. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "server/migration/changes/change_cursor.h"
@@ -15,12 +19,12 @@ class ChangeReaders {
  public:
   static constexpr size_t kMaxSnapshots = 16;
 
-  explicit ChangeReaders(Node& node) : node_(node) {}
+  explicit ChangeReaders(Node& node) : node_(node), large_records_(node) {}
 
   // Nobody else gets a cursor while the result lives.
   std::shared_ptr<ChangeCursor> cursor_at(const ChangePosition& position);
   // Null: too many are being read.
-  std::shared_ptr<SnapshotCursor> begin_snapshot();
+  std::shared_ptr<SnapshotCursor> begin_snapshot(bool for_server);
   // Null: it is another node's, was left alone for too long, or has gone on.
   std::shared_ptr<SnapshotCursor> snapshot_at(const SnapshotPosition& position);
 
@@ -37,9 +41,16 @@ class ChangeReaders {
 
     std::shared_ptr<Cursor> cursor;
     int64_t used_us = 0;  // monotonic
+    // Where the call began that has the cursor, until hold_ended_calls() has seen its end.
+    std::optional<storage::Lsn> asked_after = {};
   };
 
+  void hold_ended_calls();
+
   Node& node_;
+  LargeRecords large_records_;
+  // For each second of the monotonic clock, the oldest position of the calls that ended in it.
+  std::map<int64_t, storage::Lsn> held_;
   std::vector<Kept<ChangeCursor>> cursors_;
   std::vector<Kept<SnapshotCursor>> snapshots_;
 };

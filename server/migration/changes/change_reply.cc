@@ -2,11 +2,35 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/long_work.h"
+#include "base/text.h"
 #include "server/engine/access/account.h"
 #include "server/engine/options/glob.h"
+#include "storage/changes/server_scripts.h"
 
 namespace kvorum::server {
+
+namespace {
+
+// The index of the word that is the expiry of a key or of fields; 0: there is none.
+size_t expiry_word_of(std::span<const std::string_view> command) {
+  if (command.size() < 3) return 0;
+  if (command[0] == "SET") return command.size() == 5 ? 4 : 0;
+  if (command[0] == "PEXPIREAT" || command[0] == "HPEXPIREAT") return 2;
+  // In other scripts the fifth word is a name that a client has chosen.
+  const bool tries = command[0] == "EVAL" && command[1] == storage::kTryScript;
+  return tries && command[4] == "HPEXPIREAT" ? 5 : 0;
+}
+
+uint64_t expiry_with_grace(std::string_view expiry, uint64_t grace_ms) {
+  constexpr uint64_t kLatestFieldExpiryMs = (uint64_t{1} << 46) - 1;  // that Redis takes
+  const std::optional<uint64_t> unix_ms = base::parse_integer<uint64_t>(expiry);
+  CHECK(unix_ms.has_value());
+  return std::max(*unix_ms, std::min(*unix_ms + grace_ms, kLatestFieldExpiryMs));
+}
+
+}  // namespace
 
 ChangeReply::ChangeReply(Session& session, const ChangeRequest& request)
     : session_(session), request_(request) {
@@ -26,12 +50,22 @@ bool ChangeReply::wants(uint8_t database, std::string_view key) const {
                      [key](const Selector* each) { return each->allows_key(key, kReadsKey); });
 }
 
+bool ChangeReply::wants_functions() const {
+  static const Command* const kDump = find_subcommand(*find_command("function"), "dump");
+  const auto allows = [](const Selector* each) { return each->verdict_on(*kDump).allowed; };
+  return request_.for_server &&
+         (!selectors_.has_value() || std::ranges::any_of(*selectors_, allows));
+}
+
 void ChangeReply::add(const storage::Change& change) {
+  constexpr size_t kRoomForChange = 512;
   if (change.event == "flushdb" &&
       request_.database.value_or(*change.database) != change.database) {
     return;
   }
   if (too_long()) return;
+  loop_.step(1 + change.command.size() / 8);
+  base::reserve_long(changes_, kRoomForChange);  // a string that grows by itself sends no heartbeat
   if (position_.has_value() && position_text_.empty()) position_text_ = text_of(*position_);
   resp::ReplyWriter out(changes_, session_.protocol);
   out.array(6);
@@ -41,8 +75,15 @@ void ChangeReply::add(const storage::Change& change) {
   change.key.has_value() ? out.bulk(*change.key) : out.null();
   out.bulk(change.event);
   out.array(change.command.size());
-  for (const std::string_view word : change.command) out.bulk(word);
-  ++count_;
+  const size_t expiry = request_.grace_ms == 0 ? 0 : expiry_word_of(change.command);
+  for (size_t i = 0; i < change.command.size(); ++i) {
+    if (i == 0 || i != expiry) {
+      out.bulk(change.command[i]);
+    } else {
+      out.bulk(std::to_string(expiry_with_grace(change.command[i], request_.grace_ms)));
+    }
+  }
+  if (count_++ == 0) first_unix_ms_ = unix_ms_;
 }
 
 bool ChangeReply::full() const {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/long_work.h"
 #include "server/engine/access/selector.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
@@ -20,8 +21,10 @@ struct ChangeRequest {
   const Command* command = nullptr;
   uint64_t count = 1000;
   size_t max_bytes = 0;
+  uint64_t grace_ms = 0;  // added to every expiry
   std::optional<std::string> pattern;
   std::optional<int> database;
+  bool for_server = false;
 };
 
 class ChangeReply final : public storage::ChangeSink {
@@ -38,9 +41,15 @@ class ChangeReply final : public storage::ChangeSink {
   }
   void add(const storage::Change& change) override;
   [[nodiscard]] bool wants(uint8_t database, std::string_view key) const override;
+  [[nodiscard]] bool wants_functions() const override;
+  [[nodiscard]] bool is_server() const override { return request_.for_server; }
 
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] bool full() const;
+  // A change is older than GRACE, so a key that it renews may have expired in the consumer's copy.
+  [[nodiscard]] bool is_too_late(uint64_t now_ms) const {
+    return request_.grace_ms != 0 && !empty() && first_unix_ms_ + request_.grace_ms <= now_ms;
+  }
   // Writes the reply. `next`: the position to go on from.
   void send(std::string_view next);
 
@@ -55,10 +64,11 @@ class ChangeReply final : public storage::ChangeSink {
   std::optional<std::vector<const Selector*>> selectors_;
   std::optional<ChangePosition> position_;
   std::string position_text_;  // made when it is first needed
-  uint64_t unix_ms_ = 0;
+  uint64_t unix_ms_ = 0, first_unix_ms_ = 0;
   uint64_t count_ = 0;
   std::string changes_;
   size_t origin_begin_ = 0;
+  base::LongLoop loop_;
 };
 
 }  // namespace kvorum::server

@@ -1,10 +1,13 @@
 #include "server/migration/changes/snapshot_cursor.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "base/text.h"
+#include "server/migration/changes/change_parts.h"
 #include "storage/changes/effect_commands.h"
+#include "storage/keyspace/script_keys.h"
 #include "storage/snapshot/snapshot_entries.h"
 
 namespace kvorum::server {
@@ -13,49 +16,55 @@ using storage::Effect;
 
 namespace {
 
+constexpr std::string_view kSnapshotEvent = "snapshot";
+
 // Each key is one effect. The first of all is a flush.
 class SnapshotEffects final : public PartMaker {
  public:
-  explicit SnapshotEffects(std::unique_ptr<storage::SnapshotReader> reader)
-      : entries_(std::move(reader)) {
-    storage::encode_effect(
-        {.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases}, part_);
+  SnapshotEffects(std::unique_ptr<storage::SnapshotReader> reader, bool for_server)
+      : entries_(std::move(reader)), writer_(/*shared=*/0, for_server) {
+    writer_.add_effect({.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases});
+    writer_.add_effect({.kind = storage::EffectKind::kDelete,
+                        .database = storage::kSystemDatabase,
+                        .key = storage::kFunctionsKey});
   }
 
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
-    constexpr size_t kPartBytes = size_t{256} << 10;
     absl::StatusOr<bool> more = true;
     storage::EncodedEntry entry;
-    while (part_.size() < kPartBytes && (more = entries_.next(entry)).value_or(false)) {
-      if (entries_.database() >= storage::kDatabaseCount) continue;
-      storage::encode_effect({.database = entries_.database(),
-                              .type = entry.fields.type,
-                              .key = entry.fields.key,
-                              .value = entry.value,
-                              .expiry_ms = entry.fields.expiry_ms},
-                             part_);
+    while (!writer_.has_parts() && (more = entries_.next(entry)).value_or(false)) {
+      const bool functions = entries_.database() == storage::kSystemDatabase &&
+                             entry.fields.key == storage::kFunctionsKey;
+      if (entries_.database() >= storage::kDatabaseCount && !functions) continue;
+      writer_.add_effect({.database = entries_.database(),
+                          .type = entry.fields.type,
+                          .key = entry.fields.key,
+                          .value = entry.value,
+                          .expiry_ms = entry.fields.expiry_ms},
+                         kSnapshotEvent);
     }
-    if (!part_.empty()) parts.push_back(std::exchange(part_, {}));
+    if (!more.value_or(false)) writer_.end();
+    parts = writer_.take_parts();
     return more;
   }
 
  private:
   storage::SnapshotEntries entries_;
-  std::string part_;
+  ChangePartWriter writer_;
 };
 
 }  // namespace
 
-SnapshotCursor::SnapshotCursor(Node& node, uint64_t id)
+SnapshotCursor::SnapshotCursor(Node& node, uint64_t id, bool for_server)
     : node_(node),
       id_(id),
       parts_(node.host(), node.log(), node.persistence(), newest_settled(node.log()).position.lsn,
-             [&files = node.host().file_system(),
-              info = info_](const std::string& path) -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+             [&files = node.host().file_system(), info = info_,
+              for_server](const std::string& path) -> absl::StatusOr<std::unique_ptr<PartMaker>> {
                auto reader = storage::SnapshotReader::open(files, path);
                if (!reader.ok()) return reader.status();
                *info = (*reader)->info();
-               return std::make_unique<SnapshotEffects>(*std::move(reader));
+               return std::make_unique<SnapshotEffects>(*std::move(reader), for_server);
              }) {}
 
 ReadProgress SnapshotCursor::read(uint64_t step, ChangeReply& reply, std::string& next) {
@@ -71,18 +80,26 @@ ReadProgress SnapshotCursor::read(uint64_t step, ChangeReply& reply, std::string
     part_ = std::move(part).value_or("");
     begin_ = 0;
   }
-  storage::EffectCommands commands(reply);
-  std::string_view rest = std::string_view(part_).substr(begin_);
-  for (Effect effect; !reply.full() && decode_effect(rest, effect);) {
-    reply.set_origin(std::nullopt, info_->wall_ms);
-    commands.add(effect, "snapshot");
+  reply.set_origin(std::nullopt, info_->wall_ms);
+  if (part_has_effects(part_)) {
+    // A step that is asked again ends where it did: the consumer may have either of the replies.
+    const size_t first = std::max<size_t>(begin_, 1), last = given_ ? end_ : part_.size();
+    storage::EffectCommands commands(reply);
+    std::string_view rest = std::string_view(part_).substr(first, last - first);
+    for (Effect effect; (given_ || !reply.full()) && decode_effect(rest, effect);) {
+      reply.set_origin(std::nullopt, info_->wall_ms);
+      commands.add(effect, kSnapshotEvent);
+    }
+    end_ = last - rest.size();
+  } else {
+    if (!part_.empty()) give_part_commands(part_, reply);
+    end_ = part_.size();
   }
-  end_ = part_.size() - rest.size();
   given_ = true;
   const ChangePosition cut{newest_change_position(node_.log()).cluster, info_->position,
                            info_->hlc};
-  next =
-      rest.empty() && parts_.finished() ? text_of(cut) : text_of(SnapshotPosition{id_, step_ + 1});
+  const bool is_last = end_ == part_.size() && parts_.finished();
+  next = is_last ? text_of(cut) : text_of(SnapshotPosition{id_, step_ + 1});
   return ReadProgress::kMore;
 }
 

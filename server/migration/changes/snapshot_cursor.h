@@ -15,8 +15,9 @@ namespace kvorum::server {
 
 class SnapshotCursor {
  public:
-  // The snapshot has at least what is committed here now.
-  SnapshotCursor(Node& node, uint64_t id);
+  // The snapshot has at least what is committed here now. `for_server`: see
+  // ChangeSink::is_server.
+  SnapshotCursor(Node& node, uint64_t id, bool for_server);
 
   [[nodiscard]] uint64_t id() const { return id_; }
   // A reader may ask for the next step, or, if its reply was lost, for the last one again.
@@ -28,6 +29,7 @@ class SnapshotCursor {
   [[nodiscard]] std::string error() const;
   // It has no file open any more.
   [[nodiscard]] bool ended() const { return parts_.finished() || !parts_.status().ok(); }
+  [[nodiscard]] size_t part_bytes() const { return part_.size(); }
   [[nodiscard]] storage::Lsn needs_after() const { return parts_.cut(); }
 
  private:
@@ -36,7 +38,7 @@ class SnapshotCursor {
   // The background thread's until the first part is made.
   const std::shared_ptr<storage::SnapshotInfo> info_ = std::make_shared<storage::SnapshotInfo>();
   SnapshotParts parts_;
-  std::string part_;  // effects
+  std::string part_;  // see change_parts.h
   uint64_t step_ = 0;
   bool given_ = false;
   size_t begin_ = 0, end_ = 0;  // of step_ in the part

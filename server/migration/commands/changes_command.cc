@@ -32,12 +32,17 @@ bool read_changes_options(CommandContext& context, ChangesArguments& given) {
     if (is_word(arguments[i], "COUNT")) {
       if (!read_integer_between(context, value, 1, INT64_MAX, count)) return false;
       given.request.count = static_cast<uint64_t>(count);
+    } else if (is_word(arguments[i], "GRACE")) {
+      if (!read_integer_between(context, value, 1, INT64_MAX, count)) return false;
+      given.request.grace_ms = static_cast<uint64_t>(count);
     } else if (is_word(arguments[i], "BLOCK")) {
       if (!read_timeout_ms(context, value, given.block_ms.emplace())) return false;
     } else if (is_word(arguments[i], "MATCH")) {
       given.request.pattern = value;
     } else if (is_word(arguments[i], "DB")) {
       if (!read_database(context, value, given.request.database.emplace())) return false;
+    } else if (is_word(arguments[i], "FOR") && is_word(value, "SERVER")) {
+      given.request.for_server = true;
     } else {
       return fail_with(context, kSyntaxError);
     }
@@ -61,13 +66,31 @@ void wait_for_changes(CommandContext& context, const ChangesArguments& given,
   node.waits().block(context.session, std::move(blocked));
 }
 
+// The consumer knows only the position that it has sent. The log after that is kept while it waits,
+// and other nodes may remove theirs. So a long wait for rare keys ends to give it a newer one.
+struct AskedPosition {
+  [[nodiscard]] bool is_stale(Node& node, const ChangeCursor& cursor) const {
+    constexpr int64_t kStaleUs = 20'000'000;
+    return cursor.position() != position && node.clock().monotonic_us() - at_us >= kStaleUs;
+  }
+
+  ChangePosition position;
+  int64_t at_us = 0;  // monotonic
+};
+
 // False: there is nothing to say yet.
 bool answer_from_log(Node& node, Session& session, const ChangesArguments& given,
-                     ChangeCursor& cursor) {
+                     const AskedPosition& asked, ChangeCursor& cursor) {
   ChangeReply reply(session, given.request);
   const ReadProgress progress = cursor.read(reply);
   if (progress == ReadProgress::kFailed) {
     session.writer().error(cursor.error());
+    return true;
+  }
+  if (reply.is_too_late(static_cast<uint64_t>(node.clock().now_ms()))) {
+    session.writer().error(
+        "NOPOSITION The next change is older than GRACE, so keys may have expired in the copy that "
+        "were renewed in time: begin with SNAPSHOT.");
     return true;
   }
   // A node that is cut off would tell its client for ever that nothing changes.
@@ -80,7 +103,7 @@ bool answer_from_log(Node& node, Session& session, const ChangesArguments& given
   }
   const bool waits = progress == ReadProgress::kWaits ||
                      (progress == ReadProgress::kAtEnd && given.block_ms.has_value());
-  if (waits && reply.empty()) return false;
+  if (waits && reply.empty() && !asked.is_stale(node, cursor)) return false;
   reply.send(text_of(cursor.position()));
   return true;
 }
@@ -88,10 +111,11 @@ bool answer_from_log(Node& node, Session& session, const ChangesArguments& given
 void read_changes_of_log(CommandContext& context, const ChangesArguments& given,
                          const ChangePosition& position) {
   const auto cursor = migration_of(context.node).readers().cursor_at(position);
+  const AskedPosition asked{position, context.node.clock().monotonic_us()};
   wait_for_changes(
       context, given,
-      [&node = context.node, given, cursor](Session& session) {
-        return answer_from_log(node, session, given, *cursor);
+      [&node = context.node, given, asked, cursor](Session& session) {
+        return answer_from_log(node, session, given, asked, *cursor);
       },
       [given, cursor](Session& session) {
         if (given.block_ms.has_value()) {
@@ -126,7 +150,7 @@ void begin_changes_with_snapshot(CommandContext& context, const ChangesArguments
   if (cluster_of(context.node).keyspace_check().reads_refused()) {
     return context.reply.error(kDataIsRepaired);
   }
-  const auto cursor = migration_of(context.node).readers().begin_snapshot();
+  const auto cursor = migration_of(context.node).readers().begin_snapshot(given.request.for_server);
   if (cursor != nullptr) return read_changes_of_snapshot(context, given, cursor, /*step=*/0);
   context.reply.error(base::concat("TRYAGAIN This node gives out ", ChangeReaders::kMaxSnapshots,
                                    " snapshots already. Ask again later."));
@@ -135,7 +159,7 @@ void begin_changes_with_snapshot(CommandContext& context, const ChangesArguments
 }  // namespace
 
 // CHANGES position|NOW|OLDEST|SNAPSHOT [COUNT count] [BLOCK milliseconds] [MATCH pattern]
-//         [DB index]
+//         [DB index] [GRACE milliseconds] [FOR SERVER]
 void changes_command(CommandContext& context) {
   Node& node = context.node;
   ChangesArguments given;

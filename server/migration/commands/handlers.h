@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string_view>
 
 #include "server/engine/session/command.h"
@@ -14,6 +15,7 @@ inline constexpr std::string_view kDataIsRepaired =
     "TRYAGAIN This node's data is being repaired. Ask another one.";
 
 class InfoLines;
+struct QueuedCommand;
 
 // For NodeParts.
 std::unique_ptr<MigrationInterface> make_migration(Node& node);
@@ -23,6 +25,11 @@ void replicaof_command(CommandContext& context);
 // show_replication.cc
 void role_command(CommandContext& context);
 void write_replication_section(Node& node, InfoLines& lines);
+// source_sentinels.cc
+// For the transaction with which a Sentinel reconfigures a server. True: it has been answered.
+bool answer_sentinel_of_source(CommandContext& context, std::span<const QueuedCommand> queued);
+// In place of write_replication_section(). False: the session is no Sentinel of a source.
+bool write_replication_for_sentinel(Node& node, const Session& session, InfoLines& lines);
 // sync_commands.cc
 void sync_command(CommandContext& context);
 void psync_command(CommandContext& context);

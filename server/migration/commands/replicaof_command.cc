@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/migration/commands/handlers.h"
@@ -38,11 +39,26 @@ bool may_change_source(CommandContext& context) {
 void stop_following(CommandContext& context) {
   if (context.node.migration_status().follows_source()) {
     if (!may_change_source(context)) return;
-    migration_of(context.node).source().end();
+    Source& source = migration_of(context.node).source();
+    if (const std::string why = source.switch_check().clock_obstacle(); !why.empty()) {
+      return context.reply.error(base::concat("ERR ", why));
+    }
+    source.end();
   } else if (context.session.proxy.client == nullptr || context.session.inside.any()) {
     return become_leader(context);
   }
   context.keys.depend_on(context.node.log().last().lsn);
+  context.reply.ok();
+}
+
+// Another node passes on what a Sentinel has told it, until it sees the address in the log.
+void take_sentinels_order(CommandContext& context) {
+  const auto address = join_address(context.arguments[1], context.arguments[2]);
+  if (!address || !context.node.log().leading() ||
+      !context.node.migration_status().follows_source()) {
+    return context.reply.error("ERR this node is not the leader, or follows no source");
+  }
+  migration_of(context.node).source().visitors().want(*address);
   context.reply.ok();
 }
 
@@ -55,6 +71,9 @@ std::unique_ptr<MigrationInterface> make_migration(Node& node) {
 // REPLICAOF host port | REPLICAOF NO ONE
 void replicaof_command(CommandContext& context) {
   const resp::Arguments arguments = context.arguments;
+  if (cluster_of(context.node).requests().serves(context.session)) {
+    return take_sentinels_order(context);
+  }
   if (is_word(arguments[1], "no") && is_word(arguments[2], "one")) return stop_following(context);
   const std::optional<std::string> address = join_address(arguments[1], arguments[2]);
   if (!address.has_value()) return context.reply.error("ERR Invalid master host or port");

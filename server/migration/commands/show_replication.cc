@@ -48,7 +48,18 @@ void write_source(Node& node, Source& source, InfoLines& lines) {
   lines.add("source_phase", status.follows_source() ? phase : "none");
   if (status.follows_source()) {
     lines.add("source_address", std::string_view(source.state()->address));
+    lines.add("source_replid", std::string_view(source.state()->id));
     lines.add("source_offset", source.state()->offset);
+  }
+  if (leads_behind_source(node)) {
+    const SwitchCheck& check = source.switch_check();
+    lines.add("source_sentinels", check.sentinels());
+    if (const auto ahead_ms = check.clock_ahead_ms())
+      lines.add("source_clock_behind_ms", *ahead_ms);
+    if (const std::string why = check.obstacle();
+        !why.empty() && figures_of_source(source).follows) {
+      lines.add("source_switch_obstacle", std::string_view(why));
+    }
   }
   if (!source.trouble().empty()) lines.add("source_trouble", std::string_view(source.trouble()));
 }

@@ -36,22 +36,49 @@ void note_option(std::string_view name, std::string_view value, ReplconfOptions&
   }
 }
 
+// The error if this node cannot feed the session; empty: it can.
+std::string refusal_to_feed(Node& node, const Session& session) {
+  if (node.migration_status().source == SourcePhase::kLoading) return std::string(kLoadsSource);
+  if (node.region_status().active && !regions_of(node).refusals().of_all_keys().empty()) {
+    return std::string(regions_of(node).refusals().of_all_keys());
+  }
+  if (cluster_of(node).keyspace_check().reads_refused()) return std::string(kDataIsRepaired);
+  const bool only_copy = migration_of(node).replicas().options_of(session).only_copy;
+  if (only_copy || node.cluster_status().version >= storage::kMigrationVersion) return {};
+  return needs_version(node, "ERR a replica", storage::kMigrationVersion);
+}
+
 // False, after the reply, if this node cannot feed the session.
 bool may_feed(CommandContext& context) {
-  Node& node = context.node;
   if (context.session.is_replica) return false;  // as Redis: the command is ignored
-  if (node.migration_status().source == SourcePhase::kLoading)
-    return fail_with(context, kLoadsSource);
-  if (node.region_status().active && !regions_of(node).refusals().of_all_keys().empty()) {
-    return fail_with(context, regions_of(node).refusals().of_all_keys());
-  }
-  if (cluster_of(node).keyspace_check().reads_refused()) {
-    return fail_with(context, kDataIsRepaired);
-  }
-  const bool only_copy = migration_of(node).replicas().options_of(context.session).only_copy;
-  return only_copy || node.cluster_status().version >= storage::kMigrationVersion ||
-         fail_with(context, needs_version(node, "ERR a replica", storage::kMigrationVersion));
+  const std::string refusal = refusal_to_feed(context.node, context.session);
+  return refusal.empty() || fail_with(context, refusal);
 }
+
+// A replica deletes its data for a copy. Why it may be the only one to have that; empty: it is not.
+std::string_view why_replica_keeps_its_data(Node& node, std::string_view id, int64_t offset) {
+  if (is_predecessors_feed_id(node, id)) {
+    return "this node has lost the data that the replica got from it. To overwrite the replica all "
+           "the same, send it REPLICAOF NO ONE first";
+  }
+  if (id == "?" || offset <= 0) return {};
+  const std::optional<SourceState>& state = migration_of(node).source().state();
+  if (node.migration_status().follows_source() && state->id == id && offset > state->offset) {
+    return "the replica has writes of the source that this cluster lacks";
+  }
+  if (!node.log().leading() && cluster_of(node).replica().doubtful()) {
+    return "this node may have lost records, and has not caught up yet";
+  }
+  if (!is_own_feed_id(node, id) && keys_of_clients(node.keyspace()) == 0 &&
+      !has_functions(node.keyspace())) {
+    return "this cluster is empty, and the replica has another history. To overwrite the replica "
+           "all the same, write a key here first";
+  }
+  return {};
+}
+
+// After this error Redis asks again with PSYNC. After most others it asks for a copy with SYNC.
+std::string ask_again_later(std::string_view why) { return base::concat("NOMASTERLINK ", why); }
 
 // Following has ended where this server is, so it lacks only the records since.
 bool ended_at(const std::optional<SourceState>& state, std::string_view id, int64_t offset) {
@@ -59,25 +86,50 @@ bool ended_at(const std::optional<SourceState>& state, std::string_view id, int6
          state->offset == offset && id != "?";
 }
 
+// How the old server comes to follow this cluster.
+enum class OldSource : uint8_t {
+  kSwitches,      // by FAILOVER, and this cluster still follows it
+  kSwitchesLate,  // by FAILOVER, after following has ended
+  kResumes,       // by REPLICAOF, after following has ended
+};
+
+// The error for an old server whose switch would lose data; empty: none. REQUIRES: no probe.
+std::string refusal_to_switch(Node& node) {
+  const std::string why = migration_of(node).source().switch_check().obstacle();
+  if (why.empty()) return {};
+  node.host().log(LogLevel::kWarning, base::concat("the switch is refused: ", why));
+  return base::concat("ERR the switch is refused: ", why);
+}
+
 // `after`: the last record that the old server has. It gets +CONTINUE when that is committed.
-// `switches`: this cluster still follows it. An error or a lost answer leaves the old server a
-// master, so following ends only when it has spoken as a replica.
-void feed_old_source(CommandContext& context, int64_t offset, storage::Lsn after, bool switches) {
+// An error or a lost answer leaves a server that sent FAILOVER a master. So following ends only
+// when it has spoken as a replica, and once following has ended it waits instead of being refused.
+void feed_old_source(CommandContext& context, int64_t offset, storage::Lsn after, OldSource how) {
   Node& node = context.node;
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
-  blocked->try_finish = [&node, offset, after, switches,
+  blocked->try_finish = [&node, offset, after, how,
                          undone = node.log().undone_records()](Session& session) {
-    if (node.log().undone_records() != undone || (switches && !node.log().leading())) {
-      session.writer().error("TRYAGAIN The leader has changed.");
+    const bool switches = how == OldSource::kSwitches;
+    Source& source = migration_of(node).source();
+    const auto refuse = [&](std::string_view error) {
+      session.writer().error(how == OldSource::kResumes ? ask_again_later(error) : error);
       return true;
+    };
+    if (node.log().undone_records() != undone || (switches && !node.log().leading())) {
+      return refuse("TRYAGAIN The leader has changed.");
+    }
+    if (const std::string error = refusal_to_feed(node, session); !error.empty()) {
+      return how != OldSource::kSwitchesLate && refuse(error);
     }
     if (newest_settled(node.log()).position.lsn < after) return false;
+    if (switches && node.migration_status().follows_source()) {
+      if (source.switch_check().probe() != nullptr) return false;
+      if (const std::string error = refusal_to_switch(node); !error.empty()) return refuse(error);
+    }
     OutsideReplica& replica = migration_of(node).replicas().add(session);
     replica.go_on_with(std::make_shared<Feed>(node, new_feed_id(node), after, offset));
-    if (switches) {
-      replica.confirm([&node, offset] { migration_of(node).source().became_replica(offset); });
-    }
+    if (switches) replica.confirm([&source, offset] { source.became_replica(offset); });
     return true;
   };
   node.waits().block(context.session, std::move(blocked));
@@ -97,7 +149,8 @@ void switch_over(CommandContext& context, std::string_view id, int64_t offset) {
         base::concat("ERR this cluster does not have all of that server: it is at ", state.id, " ",
                      state.offset));
   }
-  feed_old_source(context, offset, node.log().last().lsn, /*switches=*/true);
+  migration_of(node).source().switch_check().ask(state.address);
+  feed_old_source(context, offset, node.log().last().lsn, OldSource::kSwitches);
 }
 
 }  // namespace
@@ -131,9 +184,15 @@ void psync_command(CommandContext& context) {
   const int64_t offset = std::max<int64_t>(next, 0) - 1;
   const bool fails_over = context.arguments.size() > 3 && is_word(context.arguments[3], "FAILOVER");
   const std::optional<SourceState>& state = migration.source().state();
+  const std::string_view harm =
+      fails_over ? "" : why_replica_keeps_its_data(context.node, id, offset);
+  if (!harm.empty() && context.node.migration_status().source != SourcePhase::kLoading) {
+    return context.reply.error(ask_again_later(harm));
+  }
   if (ended_at(state, id, offset) &&
       state->ended_at.next() >= context.node.log().wal().oldest_lsn()) {
-    return feed_old_source(context, offset, state->ended_at, /*switches=*/false);
+    return feed_old_source(context, offset, state->ended_at,
+                           fails_over ? OldSource::kSwitchesLate : OldSource::kResumes);
   }
   if (fails_over && !ended_at(state, id, offset)) return switch_over(context, id, offset);
   if (!may_feed(context)) return;

@@ -29,7 +29,7 @@ class Migration final : public MigrationInterface, private Dialler::Events {
   bool tick() override;
   [[nodiscard]] bool tick_wanted() const override { return source_busy_ || replicas_.has_more(); }
   void end_turn() override;
-  void session_closed(Session& session) override { replicas_.session_closed(session); }
+  void session_closed(Session& session) override;
   Dialler::Events& dialler_events() override { return *this; }
 
  private:

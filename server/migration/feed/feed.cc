@@ -5,63 +5,10 @@
 
 #include "base/text.h"
 #include "resp/write_command.h"
-#include "server/engine/host/random_hex.h"
 #include "server/engine/shown_text.h"
 #include "storage/changes/effect_commands.h"
 
 namespace kvorum::server {
-
-namespace {
-
-// The key never goes in between, so it keeps its expiry. Only the shorter side is moved.
-constexpr std::string_view kListSpliceScript = R"(local key = KEYS[1]
-local size = redis.call('LLEN', key)
-local from = math.min(tonumber(ARGV[1]), size)
-local to = math.min(from + tonumber(ARGV[2]), size)
-if from < size - to then
-  local head = from > 0 and redis.call('LRANGE', key, 0, from - 1) or {}
-  redis.call('LTRIM', key, to, -1)
-  for i = #ARGV, 3, -1 do redis.call('LPUSH', key, ARGV[i]) end
-  for i = #head, 1, -1 do redis.call('LPUSH', key, head[i]) end
-else
-  local tail = redis.call('LRANGE', key, to, -1)
-  if from > 0 then redis.call('LTRIM', key, 0, from - 1) end
-  for i = 3, #ARGV do redis.call('RPUSH', key, ARGV[i]) end
-  for i = 1, #tail do redis.call('RPUSH', key, tail[i]) end
-  if from == 0 then redis.call('LTRIM', key, size, -1) end
-end)";
-constexpr std::string_view kTruncateScript = R"(local key = KEYS[1]
-local size, length = redis.call('STRLEN', key), tonumber(ARGV[1])
-if size < length then redis.call('SETRANGE', key, length - 1, '\0') end
-if size > length then
-  redis.call('SET', key, redis.call('GET', key):sub(1, length), 'KEEPTTL')
-end)";
-
-// A server that lacks these two would drop the whole transaction. It does not need them: a field
-// that has expired is deleted by a command of its own.
-constexpr std::string_view kExpireFieldsScript = "redis.pcall('HPEXPIREAT', KEYS[1], unpack(ARGV))";
-constexpr std::string_view kPersistFieldsScript = "redis.pcall('HPERSIST', KEYS[1], unpack(ARGV))";
-
-// Empty: every replica takes the command as it is.
-std::string_view script_in_place_of(std::string_view command) {
-  if (command == storage::kListSpliceCommand) return kListSpliceScript;
-  if (command == storage::kTruncateCommand) return kTruncateScript;
-  if (command == "HPEXPIREAT") return kExpireFieldsScript;
-  return command == "HPERSIST" ? kPersistFieldsScript : std::string_view();
-}
-
-constexpr size_t kFeedIdDigits = 40, kClusterDigits = 16;
-
-}  // namespace
-
-std::string new_feed_id(Node& node) {
-  return node.replication_id().substr(0, kClusterDigits) +
-         random_hex(node.host(), kFeedIdDigits - kClusterDigits);
-}
-
-bool is_own_feed_id(Node& node, std::string_view id) {
-  return id.starts_with(node.replication_id().substr(0, kClusterDigits));
-}
 
 Feed::Feed(Node& node, std::string id, storage::Lsn after, int64_t offset)
     : node_(node), id_(std::move(id)), offset_(offset), acknowledged_(offset), resumed_(offset) {
@@ -91,11 +38,7 @@ void Feed::add(const storage::Change& change) {
     resp::write_command({"SELECT", std::to_string(*database_)}, *out_);
   }
   ++commands_;
-  const std::string_view script = script_in_place_of(words[0]);
-  if (script.empty()) return resp::write_command(words, *out_);
-  std::vector<std::string_view> call = {"EVAL", script, "1"};
-  call.insert(call.end(), words.begin() + 1, words.end());
-  resp::write_command(call, *out_);
+  resp::write_command(words, *out_);
 }
 
 bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {

@@ -14,13 +14,10 @@
 #include "server/engine/host/time_slice.h"
 #include "server/engine/log/log_scan.h"
 #include "server/engine/node.h"
+#include "server/migration/feed/feed_id.h"
 #include "storage/changes/change.h"
 
 namespace kvorum::server {
-
-// Its first digits are the same for all feeds of a cluster.
-[[nodiscard]] std::string new_feed_id(Node& node);
-[[nodiscard]] bool is_own_feed_id(Node& node, std::string_view id);
 
 class Feed final : private storage::ChangeSink {
  public:
@@ -54,6 +51,7 @@ class Feed final : private storage::ChangeSink {
 
   void add(const storage::Change& change) override;
   [[nodiscard]] bool wants_functions() const override { return true; }
+  [[nodiscard]] bool is_server() const override { return true; }
   void add_mark();
 
   Node& node_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/engine/replayed_command.h"
 #include "server/engine/shown_text.h"
 #include "server/regions/joining/entry_effects.h"
 #include "storage/rdb/rdb_reader.h"
@@ -13,9 +14,10 @@
 namespace kvorum::server {
 
 struct CopyLoader::Rest {
-  std::vector<std::string> libraries;
+  std::vector<std::string> libraries, scripts;
   int database = 0;
   bool module_data = false;
+  std::string server;
 };
 
 namespace {
@@ -35,6 +37,7 @@ class CopyEffects final : public PartMaker {
       auto opened = storage::RdbReader::open(input_, "its copy");
       if (!opened.ok()) return opened.status();
       reader_ = *std::move(opened);
+      reader_->keep_scripts();
     }
     std::string part;
     part.reserve(kSourcePartBytes + kSourcePartBytes / 8);
@@ -89,8 +92,8 @@ class CopyEffects final : public PartMaker {
       return absl::FailedPreconditionError(base::concat(
           "it writes database ", facts.stream_database, ", and kvorum has ", databases_));
     }
-    *rest_ = {reader_->libraries(), static_cast<int>(facts.stream_database),
-              facts.module_parts > 0};
+    *rest_ = {reader_->libraries(), reader_->scripts(), static_cast<int>(facts.stream_database),
+              facts.module_parts > 0, facts.server};
     return false;
   }
 
@@ -138,11 +141,21 @@ bool CopyLoader::load_some() {
   return true;
 }
 
+// One that does not compile stops the move only when a command names it.
+bool CopyLoader::load_script(SourceSession& session) {
+  if (rest_->scripts.empty()) return false;
+  const std::array<std::string_view, 3> load = {"SCRIPT", "LOAD", rest_->scripts.back()};
+  if (session.run(load).empty() && node_.log().record_open()) session.seal();
+  rest_->scripts.pop_back();
+  return true;
+}
+
 std::string CopyLoader::finish(SourceSession& session) {
   if (rest_->module_data) {
     node_.host().log(LogLevel::kWarning,
                      "the source's copy has data of modules outside its keys, which is left out");
   }
+  save_source_server(node_, rest_->server);
   for (const std::string& code : rest_->libraries) {
     const std::array<std::string_view, 4> load = {"FUNCTION", "LOAD", "REPLACE", code};
     const std::string error = session.run(load);

@@ -19,7 +19,10 @@ class CopyLoader {
   bool load_some();
   // All keys are logged. finish() adds the functions.
   [[nodiscard]] bool has_all_keys() const { return parts_.finished(); }
-  // Returns why one cannot be taken; empty: all are.
+  // Logs the next script that the source's commands may name by its SHA-1. False: none is left.
+  // REQUIRES: has_all_keys(); no record is open.
+  bool load_script(SourceSession& session);
+  // Returns why a library cannot be taken; empty: all are.
   [[nodiscard]] std::string finish(SourceSession& session);
   // kFailedPrecondition and kDataLoss: the copy cannot be taken. Else the disk has failed.
   [[nodiscard]] const absl::Status& status() const { return parts_.status(); }

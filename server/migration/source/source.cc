@@ -17,17 +17,8 @@ namespace kvorum::server {
 
 namespace {
 
-uint64_t keys_of_clients(const storage::Keyspace& keyspace) {
-  uint64_t keys = 0;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    keys += keyspace.size(database);
-  }
-  return keys;
-}
-
-bool has_functions(const storage::Keyspace& keyspace) {
-  return keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
-}
+constexpr std::string_view kMoveWaitsForRoom =
+    "the disk is full: the move waits until there is room";
 
 }  // namespace
 
@@ -46,7 +37,7 @@ void Source::keyspace_changed() {
 }
 
 SourceLink* Source::link() {
-  if (link_.has_value() && !link_->is_current()) link_.reset();
+  if (link_.has_value() && !link_->is_current()) drop_link();
   return link_.has_value() ? &*link_ : nullptr;
 }
 
@@ -71,10 +62,16 @@ std::string Source::obstacle(std::string_view address) const {
 }
 
 void Source::follow(const std::string& address) {
-  link_.reset();
+  if (link() != nullptr && link_->has_whole_copy()) {
+    link_->change_address(address);
+  } else {
+    link_.reset();
+  }
+  check_.forget();
   trouble_.clear();
   stopped_in_.reset();
-  dial_at_us_ = pause_us_ = 0;
+  dial_at_us_ = pause_us_ = copy_pause_us_ = 0;
+  room_.reset();
   SourceState state = node_.migration_status().follows_source() ? *state_ : SourceState();
   state.address = address;
   save_source_state(node_, state);
@@ -83,6 +80,7 @@ void Source::follow(const std::string& address) {
 
 void Source::end() {
   link_.reset();
+  check_.forget();
   trouble_.clear();
   SourceState state = *state_;
   const bool whole = state.phase == SourcePhase::kFollowing;
@@ -113,11 +111,12 @@ void Source::start_by_option() {
   const std::vector<std::string>& words = node_.options().values().replicaof;
   const auto address = words.empty() ? std::nullopt : join_address(words[0], words[1]);
   if (!address.has_value() || !node_.may_make_records()) return;
-  if (const std::string why = obstacle(*address); !why.empty() && trouble_.empty()) {
+  const std::string why = obstacle(*address);
+  if (!why.empty() && !std::exchange(option_refused_, true)) {
     note_trouble(base::concat("replicaof is set, but ", why), /*alarm=*/true);
   }
   if (node_.cluster_status().version < storage::kMigrationVersion) return;
-  if (trouble_.empty()) {
+  if (!option_refused_) {
     follow(*address);
   } else {
     // The option must not turn the cluster into a replica later, at a moment when it is empty.
@@ -129,25 +128,51 @@ void Source::start_by_option() {
 // --- The link.
 
 bool Source::work() {
+  if (check_.finish_probe()) node_.waits().check();  // a switch may wait for it
   if (link() == nullptr) return false;
   const bool more = link_->work();
   if (link_->failure().has_value()) take_failure();
   return more;
 }
 
-void Source::take_failure() {
-  constexpr int64_t kShortestPauseUs = 100'000, kUsualPauseUs = 1'000'000,
-                    kLongestPauseUs = 30'000'000;
-  const SourceLink::Failure failure = *link_->failure();
-  // Each copy costs the source a fork.
-  const int64_t longest_us = link_->figures().copies ? kLongestPauseUs : kUsualPauseUs;
+// Each copy costs the source a fork, so those that come to nothing get rarer and rarer.
+void Source::drop_link() {
+  constexpr int64_t kShortestPauseUs = 1'000'000, kLongestPauseUs = 3'600'000'000;
+  if (link_->figures().copies) {
+    copy_pause_us_ = std::clamp(4 * copy_pause_us_, kShortestPauseUs, kLongestPauseUs);
+    dial_at_us_ = node_.clock().monotonic_us() + copy_pause_us_;
+  }
   link_.reset();
-  pause_us_ = std::clamp(4 * pause_us_, kShortestPauseUs, longest_us);
+}
+
+void Source::take_failure() {
+  constexpr int64_t kShortestPauseUs = 100'000, kLongestPauseUs = 1'000'000;
+  SourceFailure failure = *link_->failure();
+  const SourceLink::Figures figures = link_->figures();
+  pause_us_ = std::clamp(4 * pause_us_, kShortestPauseUs, kLongestPauseUs);
   dial_at_us_ = node_.clock().monotonic_us() + pause_us_;
-  if (failure.final) stopped_in_ = node_.log().term();
-  note_trouble(base::concat(failure.final ? "the move from " : "no link to the source ",
-                            state_->address, failure.final ? " has stopped: " : ": ", failure.text),
-               failure.final);
+  drop_link();
+  // The leader that it has switched to could not log that any more.
+  if (failure.kind == SourceFailure::Kind::kSwitched) return became_replica(state_->offset);
+  if (failure.kind == SourceFailure::Kind::kFinal) {
+    stopped_in_ = node_.log().term();
+    return note_trouble(
+        base::concat("the move from ", state_->address, " has stopped: ", failure.text),
+        /*alarm=*/true);
+  }
+  if (failure.kind == SourceFailure::Kind::kNoRoom) {
+    room_.emplace(node_, storage::join_path(node_.log().directory(), kSourceFiles[0]),
+                  figures.copy_received_bytes);
+    failure.text += ". The disk is full: the move waits until there is room";
+  } else if (figures.copies) {
+    failure.text += base::concat(". The next copy is asked for in ", copy_pause_us_ / 1'000'000,
+                                 " s, or at REPLICAOF");
+  }
+  note_lost_link(failure.text);
+}
+
+void Source::note_lost_link(std::string_view why) {
+  note_trouble(base::concat("no link to the source ", state_->address, ": ", why), /*alarm=*/false);
 }
 
 void Source::note_trouble(std::string text, bool alarm) {
@@ -170,19 +195,47 @@ void Source::tick() {
         [] {});
   }
   if (!state_.has_value()) return start_by_option();
-  if (link() != nullptr) {
-    link_->tick();
-    return report_progress();
-  }
-  if (!node_.log().leading()) return trouble_.clear();
-  const bool wanted = state_->phase != SourcePhase::kNone && stopped_in_ != node_.log().term();
-  if (wanted && node_.log().disk_full()) {
-    note_trouble("the disk is full: the move waits until there is room", /*alarm=*/true);
-  }
-  if (!wanted || !node_.may_make_records() || node_.clock().monotonic_us() < dial_at_us_) return;
-  link_.emplace(node_, *state_);
+  obey_sentinels();
+  if (!node_.log().leading()) trouble_.clear();
+  if (!node_.log().leading() || state_->phase == SourcePhase::kNone) return check_.forget();
+  if (link() == nullptr) return dial();
+  link_->tick();
+  const SourceLink::Figures figures = link_->figures();
+  check_.tick(state_->address, figures.follows && !figures.stalled);
+  warn_of_absent_sentinels();
+  report_progress();
+}
+
+void Source::dial() {
+  if (stopped_in_ == node_.log().term()) return;
+  if (node_.log().disk_full()) note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
+  if (!node_.may_make_records() || node_.clock().monotonic_us() < dial_at_us_) return;
+  if (room_.has_value() && !room_->found()) return;
+  room_.reset();
+  link_.emplace(node_, *state_, check_);
   told_following_ = false;
   reported_us_ = node_.clock().monotonic_us();
+}
+
+void Source::obey_sentinels() {
+  const std::optional<std::string> address =
+      visitors_.pursue(state_->phase == SourcePhase::kNone ? std::string() : state_->address);
+  if (!address.has_value() || !node_.may_make_records() || !obstacle(*address).empty()) return;
+  node_.host().log(LogLevel::kInfo, "a Sentinel has named another source");
+  follow(*address);
+  node_.log().seal();
+}
+
+void Source::warn_of_absent_sentinels() {
+  constexpr int64_t kLookForReplicasUs = 30'000'000;  // Sentinels do that every 10 s
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (check_.sentinels() == 0 || visitors_.visited()) return sentinels_due_us_.reset();
+  if (!sentinels_due_us_.has_value()) sentinels_due_us_ = now_us + kLookForReplicasUs;
+  if (now_us < *sentinels_due_us_) return;
+  sentinels_due_us_ = INT64_MAX;
+  node_.host().log(LogLevel::kWarning,
+                   "Sentinels watch the source, but none has logged in here: this cluster would "
+                   "miss their failover. It needs their auth-user and auth-pass");
 }
 
 void Source::report_progress() {
@@ -192,8 +245,15 @@ void Source::report_progress() {
     return note_trouble("the source has more than maxmemory: the move waits until that is raised",
                         /*alarm=*/true);
   }
-  if (figures.follows || figures.copies) trouble_.clear();
-  if (figures.follows) pause_us_ = 0;
+  if (node_.log().disk_full()) return note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
+  if (const std::string why = link_->trouble(); !why.empty()) {
+    note_lost_link(why);
+  } else if (const std::string clock = check_.clock_obstacle(); !clock.empty()) {
+    note_trouble(base::concat("the switch has to wait: ", clock), /*alarm=*/true);
+  } else if (figures.follows || figures.copies) {
+    trouble_.clear();
+  }
+  if (figures.follows) pause_us_ = copy_pause_us_ = 0;
   const bool begins = figures.follows && !std::exchange(told_following_, true);
   if (!begins && node_.clock().monotonic_us() - reported_us_ < kIntervalUs) return;
   reported_us_ = node_.clock().monotonic_us();

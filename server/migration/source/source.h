@@ -6,19 +6,24 @@
 #include <optional>
 #include <string>
 
+#include "server/migration/source/room_search.h"
 #include "server/migration/source/source_link.h"
+#include "server/migration/source/switch_check.h"
+#include "server/migration/source/visiting_sentinels.h"
 
 namespace kvorum::server {
 
 class Source {
  public:
-  explicit Source(Node& node) : node_(node) {}
+  explicit Source(Node& node) : node_(node), check_(node), visitors_(node) {}
 
   // nullopt: there has never been one.
   [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }
   void keyspace_changed();
   // Null unless this node leads and has one.
   SourceLink* link();
+  SwitchCheck& switch_check() { return check_; }
+  VisitingSentinels& visitors() { return visitors_; }
   // Why the leader does not follow, or not now; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
@@ -41,21 +46,31 @@ class Source {
 
  private:
   void start_by_option();
+  void dial();
+  void drop_link();
   void take_failure();
+  void obey_sentinels();
+  void warn_of_absent_sentinels();
+  void note_lost_link(std::string_view why);
   void note_trouble(std::string text, bool alarm);
   void report_progress();
 
   Node& node_;
   std::string stored_;  // as the keyspace had it at the last look
   std::optional<SourceState> state_;
+  SwitchCheck check_;
+  VisitingSentinels visitors_;
   std::optional<SourceLink> link_;
+  std::optional<RoomSearch> room_;  // after a copy that has found none
+  bool option_refused_ = false;     // replicaof has met an obstacle
   std::string trouble_;
   std::optional<storage::Term> stopped_in_;  // by a final failure
   bool cleaned_ = false;                     // of the files that a crash has left
   std::optional<int64_t> switch_at_;
   bool told_following_ = false;
   // Monotonic.
-  int64_t dial_at_us_ = 0, pause_us_ = 0, reported_us_ = 0;
+  int64_t dial_at_us_ = 0, pause_us_ = 0, copy_pause_us_ = 0, reported_us_ = 0;
+  std::optional<int64_t> sentinels_due_us_;  // by then one should have logged in here
 };
 
 }  // namespace kvorum::server

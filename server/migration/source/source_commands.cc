@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
+#include "server/engine/sentinel_hello.h"
 #include "server/engine/shown_text.h"
 
 namespace kvorum::server {
@@ -17,12 +18,14 @@ constexpr size_t kLongestSourceCommand = size_t{2} << 30;
 
 }  // namespace
 
-SourceCommands::SourceCommands(Node& node, SourceSession& session, Spool& input, int64_t offset)
+SourceCommands::SourceCommands(Node& node, SourceSession& session, Spool& input, SwitchCheck& check,
+                               int64_t offset)
     : node_(node),
       session_(session),
       input_(input),
-      parser_({.max_arguments = size_t{16} << 20,
-               .max_bulk_bytes = kLongestSourceCommand / 2,
+      check_(check),
+      parser_({.max_arguments = kLongestSourceCommand / 8,
+               .max_bulk_bytes = kLongestSourceCommand - 1,
                .max_query_bytes = kLongestSourceCommand}),
       offset_(offset),
       parsed_until_(offset) {}
@@ -72,6 +75,9 @@ bool SourceCommands::run_some(TimeSlice& time) {
 void SourceCommands::take(resp::Arguments arguments) {
   const std::string_view name = arguments[0];
   if (is_word(name, "PING") || is_word(name, "REPLCONF")) return;
+  if (arguments.size() == 3 && arguments[1] == kSentinelHelloChannel && is_word(name, "PUBLISH")) {
+    check_.heard_hello(arguments[2]);
+  }
   if (is_word(name, "EXEC")) return run_transaction();
   if (is_word(name, "MULTI")) {
     if (!transaction_.has_value()) transaction_.emplace();

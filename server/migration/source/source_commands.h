@@ -11,13 +11,15 @@
 #include "server/engine/host/time_slice.h"
 #include "server/migration/source/source_session.h"
 #include "server/migration/source/spool.h"
+#include "server/migration/source/switch_check.h"
 
 namespace kvorum::server {
 
 class SourceCommands {
  public:
-  // The first byte of `input` follows `offset`. The three outlive this.
-  SourceCommands(Node& node, SourceSession& session, Spool& input, int64_t offset);
+  // The first byte of `input` follows `offset`. The references outlive this.
+  SourceCommands(Node& node, SourceSession& session, Spool& input, SwitchCheck& check,
+                 int64_t offset);
 
   // Runs about as many as make one record, and leaves that open. True: there may be more at once.
   bool run_some(TimeSlice& time);
@@ -34,6 +36,7 @@ class SourceCommands {
   Node& node_;
   SourceSession& session_;
   Spool& input_;
+  SwitchCheck& check_;
   resp::Parser parser_;
   std::string piece_;  // of the input
   size_t piece_read_ = 0;

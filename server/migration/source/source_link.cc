@@ -3,44 +3,34 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "resp/write_command.h"
-#include "server/engine/options/tls_options.h"
 #include "server/engine/persistence/persistence.h"
-#include "server/migration/feed/feed.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
 
-using Stage = SourceWire::Stage;
-
 namespace {
 
 constexpr size_t kSourceInputBytes = size_t{8} << 20;
-
-SourceWire::Greeting greeting_for_source(const Options& options, const SourceState& state) {
-  const bool by_tls = dials_with_tls(options) && options.tls_port != 0;
-  return {options.master_user, options.master_auth, by_tls ? options.tls_port : main_port(options),
-          state.id, state.offset};
-}
+// After so long without a commit, the source is no longer told that this replica is well.
+constexpr int64_t kLinkStalledUs = 2'000'000;
+// After so long, the source is no longer left to buffer what finds no room here.
+constexpr int64_t kLinkGivenUpUs = 5'000'000;
 
 }  // namespace
 
-SourceLink::SourceLink(Node& node, SourceState state)
+SourceLink::SourceLink(Node& node, SourceState state, SwitchCheck& check)
     : node_(node),
-      dialler_(node.host().migration_dialler()),
+      check_(check),
       term_(node.log().term()),
       undone_records_(node.log().undone_records()),
       state_(std::move(state)),
-      wire_(greeting_for_source(node.options().values(), state_)),
+      first_offset_(state_.offset),
+      id_(state_.id),
       input_(node.host(), storage::join_path(node.log().directory(), kSourceFiles[1]),
              kSourceInputBytes),
-      heard_us_(node.clock().patience_us()) {
+      progress_us_(node.clock().patience_us()) {
   uncommitted_.emplace_back(node.log().last().lsn, state_.offset);
-  dialler_.dial(kSourceSlot, state_.address);
-}
-
-SourceLink::~SourceLink() {
-  if (socket_ != Socket::kClosed) dialler_.hang_up(kSourceSlot);
+  connection_.emplace(node, state_.address, state_.id, state_.offset, /*takes_heirs_copy=*/true);
 }
 
 bool SourceLink::is_current() const {
@@ -48,100 +38,133 @@ bool SourceLink::is_current() const {
   return log.leading() && log.term() == term_ && log.undone_records() == undone_records_;
 }
 
-void SourceLink::fail(std::string text, bool final) {
-  if (!failure_.has_value()) failure_ = {std::move(text), final};
+void SourceLink::fail(std::string text, SourceFailure::Kind kind) {
+  if (!failure_.has_value()) failure_ = {std::move(text), kind};
+}
+
+int64_t SourceLink::received_offset() const {
+  return first_offset_ + static_cast<int64_t>(command_bytes_);
 }
 
 SourceLink::Figures SourceLink::figures() const {
-  return {.follows = commands_.has_value(),
-          .copies = wire_.copies() && !commands_.has_value(),
-          .copy_bytes = wire_.copy_bytes(),
+  return {.follows = commands_.has_value() && connection_.has_value() && connection_->streams(),
+          .copies = copies_ && !commands_.has_value(),
+          .stalled = stalled_us() > kLinkStalledUs,
+          .copy_bytes = copy_bytes_,
           .copy_received_bytes = copy_received_bytes_,
-          .received_offset = wire_.offset() + static_cast<int64_t>(command_bytes_),
+          .received_offset = received_offset(),
           .committed_offset = committed_offset_,
-          .silent_us = node_.clock().patience_us() - heard_us_,
+          .silent_us = connection_.has_value() ? connection_->silent_us() : 0,
           .out_of_memory = out_of_memory()};
+}
+
+std::string SourceLink::trouble() const {
+  return lost_.empty() && connection_.has_value() ? connection_->doubt() : lost_;
 }
 
 // --- The connection.
 
-void SourceLink::connected() {
-  socket_ = Socket::kOpen;
-  dialler_.send(kSourceSlot, wire_.take_output());
-}
-
 void SourceLink::closed(std::string_view reason) {
-  const bool was_open = std::exchange(socket_, Socket::kClosed) == Socket::kOpen;
-  fail(base::concat(was_open ? "the link is lost: " : "it cannot be reached: ", reason));
+  connection_->closed(reason);
+  look_at_connection();
 }
 
 void SourceLink::received(std::string_view bytes) {
-  heard_us_ = node_.clock().patience_us();
-  while (!bytes.empty() && wire_.stage() < Stage::kCommands && !failure_.has_value()) {
-    const std::string_view piece = wire_.take(bytes);
-    if (wire_.stage() == Stage::kFailed) return fail(wire_.failure());
-    // A restored copy of a cluster, which has its ids, may have followed it from the beginning.
-    if (is_own_feed_id(node_, wire_.id()) && state_.phase == SourcePhase::kFollowing &&
-        !is_own_feed_id(node_, state_.id)) {
-      return fail("it is a replica of this cluster. If a switch was cut short: REPLICAOF NO ONE",
-                  /*final=*/true);
-    }
-    // It may have restarted without its data. Only an operator may give up what is here.
-    if (wire_.copies() && state_.phase == SourcePhase::kFollowing) {
-      return fail(
-          "it refuses a partial resync: it has restarted, or its repl-backlog-size is too small. "
-          "The data here is kept. To begin anew: REPLICAOF NO ONE, FLUSHALL, FUNCTION FLUSH, "
-          "REPLICAOF",
-          /*final=*/true);
-    }
+  if (failure_.has_value()) return;
+  do {
+    const std::string_view piece = connection_->take(bytes);
+    if (connection_->failure().has_value()) return look_at_connection();
     if (piece.empty()) continue;
     if (!copy_.has_value()) {
       copy_.emplace(node_.host(), storage::join_path(node_.log().directory(), kSourceFiles[0]), 0);
     }
     copy_->add(piece);
     copy_received_bytes_ += piece.size();
+  } while (!bytes.empty() && !connection_->streams());
+  const SourceWire& wire = connection_->wire();
+  if (!begun_) {
+    first_offset_ = wire.offset();
+    copies_ = wire.copies();
+    copy_bytes_ = wire.copy_bytes();
   }
-  if (failure_.has_value()) return;
-  dialler_.send(kSourceSlot, wire_.take_output());
-  command_bytes_ += bytes.size();
-  input_.add(bytes);
-  regulate_input();
+  if (connection_->streams()) {
+    begun_ = true;
+    id_ = wire.id();
+    lost_.clear();
+    command_bytes_ += bytes.size();
+    input_.add(bytes);
+  }
+  connection_->pause_input(is_full());
 }
 
-void SourceLink::regulate_input() {
-  const size_t held = input_.memory_bytes() + (copy_.has_value() ? copy_->memory_bytes() : 0);
-  // The file gets at most half of the room that the log had.
-  const bool pause =
-      held > 2 * kSourceInputBytes || input_.file_bytes() > node_.persistence().log_room_bytes();
-  if (socket_ == Socket::kOpen && std::exchange(input_paused_, pause) != pause) {
-    dialler_.pause_input(kSourceSlot, pause);
+// What has arrived is still logged. If the source cannot go on after it, the next link says why.
+void SourceLink::lose_connection(SourceFailure why) {
+  constexpr int64_t kFirstPauseUs = 50'000, kLaterPauseUs = 1'000'000;
+  connection_.reset();
+  if (!begun_) return fail(std::move(why.text), why.kind);
+  redial_us_ = node_.clock().patience_us() + (lost_.empty() ? kFirstPauseUs : kLaterPauseUs);
+  if (why.kind != SourceFailure::Kind::kPassing) redial_us_.reset();
+  lost_ = std::move(why.text);
+}
+
+void SourceLink::look_at_connection() {
+  if (connection_.has_value() && connection_->failure().has_value()) {
+    lose_connection(*connection_->failure());
   }
 }
+
+void SourceLink::change_address(const std::string& address) {
+  CHECK(has_whole_copy());
+  state_.address = address;
+  lose_connection({.text = "its address has changed"});
+}
+
+// The file gets at most half of the room that the log had.
+bool SourceLink::is_full() const {
+  const size_t held = input_.memory_bytes() + (copy_.has_value() ? copy_->memory_bytes() : 0);
+  return held > (spills_ ? 4 : 2) * kSourceInputBytes ||
+         input_.file_bytes() > node_.persistence().log_room_bytes();
+}
+
+bool SourceLink::has_unlogged() const {
+  return !commands_.has_value() || commands_wait_ || input_.has_more();
+}
+
+int64_t SourceLink::stalled_us() const { return node_.clock().patience_us() - progress_us_; }
 
 // Offset 0 while the copy is not committed. That starts the source's commands, and keeps the link.
 void SourceLink::acknowledge() {
   constexpr int64_t kLongestPauseUs = 1'000'000;
   const int64_t before = committed_offset_, now_us = node_.clock().patience_us();
-  for (; !uncommitted_.empty() && uncommitted_.front().first <= node_.log().commit().lsn;
-       uncommitted_.pop_front()) {
+  const storage::Lsn commit = node_.log().commit().lsn;
+  for (; !uncommitted_.empty() && uncommitted_.front().first <= commit; uncommitted_.pop_front()) {
     committed_offset_ = uncommitted_.front().second;
   }
-  if (wire_.stage() != Stage::kCommands || socket_ != Socket::kOpen) return;
+  const bool waits = begun_ ? has_unlogged() || !uncommitted_.empty() : is_full();
+  if (std::exchange(seen_commit_, commit) != commit || !waits) progress_us_ = now_us;
+  if (!connection_.has_value() || !connection_->streams()) return;
+  // The source's min-replicas-to-write counts each replica that acknowledges, whatever the offset.
+  if (stalled_us() > kLinkStalledUs) return;
   // Redis ignores an ACK before it has finished the transfer, so repeat it until commands come.
   const int64_t pause_us = command_bytes_ == 0 ? kLongestPauseUs / 10 : kLongestPauseUs;
   if (committed_offset_ == before && acknowledged_us_ && now_us - *acknowledged_us_ < pause_us)
     return;
   acknowledged_us_ = now_us;
-  std::string command;
-  resp::write_command({"REPLCONF", "ACK", std::to_string(committed_offset_)}, command);
-  dialler_.send(kSourceSlot, std::move(command));
+  connection_->acknowledge(committed_offset_);
 }
 
 void SourceLink::tick() {
-  const int64_t now_us = node_.clock().patience_us();
-  if (input_paused_) heard_us_ = now_us;
-  if (now_us - heard_us_ > 1'000'000 * node_.options().values().repl_timeout_s) {
-    fail("it has been silent for repl-timeout");
+  if (failure_.has_value()) return;
+  if (connection_.has_value()) {
+    connection_->tick();
+    if (connection_->input_paused() && stalled_us() > kLinkGivenUpUs) {
+      lose_connection(
+          {.text = "this node has hung up until it has room for what the source sends"});
+    }
+    return look_at_connection();
+  }
+  if (redial_us_.has_value() && node_.clock().patience_us() >= *redial_us_ && !is_full()) {
+    connection_.emplace(node_, state_.address, id_, received_offset(), /*takes_heirs_copy=*/false);
   }
 }
 
@@ -162,31 +185,48 @@ bool SourceLink::may_log() const {
 
 bool SourceLink::work() {
   constexpr int64_t kSliceUs = 4000;
-  for (const Spool* spool : {&input_, copy_.has_value() ? &*copy_ : &input_}) {
-    if (!spool->status().ok())
-      fail(base::concat("what it sends cannot be kept: ", spool->status().message()));
-  }
+  const auto no_room = [](const Spool& spool) {
+    return SourceFailure{base::concat("what it sends cannot be kept: ", spool.status().message()),
+                         SourceFailure::Kind::kNoRoom};
+  };
+  if (!failure_ && copy_.has_value() && !copy_->status().ok()) failure_ = no_room(*copy_);
+  if (!input_.status().ok() && (connection_ || redial_us_)) lose_connection(no_room(input_));
   if (failure_.has_value()) return false;
-  bool more = wire_.stage() == Stage::kCommands;
-  if (more && !wire_.copies() && !commands_.has_value()) {
+  if (begun_ && !copies_ && !commands_.has_value()) {
     session_.emplace(node_, state_.address, state_.database);
-    commands_.emplace(node_, *session_, input_, state_.offset);
+    commands_.emplace(node_, *session_, input_, check_, state_.offset);
+    commands_wait_ = id_ != state_.id;  // so that the new id is logged
   }
+  bool more = begun_;
   for (TimeSlice time(node_.host(), kSliceUs); more && !time.over(/*steps=*/SIZE_MAX / 2);) {
     more = may_log() && (commands_.has_value() ? run_commands(time) : load_copy());
   }
-  // Once it has caught up, a slow leader makes the source wait, and fills no disk.
-  if (commands_.has_value() && input_.empty()) input_.keep_in_memory();
   acknowledge();
-  regulate_input();
+  // Once it has caught up, a slow leader makes the source wait, and fills no disk. But a leader
+  // that does not get on at all must not fill the source's memory.
+  if (commands_.has_value() && input_.empty()) {
+    input_.keep_in_memory();
+    spills_ = false;
+  } else if (stalled_us() > kLinkStalledUs && !std::exchange(spills_, true)) {
+    input_.keep_in_file_beyond(kSourceInputBytes);
+  }
+  if (connection_.has_value()) {
+    connection_->pause_input(is_full());
+  } else if (!has_unlogged()) {
+    fail(lost_, SourceFailure::Kind::kPassing);
+  }
   return more;
 }
 
 bool SourceLink::load_copy() {
   if (!loader_.has_value()) {
     if (!copy_->written()) return false;
-    remove_copy_of_source(node_);  // what an earlier attempt has left
+    remove_copy_of_source(node_);  // what an earlier attempt, or the earlier source, has left
+    state_ = {.address = state_.address};
+    save_source_state(node_, state_);
     node_.log().seal();
+    uncommitted_.clear();
+    committed_offset_ = 0;
     loader_.emplace(node_, copy_->path());
   }
   if (loader_->load_some()) {
@@ -195,38 +235,40 @@ bool SourceLink::load_copy() {
   }
   const absl::Status& status = loader_->status();
   if (!status.ok()) {
+    const bool final = absl::IsFailedPrecondition(status) || absl::IsDataLoss(status);
     fail(std::string(status.message()),
-         absl::IsFailedPrecondition(status) || absl::IsDataLoss(status));
-  } else if (loader_->has_all_keys()) {
-    finish_copy();
+         final ? SourceFailure::Kind::kFinal : SourceFailure::Kind::kPassing);
+    return false;
   }
-  return commands_.has_value();
+  if (!loader_->has_all_keys()) return false;
+  if (!session_.has_value()) session_.emplace(node_, state_.address, loader_->database());
+  if (!loader_->load_script(*session_)) finish_copy();
+  return true;
 }
 
 void SourceLink::finish_copy() {
-  session_.emplace(node_, state_.address, loader_->database());
   if (std::string error = loader_->finish(*session_); !error.empty()) {
-    return fail(std::move(error), /*final=*/true);
+    return fail(std::move(error), SourceFailure::Kind::kFinal);
   }
   loader_.reset();
   copy_.reset();
-  commands_.emplace(node_, *session_, input_, wire_.offset());
+  commands_.emplace(node_, *session_, input_, check_, first_offset_);
   seal_with_state();
 }
 
 bool SourceLink::run_commands(TimeSlice& time) {
-  const bool more = commands_->run_some(time);
+  commands_wait_ = commands_->run_some(time);
   if (!commands_->failure().empty()) {
-    fail(commands_->failure(), /*final=*/true);
-  } else if (commands_->offset() != state_.offset || wire_.id() != state_.id) {
+    fail(commands_->failure(), SourceFailure::Kind::kFinal);
+  } else if (commands_->offset() != state_.offset || id_ != state_.id) {
     seal_with_state();
   }
-  return more;
+  return commands_wait_;
 }
 
 void SourceLink::seal_with_state() {
   state_.phase = SourcePhase::kFollowing;
-  state_.id = wire_.id();
+  state_.id = id_;
   state_.offset = commands_->offset();
   state_.database = session_->database();
   save_source_state(node_, state_);

@@ -1,6 +1,6 @@
-// One connection of the leader to the source, from the handshake on: takes its copy if there is
-// none yet, logs its commands, and acknowledges what is committed. It lasts for one leadership at
-// most. Belongs to the loop.
+// The leader's link to the source: takes its copy if there is none yet, logs its commands, and
+// acknowledges what is committed. It outlasts its connection while it has something to log, and
+// dials again meanwhile. It lasts for one leadership at most. Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -13,45 +13,46 @@
 
 #include "server/migration/source/copy_loader.h"
 #include "server/migration/source/source_commands.h"
+#include "server/migration/source/source_connection.h"
 #include "server/migration/source/source_state.h"
-#include "server/migration/source/source_wire.h"
 
 namespace kvorum::server {
 
-inline constexpr Dialler::Slot kSourceSlot = 1;
 // In the data directory, while a link lasts.
 inline constexpr std::array<std::string_view, 2> kSourceFiles = {"source-copy.part",
                                                                  "source-commands.part"};
 
 class SourceLink {
  public:
-  struct Failure {
-    std::string text;
-    bool final = false;  // another attempt would end in the same way
-  };
   struct Figures {
     bool follows = false;  // the copy is loaded, and commands come
     bool copies = false;
+    bool stalled = false;  // something has come, and for seconds nothing was committed
     uint64_t copy_bytes = 0, copy_received_bytes = 0;  // the first is 0 if the source has not said
     int64_t received_offset = 0, committed_offset = 0;
     int64_t silent_us = 0;
     bool out_of_memory = false;
   };
 
-  // Dials. REQUIRES: this node leads, and `state` is the keyspace's.
-  SourceLink(Node& node, SourceState state);
+  // Dials. `check` outlives this. REQUIRES: this node leads, and `state` is the keyspace's.
+  SourceLink(Node& node, SourceState state, SwitchCheck& check);
   SourceLink(const SourceLink&) = delete;
   SourceLink& operator=(const SourceLink&) = delete;
-  ~SourceLink();
 
   // False after a change of leader, or if its records were taken back.
   [[nodiscard]] bool is_current() const;
   // After one it does nothing more.
-  [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
+  [[nodiscard]] const std::optional<SourceFailure>& failure() const { return failure_; }
+  // Why it has no connection now; empty: it has one, or will have soon.
+  [[nodiscard]] std::string trouble() const;
   [[nodiscard]] Figures figures() const;
+  // All of a copy has arrived, and is not loaded yet.
+  [[nodiscard]] bool has_whole_copy() const { return begun_ && copy_.has_value(); }
+  // The commands after that copy are to come from another server. REQUIRES: has_whole_copy().
+  void change_address(const std::string& address);
 
   // --- See Dialler::Events.
-  void connected();
+  void connected() { connection_->connected(); }
   void received(std::string_view bytes);
   void closed(std::string_view reason);
 
@@ -60,9 +61,13 @@ class SourceLink {
   void tick();
 
  private:
-  enum class Socket : uint8_t { kDialling, kOpen, kClosed };
-
-  void fail(std::string text, bool final = false);
+  void fail(std::string text, SourceFailure::Kind kind);
+  void lose_connection(SourceFailure why);
+  void look_at_connection();
+  [[nodiscard]] int64_t received_offset() const;
+  [[nodiscard]] bool has_unlogged() const;
+  [[nodiscard]] bool is_full() const;
+  [[nodiscard]] int64_t stalled_us() const;
   [[nodiscard]] bool may_log() const;
   [[nodiscard]] bool out_of_memory() const;
   bool load_copy();
@@ -70,28 +75,35 @@ class SourceLink {
   bool run_commands(TimeSlice& time);
   void seal_with_state();
   void acknowledge();
-  void regulate_input();
 
   Node& node_;
-  Dialler& dialler_;
+  SwitchCheck& check_;
   const storage::Term term_;
   const uint64_t undone_records_;
   SourceState state_;
-  Socket socket_ = Socket::kDialling;
-  bool input_paused_ = false;
-  SourceWire wire_;
+  std::optional<SourceConnection> connection_;
+  std::string lost_;                  // why the last connection has ended, until one streams
+  std::optional<int64_t> redial_us_;  // TurnClock::patience_us(), as the other times
+  // The first connection has come as far as the commands. They follow this offset of this id.
+  bool begun_ = false;
+  int64_t first_offset_;
+  std::string id_;
+  bool copies_ = false;
+  uint64_t copy_bytes_ = 0, copy_received_bytes_ = 0, command_bytes_ = 0;
   std::optional<Spool> copy_;
   Spool input_;
+  bool spills_ = false;  // input_ may use its file again, because the link has stalled
   std::optional<CopyLoader> loader_;
   std::optional<SourceSession> session_;
   std::optional<SourceCommands> commands_;
-  uint64_t copy_received_bytes_ = 0, command_bytes_ = 0;
+  bool commands_wait_ = false;  // commands_ has taken some from input_ that it has not run
   // Records that are not committed yet, with the offsets that they reach.
   std::deque<std::pair<storage::Lsn, int64_t>> uncommitted_;
   int64_t committed_offset_ = 0;
-  int64_t heard_us_;  // TurnClock::patience_us(), as the next
+  storage::Lsn seen_commit_{0};
+  int64_t progress_us_;
   std::optional<int64_t> acknowledged_us_;
-  std::optional<Failure> failure_;
+  std::optional<SourceFailure> failure_;
 };
 
 }  // namespace kvorum::server

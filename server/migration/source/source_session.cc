@@ -1,6 +1,9 @@
 #include "server/migration/source/source_session.h"
 
+#include <array>
+
 #include "base/text.h"
+#include "server/engine/arguments.h"
 #include "server/engine/command_record.h"
 #include "server/engine/replayed_command.h"
 #include "server/engine/shown_text.h"
@@ -12,13 +15,24 @@ SourceSession::SourceSession(Node& node, const std::string& address, int databas
   session_.connection.address = address;
   session_.database = database;
   session_.authenticated = true;
-  session_.inside.transaction = true;  // so that no command waits
+  session_.inside.transaction = true;    // so that no command waits
+  static const CommandNames kNoRenames;  // the source's scripts know nothing of rename-command
+  session_.proxy.command_names = &kNoRenames;
 }
 
 // It may wait for other nodes to confirm a message.
 SourceSession::~SourceSession() { node_.gates().forget(session_); }
 
 std::string SourceSession::run(resp::Arguments arguments) {
+  // Redis up to 6.2 sends a script once, and then its SHA-1. By then another node may lead.
+  if (arguments.size() > 1 && is_word(arguments[0], "EVAL")) {
+    const std::array<std::string_view, 3> load = {"SCRIPT", "LOAD", arguments[1]};
+    if (std::string error = run_one(load); !error.empty()) return error;
+  }
+  return run_one(arguments);
+}
+
+std::string SourceSession::run_one(resp::Arguments arguments) {
   static const auto kLongestRecord =
       static_cast<uint64_t>(OptionTable::find("max-record-bytes")->maximum);
   std::string error;
@@ -38,6 +52,9 @@ std::string SourceSession::run(resp::Arguments arguments) {
   }
   if (error.empty()) return error;
   take_back();
+  if (error == kDatabaseOutOfRange) {
+    error = base::concat("kvorum has ", node_.options().values().databases, " databases");
+  }
   constexpr size_t kLongestName = 64;
   return base::concat(shown_text(base::upper(arguments[0].substr(0, kLongestName))),
                       " cannot be taken: ", shown_text(error));

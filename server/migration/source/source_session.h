@@ -26,6 +26,7 @@ class SourceSession final : private SessionOwner {
 
  private:
   void session_ready(Session& /*session*/) override {}
+  [[nodiscard]] std::string run_one(resp::Arguments arguments);
 
   Node& node_;
   Session session_;

@@ -41,6 +41,18 @@ void save_source_state(Node& node, const SourceState& state) {
   node.migration().keyspace_changed();
 }
 
+uint64_t keys_of_clients(const storage::Keyspace& keyspace) {
+  uint64_t keys = 0;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    keys += keyspace.size(database);
+  }
+  return keys;
+}
+
+bool has_functions(const storage::Keyspace& keyspace) {
+  return keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
+}
+
 void remove_copy_of_source(Node& node) {
   KeyChanges& changes = node.keys().changes();
   changes.apply_here({.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases});

@@ -28,5 +28,7 @@ struct SourceState {
 void save_source_state(Node& node, const SourceState& state);
 // Empties the clients' databases and removes the functions, in the same way.
 void remove_copy_of_source(Node& node);
+[[nodiscard]] uint64_t keys_of_clients(const storage::Keyspace& keyspace);
+[[nodiscard]] bool has_functions(const storage::Keyspace& keyspace);
 
 }  // namespace kvorum::server

@@ -1,6 +1,8 @@
 #include "server/migration/source/source_wire.h"
 
 #include <algorithm>
+#include <initializer_list>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -13,7 +15,7 @@ namespace kvorum::server {
 namespace {
 
 constexpr size_t kSourceMarkBytes = 40;
-constexpr size_t kRepliesToReplconf = 3;
+constexpr std::string_view kNotARedis = "it is not a Redis or Valkey, or it needs source-tls";
 
 bool is_replication_id(std::string_view text) {
   return text.size() == kSourceMarkBytes &&
@@ -22,18 +24,26 @@ bool is_replication_id(std::string_view text) {
 
 }  // namespace
 
+bool write_login(std::string_view user, std::string_view password, std::string& out) {
+  if (password.empty()) return false;
+  user.empty() ? resp::write_command({"AUTH", password}, out)
+               : resp::write_command({"AUTH", user, password}, out);
+  return true;
+}
+
 // Announcing no more than this keeps the source from opening a second connection, and from
 // compressing. Valkey chooses its format by the version; Redis refuses that word.
 SourceWire::SourceWire(Greeting greeting) : greeting_(std::move(greeting)) {
-  const bool logs_in = !greeting_.password.empty();
-  if (logs_in && greeting_.user.empty()) resp::write_command({"AUTH", greeting_.password}, output_);
-  if (logs_in && !greeting_.user.empty()) {
-    resp::write_command({"AUTH", greeting_.user, greeting_.password}, output_);
-  }
-  resp::write_command({"REPLCONF", "listening-port", std::to_string(greeting_.port)}, output_);
-  resp::write_command({"REPLCONF", "capa", "eof", "capa", "psync2"}, output_);
-  resp::write_command({"REPLCONF", "version", "9.0.0"}, output_);
-  replies_due_ = kRepliesToReplconf + (logs_in ? 1 : 0);
+  const auto replconf = [this](std::initializer_list<std::string_view> words) {
+    resp::write_command(words, output_);
+    ++replconfs_due_;
+  };
+  awaits_login_ = write_login(greeting_.user, greeting_.password, output_);
+  replconf({"REPLCONF", "listening-port", std::to_string(greeting_.port)});
+  if (!greeting_.host.empty()) replconf({"REPLCONF", "ip-address", greeting_.host});
+  replconf({"REPLCONF", "capa", "eof", "capa", "psync2"});
+  replconf({"REPLCONF", "version", "9.0.0"});
+  if (greeting_.asks_for_info) resp::write_command({"INFO"}, output_);
 }
 
 std::string SourceWire::take_output() { return std::exchange(output_, {}); }
@@ -46,18 +56,21 @@ void SourceWire::fail(std::string_view what, std::string_view line) {
 std::string_view SourceWire::take(std::string_view& bytes) {
   constexpr size_t kLongestLine = 4096;
   if (stage_ == Stage::kCopy) return take_copy(bytes);
+  if (info_left_ > 0) {
+    take_info(bytes);
+    return {};
+  }
   const size_t end = std::min(bytes.find('\n'), bytes.size());
   const bool whole = end < bytes.size();
   line_ += bytes.substr(0, std::min(end, kLongestLine + 1));
   bytes.remove_prefix(end + (whole ? 1 : 0));
-  if (line_.size() > kLongestLine)
-    fail("it is not a Redis or Valkey, or it needs tls-replication", line_);
+  if (line_.size() > kLongestLine) fail(kNotARedis, line_);
   if (!whole || stage_ == Stage::kFailed) return {};
   std::string line = std::exchange(line_, {});
   if (line.ends_with('\r')) line.pop_back();
   if (line.empty()) return {};  // it is alive, and making its copy
   if (stage_ == Stage::kGreeting) {
-    take_greeting_reply(line);
+    replconfs_due_ > 0 ? take_greeting_reply(line) : take_info_head(line);
   } else if (stage_ == Stage::kAsking) {
     take_answer(line);
   } else {
@@ -67,18 +80,36 @@ std::string_view SourceWire::take(std::string_view& bytes) {
 }
 
 void SourceWire::take_greeting_reply(std::string_view line) {
-  if (!line.starts_with('+') && !line.starts_with('-')) {
-    return fail("it is not a Redis or Valkey, or it needs tls-replication", line);
-  }
-  const bool of_login = replies_due_-- > kRepliesToReplconf;
+  if (!line.starts_with('+') && !line.starts_with('-')) return fail(kNotARedis, line);
+  const bool of_login = std::exchange(awaits_login_, false);
   if ((of_login && line.starts_with('-')) || line.starts_with("-NOAUTH")) {
     return fail("it refuses masteruser and masterauth", line.substr(1));
   }
   if (line.starts_with('-') && !line.starts_with("-ERR Unrecognized")) {
     return fail("it refuses REPLCONF", line.substr(1));
   }
-  // A source refuses PSYNC while it has other replies to send.
-  if (replies_due_ > 0) return;
+  if (!of_login && --replconfs_due_ == 0 && !greeting_.asks_for_info) ask();
+}
+
+// A source that refuses INFO can still be followed.
+void SourceWire::take_info_head(std::string_view line) {
+  constexpr size_t kLongestInfo = size_t{1} << 20;
+  if (!line.starts_with('$')) return ask();
+  const std::optional<size_t> bytes = base::parse_integer<size_t>(line.substr(1));
+  if (!bytes.has_value() || *bytes > kLongestInfo) return fail("its INFO is malformed", line);
+  info_left_ = *bytes + 2;
+}
+
+void SourceWire::take_info(std::string_view& bytes) {
+  const std::string_view piece = bytes.substr(0, info_left_);
+  info_ += piece;
+  bytes.remove_prefix(piece.size());
+  info_left_ -= piece.size();
+  if (info_left_ == 0) ask();
+}
+
+// Only now, as a source refuses PSYNC while it has other replies to send.
+void SourceWire::ask() {
   stage_ = Stage::kAsking;
   const int64_t next = greeting_.id == "?" ? -1 : greeting_.offset + 1;
   resp::write_command({"PSYNC", greeting_.id, std::to_string(next)}, output_);

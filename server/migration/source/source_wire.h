@@ -9,6 +9,9 @@
 
 namespace kvorum::server {
 
+// Appends AUTH. False: there is no password, so nothing is sent.
+bool write_login(std::string_view user, std::string_view password, std::string& out);
+
 class SourceWire {
  public:
   struct Greeting {
@@ -17,6 +20,8 @@ class SourceWire {
     // What to go on from; "?": a copy is wanted.
     std::string id;
     int64_t offset = 0;
+    std::string host = {};  // at which this node is reached; empty: that of the connection
+    bool asks_for_info = false;
   };
   enum class Stage : uint8_t { kGreeting, kAsking, kBeforeCopy, kCopy, kCommands, kFailed };
 
@@ -30,6 +35,8 @@ class SourceWire {
 
   [[nodiscard]] Stage stage() const { return stage_; }
   [[nodiscard]] const std::string& failure() const { return failure_; }
+  // After kGreeting: the source's INFO; empty if it was not asked for, or refused.
+  [[nodiscard]] const std::string& info() const { return info_; }
   // After kAsking: the source sends a copy, and what that copy or the next command follows.
   [[nodiscard]] bool copies() const { return copies_; }
   [[nodiscard]] const std::string& id() const { return greeting_.id; }
@@ -39,6 +46,9 @@ class SourceWire {
 
  private:
   void take_greeting_reply(std::string_view line);
+  void take_info_head(std::string_view line);
+  void take_info(std::string_view& bytes);
+  void ask();
   void take_answer(std::string_view line);
   void take_copy_head(std::string_view line);
   std::string_view take_copy(std::string_view& bytes);
@@ -47,7 +57,10 @@ class SourceWire {
   Greeting greeting_;
   Stage stage_ = Stage::kGreeting;
   std::string output_, line_, failure_;
-  size_t replies_due_ = 0;
+  bool awaits_login_ = false;
+  size_t replconfs_due_ = 0;
+  std::string info_;
+  size_t info_left_ = 0;  // of its bytes and its line end
   bool copies_ = false;
   uint64_t copy_bytes_ = 0, copy_left_ = 0;
   std::string end_mark_, copy_tail_;  // the mark may begin in the tail of what has come

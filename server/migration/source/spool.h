@@ -27,14 +27,18 @@ class Spool {
   [[nodiscard]] std::string take();
   // Removes the file, and makes no other. REQUIRES: empty().
   void keep_in_memory();
+  // Uses a file again.
+  void keep_in_file_beyond(size_t memory_bytes) { limit_ = memory_bytes; }
 
   [[nodiscard]] bool empty() const { return ready_.empty() && !uses_file(); }
+  // take() has more, now or later.
+  [[nodiscard]] bool has_more() const { return status_.ok() ? !empty() : !ready_.empty(); }
   // All that was added and is not in memory to be taken is in the file.
   [[nodiscard]] bool written() const { return !busy_ && unwritten_.empty(); }
   [[nodiscard]] size_t memory_bytes() const { return ready_bytes_ + unwritten_.size(); }
   [[nodiscard]] uint64_t file_bytes() const { return written_; }
   [[nodiscard]] const std::string& path() const;
-  // After an error it is of no use.
+  // After an error nothing may be added, and only the bytes before the file can be taken.
   [[nodiscard]] const absl::Status& status() const { return status_; }
 
  private:

@@ -13,7 +13,7 @@ class BacklogCursor {
  public:
   using Stop = LogScan::Stop;
 
-  // It may be destroyed at any time. REQUIRES: this node leads, and undoes no record meanwhile.
+  // It may be destroyed at any time. REQUIRES: no record is undone meanwhile.
   BacklogCursor(Host& host, RecordLog& log, storage::RegionId self, const storage::Checkpoint& from)
       : scan_(host, log, from.lsn), notes_(self, from.vector[self]) {}
 

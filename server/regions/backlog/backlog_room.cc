@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "replication/membership.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/regions/state/quorum_members.h"
 
 namespace kvorum::server {
 
@@ -67,17 +69,21 @@ std::vector<storage::RegionId> BacklogRoom::removable() const {
     return std::count(table.homes.begin(), table.homes.begin() + storage::kDatabaseCount, id);
   };
   std::vector<storage::RegionId> silent;
+  const size_t members = quorum_members(table, ledger_.progress);
   size_t present = 0;
   for (const storage::Region& region : table.regions) {
     if (region.removed) continue;
     if (region.id == table.self || ledger_.is_present(region.id)) {
-      ++present;
+      if (counts_for_quorums(table, ledger_.progress, region.id)) ++present;
     } else if (homes_of(region.id) == 0) {
       silent.push_back(region.id);
     }
   }
-  const bool decides =
-      homes_of(table.self) == storage::kDatabaseCount || present > ledger_.table.count() / 2;
+  // So many absent regions may have acknowledged writes among themselves.
+  const auto quorum = replication::WriteQuorum::parse(node_.options().values().region_write_quorum);
+  const size_t write = quorum.has_value() ? quorum->needed(members) : 1;
+  if (write > 1 && members - present >= write) return {};
+  const bool decides = homes_of(table.self) == storage::kDatabaseCount || present > members / 2;
   return decides ? silent : std::vector<storage::RegionId>();
 }
 

@@ -32,7 +32,7 @@ void add_link_figures(RegionLeader& leader, storage::RegionId region, OtherRegio
   figures.link = link != nullptr ? "up" : ledger.was_heard(region) ? "relayed" : "down";
   figures.silent_ms = ledger.silent_us(region) / 1000;
   figures.lag_ms = ledger.lag_ms(leader.vector_of(region));
-  figures.clock_ahead_ms = leader.expiry().ahead_ms(region).value_or(0);
+  figures.clock_ahead_ms = leader.time().ahead_ms(region);
   if (link == nullptr) return;
   figures.sent_bytes = link->sender().sent_bytes();
   figures.received_bytes = link->queue().received_bytes();
@@ -48,6 +48,11 @@ void add_leader_figures(RegionLeader& leader, RegionFigures& figures) {
 }
 
 }  // namespace
+
+bool waits_to_be_region(Node& node) {
+  return node.keys().changes().regions().implementation != nullptr &&
+         !node.region_status().active && !regions_of(node).refusal_without_table({}).empty();
+}
 
 std::optional<RegionFigures> region_figures(Node& node) {
   if (!node.region_status().active) return std::nullopt;

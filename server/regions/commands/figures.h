@@ -48,5 +48,7 @@ struct RegionFigures {
 
 // nullopt: this cluster is no region.
 [[nodiscard]] std::optional<RegionFigures> region_figures(Node& node);
+// It is no region, and refuses keys because its options ask for one.
+[[nodiscard]] bool waits_to_be_region(Node& node);
 
 }  // namespace kvorum::server

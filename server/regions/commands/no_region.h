@@ -25,7 +25,8 @@ namespace kvorum::server {
   if (refuse_without_regions(context)) return nullptr;
   Regions& regions = regions_of(context.node);
   const std::string_view refusal = regions.refusals().of_all_keys();
-  if (refusal.empty() && regions.leader() != nullptr) return regions.leader();
+  if (refusal.empty() && regions.leader() != nullptr && context.node.log().leading())
+    return regions.leader();
   context.reply.error(refusal.empty() ? "TRYAGAIN This node does not lead its region" : refusal);
   return nullptr;
 }

@@ -28,7 +28,8 @@ bool is_in_copy(const Ledger& ledger, const RegionRecord& record, const Item& it
 
 bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
   if (effect.database == storage::kSystemDatabase) {
-    return changes_users_or_functions(effect) || stores_request_id(effect);
+    return changes_users_or_functions(effect) || stores_request_id(effect) ||
+           sets_common_version(effect);
   }
   constexpr uint64_t kLongestString = uint64_t{4} << 30;
   const uint32_t tables = tables_changed_by(effect);

@@ -5,33 +5,69 @@
 #include <utility>
 
 #include "base/text.h"
+#include "replication/membership.h"
+#include "server/regions/state/quorum_members.h"
 
 namespace kvorum::server {
 
-QuorumSizes quorum_sizes(const Options& options, const Session& session,
-                         const storage::RegionTable& table) {
-  using replication::WriteQuorum;
-  const auto size = [&table](std::optional<uint16_t> own, std::string_view option) -> size_t {
-    if (!own.has_value() && option == "1") return 1;
-    const WriteQuorum quorum =
-        own.has_value() ? WriteQuorum(*own) : WriteQuorum::parse(option).value_or(WriteQuorum(1));
-    return quorum.needed(table.count());
-  };
-  return {size(session.regions.read_quorum, options.region_read_quorum),
-          size(session.regions.write_quorum, options.region_write_quorum)};
+using replication::WriteQuorum;
+
+namespace {
+
+WriteQuorum region_quorum(std::optional<uint16_t> own, std::string_view option) {
+  if (own.has_value()) return WriteQuorum(*own);
+  return option == "1" ? WriteQuorum(1) : WriteQuorum::parse(option).value_or(WriteQuorum(1));
+}
+
+}  // namespace
+
+QuorumSizes quorum_sizes(const Options& options, const RegionSession& session, size_t members) {
+  return {region_quorum(session.read_quorum, options.region_read_quorum).needed(members),
+          region_quorum(session.write_quorum, options.region_write_quorum).needed(members)};
+}
+
+Quorums::Quorums(Node& node, const Ledger& ledger, Links& links, uint64_t& round)
+    : node_(node),
+      ledger_(ledger),
+      links_(links),
+      round_(round),
+      first_round_(++round),
+      members_(quorum_members(ledger.table, ledger.progress)) {}
+
+bool Quorums::counts(storage::RegionId region) const {
+  return counts_for_quorums(ledger_.table, ledger_.progress, region);
+}
+
+size_t Quorums::linked_members() const {
+  return static_cast<size_t>(std::ranges::count_if(
+      links_.all(), [this](const Link* each) { return counts(each->region()); }));
+}
+
+bool Quorums::all_count_this_region() const {
+  return std::ranges::all_of(ledger_.table.regions, [this](const storage::Region& each) {
+    return each.removed || each.id >= ledger_.self() ||
+           has_seen_join(ledger_.table, ledger_.progress, each.id, ledger_.self());
+  });
 }
 
 Placement Quorums::place(Session& session, bool writes) {
   using Kind = Placement::Kind;
-  const auto [read, write] = quorum_sizes(node_.options().values(), session, ledger_.table);
+  const Options& options = node_.options().values();
+  const auto [read, write] = quorum_sizes(options, session.regions, members_);
   if (read == 1 && write == 1) return {};
-  if (node_.cluster_status().members > 1)
-    return {Kind::kRefused, std::string(kQuorumsNeedSingleNodes)};
-  const size_t linked = links_.all().size();
-  if (writes && 1 + linked < write) {
+  const auto refuse = [&session](const auto&... parts) {
     session.regions.round = 0;
-    return {Kind::kRefused, base::concat("NOREPLICAS The write quorum is ", write,
-                                         " regions, and this one is linked with ", linked)};
+    return Placement{Kind::kRefused, base::concat(parts...)};
+  };
+  if (node_.cluster_status().members > 1) return refuse(kQuorumsNeedSingleNodes);
+  if (read > 1 && links_.directory_unverified()) return refuse(kDirectoryUnverified);
+  // "All" leaves a new region out until the others have heard that it has joined.
+  if (std::min(read, write) == 1 && std::max(read, write) == members_ && !all_count_this_region()) {
+    return refuse("LOADING This region has joined, and not all others know that yet");
+  }
+  if (const size_t linked = linked_members(); writes && 1 + linked < write) {
+    return refuse("NOREPLICAS The write quorum is ", write,
+                  " regions, and this one is linked with ", linked);
   }
   return read == 1 ? Placement() : place_read(session, read - 1);
 }
@@ -56,48 +92,64 @@ Placement Quorums::place_read(Session& session, size_t others) {
     own.answered_inputs = own.asked_inputs;
     return {};
   }
-  const bool hopeless = links_.all().size() + answers < others;
+  const bool hopeless = linked_members() + answers < others;
   if (!hopeless && now_us - own.asked_us < 1000 * node_.options().values().write_timeout_ms) {
     return {Kind::kRetryLater};
   }
   own.round = 0;
   return {Kind::kRefused,
           base::concat("TRYAGAIN The read quorum is ", others + 1, " regions, and this one ",
-                       hopeless ? base::concat("is linked with ", links_.all().size())
+                       hopeless ? base::concat("is linked with ", linked_members())
                                 : base::concat("has caught up with ", answers, " in time"))};
 }
 
-// A read under a quorum waits too: else a later read elsewhere might not see what this one has.
-void Quorums::extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) const {
-  const auto [read, write] = quorum_sizes(node_.options().values(), session, ledger_.table);
-  if (write == 1 || (!wrote && read == 1)) return;
-  const size_t others = std::min(write - 1, storage::kMaxRegions);
+// A read under a quorum waits too: else a later read elsewhere might not see what this one has. So
+// does a write that has changed nothing: it may be the retry of one that is only here.
+void Quorums::extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) const {
+  const Options& options = node_.options().values();
+  const auto [read, write] = quorum_sizes(options, session.regions, members_);
+  if (write == 1 || (!writes && read == 1)) return;
+  const uint16_t setting =
+      region_quorum(session.regions.write_quorum, options.region_write_quorum).setting();
+  const size_t regions = setting == WriteQuorum::kMajority ? kMajorityGate
+                         : setting == WriteQuorum::kAll    ? kAllGate
+                                                        : std::min(write - 1, storage::kMaxRegions);
   const storage::Lsn lsn = ledger_.data_lsn();
-  if (others <= confirmed_.size() && confirmed_[others - 1] >= lsn) return;
+  if (confirmed_[regions - 1] >= lsn) return;
   if (!gate.has_value()) gate = Gate{.deadline_us = node_.gates().deadline_us()};
   gate->lsn = std::max(gate->lsn, lsn);
-  gate->regions = static_cast<uint8_t>(others);
+  gate->regions = static_cast<uint8_t>(regions);
 }
 
 uint64_t Quorums::begin_round() { return std::exchange(round_wanted_, false) ? ++round_ : round_; }
 
 bool Quorums::follow_links() {
+  const size_t members = quorum_members(ledger_.table, ledger_.progress);
+  bool news = std::exchange(members_, members) != members;
   if (node_.cluster_status().members > 1) return false;
-  bool news = false;
   const auto raise = [&news](auto& value, auto to) {
     news |= to > value;
     value = std::max(value, to);
   };
   for (Link* link : links_.all()) {
+    if (!counts(link->region())) continue;
     raise(confirmed_by_[link->region()], link->sender().confirmed());
     raise(answered_by_[link->region()], link->answered_round());
   }
   const auto removed = [this](const auto& each) { return ledger_.table.find(each.first)->removed; };
   absl::erase_if(confirmed_by_, removed);
   absl::erase_if(answered_by_, removed);
-  confirmed_.clear();
-  for (const auto& [region, lsn] : confirmed_by_) confirmed_.push_back(lsn);
-  std::sort(confirmed_.begin(), confirmed_.end(), std::greater<>());
+  confirmed_.fill(storage::Lsn{0});
+  size_t count = 0;
+  for (const auto& [region, lsn] : confirmed_by_) confirmed_.at(count++) = lsn;
+  std::ranges::sort(std::span(confirmed_).first(count), std::greater<>());
+  const auto in_others = [&](size_t others) {
+    return others == 0      ? storage::Lsn::max()
+           : others > count ? storage::Lsn{0}
+                            : confirmed_[others - 1];
+  };
+  confirmed_[kMajorityGate - 1] = in_others(members / 2);
+  confirmed_[kAllGate - 1] = in_others(members - 1);
   return news;
 }
 

@@ -1,11 +1,11 @@
 // Read and write quorums of regions (docs/regions.md, Quorums). Belongs to the loop.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <string_view>
-#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "server/engine/node.h"
@@ -17,31 +17,42 @@ namespace kvorum::server {
 struct QuorumSizes {
   size_t read = 1, write = 1;
 };
-[[nodiscard]] QuorumSizes quorum_sizes(const Options& options, const Session& session,
-                                       const storage::RegionTable& table);
+// `members`: see quorum_members().
+[[nodiscard]] QuorumSizes quorum_sizes(const Options& options, const RegionSession& session,
+                                       size_t members);
 
 inline constexpr std::string_view kQuorumsNeedSingleNodes =
     "ERR quorums of several regions need regions of one node each";
+inline constexpr std::string_view kDirectoryUnverified =
+    "TRYAGAIN This data directory is a copy, and not all other regions have confirmed it yet: see "
+    "REGION LIST";
 
 class Quorums {
  public:
   // `round` counts across leaderships, as sessions outlive them.
-  Quorums(Node& node, const Ledger& ledger, Links& links, uint64_t& round)
-      : node_(node), ledger_(ledger), links_(links), round_(round), first_round_(++round) {}
+  Quorums(Node& node, const Ledger& ledger, Links& links, uint64_t& round);
 
   // For a command on keys that is about to run.
   [[nodiscard]] Placement place(Session& session, bool writes);
   // See RegionInterface::extend_gate and confirmed.
-  void extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) const;
+  void extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) const;
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const { return confirmed_; }
 
+  void want_round() { round_wanted_ = true; }
   // The round to ask the links for, at the end of a turn.
   uint64_t begin_round();
   // True if commands or replies that wait may go on.
   bool follow_links();
 
  private:
+  // Values of Gate::regions besides numbers. The members may change before a gate opens, so these
+  // are counted when it opens.
+  static constexpr uint8_t kMajorityGate = storage::kMaxRegions + 1, kAllGate = kMajorityGate + 1;
+
   [[nodiscard]] Placement place_read(Session& session, size_t others);
+  [[nodiscard]] bool counts(storage::RegionId region) const;
+  [[nodiscard]] size_t linked_members() const;
+  [[nodiscard]] bool all_count_this_region() const;
 
   Node& node_;
   const Ledger& ledger_;
@@ -52,7 +63,8 @@ class Quorums {
   // What has arrived over a link stays true when the link is lost.
   absl::btree_map<storage::RegionId, storage::Lsn> confirmed_by_;
   absl::btree_map<storage::RegionId, uint64_t> answered_by_;
-  std::vector<storage::Lsn> confirmed_;  // highest first
+  std::array<storage::Lsn, kAllGate> confirmed_{};  // by Gate::regions - 1
+  size_t members_;
 };
 
 }  // namespace kvorum::server

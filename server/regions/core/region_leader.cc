@@ -1,11 +1,13 @@
 #include "server/regions/core/region_leader.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "base/text.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/regions/backlog/restart_reserve.h"
+#include "server/regions/state/stored_state.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/regions/table_change.h"
 
 namespace kvorum::server {
@@ -13,38 +15,37 @@ namespace kvorum::server {
 using storage::RegionId;
 using storage::RegionStage;
 
-namespace {
-
-std::string duration_in_words(int64_t seconds) {
-  constexpr int64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
-  if (seconds >= 2 * kDay) return base::concat(seconds / kDay, " days");
-  if (seconds >= 2 * kHour) return base::concat(seconds / kHour, " hours");
-  if (seconds >= 2 * kMinute) return base::concat(seconds / kMinute, " minutes");
-  return base::concat(seconds, seconds == 1 ? " second" : " seconds");
-}
-
-}  // namespace
-
 RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms,
-                           uint64_t& round, std::function<void()> saved)
+                           RegionTime& time, uint64_t& round, bool& directory_checked,
+                           std::function<void()> saved)
     : node_(node),
       alarms_(alarms),
+      time_(time),
       term_(node.log().term()),
       undone_records_(node.log().undone_records()),
       began_copying_(table.stage == RegionStage::kCopying),
+      began_leading_(node.log().leading()),
       ledger_(node, std::move(table), std::move(saved)),
       note_(node, ledger_),
       merger_(node, ledger_, note_, alarms),
-      expiry_(node, ledger_, merger_),
-      links_({node, ledger_, note_, merger_, expiry_, alarms}),
+      expiry_(node, ledger_, merger_, time),
+      links_({node, ledger_, note_, merger_, time, alarms}, directory_checked),
       intake_(node, ledger_, merger_, links_),
       quorums_(node, ledger_, links_, round),
       room_(node, ledger_) {}
 
 bool RegionLeader::is_current() const {
   const RecordLog& log = node_.log();
-  return log.leading() && log.term() == term_ && log.undone_records() == undone_records_ &&
+  return log.leading() == began_leading_ && log.term() == term_ &&
+         log.undone_records() == undone_records_ &&
          began_copying_ == (ledger_.table.stage == RegionStage::kCopying);
+}
+
+bool RegionLeader::awaits_first_links() const {
+  constexpr int64_t kLinkingUs = 1'500'000, kLongestUs = 2 * kLinkingUs;
+  const int64_t age_us = node_.clock().patience_us() - began_us_;
+  if (age_us < kLinkingUs) return true;
+  return age_us < kLongestUs && std::ranges::any_of(links_.all(), &Link::awaits_first_answer);
 }
 
 storage::VersionVector RegionLeader::vector_of(RegionId region) const {
@@ -84,7 +85,7 @@ void RegionLeader::end_turn() {
   const bool writes = may_write();
   if (!pausing_) {
     const int64_t begin_us = host.stopwatch_us();
-    busy_ = writes && work(slice_us);
+    busy_ = writes ? work(slice_us) : work_without_writing(slice_us);
     const int64_t spent_us = host.stopwatch_us() - begin_us;
     worked_until_us_ = host.monotonic_us();
     pause_until_us_ = worked_until_us_ + (spent_us > kShortestSliceUs / 2 ? spent_us / 2 : 0);
@@ -96,14 +97,28 @@ void RegionLeader::end_turn() {
   busy_ |= links_.send(quorums_.begin_round(), writes, time);
 }
 
+bool RegionLeader::work_without_writing(int64_t slice_us) {
+  if (!ledger_.is_member() || ledger_.newest_own() != storage::Hlc{0}) {
+    search_ = nullptr;
+    return false;
+  }
+  if (search_ == nullptr) search_ = std::make_unique<OwnRecordSearch>(node_, ledger_);
+  TimeSlice time(node_.host(), slice_us);
+  return search_->step(time);
+}
+
 bool RegionLeader::work(int64_t slice_us) {
+  search_ = nullptr;
   if (ledger_.table.stage == RegionStage::kCopying) return links_.take_copy();
   follow_table();
   if (ledger_.table.stopped()) return false;
+  links_.directory_check().save();
   beat();
   if (must_wait_for_commit()) return false;
   const storage::Lsn last = node_.log().last().lsn;
+  const size_t used_bytes = node_.eviction().limit_bytes() == 0 ? 0 : node_.used_bytes();
   const bool more = merge(slice_us);
+  node_.eviction().note_arrivals(used_bytes);
   if (node_.log().last().lsn != last) merged_lsn_ = node_.log().last().lsn;
   return more;
 }
@@ -129,7 +144,8 @@ bool RegionLeader::merge(int64_t slice_us) {
   more |= merger_.work(links_.any_behind(), merging);
   if (!ledger_.is_member() || links_.directory_unverified()) return more;
   TimeSlice freeing(node_.host(), slice_us);
-  return expiry_.work(freeing) || more;
+  const bool caught_up = !more && !links_.any_behind() && !merger_.merging();
+  return expiry_.work(caught_up, freeing) || more;
 }
 
 void RegionLeader::follow_table() {
@@ -159,12 +175,15 @@ void RegionLeader::follow_table() {
 void RegionLeader::beat() {
   constexpr int64_t kSoonUs = 50'000, kIdleUs = 1'000'000;
   if (!ledger_.is_member()) return;
+  // Nobody would get it, and the last room is needed when a region returns.
+  if (beat_us_ != 0 && room_.full() && links_.all().empty()) return;
   const int64_t now_us = node_.clock().monotonic_us();
   const bool has_news = ledger_.data_lsn() != beat_data_lsn_ || beat_was_merging_;
   const int64_t idle_us = std::min(kIdleUs, 250 * node_.options().values().region_timeout_ms);
   if (beat_us_ != 0 && now_us - beat_us_ < (has_news ? std::min(kSoonUs, idle_us) : idle_us))
     return;
   note_.open();
+  time_.save();
   node_.log().seal();
   ledger_.add_checkpoint();
   beat_us_ = now_us;
@@ -173,22 +192,48 @@ void RegionLeader::beat() {
 }
 
 void RegionLeader::tick() {
-  constexpr int64_t kWatchIntervalUs = 250'000;
+  constexpr int64_t kWatchIntervalUs = 250'000, kClockIntervalUs = 1'000'000;
   const bool writes = may_write();
   links_.tick(writes && merger_.takes_arrivals());
   merger_.tick();
+  // The answers to a round bring the other regions' clocks.
+  if (node_.clock().monotonic_us() - clocks_asked_us_ >= kClockIntervalUs) {
+    clocks_asked_us_ = node_.clock().monotonic_us();
+    quorums_.want_round();
+  }
   if (!ledger_.is_member()) return;
+  if (writes && !links_.directory_unverified()) raise_common_version();
   room_.tick();
   if (node_.clock().monotonic_us() - watched_us_ < kWatchIntervalUs) return;
   watched_us_ = node_.clock().monotonic_us();
   watch_others();
-  if (!writes || !room_.stuck()) return;
+  if (writes && node_.cluster_status().only_voter && ledger_.table.count() > 1 &&
+      !std::exchange(has_reserve_, true)) {
+    reserve_room_for_restart(node_);
+  }
+  if (!writes || !room_.stuck() || links_.directory_unverified()) return;
   note_resume();
   if (!room_.full() || !node_.options().values().region_auto_remove) return;
   for (const RegionId region : room_.removable()) {
     remove(region);
     node_.log().seal();
   }
+}
+
+// Only the primary knows of every region that is admitted. While it is alone, it lets older ones
+// join.
+void RegionLeader::raise_common_version() {
+  const uint32_t lowest = links_.notices().lowest_version();
+  if (ledger_.table.primary() != ledger_.self() || ledger_.table.count() == 1 ||
+      lowest < storage::kRegionEvictionVersion ||
+      lowest <= stored_common_version(node_.keyspace())) {
+    return;
+  }
+  const std::string value = std::to_string(lowest);
+  note_.apply_as_item(
+      {.database = storage::kSystemDatabase, .key = storage::kRegionVersionKey, .value = value},
+      static_cast<uint8_t>(storage::ItemKind::kEffect), 0);
+  node_.log().seal();
 }
 
 // Without this the next leader would read the whole absence before its links carry anything new.
@@ -210,7 +255,8 @@ void RegionLeader::note_resume() {
 }
 
 void RegionLeader::watch_others() {
-  constexpr int64_t kClockToleranceMs = 2000, kLastsUs = 600'000;
+  constexpr int64_t kLastsUs = 600'000;
+  time_.raise_alarms(ledger_.table, alarms_);
   // The others are silent then, but not to blame.
   if (node_.log().disk_full()) {
     return alarms_.raise("disk",
@@ -232,16 +278,6 @@ void RegionLeader::watch_others() {
                        ": it is down, or no path of links leads to it",
                        removes ? "; a removal waits for it, unless it is removed too" : ""),
           kLastsUs);
-    }
-    // A time that has waited behind records looks like a clock that is behind.
-    const Link* const link = links_.find(region.id);
-    const int64_t ahead_ms = expiry_.ahead_ms(region.id).value_or(0);
-    if (link != nullptr && !link->queue().behind() && std::abs(ahead_ms) > kClockToleranceMs) {
-      alarms_.raise(base::concat("clock ", region.name),
-                    base::concat("the clock of region '", region.name, "' is ",
-                                 duration_in_words(std::abs(ahead_ms) / 1000),
-                                 ahead_ms > 0 ? " ahead of" : " behind", " this one's"),
-                    kLastsUs);
     }
   }
   if (room_.full()) {

@@ -1,11 +1,14 @@
 // All that a region does at its leader. It lasts for one leadership, and ends early if records are
-// undone: the next one learns everything from the log. Belongs to the loop.
+// undone: the next one learns everything from the log. A region's only node has one also while a
+// full disk keeps it from leading: that one only sends. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "server/regions/backlog/backlog_room.h"
+#include "server/regions/backlog/own_record_search.h"
 #include "server/regions/core/intake.h"
 #include "server/regions/core/quorums.h"
 #include "server/regions/links/links.h"
@@ -16,21 +19,24 @@ namespace kvorum::server {
 
 class RegionLeader {
  public:
-  // `saved`: see Ledger. `round`: see Quorums.
-  RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms, uint64_t& round,
-               std::function<void()> saved);
+  // `saved`: see Ledger. `round`: see Quorums. `directory_checked`: see DirectoryCheck.
+  RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms, RegionTime& time,
+               uint64_t& round, bool& directory_checked, std::function<void()> saved);
 
   // False: it has to be replaced.
   [[nodiscard]] bool is_current() const;
   // It can greet other regions.
   [[nodiscard]] bool links_wanted() const { return ledger_.committed() != nullptr; }
 
+  // It has only just begun to lead, and its links may soon bring the other regions' clocks.
+  [[nodiscard]] bool awaits_first_links() const;
+
   Ledger& ledger() { return ledger_; }
   OwnNote& note() { return note_; }
   Merger& merger() { return merger_; }
   Links& links() { return links_; }
   Quorums& quorums() { return quorums_; }
-  [[nodiscard]] const SharedExpiry& expiry() const { return expiry_; }
+  [[nodiscard]] const RegionTime& time() const { return time_; }
   [[nodiscard]] const BacklogRoom& room() const { return room_; }
   [[nodiscard]] const Intake& intake() const { return intake_; }
   // As far as its link or its records tell.
@@ -49,18 +55,22 @@ class RegionLeader {
  private:
   [[nodiscard]] bool may_write() const;
   bool work(int64_t slice_us);
+  bool work_without_writing(int64_t slice_us);
   [[nodiscard]] bool must_wait_for_commit() const;
   bool merge(int64_t slice_us);
   void follow_table();
   void beat();
+  void raise_common_version();
   void note_resume();
   void watch_others();
 
   Node& node_;
   RegionAlarms& alarms_;
+  RegionTime& time_;
   const storage::Term term_;
   const uint64_t undone_records_;
-  const bool began_copying_;
+  const bool began_copying_, began_leading_;
+  const int64_t began_us_ = node_.clock().patience_us();
   Ledger ledger_;
   OwnNote note_;
   Merger merger_;
@@ -69,15 +79,18 @@ class RegionLeader {
   Intake intake_;
   Quorums quorums_;
   BacklogRoom room_;
+  std::unique_ptr<OwnRecordSearch> search_;
   storage::Lsn merged_lsn_{0};  // the newest record that merge() has made
   // What the newest empty record has told.
   storage::Lsn beat_data_lsn_{0};
   bool beat_was_merging_ = false;
   // Monotonic.
   int64_t beat_us_ = 0, resume_us_ = 0, watched_us_ = 0, worked_until_us_ = 0, pause_until_us_ = 0;
+  int64_t clocks_asked_us_ = 0;
   uint64_t commands_ = 0;  // when work was last done
   uint64_t turn_ = 0;      // of the loop, at the last end_turn()
   bool busy_ = false, pausing_ = false;
+  bool has_reserve_ = false;  // see restart_reserve.h
 };
 
 }  // namespace kvorum::server

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/session/named_keys.h"
 #include "server/engine/session/script_interface.h"
 #include "server/regions/core/shared_prefetch.h"
 #include "server/regions/state/stored_state.h"
@@ -109,8 +110,10 @@ void Regions::refresh() {
     node_.log().tell_record_ends(status.active);
     homes_moved_ = status.active;
   }
+  status.common_version = stored_common_version(node_.keyspace());
   const bool keeps_backlog = self != nullptr && !restored_ && !table_->stopped();
   status.backlog_from = keeps_backlog ? floor_.next() : storage::Lsn::max();
+  time_.follow_log(table_.has_value() && !restored_ && !table_->stopped() ? &*table_ : nullptr);
 }
 
 bool Regions::lacks_backlog() const {
@@ -118,13 +121,20 @@ bool Regions::lacks_backlog() const {
          node_.log().wal().oldest_lsn() > floor_.next();
 }
 
+// On a full disk the only voter cannot begin a term. But its log is committed, and no other node
+// can deliver it.
+bool Regions::speaks_for_region() const {
+  const RecordLog& log = node_.log();
+  return log.leading() || (log.disk_full() && node_.cluster_status().only_voter &&
+                           log.applied() == log.last() && table_->stage == RegionStage::kMember);
+}
+
 RegionLeader* Regions::leader() {
-  const bool wanted =
-      table_.has_value() && node_.log().leading() && !restored_ && !table_->stopped();
+  const bool wanted = table_.has_value() && speaks_for_region() && !restored_ && !table_->stopped();
   if (leader_ != nullptr && (!wanted || !leader_->is_current())) leader_ = nullptr;
   if (leader_ == nullptr && wanted) {
-    leader_ =
-        std::make_unique<RegionLeader>(node_, *table_, alarms_, round_, [this] { refresh(); });
+    leader_ = std::make_unique<RegionLeader>(node_, *table_, alarms_, time_, round_,
+                                             directory_checked_, [this] { refresh(); });
   }
   return leader_.get();
 }
@@ -166,7 +176,8 @@ void Regions::leave() {
   }
   for (const std::string_view key :
        {storage::kRegionTableKey, storage::kRegionProgressKey, storage::kRegionMarkKey,
-        storage::kConflictsKey, storage::kConflictCountKey}) {
+        storage::kRegionTimeKey, storage::kRegionVersionKey, storage::kConflictsKey,
+        storage::kConflictCountKey}) {
     set_system_key(key, {});
   }
   for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
@@ -193,7 +204,33 @@ std::string Regions::obstacle_to_joining() const {
   }
   const bool has_functions =
       node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
-  return has_functions ? "it has functions, and only an empty cluster can join" : "";
+  return has_functions ? "it has functions, and only an empty cluster can join: FUNCTION FLUSH"
+                       : "";
+}
+
+bool Regions::has_keys_of_clients() const {
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    if (node_.keyspace().size(database) > 0) return true;
+  }
+  return false;
+}
+
+// A node with an empty or a removed region's disk is mostly still known to clients. With keys and
+// without quorums it is an ordinary cluster: that is what REGION LEAVE makes.
+std::string Regions::refusal_without_table(const RegionSession& session) const {
+  const Options& options = node_.options().values();
+  const auto [read, write] = quorum_sizes(options, session, storage::kMaxRegions);
+  const bool has_quorum = read > 1 || write > 1;
+  if (options.region_join.empty()) {
+    return has_quorum ? "LOADING This cluster has region quorums, and is no region yet: set "
+                        "region-join to the primary, or run REGION CREATE if there is no other "
+                        "region"
+                      : "";
+  }
+  if (!has_quorum && has_keys_of_clients()) return {};
+  const std::string obstacle = obstacle_to_joining();
+  if (obstacle.empty()) return "LOADING This region is joining, and is getting the data";
+  return base::concat("LOADING This cluster has region-join, and cannot join: ", obstacle);
 }
 
 // --- Commands.
@@ -202,7 +239,7 @@ std::string_view Regions::refusal_of_any_write() {
   if (leader() == nullptr) return {};
   if (leader_->links().verdict().has_value()) return "REMOVED This region no longer serves keys";
   if (leader_->links().directory_unverified()) {
-    return "TRYAGAIN This data directory is a copy, and no other region has confirmed it yet";
+    return kDirectoryUnverified;
   }
   if (leader_->room().full()) {
     return "BACKLOG No room is left for the writes that an absent region lacks: see REGION LIST";
@@ -214,10 +251,27 @@ std::string_view Regions::refusal_of_any_write() {
   return {};
 }
 
+// A follower sends commands on such keys to the leader. To delete one is right at any time.
+bool Regions::names_doubted_key(const Session& session, const Command& command,
+                                resp::Arguments arguments) const {
+  if (!node_.log().leading() && !node_.cluster_status().only_voter) return false;
+  if (command.name == "del" || command.name == "unlink") return false;
+  bool doubted = false;
+  for_each_key(command, arguments, [&](std::string_view key) {
+    const storage::Entry* const entry = node_.keyspace().find(session.database, key);
+    doubted |= entry != nullptr && node_.keys().expiry().doubted(*entry);
+  });
+  return doubted;
+}
+
 std::string_view Regions::refusal(const Session& session, const Command& outer,
                                   resp::Arguments arguments) {
   if (!is_about_data(session, outer)) return {};
   if (!refusals_.of_all_keys().empty()) return refusals_.of_all_keys();
+  if (time_.in_doubt() && names_doubted_key(session, outer, arguments)) {
+    return "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
+           "confirmed its clock since it started";
+  }
   // What a transaction or a script contains is asked about when it runs.
   const Command& command =
       outer.flags & kGivesRequestId
@@ -236,26 +290,44 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
   return refusal_of_any_write();
 }
 
+Placement Regions::place_without_table(const Session& session, const Command& command) const {
+  const bool empties =
+      command.name == "flushall" || command.name == "flushdb" || command.name == "function|flush";
+  const bool clears_the_way = empties && !node_.options().values().region_join.empty();
+  std::string error = clears_the_way ? "" : refusal_without_table(session.regions);
+  return error.empty() ? Placement() : Placement{Placement::Kind::kRefused, std::move(error)};
+}
+
 Placement Regions::place(Session& session, const Command& command, resp::Arguments arguments) {
   using Kind = Placement::Kind;
   if (!is_about_data(session, command)) return {};
+  if (!table_.has_value()) return place_without_table(session, command);
+  if (time_.in_doubt() && leader() != nullptr && leader_->awaits_first_links()) {
+    return {Kind::kRetryLater};
+  }
   if (const std::string_view error = refusal(session, command, arguments); !error.empty()) {
     session.regions.round = 0;
     return {Kind::kRefused, std::string(error)};
   }
-  if (leader() != nullptr) return leader_->quorums().place(session, writes(session, command));
-  if (quorum_sizes(node_.options().values(), session, *table_).read == 1) return {};
+  if (leader() != nullptr && node_.log().leading()) {
+    const bool changes = writes(session, command);
+    Placement placement = leader_->quorums().place(session, changes);
+    if (changes && placement.kind == Kind::kHere) time_.write_begins();
+    return placement;
+  }
+  if (quorum_sizes(node_.options().values(), session.regions, table_->count()).read == 1) return {};
   return {Kind::kRefused, node_.cluster_status().members > 1
                               ? std::string(kQuorumsNeedSingleNodes)
                               : "TRYAGAIN This node cannot ask the other regions yet"};
 }
 
-void Regions::extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) {
+void Regions::extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) {
   const Command& command = *session.activity.last_command;
-  // EXEC has forgotten its commands by now.
-  const bool of_data = command.flags & kExec ? node_.keys().basis().reads : is_about_data(command);
+  // EXEC has forgotten its commands by now, and a retry has not run them.
+  const bool of_data =
+      command.flags & kExec ? writes || node_.keys().basis().reads : is_about_data(command);
   if (of_data && node_.cluster_status().members == 1 && leader() != nullptr) {
-    leader_->quorums().extend_gate(session, wrote, gate);
+    leader_->quorums().extend_gate(session, writes, gate);
   }
 }
 

@@ -31,6 +31,8 @@ class Regions final : public RegionInterface {
   RegionConnections& connections() { return *connections_; }
   // Why the option region-join does not make this cluster a region; empty: it is not set, or does.
   [[nodiscard]] std::string obstacle_to_joining() const;
+  // Why a cluster that is no region serves no keys to such a session; empty: it does.
+  [[nodiscard]] std::string refusal_without_table(const RegionSession& session) const;
 
   // Both add to the open record, or open one. REQUIRES: this node leads.
   // The cluster becomes the first region.
@@ -41,11 +43,14 @@ class Regions final : public RegionInterface {
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
   std::string_view refusal(const Session& session, const Command& command,
                            resp::Arguments arguments) override;
-  void extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) override;
+  void extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) override;
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const override;
   bool change(const storage::Effect& effect) override;
   bool change_shared(storage::SharedChange change) override;
   void record_ends(bool sealed) override;
+  int64_t judge_time(int64_t monotonic_us, int64_t own_us) override {
+    return time_.judge(monotonic_us, own_us);
+  }
   void keyspace_changed() override { refresh(); }
   bool tick() override;
   [[nodiscard]] bool tick_wanted() const override;
@@ -56,14 +61,20 @@ class Regions final : public RegionInterface {
  private:
   [[nodiscard]] RegionConnections::Events connection_events();
   void refresh();
+  [[nodiscard]] bool speaks_for_region() const;
+  [[nodiscard]] bool has_keys_of_clients() const;
+  [[nodiscard]] Placement place_without_table(const Session& session, const Command& command) const;
   [[nodiscard]] bool lacks_backlog() const;
   [[nodiscard]] std::string_view refusal_of_any_write();
+  [[nodiscard]] bool names_doubted_key(const Session& session, const Command& command,
+                                       resp::Arguments arguments) const;
   bool change_at_home(const storage::Effect& effect);
   void check_size();
   void set_system_key(std::string_view key, std::string_view value);
 
   Node& node_;
   RegionAlarms alarms_;
+  RegionTime time_{node_};
   std::unique_ptr<RegionConnections> connections_;
   std::string table_bytes_, mark_bytes_;  // as the keyspace had them at the last refresh()
   std::optional<storage::RegionTable> table_;
@@ -71,6 +82,7 @@ class Regions final : public RegionInterface {
   RegionRefusals refusals_;
   bool restored_ = false;
   bool homes_moved_ = false;  // since the commands that wait for keys were looked at
+  bool directory_checked_ = false;
   uint64_t round_ = 0;
   std::unique_ptr<RegionLeader> leader_;
 };

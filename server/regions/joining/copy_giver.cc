@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/regions/state/quorum_members.h"
+#include "server/regions/state/stored_state.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/regions/table_change.h"
 
@@ -29,6 +31,10 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
   if (table.primary() != table.self) {
     return refuse("region-join has to name the primary, which is '", table.name_of(table.primary()),
                   "', not '", table.name_of(table.self), "'");
+  }
+  if (const uint32_t common = stored_common_version(node_.keyspace()); joiner_.version < common) {
+    return refuse("it has version ", joiner_.version, " and all regions have ", common,
+                  ": upgrade it");
   }
   if (joiner_.has_users && storage::find_users(node_.keyspace()) == nullptr) {
     return refuse("it has users, and the primary has none to put in their place");
@@ -58,9 +64,18 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
 // Otherwise the joiner might confirm writes, and then be unknown to the regions that survive.
 bool CopyGiver::all_know_it() {
   const storage::RegionStamp admitted = ledger_.table.find(id_)->admitted;
+  const auto is_earlier = [this](const Region& each) { return !each.removed && each.id < id_; };
+  // Two joiners that some region does not count yet could make a majority without it.
+  const auto counts_earlier_joiners = [&](const Region& region) {
+    return std::ranges::all_of(ledger_.table.regions, [&](const Region& joiner) {
+      return !is_earlier(joiner) || joiner.id <= region.id ||
+             has_seen_join(ledger_.table, ledger_.progress, region.id, joiner.id);
+    });
+  };
   for (const Region& region : ledger_.table.regions) {
-    if (region.removed || region.id >= id_ || region.id == ledger_.self() ||
-        ledger_.known_of(region.id)[admitted.region] >= admitted.hlc) {
+    if (!is_earlier(region) || region.id == ledger_.self() ||
+        (ledger_.known_of(region.id)[admitted.region] >= admitted.hlc &&
+         counts_earlier_joiners(region))) {
       continue;
     }
     if (!ledger_.is_present(region.id)) {

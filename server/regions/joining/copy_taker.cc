@@ -40,8 +40,8 @@ void CopyTaker::clear_data() {
   node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' is getting its copy"));
   KeyChanges& changes = node_.keys().changes();
   changes.apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
-  for (const std::string_view key :
-       {storage::kFunctionsKey, storage::kConflictsKey, storage::kConflictCountKey}) {
+  for (const std::string_view key : {storage::kFunctionsKey, storage::kConflictsKey,
+                                     storage::kConflictCountKey, storage::kRegionVersionKey}) {
     changes.apply_here(
         {.kind = EffectKind::kDelete, .database = storage::kSystemDatabase, .key = key});
   }

@@ -36,18 +36,21 @@ std::vector<RegionId> Link::overdue(bool takes, int64_t longest_us) {
   return lacking;
 }
 
-void Link::received(const link::Status& status) {
+std::optional<int64_t> Link::received(const link::Status& status) {
   constexpr size_t kMostAnswers = 4096;
   committed_ = status.committed;
   their_round_ = status.asks;
   sender_.acknowledged(status);
-  if (status.answers <= newest_answer_) return;
+  if (status.answers <= newest_answer_) return std::nullopt;
   newest_answer_ = status.answers;
   if (answers_.size() == kMostAnswers) answers_.pop_back();
   answers_.emplace_back(status.answers, status.shown).second.erase(ledger_.self());
+  if (!asked_.has_value() || status.answers < asked_->first) return std::nullopt;
+  return std::exchange(asked_, std::nullopt)->second;
 }
 
 uint64_t Link::answered_round() {
+  if (sender_.may_have_lost_records()) return answered_round_;
   for (; !answers_.empty() && ledger_.progress.shown.covers(answers_.front().second);
        answers_.pop_front()) {
     answered_round_ = answers_.front().first;
@@ -55,16 +58,19 @@ uint64_t Link::answered_round() {
   return answered_round_;
 }
 
-void Link::send_status(uint64_t round) {
+void Link::send_status(uint64_t round, link::Clocks clocks) {
   constexpr int64_t kLongestPauseUs = 1'000'000;
   const int64_t now_us = node_.clock().patience_us();
-  const auto& [committed, shown] = *ledger_.committed();
-  if (sent_.time_ms != 0 && now_us - sent_us_ < kLongestPauseUs && sent_.asks == round &&
+  if (sender_.may_have_lost_records()) return;  // its answers must not count for a quorum
+  const storage::VersionVector& committed = ledger_.committed()->logged;
+  const storage::VersionVector shown = ledger_.told(ledger_.committed()->shown);
+  if (sent_.clocks.own_ms != 0 && now_us - sent_us_ < kLongestPauseUs && sent_.asks == round &&
       sent_.answers == their_round_ && sent_.taken_bytes == queue_.taken_bytes() &&
       sent_.committed == committed && sent_.shown == shown) {
     return;
   }
-  sent_ = {committed, shown, queue_.taken_bytes(), node_.clock().now_ms(), round, their_round_};
+  if (round > sent_.asks && !asked_.has_value()) asked_ = {round, node_.clock().monotonic_us()};
+  sent_ = {committed, shown, queue_.taken_bytes(), clocks, round, their_round_};
   sent_us_ = now_us;
   channel_.send(link::encode(sent_));
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -31,9 +32,11 @@ class Link {
   // taking records.
   [[nodiscard]] std::vector<storage::RegionId> overdue(bool takes, int64_t longest_us);
 
-  void received(const link::Status& status);
+  // If the status answers a question of this link: when that was sent, by the monotonic clock.
+  std::optional<int64_t> received(const link::Status& status);
   // Sends a status if there is news. `round`: this region's newest, for read quorums.
-  void send_status(uint64_t round);
+  void send_status(uint64_t round, link::Clocks clocks);
+  [[nodiscard]] bool awaits_first_answer() const { return newest_answer_ == 0; }
   // What they have said that they have committed.
   [[nodiscard]] const storage::VersionVector& committed() const { return committed_; }
   // The newest round whose answer this region shows.
@@ -50,7 +53,8 @@ class Link {
   std::optional<std::vector<storage::RegionId>> direct_;
   storage::VersionVector committed_, awaited_progress_;
   link::Status sent_;
-  int64_t sent_us_ = 0, progress_us_ = 0;  // TurnClock::patience_us()
+  std::optional<std::pair<uint64_t, int64_t>> asked_;  // a round without an answer, and when
+  int64_t sent_us_ = 0, progress_us_ = 0;              // TurnClock::patience_us()
   uint64_t their_round_ = 0, newest_answer_ = 0, answered_round_ = 0;
   std::deque<std::pair<uint64_t, storage::VersionVector>> answers_;  // not shown yet
 };

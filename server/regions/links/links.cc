@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/regions/links/greeting.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/users_key.h"
 
 namespace kvorum::server {
@@ -25,13 +26,8 @@ int64_t pause_after(const Refusal& refusal) {
 
 }  // namespace
 
-Links::Links(const Parts& parts)
-    : parts_(parts),
-      hlc_at_start_(parts.node.log().last_hlc()),
-      began_us_(parts.node.clock().patience_us()),
-      directory_unverified_(parts.node.log().identity().copied &&
-                            parts.node.cluster_status().only_voter && parts.ledger.is_member() &&
-                            parts.ledger.table.count() > 1) {}
+Links::Links(const Parts& parts, bool& directory_checked)
+    : parts_(parts), directory_check_(parts.node, parts.ledger, parts.alarms, directory_checked) {}
 
 Links::~Links() {
   for (const auto& contact : contacts_) contact->channel->close(0);
@@ -68,6 +64,17 @@ bool Links::is_joining(RegionId region) const {
           std::any_of(contacts_.begin(), contacts_.end(), [region](const auto& each) {
             return !each->ended && each->giver != nullptr && each->giver->id() == region;
           }));
+}
+
+std::vector<Notices::Neighbour> Links::neighbours() const {
+  std::vector<Notices::Neighbour> found;
+  for (const auto& each : contacts_) {
+    if (each->ended || each->link == nullptr) continue;
+    if (std::min(each->ours.version, each->theirs->version) >= storage::kRegionEvictionVersion) {
+      found.push_back({each->link->region(), each->channel.get()});
+    }
+  }
+  return found;
 }
 
 // --- Beginning and ending.
@@ -238,16 +245,16 @@ bool Links::pass_on(Contact& contact, link::Message& message, std::string& bytes
     if (copy_end != nullptr) contact.taker->add(std::move(*copy_end));
     return copy_end != nullptr;
   } else if (status != nullptr) {
-    contact.link->received(*status);
-    parts_.expiry.note_time(contact.link->region(), status->time_ms);
-  } else if (auto* const start = std::get_if<link::Start>(&message)) {
-    if (directory_unverified_ && start->has[contact.ours.id] > hlc_at_start_) {
-      start->has.raise(contact.ours.id, storage::Hlc::max());  // nothing was sent since
+    if (const std::optional<int64_t> asked_us = contact.link->received(*status)) {
+      parts_.time.hear(contact.link->region(), *asked_us, status->clocks);
     }
+  } else if (auto* const start = std::get_if<link::Start>(&message)) {
     contact.link->sender().start(std::move(*start));
     check_sender(contact);
   } else if (auto* const check = std::get_if<link::Check>(&message)) {
     contact.link->key_check().received(std::move(*check));
+  } else if (auto* const notice = std::get_if<link::Notice>(&message)) {
+    notices_.received(std::move(*notice), neighbours());
   } else {
     const auto* const records = std::get_if<link::Records>(&message);
     return records != nullptr && contact.link->queue().add(std::move(bytes), *records);
@@ -296,13 +303,15 @@ void Links::check_sender(Contact& contact) {
 
 bool Links::send(uint64_t round, bool may_write, TimeSlice& time) {
   bool more = false;
+  const bool only_checks = directory_unverified();
   for (const auto& contact : contacts_) {
-    if (contact->ended) continue;
-    if (contact->giver != nullptr) {
+    if (contact->ended || verdict_.has_value()) continue;
+    if (contact->giver != nullptr && !only_checks) {
       if (const auto refusal = contact->giver->step(may_write)) refuse(*contact, *refusal);
-    } else if (contact->link != nullptr && !directory_unverified_) {
-      more |= contact->link->sender().step(time);
-      contact->link->send_status(round);
+    } else if (contact->link != nullptr) {
+      more |= contact->link->sender().step(only_checks, time);
+      if (!only_checks)
+        contact->link->send_status(round, parts_.time.clocks_for(contact->theirs->version));
       check_sender(*contact);
     }
   }
@@ -328,17 +337,16 @@ void Links::tick(bool takes) {
   // Asking anew costs a sender that is far behind much: it has to find its place in the backlog.
   constexpr int64_t kLongestWaitUs = 1'000'000, kLongestWaitBehindUs = 10'000'000;
   const bool behind = any_behind();
+  notices_.tick(neighbours(), behind || parts_.merger.merging());
   const auto is_over = [&](const auto& each) { return !behind && each.second <= now_us; };
   bool changed = absl::erase_if(unreliable_until_us_, is_over) > 0;
-  size_t started = 0;
   for (Link* each : links_) {
     for (const RegionId region :
          each->overdue(takes, behind ? kLongestWaitBehindUs : kLongestWaitUs)) {
       unreliable_until_us_[region] = now_us + kHeldAgainstUs;
       changed = true;
     }
-    if (each->sender().started()) ++started;
-    if (!ledger.is_member() || directory_unverified_) continue;
+    if (!ledger.is_member() || directory_unverified()) continue;
     if (const auto key = each->key_check().tick(key_checks_)) {
       parts_.alarms.raise(
           "differing keys",
@@ -349,8 +357,12 @@ void Links::tick(bool takes) {
     }
   }
   if (changed) list_links();
-  const bool waited = now_us - began_us_ > 1000 * parts_.node.options().values().region_timeout_ms;
-  if (started + 1 >= ledger.table.count() || (started > 0 && waited)) directory_unverified_ = false;
+  if (!verdict_.has_value()) directory_check_.tick(links_);
+  if (!ledger.withholds()) return;
+  std::vector<RegionId> peers;
+  peers.reserve(links_.size());
+  for (const Link* each : links_) peers.push_back(each->region());
+  parts_.ledger.release_withheld(peers);
 }
 
 }  // namespace kvorum::server

@@ -12,8 +12,10 @@
 #include "absl/container/btree_map.h"
 #include "server/regions/joining/copy_giver.h"
 #include "server/regions/joining/copy_taker.h"
+#include "server/regions/links/directory_check.h"
 #include "server/regions/links/link.h"
-#include "server/regions/writes/shared_expiry.h"
+#include "server/regions/links/notices.h"
+#include "server/regions/time/region_time.h"
 
 namespace kvorum::server {
 
@@ -24,7 +26,7 @@ class Links {
     Ledger& ledger;
     OwnNote& note;
     const Merger& merger;
-    SharedExpiry& expiry;
+    RegionTime& time;
     RegionAlarms& alarms;
   };
   // This region has learnt that it must serve no more.
@@ -33,7 +35,8 @@ class Links {
     std::string reason;
   };
 
-  explicit Links(const Parts& parts);
+  // `directory_checked`: see DirectoryCheck.
+  Links(const Parts& parts, bool& directory_checked);
   Links(const Links&) = delete;
   Links& operator=(const Links&) = delete;
   ~Links();
@@ -65,8 +68,10 @@ class Links {
 
   [[nodiscard]] const std::optional<Verdict>& verdict() const { return verdict_; }
   // The data directory is a copy, and the others have not confirmed yet that it lacks nothing.
-  [[nodiscard]] bool directory_unverified() const { return directory_unverified_; }
+  [[nodiscard]] bool directory_unverified() const { return directory_check_.pending(); }
+  DirectoryCheck& directory_check() { return directory_check_; }
   [[nodiscard]] const KeyCheckCounts& key_checks() const { return key_checks_; }
+  [[nodiscard]] const Notices& notices() const { return notices_; }
 
  private:
   struct Contact {
@@ -90,6 +95,7 @@ class Links {
   void refuse(Contact& contact, const link::Refusal& refusal);
   void end(Contact& contact, int64_t pause_us);
   void list_links();
+  [[nodiscard]] std::vector<Notices::Neighbour> neighbours() const;
 
   const Parts parts_;
   std::vector<std::unique_ptr<Contact>> contacts_;
@@ -99,9 +105,8 @@ class Links {
   absl::btree_map<storage::RegionId, int64_t> unreliable_until_us_;
   std::optional<Verdict> verdict_;
   KeyCheckCounts key_checks_;
-  const storage::Hlc hlc_at_start_;
-  const int64_t began_us_;
-  bool directory_unverified_;
+  Notices notices_{parts_.node, parts_.ledger};
+  DirectoryCheck directory_check_;
 };
 
 }  // namespace kvorum::server

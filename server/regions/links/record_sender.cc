@@ -1,6 +1,7 @@
 #include "server/regions/links/record_sender.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kvorum::server {
 
@@ -24,30 +25,49 @@ void RecordSender::start(link::Start start) {
   } else {
     cursor_ = std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), *from);
     passed_ = from->vector;
+    checked_ |= knows_all_they_have_of_ours();
   }
 }
 
 void RecordSender::acknowledged(const link::Status& status) {
   taken_bytes_ = status.taken_bytes;
+  committed_ = status.committed;
   shown_ = status.shown;
   start_.has.raise(status.committed);
   confirm();
 }
 
 void RecordSender::confirm() {
-  for (; !awaiting_ack_.empty() && shown_.covers(awaiting_ack_.front().second);
-       awaiting_ack_.pop_front()) {
-    confirmed_ = std::max(confirmed_, awaiting_ack_.front().first);
+  for (; !awaiting_ack_.empty(); awaiting_ack_.pop_front()) {
+    const Needed& needed = awaiting_ack_.front();
+    if (!shown_.covers(needed.shown) || !committed_.covers(needed.logged)) break;
+    confirmed_ = std::max(confirmed_, needed.lsn);
   }
 }
 
-bool RecordSender::step(TimeSlice& time) {
-  constexpr size_t kMessageBytes = size_t{256} << 10;
+void RecordSender::await_ack() {
   constexpr size_t kMostAwaitingAck = 4096;
+  if (awaiting_ack_.size() == kMostAwaitingAck) awaiting_ack_.pop_back();
+  Needed& needed = awaiting_ack_.emplace_back(Needed{.lsn = cursor_->position()});
+  const storage::VersionVector told = ledger_.told(ledger_.progress.shown);
+  for (const auto& [origin, stamp] : passed_) {
+    if (origin == to_) continue;
+    needed.logged.raise(origin, stamp);
+    needed.shown.raise(origin, origin == ledger_.self() ? stamp : std::min(stamp, told[origin]));
+  }
+  confirm();
+}
+
+bool RecordSender::step(bool only_checks, TimeSlice& time) {
+  constexpr size_t kMessageBytes = size_t{256} << 10;
   constexpr uint64_t kBytesBetweenPlaces = uint64_t{8} << 20;
   if (!started() || fault_ != Fault::kNone) return false;
   const storage::Lsn before = cursor_->position(), commit = node_.log().commit().lsn;
-  const auto has_room = [this] { return sent_bytes_ < taken_bytes_ + link::kWindowBytes; };
+  // They have all that is before their newest record of this region, so a check sends nothing.
+  const auto is_done = [&] { return only_checks && knows_all_they_have_of_ours(); };
+  const auto has_room = [&] {
+    return sent_bytes_ < taken_bytes_ + link::kWindowBytes && !is_done();
+  };
   BacklogCursor::Stop stop = BacklogCursor::Stop::kEnough;
   // One step even if the time is over, or another link could starve this one.
   for (bool first = true; stop == BacklogCursor::Stop::kEnough && fault_ == Fault::kNone &&
@@ -55,31 +75,24 @@ bool RecordSender::step(TimeSlice& time) {
        first = false) {
     stop = cursor_->read(
         commit, [this](const storage::RegionRecord& record) { pass(record); },
-        [&] { return entries_.size() >= kMessageBytes || time.over(); });
-    if (fault_ == Fault::kNone) flush(cursor_->position() < commit);
+        [&] { return entries_.size() >= kMessageBytes || time.over() || is_done(); });
+    if (fault_ == Fault::kNone) flush(!only_checks && cursor_->position() < commit);
   }
   if (stop == BacklogCursor::Stop::kFailed) fault_ = Fault::kUnreadable;
   if (fault_ != Fault::kNone) return false;
+  if (only_checks) flush(/*behind=*/false);
   if (unnoted_bytes_ > kBytesBetweenPlaces) {
     unnoted_bytes_ = 0;
     ledger_.note_passed(cursor_->position(), passed_);
   }
-  if (cursor_->position() != before || (awaiting_ack_.empty() && confirmed_ < before)) {
-    if (awaiting_ack_.size() == kMostAwaitingAck) awaiting_ack_.pop_back();
-    storage::VersionVector& needed =
-        awaiting_ack_.emplace_back(cursor_->position(), storage::VersionVector()).second;
-    for (const auto& [origin, stamp] : passed_) {
-      if (origin == ledger_.self()) needed.raise(origin, stamp);
-      if (origin != to_) needed.raise(origin, std::min(stamp, ledger_.progress.shown[origin]));
-    }
-    confirm();
-  }
+  if (cursor_->position() != before || (awaiting_ack_.empty() && confirmed_ < before)) await_ack();
   return stop == BacklogCursor::Stop::kEnough && has_room();
 }
 
 void RecordSender::pass(const storage::RegionRecord& record) {
   passed_.raise(record.origin, record.stamp);
   unnoted_bytes_ += record.bytes.size();
+  checked_ = checked_ || knows_all_they_have_of_ours();
   if (record.origin == to_ || fault_ != Fault::kNone) return;
   const Hlc has = start_.has[record.origin];
   if (record.stamp <= has) return;

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "server/engine/host/time_slice.h"
@@ -34,11 +33,21 @@ class RecordSender {
 
   void start(link::Start start);
   void acknowledged(const link::Status& status);
-  // True: there is more to send at once.
-  bool step(TimeSlice& time);
+  // True: there is more to send at once. `only_checks`: it sends no record, and reads only until
+  // knows_all_they_have_of_ours().
+  bool step(bool only_checks, TimeSlice& time);
 
   [[nodiscard]] bool started() const { return cursor_ != nullptr; }
-  // They show, and have committed, all that this region showed at this place in its log.
+  // The newest record that they have of this region was found in the log.
+  [[nodiscard]] bool knows_all_they_have_of_ours() const {
+    return started() && passed_[ledger_.self()] == start_.has[ledger_.self()];
+  }
+  // They have said what they have, and that has not been true yet.
+  [[nodiscard]] bool may_have_lost_records() const {
+    return fault_ != Fault::kNone || (started() && !checked_);
+  }
+  [[nodiscard]] const std::vector<storage::RegionId>& their_links() const { return start_.direct; }
+  // They have committed all that this region had at this place in its log, and show what it showed.
   [[nodiscard]] storage::Lsn confirmed() const { return confirmed_; }
   // After one it sends nothing more.
   [[nodiscard]] Fault fault() const { return fault_; }
@@ -47,6 +56,13 @@ class RecordSender {
   [[nodiscard]] uint64_t sent_bytes() const { return sent_bytes_; }
 
  private:
+  // What they need for a place in the log.
+  struct Needed {
+    storage::Lsn lsn{0};
+    storage::VersionVector logged = {}, shown = {};
+  };
+
+  void await_ack();
   void pass(const storage::RegionRecord& record);
   void flush(bool behind);
   void confirm();
@@ -57,15 +73,16 @@ class RecordSender {
   const storage::RegionId to_;
   link::Start start_;  // `has` grows with what is sent
   std::unique_ptr<BacklogCursor> cursor_;
-  storage::VersionVector passed_;   // all that the cursor has read
-  storage::VersionVector awaited_;  // left out since the last record that was sent
-  storage::VersionVector shown_;    // by them
-  uint64_t unnoted_bytes_ = 0;      // read since the ledger was last told of a place
+  storage::VersionVector passed_;             // all that the cursor has read
+  storage::VersionVector awaited_;            // left out since the last record that was sent
+  storage::VersionVector committed_, shown_;  // by them
+  bool checked_ = false;
+  uint64_t unnoted_bytes_ = 0;  // read since the ledger was last told of a place
   std::string entries_;
   storage::Hlc newest_{0};
   std::optional<bool> said_behind_;
   uint64_t sent_bytes_ = 0, taken_bytes_ = 0;
-  std::deque<std::pair<storage::Lsn, storage::VersionVector>> awaiting_ack_;
+  std::deque<Needed> awaiting_ack_;
   storage::Lsn confirmed_{0};
   Fault fault_ = Fault::kNone;
   storage::RegionId forked_{0};

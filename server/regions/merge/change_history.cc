@@ -173,9 +173,8 @@ ChangeHistory::Order ChangeHistory::append(Key& key, RegionStamp stamp, Change c
 // A large value is shared with the live key, until a change frees that.
 ChangeHistory::Kept ChangeHistory::to_keep(const SharedChange& change, std::string item,
                                            const storage::Entry* entry) {
-  const bool frees = change.kind == storage::ChangeKind::kDeleteIfDue ||
-                     change.kind == storage::ChangeKind::kEvictIfDue ||
-                     change.kind == storage::ChangeKind::kKeepExpiry;
+  const bool frees =
+      storage::frees_key(change.kind) || change.kind == storage::ChangeKind::kKeepExpiry;
   const bool due = entry != nullptr && entry->expiry_ms() != 0 && change.seen_expiry_ms == 0;
   const bool held =
       entry != nullptr && (frees || due || entry->value_bytes() <= storage::kMaxInlineValueBytes);

@@ -74,21 +74,32 @@ std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
 
 bool Merger::change(SharedChange change) {
   const uint8_t database = change.effect.database;
-  const auto tag = static_cast<uint8_t>(change.kind);
   const storage::Keyspace& keyspace = node_.keyspace();
   note_.open();
   conflicts_.note_own(change);
   if (change.kind == ChangeKind::kOverwrite) {
+    windows_.note_own(change, nullptr);
     stage(change, nullptr);
-    return note_.apply_as_item(change.effect, tag, 0);
+    return note_.apply_as_item(change.effect, static_cast<uint8_t>(change.kind), 0);
   }
   const int64_t now_ms = node_.clock().now_ms();
-  const Entry* const entry = keyspace.find(database, change.effect.key);
+  const Entry* entry = keyspace.find(database, change.effect.key);
   const bool due = entry != nullptr && entry->expires_by(now_ms);
   change.seen_expiry_ms = entry == nullptr || due ? 0 : entry->expiry_ms();
-  if (due && change.kind != ChangeKind::kDeleteIfDue && change.kind != ChangeKind::kEvictIfDue) {
+  if (due && !storage::frees_key(change.kind)) {
     node_.publications().notify('x', "expired", change.effect.key, database);
+    // While the clock is in doubt the record has an earlier time, by which no replay drops the key.
+    if (!entry->expires_by(static_cast<int64_t>(node_.log().time_ms()))) {
+      Merger::change({.kind = ChangeKind::kDeleteIfDue,
+                      .effect = {.kind = storage::EffectKind::kSetExpiry,
+                                 .database = database,
+                                 .key = change.effect.key,
+                                 .expiry_ms = entry->expiry_ms()}});
+      entry = nullptr;
+    }
   }
+  windows_.note_own(change, due ? nullptr : entry);
+  const auto tag = static_cast<uint8_t>(change.kind);
   stage(change, entry);
   bool changed = false, noted = false, emptied = false;
   storage::resolve(change, now_ms, entry, keyspace.hash_seed(), [&](const Effect& effect) {
@@ -168,7 +179,11 @@ void Merger::prefetch_arrivals(uint8_t database, std::span<const std::string_vie
 
 void Merger::arrive(const storage::RegionRecord& record, const storage::Item& item) {
   conflicts_.note_arrived(record, item);
-  if (item.kind != storage::ItemKind::kChange || is_among(held_, record.origin)) return;
+  if (item.kind != storage::ItemKind::kChange) return;
+  windows_.note_arrived(item.change, record,
+                        item.change.kind == ChangeKind::kFirstExpiry &&
+                            conflicts_.changed_in_part(item.change.effect, record));
+  if (is_among(held_, record.origin)) return;
   if (record.stamp <= history_->cutoff()) {
     held_.push_back(record.origin);
     must_rebuild_ = true;
@@ -297,7 +312,10 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
   }
   // A new leader's rebuild is taking long, and no held change needs it.
   const bool needless = held_.empty() && now_us - began_us_ > 2 * kMergerPatienceUs;
-  if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
+  if (rebuild_ == nullptr) {
+    rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
+    rebuild_began_us_ = now_us;
+  }
   const size_t limit = node_.options().values().region_history_memory;
   const Rebuild::State state =
       rebuild_->step(behind ? limit : (limit + most_history_bytes()) / 2, time);
@@ -313,7 +331,12 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
     std::swap(history_, spare_);
     history_->follow_clients();
     replayer_.give_up_long_value();
-    for (const RegionId region : std::exchange(held_, {})) add_once(unshown_, region);
+    // A region that takes much longer for the same merge is not waited for.
+    const int64_t longest_us = 10 * (kMergerPatienceUs + now_us - rebuild_began_us_);
+    for (const RegionId region : std::exchange(held_, {})) {
+      add_once(unshown_, region);
+      ledger_.withhold(region, longest_us);
+    }
   }
   must_rebuild_ = state != Rebuild::State::kDone && !needless;
   rebuild_ = nullptr;

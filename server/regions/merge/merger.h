@@ -14,6 +14,7 @@
 #include "server/regions/merge/bases.h"
 #include "server/regions/merge/change_history.h"
 #include "server/regions/merge/conflict_watch.h"
+#include "server/regions/merge/counter_windows.h"
 #include "server/regions/merge/mark_mover.h"
 #include "server/regions/merge/rebuild.h"
 #include "server/regions/merge/replayer.h"
@@ -52,6 +53,7 @@ class Merger {
   // `behind`: a link has much more to bring. True: there is more to do at once.
   bool work(bool behind, TimeSlice& time);
   void tick() { conflicts_.tick(); }
+  CounterWindows& windows() { return windows_; }
 
   // Clients may not see all changes that have arrived.
   [[nodiscard]] bool merging() const { return !held_.empty() || history_->any_dirty(); }
@@ -90,6 +92,7 @@ class Merger {
   Bases bases_;
   ConflictWatch conflicts_;
   Replayer replayer_;
+  CounterWindows windows_{node_};
   // A rebuild fills the spare one, which then takes the other's place.
   std::unique_ptr<ChangeHistory> history_, spare_;
   std::vector<Staged> staged_;
@@ -108,6 +111,7 @@ class Merger {
   // Monotonic.
   const int64_t began_us_;
   int64_t clean_us_, next_fold_us_ = 0, next_move_us_ = 0, next_rebuild_us_ = 0;
+  int64_t rebuild_began_us_ = 0;
 };
 
 }  // namespace kvorum::server

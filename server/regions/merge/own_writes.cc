@@ -20,13 +20,19 @@ constexpr size_t kBytesPerOwnWrite = 48;  // with the table's free slots
 
 // Expiry and eviction are nobody's writes.
 bool only_frees(const SharedChange& change) {
-  return change.kind == ChangeKind::kDeleteIfDue || change.kind == ChangeKind::kEvictIfDue ||
-         change.effect.evicted;
+  return storage::frees_key(change.kind) || change.effect.evicted;
 }
 
 bool overwrites_key(const SharedChange& change) {
   return change.kind == ChangeKind::kOverwrite || change.kind == ChangeKind::kKeepExpiry;
 }
+
+bool persists(const SharedChange& change) {
+  return change.kind == ChangeKind::kExpiry && change.effect.expiry_ms == 0;
+}
+
+// A PERSIST is remembered like an element that no key can have.
+uint64_t hash_of_persist(uint64_t key) { return storage::hash_key({}, ~key); }
 
 template <class Visit>
 void for_each_named_row(const SharedChange& change, const Visit& visit) {
@@ -54,6 +60,7 @@ void OwnWrites::stage(const SharedChange& change) {
   if (only_frees(change)) return;
   const uint64_t key = hash_of(change.effect.database, change.effect.key);
   waiting_.push_back({.hash = key, .overwrites = overwrites_key(change)});
+  if (persists(change)) waiting_.push_back({.hash = hash_of_persist(key)});
   for_each_named_row(change, [&](const storage::Row& row) {
     waiting_.push_back({.hash = storage::hash_key(row.name, key),
                         .overwrites = change.kind == ChangeKind::kElements});
@@ -82,7 +89,8 @@ void OwnWrites::enter_waiting() {
     const Write& write = waiting_.front();
     Shard& shard = shard_of(write.hash);
     const auto [row, added] = shard.stamps.try_emplace(write.hash);
-    row->second.changed = newest_ = write.stamp;
+    row->second.changed = write.stamp;
+    newest_ = std::max(newest_, write.stamp);
     if (write.overwrites) row->second.overwritten = write.stamp;
     shard.oldest = std::min(shard.oldest, write.stamp);
     if (!added) continue;
@@ -113,6 +121,11 @@ void OwnWrites::prefetch(uint8_t database, std::string_view key) {
 
 void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
                              Lost lost) {
+  if (persists(change)) {
+    const uint64_t key = hash_of(change.effect.database, change.effect.key);
+    waiting_.push_back({.hash = hash_of_persist(key), .stamp = record.stamp});
+    return enter_waiting();
+  }
   if (only_frees(change) || (!overwrites_key(change) && change.kind != ChangeKind::kElements))
     return;
   enter_waiting();
@@ -134,6 +147,17 @@ void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRe
   for (auto row = rows.rbegin(); row != rows.rend(); ++row, loop.step()) {
     if (const auto own = overwrite(storage::hash_key(row->name, key), record)) lost(&*row, *own);
   }
+}
+
+bool OwnWrites::changed_in_part(uint8_t database, std::string_view key,
+                                const storage::RegionRecord& record) {
+  enter_waiting();
+  const uint64_t hash = hash_of(database, key);
+  if (shard_of(hash_of_persist(hash)).stamps.contains(hash_of_persist(hash))) return false;
+  const auto& stamps = shard_of(hash).stamps;
+  const auto row = stamps.find(hash);
+  const Hlc seen = record.seen[self_];
+  return row != stamps.end() && row->second.changed > seen && row->second.overwritten <= seen;
 }
 
 bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) {

@@ -36,6 +36,9 @@ class OwnWrites {
   // seen it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
                     Lost lost);
+  // True if this region has changed the key, but not overwritten it, unseen by the record; and no
+  // region has lately taken its expiry away.
+  bool changed_in_part(uint8_t database, std::string_view key, const storage::RegionRecord& record);
   // True if this refused change is remembered, not overwritten, and not reported yet. The report
   // stands for all changes of the key so far.
   bool take_refused(uint8_t database, std::string_view key, storage::Hlc stamp);

@@ -6,6 +6,14 @@
 
 namespace kvorum::server {
 
+std::string duration_in_words(int64_t seconds) {
+  constexpr int64_t kMinute = 60, kHour = 60 * kMinute, kDay = 24 * kHour;
+  if (seconds >= 2 * kDay) return base::concat(seconds / kDay, " days");
+  if (seconds >= 2 * kHour) return base::concat(seconds / kHour, " hours");
+  if (seconds >= 2 * kMinute) return base::concat(seconds / kMinute, " minutes");
+  return base::concat(seconds, seconds == 1 ? " second" : " seconds");
+}
+
 void RegionAlarms::raise(std::string_view subject, std::string text, int64_t lasts_us,
                          std::string_view only_logged) {
   constexpr int64_t kRepeatUs = 60'000'000;

@@ -13,6 +13,9 @@
 
 namespace kvorum::server {
 
+// "3 days", "90 seconds".
+[[nodiscard]] std::string duration_in_words(int64_t seconds);
+
 class RegionAlarms {
  public:
   static constexpr int64_t kUsualUs = 3'000'000;

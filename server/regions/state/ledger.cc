@@ -91,6 +91,12 @@ void Ledger::note_own(Hlc stamp, bool has_items) {
   vector_changed_ = true;
 }
 
+void Ledger::note_found_own(Hlc stamp) {
+  data_vector_.raise(self(), stamp);
+  newest_own_ = stamp;
+  vector_changed_ = true;
+}
+
 void Ledger::note_arrived(const storage::RegionRecord& record) {
   progress.logged.raise(record.origin, record.stamp);
   storage::RegionProgress::Heard& heard = progress.heard[record.origin];
@@ -114,6 +120,34 @@ void Ledger::follow_commit() {
        uncommitted_.pop_front()) {
     committed_ = std::move(uncommitted_.front().second);
   }
+}
+
+// --- What quorums are told.
+
+void Ledger::withhold(RegionId region, int64_t longest_us) {
+  Withheld& withheld =
+      withheld_.try_emplace(region, Withheld{.told = progress.shown[region]}).first->second;
+  withheld.merged = progress.logged[region];
+  withheld.until_us = node_.clock().patience_us() + longest_us;
+}
+
+void Ledger::release_withheld(std::span<const RegionId> peers) {
+  absl::erase_if(withheld_, [&](const auto& each) {
+    const auto is_merging = [&](RegionId peer) {
+      return was_heard(peer) && known_of(peer)[each.first] < each.second.merged;
+    };
+    return node_.clock().patience_us() >= each.second.until_us ||
+           std::ranges::none_of(peers, is_merging);
+  });
+}
+
+VersionVector Ledger::told(VersionVector shown) const {
+  for (const auto& [region, withheld] : withheld_) {
+    if (shown[region] <= withheld.told) continue;
+    shown.erase(region);
+    shown.raise(region, withheld.told);
+  }
+  return shown;
 }
 
 // --- What the others have.

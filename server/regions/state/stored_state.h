@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "base/text.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/regions/region_state.h"
 
@@ -14,6 +15,12 @@ namespace kvorum::server {
   const storage::Entry* const entry = keyspace.find(storage::kSystemDatabase, key);
   return entry != nullptr && entry->type() == storage::ValueType::kString ? entry->string()
                                                                           : std::string_view();
+}
+
+// See RegionStatus::common_version.
+[[nodiscard]] inline uint32_t stored_common_version(const storage::Keyspace& keyspace) {
+  return base::parse_integer<uint32_t>(system_string(keyspace, storage::kRegionVersionKey))
+      .value_or(0);
 }
 
 // Both are empty while the region has none yet.

@@ -85,19 +85,26 @@ void append_fields(const Status& status, std::string& out) {
   status.committed.append_to(out);
   status.shown.append_to(out);
   append_varint(status.taken_bytes, out);
-  append_varint(static_cast<uint64_t>(status.time_ms), out);
+  append_varint(static_cast<uint64_t>(status.clocks.own_ms), out);
   append_varint(status.asks, out);
   append_varint(status.answers, out);
+  if (status.clocks.agreed_ms != 0)
+    append_varint(static_cast<uint64_t>(status.clocks.agreed_ms), out);
 }
 
 Status take_status(FieldReader& fields) {
   constexpr int64_t kLatestMs = int64_t{1} << 48;
-  return {VersionVector::take(fields),
-          VersionVector::take(fields),
-          fields.number(),
-          fields.number(kLatestMs),
-          fields.number(),
-          fields.number()};
+  Status status{.committed = VersionVector::take(fields),
+                .shown = VersionVector::take(fields),
+                .taken_bytes = fields.number(),
+                .clocks = {.own_ms = fields.number(kLatestMs)},
+                .asks = fields.number(),
+                .answers = fields.number()};
+  if (fields.ok() && !fields.done()) {
+    status.clocks.agreed_ms = fields.number(kLatestMs);
+    fields.require(status.clocks.agreed_ms != 0);
+  }
+  return status;
 }
 
 void append_fields(const CopyPart& part, std::string& out) { append_sized(part.effects, out); }
@@ -141,6 +148,41 @@ Check take_check(FieldReader& fields) {
   return check;
 }
 
+void append_fields(const Notice& notice, std::string& out) {
+  append_varint(notice.origin.value(), out);
+  append_varint(notice.term.value(), out);
+  append_varint(notice.number, out);
+  append_varint(notice.reached.size(), out);
+  for (const storage::RegionId id : notice.reached) append_varint(id.value(), out);
+  append_varint(notice.version, out);
+  append_varint(notice.limit_bytes, out);
+  append_flag(notice.ranks_by_use, out);
+  append_varint(notice.uses.size(), out);
+  for (const Notice::Use& use : notice.uses) {
+    append_varint(use.database, out);
+    append_varint(use.frequency, out);
+    append_flag(use.raised, out);
+    append_sized(use.key, out);
+  }
+}
+
+Notice take_notice(FieldReader& fields) {
+  Notice notice{.origin = storage::take_region_id(fields),
+                .term = storage::Term{fields.number()},
+                .number = fields.number()};
+  for (size_t left = fields.number(storage::kMaxRegions); left > 0; --left) {
+    notice.reached.push_back(storage::take_region_id(fields));
+  }
+  notice.version = fields.number<uint32_t>();
+  notice.limit_bytes = fields.number();
+  notice.ranks_by_use = fields.flag();
+  for (auto left = fields.number<uint16_t>(); left > 0 && fields.ok(); --left) {
+    notice.uses.push_back({fields.number<uint8_t>(storage::kDatabaseCount - 1),
+                           fields.number<uint8_t>(), fields.flag(), fields.text()});
+  }
+  return notice;
+}
+
 // `kind`: the index in Message.
 Message take_message(size_t kind, FieldReader& fields) {
   switch (kind) {
@@ -158,8 +200,10 @@ Message take_message(size_t kind, FieldReader& fields) {
       return CopyPart{fields.text()};
     case 6:
       return take_copy_end(fields);
-    default:
+    case 7:
       return take_check(fields);
+    default:
+      return take_notice(fields);
   }
 }
 

@@ -58,11 +58,16 @@ struct Records {
   std::string_view entries = {};
 };
 
+struct Clocks {
+  int64_t own_ms = 0;     // what the sender's cluster shows
+  int64_t agreed_ms = 0;  // the time that the sender is sure of; 0: none, or below version 13
+};
+
 struct Status {
   storage::VersionVector committed = {};
   storage::VersionVector shown = {};  // of that, what clients see: quorums go by this
   uint64_t taken_bytes = 0;  // of all Records and CopyPart so far, as their `entries` and `effects`
-  int64_t time_ms = 0;
+  Clocks clocks = {};
   // Read quorums: the sender's newest round, and the receiver's that `shown` answers.
   uint64_t asks = 0, answers = 0;
 };
@@ -91,7 +96,26 @@ struct Check {
   std::vector<Key> keys = {};
 };
 
-using Message = std::variant<Hello, Refusal, Start, Records, Status, CopyPart, CopyEnd, Check>;
+// From one region to all others (links/notices.h). Since version 13.
+struct Notice {
+  struct Use {
+    uint8_t database = 0;
+    uint8_t frequency = 0;  // these two as in UsedKey
+    bool raised = false;
+    std::string_view key;
+  };
+  storage::RegionId origin{0};
+  storage::Term term{0};
+  uint64_t number = 0;                          // rises within a term
+  std::vector<storage::RegionId> reached = {};  // it has been sent to these
+  uint32_t version = 0;
+  uint64_t limit_bytes = 0;  // above which it evicts; 0: it never does
+  bool ranks_by_use = false;
+  std::vector<Use> uses = {};
+};
+
+using Message =
+    std::variant<Hello, Refusal, Start, Records, Status, CopyPart, CopyEnd, Check, Notice>;
 
 [[nodiscard]] std::string encode(const Message& message);
 // Views point into `bytes`. nullopt: they are no message.

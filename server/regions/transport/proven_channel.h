@@ -44,6 +44,7 @@ class ProvenChannel final : public RegionChannel,
   ProvenChannel(const LinkSetting& setting, link_wire::End end, std::string address, Socket socket);
 
   void send(std::string message) override;
+  [[nodiscard]] size_t queued_bytes() const override { return outgoing_.bytes(); }
   void close(int64_t pause_us) override;
   [[nodiscard]] bool dialled() const override { return end_ == link_wire::End::kDialler; }
   [[nodiscard]] const std::string& address() const override { return address_; }

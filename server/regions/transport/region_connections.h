@@ -28,6 +28,8 @@ class RegionChannel {
   // Messages arrive whole and in order, or the connection ends. The caller limits how much it has
   // under way. REQUIRES: 1 to kMaxRegionMessageBytes bytes.
   virtual void send(std::string message) = 0;
+  // Of what was sent, and still waits for the socket.
+  [[nodiscard]] virtual size_t queued_bytes() const = 0;
   // Ends it after what was sent, as far as that can be delivered at once. No event follows. If this
   // end has dialled, it does not dial that address again for `pause_us`.
   virtual void close(int64_t pause_us) = 0;

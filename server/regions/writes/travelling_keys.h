@@ -17,6 +17,12 @@ namespace kvorum::server {
          (effect.key == storage::kUsersKey || effect.key == storage::kFunctionsKey);
 }
 
+// The same holds for this one.
+[[nodiscard]] inline bool sets_common_version(const storage::Effect& effect) {
+  return effect.database == storage::kSystemDatabase && effect.kind == storage::EffectKind::kSet &&
+         effect.key == storage::kRegionVersionKey;
+}
+
 // Every region writes these, and expires them by itself. Nothing else there expires.
 [[nodiscard]] inline bool stores_request_id(const storage::Effect& effect) {
   return effect.database == storage::kSystemDatabase && effect.kind == storage::EffectKind::kSet &&
@@ -28,7 +34,7 @@ namespace kvorum::server {
 [[nodiscard]] inline bool is_copied_system_key(std::string_view key, storage::ExpiryMs expiry_ms) {
   const storage::Effect set{
       .database = storage::kSystemDatabase, .key = key, .expiry_ms = expiry_ms};
-  return changes_users_or_functions(set) || stores_request_id(set) ||
+  return changes_users_or_functions(set) || stores_request_id(set) || sets_common_version(set) ||
          key == storage::kConflictsKey || key == storage::kConflictCountKey;
 }
 

@@ -20,7 +20,7 @@ sys.dont_write_bytecode = True
 
 import paths  # noqa: E402, F401
 from writers import Client, Traveller  # noqa: E402
-from harness.regions import Regions, as_map, wait_for  # noqa: E402
+from harness.regions import Refused, Regions, as_map, wait_for  # noqa: E402
 from nemesis import HOUR_NS, LeaderlessNemesis, Nemesis, WrongClock  # noqa: E402
 from verdict import problems, read_out  # noqa: E402
 
@@ -143,6 +143,25 @@ def check_conflict(regions):
     say(f"all list the conflict that {loser.decode()} has lost, after {known} others")
 
 
+def replace_primary(regions: Regions) -> None:
+    """The first node loses its disk, and comes back as docs/regions.md says."""
+    first, second = (region.nodes[0] for region in regions.all[:2])
+    first.kill()
+    shutil.rmtree(regions.directory / first.name)
+    first.start()
+    regions.all[0].leader()
+    for command in (["GET", "disputed"], ["SET", "disputed", "alone"]):
+        try:
+            raise AssertionError(f"the empty node answers {first.ask(*command)} to {command}")
+        except Refused as refusal:
+            assert str(refusal).startswith("LOADING"), refusal
+    wait_for(lambda: second.ask("SET", "replaced", "yes"), "the others take a write")
+    second.ask("REGION", "REMOVE", regions.all[0].name)
+    first.ask("CONFIG", "SET", "region-join", f"127.0.0.1:{second.port}")
+    regions.all[0].wait_until_member()
+    say(f"{first.name} was wiped, and has joined anew")
+
+
 def play(regions, arguments):
     chance = random.Random(arguments.seed)
     clock = build(regions, arguments, chance)
@@ -158,6 +177,9 @@ def play(regions, arguments):
     finish(regions, clients)
     check_contents(regions, [client.ledger for client in clients])
     check_conflict(regions)
+    if arguments.leaderless:
+        replace_primary(regions)
+        check_contents(regions, [client.ledger for client in clients])
     for node in regions.nodes():
         node.stop()
 

@@ -11,7 +11,7 @@ namespace {
 
 // Empty records of some seconds, and the segments that they lie in.
 uint64_t backlog_at_rest_bytes(const RegionPlan& plan) {
-  return (64 << 10) + 2 * plan.world.segment_bytes;
+  return 128 * plan.world.sector_bytes + 2 * plan.world.segment_bytes;
 }
 
 std::vector<Site*> remaining_sites(Federation& federation) {

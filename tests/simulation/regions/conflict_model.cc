@@ -18,8 +18,7 @@ ConflictPlace whole_key_of(const SharedChange& change) {
 
 // The key and the elements that it changes. Expiry and eviction count as no region's changes.
 std::vector<ConflictPlace> places_changed_by(const SharedChange& change) {
-  if (change.kind == ChangeKind::kDeleteIfDue || change.kind == ChangeKind::kEvictIfDue ||
-      change.effect.evicted) {
+  if (storage::frees_key(change.kind) || change.effect.evicted) {
     return {};
   }
   std::vector<ConflictPlace> places = {whole_key_of(change)};

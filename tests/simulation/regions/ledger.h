@@ -32,6 +32,9 @@ struct Tally {
   uint64_t kept = 0;   // known to be in a region that stays
   std::array<uint64_t, kMostSites> shown_at{};
   std::array<uint64_t, kMostSites + 1> with_write_quorum{};  // by its number of regions
+  // The same for increments that were answered themselves, and not only seen in a reply.
+  std::array<uint64_t, kMostSites + 1> written_with_quorum{};
+  uint64_t written_with_majority = 0;
 };
 
 // A string that one client writes again and again, each time after it has read the value before.

@@ -119,22 +119,31 @@ void LedgerClient::enter_in_region(const Site& site, const std::string& token) {
 uint64_t LedgerClient::promised(Tally& tally) {
   uint64_t by_quorums = 0;
   const size_t regions = plan_.sites.size();
+  // What one region has merged and another not yet need not be seen, unless a quorum has it.
+  const bool any_merges = std::ranges::any_of(
+      federation_.sites(), [](const Site& site) { return site.log().merging(); });
   for (size_t w = regions + 1 - read_quorum_.regions; plan_.fixed() && w <= regions; ++w) {
-    by_quorums |= tally.with_write_quorum[w];
+    by_quorums |= any_merges ? tally.written_with_quorum[w] : tally.with_write_quorum[w];
+  }
+  // Two removals, on the two sides of a cut, may leave two majorities.
+  if (read_quorum_.word == "majority" && plan_.victims() <= 1) {
+    by_quorums |= tally.written_with_majority;
   }
   const uint64_t here = tally.shown_at[site_->index()];
   if ((by_quorums & ~here) != 0) federation_.count("read promised by quorums");
   return here | session_[&tally] | by_quorums;
 }
 
-void LedgerClient::saw(Tally& tally, uint64_t sum, uint64_t promised, bool wrote,
+void LedgerClient::saw(Tally& tally, uint64_t sum, uint64_t promised, uint64_t written,
                        const resp::Reply& reply) {
   if ((promised & ~sum) != 0 || (sum & ~tally.issued) != 0) {
     world_.fail("region ", site_->name(), " shows ", tally.key, " as ", reply_text(&reply),
                 ", without the increments ", promised & ~sum, " and with ", sum & ~tally.issued,
                 "; the session had seen ", session_[&tally], ", R is ", read_quorum_.regions);
   }
-  const bool waited = wrote || read_quorum_.regions > 1;
+  tally.written_with_quorum[write_quorum_.regions] |= written;
+  if (write_quorum_.word == "majority") tally.written_with_majority |= written;
+  const bool waited = written != 0 || read_quorum_.regions > 1;
   tally.shown |= sum;
   tally.shown_at[site_->index()] |= sum;
   session_[&tally] |= sum;
@@ -146,7 +155,7 @@ void LedgerClient::read() {
   const size_t back = random_.one_in(4) ? random_.below(ledger_.tallies.size()) : 0;
   Tally& tally = ledger_.tallies[ledger_.tallies.size() - 1 - back];
   ask(tally.read(), [this, &tally, must = promised(tally)](Fate fate, const resp::Reply* reply) {
-    if (fate == Fate::kDone) saw(tally, sum_in(*reply), must, /*wrote=*/false, *reply);
+    if (fate == Fate::kDone) saw(tally, sum_in(*reply), must, /*written=*/0, *reply);
     think();
   });
 }
@@ -161,7 +170,7 @@ void LedgerClient::increment() {
   if (random_.one_in(6))
     words.insert(words.begin(), {"EVAL", "return redis.call(unpack(ARGV))", "0"});
   ask(words, [this, &tally, amount, must = promised(tally)](Fate fate, const resp::Reply* reply) {
-    if (fate == Fate::kDone) saw(tally, sum_in(*reply), must | amount, /*wrote=*/true, *reply);
+    if (fate == Fate::kDone) saw(tally, sum_in(*reply), must | amount, amount, *reply);
     if (fate == Fate::kRefused) tally.refused |= amount;
     think();
   });
@@ -172,7 +181,7 @@ void LedgerClient::increment_once(Tally& tally, uint64_t amount, int attempt) {
   Words words = tally.increment(amount);
   words.insert(words.begin(), {"ONCE", base::concat(tally.key, "-", amount)});
   ask(words, [this, &tally, amount, attempt](Fate fate, const resp::Reply* reply) {
-    if (fate == Fate::kDone) saw(tally, sum_in(*reply), amount, /*wrote=*/true, *reply);
+    if (fate == Fate::kDone) saw(tally, sum_in(*reply), amount, amount, *reply);
     if (fate == Fate::kDone && attempt > 0) federation_.count("retry with a request id");
     if (fate == Fate::kRefused && attempt == 0) tally.refused |= amount;
     const bool again = fate == Fate::kUnknown || (fate == Fate::kDone && random_.one_in(4));

@@ -37,7 +37,8 @@ class LedgerClient {
 
   // The increments that a reply to a command has to show, if that is sent now.
   [[nodiscard]] uint64_t promised(Tally& tally);
-  void saw(Tally& tally, uint64_t sum, uint64_t promised, bool wrote, const resp::Reply& reply);
+  void saw(Tally& tally, uint64_t sum, uint64_t promised, uint64_t written,
+           const resp::Reply& reply);
   void read();
   void increment();
   void increment_once(Tally& tally, uint64_t amount, int attempt);

@@ -87,7 +87,12 @@ void Replay::apply(const storage::Item& item, const MadeRecord& record) {
   } else if (item.kind == storage::ItemKind::kChange) {
     std::optional<SharedKeys>& keys = shared_.at(effect.database);
     if (!keys.has_value()) keys = shared_keys_of(homes_[effect.database]);
-    apply_shared_change(item.change, record.time_ms, *keys);
+    const std::string key(effect.key);
+    const auto evicted = record.evicted.find({effect.database, key});
+    if (evicted == record.evicted.end())
+      return apply_shared_change(item.change, record.time_ms, *keys);
+    // The promise, however the eviction is logged: it removes nothing that its region has not seen.
+    if (keys->contains(key) && keys->at(key) == evicted->second) keys->erase(key);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "storage/regions/region_record.h"
@@ -24,6 +25,9 @@ struct MadeRecord {
   storage::VersionVector seen;  // as the record says
   storage::VersionVector had;   // what its region's log held before it, its own records too
   std::string items;
+  // What its region showed of the keys that it evicts, by database and key. Empty while some region
+  // may have a version below 13.
+  std::map<std::pair<int, std::string>, SharedValue> evicted = {};
 };
 
 struct RecordBook {

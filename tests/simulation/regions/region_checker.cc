@@ -27,6 +27,18 @@ std::vector<size_t> databases_written_by(const storage::Effect& effect) {
   return databases;
 }
 
+void note_evicted_values(const storage::ModelContents& shown, MadeRecord& record) {
+  if (!shown[storage::kSystemDatabase].contains(std::string(storage::kRegionVersionKey))) return;
+  record.for_each_change([&](const storage::SharedChange& change) {
+    const storage::Effect& effect = change.effect;
+    const bool evicts = effect.evicted || (storage::frees_key(change.kind) &&
+                                           change.kind != storage::ChangeKind::kDeleteIfDue);
+    const std::string key(effect.key);
+    if (evicts)
+      record.evicted[{effect.database, key}] = shared_value_of(shown[effect.database].at(key));
+  });
+}
+
 }  // namespace
 
 RegionChecker::RegionChecker(World& world, RecordBook& book, std::string name)
@@ -101,8 +113,9 @@ void RegionChecker::made(const storage::RegionRecord& record) {
   for (const auto& [region, newest] : has_) {
     if (newest >= record.stamp) fail("its stamp is not above ", describe({newest, region}));
   }
-  const MadeRecord& kept = book_.records[stamp] = {
+  MadeRecord& kept = book_.records[stamp] = {
       stamp, record.previous, record.time_ms, record.seen, has_, std::string(record.items)};
+  note_evicted_values(contents_, kept);
   print(" commits ", kept);
   kept.for_each_item([this](const storage::Item& item) { check_rights(item); });
   check_chain(kept);

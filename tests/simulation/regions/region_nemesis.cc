@@ -54,6 +54,8 @@ int64_t RegionNemesis::draw_time_us() {
 
 // Some faults need a cluster of several nodes.
 Site& RegionNemesis::site_for(Fault fault) {
+  const std::optional<size_t> wrong = federation_.plan().only_wrong_clock;
+  if (fault == Fault::kClockJump && wrong.has_value()) return federation_.site(*wrong);
   const bool of_cluster =
       fault == Fault::kWipe || fault == Fault::kTransfer || fault == Fault::kIsolate;
   Site* site = &any_site();
@@ -198,12 +200,21 @@ bool RegionNemesis::strike_disk(Fault fault, Site& site, SimulatedNode& node) {
 }
 
 void RegionNemesis::jump_clock(Site& site, SimulatedNode& node) {
-  constexpr std::array<int64_t, 4> kFarthestUs = {0, 2'000'000, 60'000'000, 5 * 3'600'000'000};
+  constexpr std::array<int64_t, 5> kFarthestUs = {0, 2'000'000, 60'000'000, 5 * 3'600'000'000,
+                                                  3'600'000'000 * 24 * 365};
   const int64_t farthest_us = random_.pick(kFarthestUs);
   const int64_t ahead_us = random_.between(-farthest_us, farthest_us);
   world_.print("clocks of region ", site.name(), " are ahead by ", ahead_us, " us");
   if (random_.one_in(4)) return node.clock().set_wall_offset(world_.now_us(), ahead_us);
   site.set_clocks(ahead_us);
+  if (!site.started() || !random_.one_in(3)) return;
+  // A machine that boots with a wrong clock mostly has no network yet either.
+  if (!random_.one_in(4)) federation_.isolate(site, world_.now_us() + 2 * draw_time_us());
+  for (const auto& each : site.nodes()) {
+    if (each->node() == nullptr) continue;
+    each->crash();
+    each->restart_after(random_.between(1000, 200'000));
+  }
 }
 
 void RegionNemesis::heal() {

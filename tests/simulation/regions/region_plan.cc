@@ -31,6 +31,7 @@ void draw_machines(Parameters& p, Random& random) {
   p.weight(Fault::kWipe) *= 3;  // few strikes find a cluster that can bear one
   // Only regions that are apart write concurrently for long.
   if (!random.one_in(4)) p.weight(Fault::kPartition) += 10;
+  p.draw_sectors();
 }
 
 void draw_sites(RegionPlan& plan, Random& random) {
@@ -90,6 +91,9 @@ RegionPlan RegionPlan::draw(uint64_t seed) {
   if (random.one_in(2)) plan.us_per_look = 5000;
   plan.clash_one_in = random.pick(std::array<uint64_t, 3>{0, 30, 4});
   if (plan.world.window_bytes > 64 << 10 && random.one_in(20)) plan.huge_values = 2;
+  if (!plan.clocks_are_right() && !random.one_in(3)) {
+    plan.only_wrong_clock = random.below(plan.sites.size());
+  }
   return plan;
 }
 
@@ -113,8 +117,12 @@ bool RegionPlan::clocks_are_right() const {
 
 QuorumChoice RegionPlan::draw_quorum(Random& random) const {
   if (layout != Layout::kLeaderless) return {};
-  if (fixed() && random.one_in(2)) return {"majority", sites.size() / 2 + 1};
-  if (fixed() && random.one_in(4)) return {"all", sites.size()};
+  // While regions come and go, quorums refer to at least those that are always there.
+  const auto stays = [](const SitePlan& site) { return site.joins_after_us == 0 && !site.victim; };
+  const auto least =
+      static_cast<size_t>(std::max<ptrdiff_t>(std::ranges::count_if(sites, stays), 1));
+  if (random.one_in(2)) return {"majority", least / 2 + 1};
+  if (random.one_in(4)) return {"all", least};
   const size_t regions = 1 + random.below(fixed() ? sites.size() : 2);
   return {std::to_string(regions), regions};
 }

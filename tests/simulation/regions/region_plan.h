@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -58,7 +59,7 @@ struct SitePlan {
 // A number of regions, as it is configured.
 struct QuorumChoice {
   std::string word = "1";
-  size_t regions = 1;
+  size_t regions = 1;  // at least
 };
 
 struct RegionPlan {
@@ -84,11 +85,12 @@ struct RegionPlan {
   // By which the loop's stopwatch advances at each look: long work is then cut into more slices.
   int64_t us_per_look = 50;
 
-  int64_t removal_after_us = 0;       // of faults
-  bool victims_are_lost = false;      // they are cut off for good before their removal
-  int64_t hand_over_interval_us = 0;  // mean time between two REGION HOME or SHARE; 0: none
-  uint64_t clash_one_in = 0;          // commands get a key of another type; 0: never
-  int huge_values = 0;                // so many have more than 1 MiB
+  int64_t removal_after_us = 0;            // of faults
+  bool victims_are_lost = false;           // they are cut off for good before their removal
+  int64_t hand_over_interval_us = 0;       // mean time between two REGION HOME or SHARE; 0: none
+  uint64_t clash_one_in = 0;               // commands get a key of another type; 0: never
+  std::optional<size_t> only_wrong_clock;  // the one site whose clocks jump; nullopt: any does
+  int huge_values = 0;                     // so many have more than 1 MiB
 };
 
 }  // namespace kvorum::simulation

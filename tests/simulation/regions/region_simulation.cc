@@ -5,10 +5,14 @@
 #include <vector>
 
 #include "tests/simulation/regions/agreement.h"
+#include "tests/simulation/regions/cache_phase.h"
 #include "tests/simulation/regions/ledger_client.h"
+#include "tests/simulation/regions/lifetime_client.h"
 #include "tests/simulation/regions/random_load.h"
 #include "tests/simulation/regions/region_nemesis.h"
 #include "tests/simulation/regions/region_operator.h"
+#include "tests/simulation/regions/retry_client.h"
+#include "tests/simulation/regions/turnover_simulation.h"
 
 namespace kvorum::simulation {
 
@@ -28,6 +32,7 @@ class RegionSimulation {
     if (!world_.verdict.failed()) demand_writes();
     if (!world_.verdict.failed()) demand_agreement(federation_);
     if (!world_.verdict.failed()) judge_ledger();
+    if (!world_.verdict.failed()) cache_phase_.run();
     return result();
   }
 
@@ -72,7 +77,9 @@ class RegionSimulation {
 
   void strike_and_heal() {
     for (int i = 0; i < kLedgerClients; ++i) clients_.emplace_back(federation_, ledger_).start();
+    lifetimes_.start();
     operator_.start();
+    retries_.start();
     nemesis_.start();
     federation_.run_for(plan_.world.duration_us);
     nemesis_.heal();
@@ -80,9 +87,11 @@ class RegionSimulation {
     // The merges after the last cut meet writes too.
     federation_.run_for(world_.random.between(0, 1'500'000));
     load_.stop();
+    retries_.stop();
+    lifetimes_.stop();
     for (LedgerClient& client : clients_) client.stop();
     const auto calm = [this] {
-      return operator_.finished() && load_.idle() &&
+      return operator_.finished() && load_.idle() && lifetimes_.idle() &&
              std::all_of(clients_.begin(), clients_.end(), [](auto& each) { return each.idle(); });
     };
     if (!federation_.run_until(calm, plan_.world.heal_us)) {
@@ -115,8 +124,9 @@ class RegionSimulation {
   void judge_ledger() {
     for (const Site& site : federation_.sites()) {
       if (site.leaves) continue;
-      const std::string error =
-          ledger_.judge(shared_keys_of(site.log().contents()[kLedgerDatabase]));
+      const SharedKeys keys = shared_keys_of(site.log().contents()[kLedgerDatabase]);
+      std::string error = ledger_.judge(keys);
+      if (error.empty()) error = lifetimes_.judge(keys);
       if (!error.empty()) world_.fail("in region ", site.name(), " ", error);
     }
   }
@@ -147,12 +157,18 @@ class RegionSimulation {
   RegionOperator operator_{federation_};
   RegionNemesis nemesis_{federation_};
   RandomLoad load_{federation_};
+  CachePhase cache_phase_{federation_};
+  RetryClient retries_{federation_};
+  LifetimeClient lifetimes_{federation_};
   Ledger ledger_;
   std::deque<LedgerClient> clients_;
 };
 
 }  // namespace
 
-Result simulate_regions(uint64_t seed, bool print) { return RegionSimulation(seed, print).run(); }
+Result simulate_regions(uint64_t seed, bool print) {
+  if (seed % 4 == 0) return simulate_turnover(seed, print);
+  return RegionSimulation(seed, print).run();
+}
 
 }  // namespace kvorum::simulation

@@ -1,5 +1,6 @@
 // One seed of the simulation of regions: two to five clusters of real nodes, an operator, clients
-// and faults, until everything is healed and the regions have to agree.
+// and faults, until everything is healed and the regions have to agree. Every fourth seed is one of
+// turnover_simulation.h instead.
 #pragma once
 
 #include <cstdint>

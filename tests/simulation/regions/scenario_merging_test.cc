@@ -106,10 +106,14 @@ TEST(RegionMergingTest, ARenewalThatArrivesLateBringsTheKeyBack) {
 TEST(RegionMergingTest, AWriteWinsAgainstItsCauseFromAClockThatIsAhead) {
   RegionScenario story({1, 1});
   story.form();
-  story.site(kA).set_clocks(3'600'000'000);
-  EXPECT_EQ(story.ask(kA, "SET key cause"), "OK");
-  EXPECT_EQ(story.await(kB, "GET key", "cause"), "cause");
-  EXPECT_EQ(story.ask(kB, "SET key effect"), "OK");
+  // The first clock is close enough to be used.
+  for (const int64_t ahead_us : {int64_t{1'900'000}, int64_t{3'600'000'000}}) {
+    story.site(kA).set_clocks(ahead_us);
+    EXPECT_EQ(story.ask(kA, "SET key cause"), "OK");
+    EXPECT_EQ(story.await(kB, "GET key", "cause"), "cause");
+    EXPECT_EQ(story.ask(kB, "SET key effect"), "OK");
+    EXPECT_EQ(story.await(kA, "GET key", "effect"), "effect");
+  }
   EXPECT_TRUE(story.eventually([&] { return !story.alarms(kB).empty(); }));
   EXPECT_THAT(story.alarms(kB), HasSubstr("clock"));
   story.site(kA).set_clocks(0);

@@ -179,13 +179,16 @@ void apply_shared_change(const SharedChange& change, storage::ExpiryMs time_ms, 
     if (expiry_ms != 0 && expiry_ms <= (frees ? effect.expiry_ms : time_ms)) keys.erase(found);
   }
   const bool created = !keys.contains(key);
-  if (frees || (created && change.kind == ChangeKind::kExpiry)) return;
+  const bool opens_window = change.kind == ChangeKind::kFirstExpiry;
+  if (frees || (created && (change.kind == ChangeKind::kExpiry || opens_window))) return;
   SharedValue& value = keys[key];
   if (created) {
     value.type = effect.type;
     value.expiry_ms = change.seen_expiry_ms > time_ms ? change.seen_expiry_ms : 0;
   }
-  if (change.kind == ChangeKind::kExpiry) {
+  if (opens_window && value.expiry_ms != 0) {
+    value.expiry_ms = std::min(value.expiry_ms, effect.expiry_ms);
+  } else if (change.kind == ChangeKind::kExpiry || opens_window) {
     value.expiry_ms = effect.expiry_ms;
   } else if (effect.kind == storage::EffectKind::kDelete) {
     keys.erase(key);

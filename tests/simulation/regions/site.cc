@@ -105,6 +105,7 @@ bool Site::nodes_are_checked() const { return checked_us_.size() == nodes_.size(
 
 void Site::process_ends(SimulatedNode& machine) {
   commits_.process_ends();
+  has_restarted_ = true;
   checked_us_.erase(machine.id());
 }
 

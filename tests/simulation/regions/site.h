@@ -49,6 +49,7 @@ class Site {
   // The CONFIG SET that tells a running node whom a restarted one would dial.
   [[nodiscard]] std::vector<std::string> address_update() const;
   void set_clocks(int64_t ahead_us);
+  [[nodiscard]] bool has_restarted() const { return has_restarted_; }
   // Every node has shown the committed contents since the last call of distrust_nodes().
   [[nodiscard]] bool nodes_are_checked() const;
   void distrust_nodes() { checked_us_.clear(); }
@@ -78,7 +79,7 @@ class Site {
   const RegionPlan& plan_;
   const size_t index_;
   const std::string name_;
-  bool started_ = false, follows_ = true;
+  bool started_ = false, has_restarted_ = false, follows_ = true;
   std::vector<std::unique_ptr<SimulatedNode>> nodes_;
   CommitReader commits_;
   RegionChecker log_;

@@ -384,13 +384,13 @@ TEST_F(EvictionTest, AReportIsBoundedAndAlsoHasLateUses) {
   use_policy("allkeys-lru");
   fill("k", 1);
   KeyUsage& usage = node->eviction().usage();
-  usage.set_reporting(true);
+  usage.for_nodes().set_wanted(true);
   const storage::Entry& entry = *node->keyspace().find(0, "k0");
   for (size_t i = 0; i < 4 * kMaxUsedKeys; ++i) {
     entry.touch(0);
     usage.note(node->keyspace(), static_cast<int>(i / kMaxUsedKeys), entry);
   }
-  const std::vector<UsedKey> report = usage.take_report(0);
+  const std::vector<UsedKey> report = usage.for_nodes().take_report(0);
   EXPECT_EQ(report.size(), kMaxUsedKeys);
   int late = 0;
   for (const UsedKey& key : report) late += key.database == 3;

@@ -263,7 +263,8 @@ TEST(ValidChangeTest, EffectMustBeWhatItsKindNeeds) {
   for (const Change& change :
        {in_system_database,
         as(ChangeKind{0}, set("v")),
-        as(ChangeKind{15}, set("v")),
+        as(kFirstExpiry, set("v")),
+        as(ChangeKind{16}, set("v")),
         set("v").expiring(-1),
         set("v").having_seen(-1),
         store(ValueType::kSet, {"a", "b", "a"}),

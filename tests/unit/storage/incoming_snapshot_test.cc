@@ -86,6 +86,16 @@ TEST_F(IncomingSnapshotTest, GetsItsNameWhenItIsWhole) {
   EXPECT_EQ((*loaded)->digest(), keyspace_.digest());
 }
 
+TEST_F(IncomingSnapshotTest, NoPieceTouchesASectorWithSyncedBytes) {
+  disk_.set_physical_sector_bytes(4096);
+  disk_.on_rewritten_sector([](const std::string&, uint64_t offset) { ADD_FAILURE() << offset; });
+  auto snapshot = begin(disk_);
+  ASSERT_TRUE(snapshot.ok()) << snapshot.status();
+  const std::string piece(1'000'003, 'x');
+  for (size_t i = 0; i < 6; ++i) ASSERT_TRUE((*snapshot)->write(i * piece.size(), piece).ok());
+  EXPECT_EQ(disk_.calls(DiskOperation::kSync), 1u);
+}
+
 TEST_F(IncomingSnapshotTest, ReplacesOneOfTheSameCut) {
   disk_.set_contents(kPath, "what differed");
   ASSERT_TRUE(receive(disk_, contents_).ok());

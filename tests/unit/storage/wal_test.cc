@@ -98,7 +98,7 @@ TEST_F(WalTest, OneJobIsOutAtATime) {
 TEST_F(WalTest, ALongRecordIsWrittenAsOtherRecordsAre) {
   start();
   std::vector<std::string> payloads;
-  for (size_t i = 0; i < kSectorBytes; ++i) {
+  for (size_t i = 0; i < kFrameUnitBytes; ++i) {
     payloads.push_back(std::string(5000 + i, static_cast<char>('a' + i % 26)));
     payloads.push_back("short");
   }

@@ -1,0 +1,20 @@
+// The replication ids that replicas get: 16 digits for the cluster, 8 for the place of the node,
+// and 16 random ones. Belongs to the loop.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+[[nodiscard]] std::string new_feed_id(Node& node);
+// How all ids of this cluster begin.
+[[nodiscard]] std::string own_feed_prefix(Node& node);
+[[nodiscard]] bool is_own_feed_id(Node& node, std::string_view id);
+// Another cluster has given it, at a node with this one's id, port and directory. So this node has
+// most likely lost the data that the replica has.
+[[nodiscard]] bool is_predecessors_feed_id(Node& node, std::string_view id);
+
+}  // namespace kvorum::server

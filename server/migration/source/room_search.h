@@ -1,0 +1,33 @@
+// Waits until the disk has room for a copy, so that the source does not make one in vain. Belongs
+// to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "server/migration/source/spool.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class RoomSearch {
+ public:
+  // `bytes` were too many. A file at `path` is made and removed.
+  RoomSearch(Node& node, std::string path, uint64_t bytes)
+      : node_(node), path_(std::move(path)), bytes_(bytes) {}
+
+  // Call it at each tick until it is true.
+  [[nodiscard]] bool found();
+
+ private:
+  Node& node_;
+  const std::string path_;
+  const uint64_t bytes_;
+  std::optional<Spool> trial_;
+  int64_t next_trial_us_ = 0;  // monotonic
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,166 @@
+#include "server/migration/source/source_connection.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "resp/write_command.h"
+#include "server/engine/options/tls_options.h"
+#include "server/migration/feed/feed_id.h"
+#include "server/migration/source/source_history.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr std::string_view kIsOurReplica =
+    "it is a replica of this cluster. If a switch was cut short: REPLICAOF NO ONE";
+constexpr std::string_view kHowToBeginAnew =
+    ". The data here is kept. To begin anew: REPLICAOF NO ONE, FLUSHALL, FUNCTION FLUSH, REPLICAOF";
+
+SourceWire::Greeting greeting_for_source(const Options& options, const std::string& id,
+                                         int64_t offset) {
+  const bool by_tls = dials_source_with_tls(options) && options.tls_port != 0;
+  const int64_t own_port = by_tls ? options.tls_port : main_port(options);
+  return {.user = options.master_user,
+          .password = options.master_auth,
+          .port = options.replica_announce_port != 0 ? options.replica_announce_port : own_port,
+          .id = id,
+          .offset = offset,
+          .host = options.replica_announce_ip,
+          .asks_for_info = id != "?"};
+}
+
+}  // namespace
+
+SourceConnection::SourceConnection(Node& node, const std::string& address, const std::string& id,
+                                   int64_t offset, bool takes_heirs_copy)
+    : node_(node),
+      dialler_(node.host().migration_dialler()),
+      asked_id_(id),
+      takes_heirs_copy_(takes_heirs_copy),
+      wire_(greeting_for_source(node.options().values(), id, offset)),
+      takes_copy_(id == "?"),
+      heard_us_(node.clock().patience_us()) {
+  dialler_.dial(kSourceSlot, address);
+}
+
+SourceConnection::~SourceConnection() {
+  if (socket_ != Socket::kClosed) dialler_.hang_up(kSourceSlot);
+}
+
+void SourceConnection::fail(std::string text, SourceFailure::Kind kind) {
+  if (!failure_.has_value()) failure_ = {std::move(text), kind};
+}
+
+bool SourceConnection::streams() const {
+  return wire_.stage() == SourceWire::Stage::kCommands && !failure_.has_value();
+}
+
+void SourceConnection::connected() {
+  socket_ = Socket::kOpen;
+  dialler_.send(kSourceSlot, wire_.take_output());
+}
+
+// A server that speaks the other protocol hangs up without a word, or waits for more.
+std::string_view SourceConnection::advice_on_tls() const {
+  if (heard_) return {};
+  return dials_source_with_tls(node_.options().values())
+             ? ". It is dialled with TLS: if that port has none, set source-tls no"
+             : ". It is dialled without TLS: if that port needs it, set source-tls yes";
+}
+
+void SourceConnection::closed(std::string_view reason) {
+  const bool was_open = std::exchange(socket_, Socket::kClosed) == Socket::kOpen;
+  const bool nobody_listens = reason.find("refused") != std::string_view::npos;
+  const bool may_be_tls =
+      was_open || (dials_source_with_tls(node_.options().values()) && !nobody_listens);
+  fail(base::concat(was_open ? "the link is lost: " : "it cannot be reached: ", reason,
+                    may_be_tls ? advice_on_tls() : ""));
+}
+
+std::string SourceConnection::doubt() const {
+  constexpr int64_t kUsualAnswerUs = 2'000'000;
+  if (heard_ || silent_us() < kUsualAnswerUs) return {};
+  return base::concat("it does not answer", advice_on_tls());
+}
+
+std::string_view SourceConnection::take(std::string_view& bytes) {
+  using Stage = SourceWire::Stage;
+  heard_ = true;
+  heard_us_ = node_.clock().patience_us();
+  const Stage before = wire_.stage();
+  if (before == Stage::kCommands || failure_.has_value()) return {};
+  const std::string_view piece = wire_.take(bytes);
+  if (wire_.stage() == Stage::kFailed) {
+    fail(wire_.failure());
+  } else if (before != wire_.stage()) {
+    if (before == Stage::kGreeting) judge_history();
+    if (before == Stage::kAsking) judge_answer();
+    if (!failure_.has_value()) dialler_.send(kSourceSlot, wire_.take_output());
+  }
+  return piece;
+}
+
+// Only an operator may give up data that the source does not have.
+void SourceConnection::judge_history() {
+  using enum SourceFailure::Kind;
+  const auto stop = [this](std::string_view why) {
+    fail(base::concat("it cannot give a partial resync: ", why, kHowToBeginAnew), kFinal);
+  };
+  switch (judge_source_history(wire_.info(), asked_id_, wire_.offset(), own_feed_prefix(node_))) {
+    case SourceHistory::kAsk:
+      return;
+    case SourceHistory::kFailingOver:
+      return fail("it is in a FAILOVER, and takes no writes. If that lasts: FAILOVER ABORT there");
+    case SourceHistory::kSwitched:
+      return fail("it has switched to this cluster", kSwitched);
+    case SourceHistory::kOurReplica:
+      return fail(std::string(kIsOurReplica), kFinal);
+    case SourceHistory::kCatchesUp:
+      return fail("it is a replica that has less than this cluster so far");
+    case SourceHistory::kUnrelated:
+      return stop("it has restarted, or is another server");
+    case SourceHistory::kLacksWrites:
+      return stop("it lacks writes of the earlier source that this cluster has");
+    case SourceHistory::kHeir:
+      takes_copy_ = takes_heirs_copy_;
+      if (takes_copy_) return;
+      [[fallthrough]];
+    case SourceHistory::kBacklogGone:
+      return stop("its repl-backlog-size is too small");
+  }
+}
+
+// For a source whose INFO has not told.
+void SourceConnection::judge_answer() {
+  if (asked_id_ == "?") return;
+  if (is_own_feed_id(node_, wire_.id()) && !is_own_feed_id(node_, asked_id_)) {
+    fail(std::string(kIsOurReplica), SourceFailure::Kind::kFinal);
+  } else if (wire_.copies() && !takes_copy_) {
+    fail(base::concat("it refuses a partial resync: it has restarted, or its repl-backlog-size is "
+                      "too small",
+                      kHowToBeginAnew),
+         SourceFailure::Kind::kFinal);
+  }
+}
+
+void SourceConnection::tick() {
+  if (input_paused_) heard_us_ = node_.clock().patience_us();
+  if (silent_us() > 1'000'000 * node_.options().values().repl_timeout_s) {
+    fail(base::concat("it has been silent for repl-timeout", advice_on_tls()));
+  }
+}
+
+void SourceConnection::pause_input(bool pause) {
+  if (socket_ == Socket::kOpen && std::exchange(input_paused_, pause) != pause) {
+    dialler_.pause_input(kSourceSlot, pause);
+  }
+}
+
+void SourceConnection::acknowledge(int64_t offset) {
+  std::string command;
+  resp::write_command({"REPLCONF", "ACK", std::to_string(offset)}, command);
+  dialler_.send(kSourceSlot, std::move(command));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,80 @@
+// One socket to the source: dials, greets, judges whether the source can go on, and tells the copy
+// from the commands. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/engine/node.h"
+#include "server/migration/source/source_wire.h"
+
+namespace kvorum::server {
+
+inline constexpr Dialler::Slot kSourceSlot = 1;
+
+struct SourceFailure {
+  enum class Kind : uint8_t {
+    kPassing,
+    kNoRoom,    // for what the source sends
+    kFinal,     // another attempt would end in the same way
+    kSwitched,  // the source has become this cluster's replica, at the offset that was asked for
+  };
+
+  std::string text;
+  Kind kind = Kind::kPassing;
+};
+
+class SourceConnection {
+ public:
+  // Dials, and asks for what follows `offset`; for a copy if `id` is "?". `takes_heirs_copy`: else
+  // a copy is accepted only from a server that has replaced the source, and has all up to `offset`.
+  SourceConnection(Node& node, const std::string& address, const std::string& id, int64_t offset,
+                   bool takes_heirs_copy);
+  SourceConnection(const SourceConnection&) = delete;
+  SourceConnection& operator=(const SourceConnection&) = delete;
+  ~SourceConnection();
+
+  // --- See Dialler::Events.
+  void connected();
+  void closed(std::string_view reason);
+  // Takes from the front of `bytes`, and returns that if it is a piece of the copy. Once streams(),
+  // it takes nothing: the bytes are commands.
+  std::string_view take(std::string_view& bytes);
+
+  void tick();
+  void pause_input(bool pause);
+  // REQUIRES: streams().
+  void acknowledge(int64_t offset);
+
+  // After one it does nothing more.
+  [[nodiscard]] const std::optional<SourceFailure>& failure() const { return failure_; }
+  // Why it probably will not get through; empty: there is no sign of that.
+  [[nodiscard]] std::string doubt() const;
+  [[nodiscard]] bool streams() const;
+  [[nodiscard]] const SourceWire& wire() const { return wire_; }
+  [[nodiscard]] bool input_paused() const { return input_paused_; }
+  [[nodiscard]] int64_t silent_us() const { return node_.clock().patience_us() - heard_us_; }
+
+ private:
+  enum class Socket : uint8_t { kDialling, kOpen, kClosed };
+
+  void fail(std::string text, SourceFailure::Kind kind = SourceFailure::Kind::kPassing);
+  void judge_history();
+  void judge_answer();
+  [[nodiscard]] std::string_view advice_on_tls() const;
+
+  Node& node_;
+  Dialler& dialler_;
+  const std::string asked_id_;
+  const bool takes_heirs_copy_;
+  SourceWire wire_;
+  Socket socket_ = Socket::kDialling;
+  bool takes_copy_;
+  bool heard_ = false, input_paused_ = false;
+  int64_t heard_us_;  // TurnClock::patience_us()
+  std::optional<SourceFailure> failure_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,50 @@
+#include "server/migration/source/source_history.h"
+
+#include <optional>
+
+#include "base/text.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// Empty: there is no such field.
+std::string_view field_of_info(std::string_view info, std::string_view name) {
+  const size_t at = info.find(base::concat("\n", name, ":"));
+  if (at == std::string_view::npos) return {};
+  const std::string_view rest = info.substr(at + name.size() + 2);
+  return rest.substr(0, rest.find_first_of("\r\n"));
+}
+
+}  // namespace
+
+SourceHistory judge_source_history(std::string_view info, std::string_view id, int64_t offset,
+                                   std::string_view own_prefix) {
+  using enum SourceHistory;
+  const auto field = [info](std::string_view name) { return field_of_info(info, name); };
+  const auto number = [&](std::string_view name) {
+    return base::parse_integer<int64_t>(field(name));
+  };
+  const std::optional<int64_t> end = number("master_repl_offset"),
+                               second_begins = number("second_repl_offset"),
+                               backlog_begins = number("repl_backlog_first_byte_offset");
+  // Another kvorum shows the positions of its log there, and not those of its replicas.
+  const bool is_kvorum = number("commit_lsn").has_value();
+  if (!end || !second_begins || !backlog_begins || is_kvorum || field("loading") == "1")
+    return kAsk;
+  if (field("master_failover_state") == "failover-in-progress") return kFailingOver;
+  const bool is_replica = field("role") == "slave";
+  const bool same = field("master_replid") == id, inherited = field("master_replid2") == id;
+  // A restored copy of a cluster, which has its ids, may have followed it from the beginning.
+  if (is_replica && field("master_replid").starts_with(own_prefix) && !id.starts_with(own_prefix)) {
+    return inherited && *second_begins == offset + 1 ? kSwitched : kOurReplica;
+  }
+  if (is_replica && field("master_link_status") != "up") return kAsk;  // its history may change
+  if (!same && !inherited) return kUnrelated;
+  if (same && offset > *end) return is_replica ? kCatchesUp : kLacksWrites;
+  if (!same && offset >= *second_begins) return kLacksWrites;
+  if (field("repl_backlog_active") == "1" && *backlog_begins <= offset + 1) return kAsk;
+  return same ? kBacklogGone : kHeir;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,61 @@
+#include "server/migration/source/source_probe.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "resp/write_command.h"
+#include "server/engine/sentinel_hello.h"
+#include "server/migration/source/source_wire.h"
+
+namespace kvorum::server {
+
+SourceProbe::SourceProbe(Node& node, const std::string& address)
+    : node_(node),
+      began_us_(node.clock().patience_us()),
+      reader_({.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 4096}) {
+  node.host().migration_dialler().dial(kProbeSlot, address);
+}
+
+SourceProbe::~SourceProbe() {
+  if (has_socket_) node_.host().migration_dialler().hang_up(kProbeSlot);
+}
+
+void SourceProbe::connected() {
+  const Options& options = node_.options().values();
+  std::string commands;
+  replies_due_ = write_login(options.master_user, options.master_auth, commands) ? 3 : 2;
+  resp::write_command({"TIME"}, commands);
+  // Each Sentinel stays subscribed to this channel, also while the source's writers are paused.
+  resp::write_command({"PUBSUB", "NUMSUB", kSentinelHelloChannel}, commands);
+  node_.host().migration_dialler().send(kProbeSlot, std::move(commands));
+}
+
+void SourceProbe::received(std::string_view bytes) {
+  if (replies_due_ > 0) reader_.feed(bytes);
+  for (resp::Reply reply; replies_due_ > 0;) {
+    const resp::ReplyReader::Result result = reader_.next(reply);
+    if (result == resp::ReplyReader::Result::kNeedMore) return;
+    replies_due_ = result == resp::ReplyReader::Result::kReply ? replies_due_ - 1 : 0;
+    if (result == resp::ReplyReader::Result::kReply) take(reply);
+  }
+}
+
+void SourceProbe::take(const resp::Reply& reply) {
+  answers_.denied |= reply.type == resp::Reply::Type::kError && reply.text.starts_with("NOPERM");
+  if (reply.elements.size() != 2) return;
+  if (replies_due_ == 0) {
+    const int64_t count = reply.elements[1].integer;
+    if (count >= 0) answers_.sentinels = static_cast<uint64_t>(count);
+  } else if (const auto seconds = base::parse_integer<uint32_t>(reply.elements[0].text)) {
+    answers_.time_of_day_us = int64_t{1'000'000} * *seconds +
+                              base::parse_integer<uint32_t>(reply.elements[1].text).value_or(0);
+    answers_.time_read_us = node_.clock().monotonic_us();
+  }
+}
+
+bool SourceProbe::over() const {
+  constexpr int64_t kPatienceUs = 3'000'000;
+  return !has_socket_ || replies_due_ == 0 || node_.clock().patience_us() - began_us_ > kPatienceUs;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,54 @@
+// A short second connection to the source, which asks for its time and counts its Sentinels.
+// Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "resp/reply_reader.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+inline constexpr Dialler::Slot kProbeSlot = 3;
+
+class SourceProbe {
+ public:
+  // A field is nullopt if the source has not told it.
+  struct Answers {
+    std::optional<int64_t> time_of_day_us;  // the source's
+    int64_t time_read_us = 0;               // monotonic: when that has arrived
+    std::optional<uint64_t> sentinels;
+    bool denied = false;  // masteruser lacks a right
+  };
+
+  // Dials.
+  SourceProbe(Node& node, const std::string& address);
+  SourceProbe(const SourceProbe&) = delete;
+  SourceProbe& operator=(const SourceProbe&) = delete;
+  ~SourceProbe();
+
+  // --- See Dialler::Events.
+  void connected();
+  void received(std::string_view bytes);
+  void closed() { has_socket_ = false; }
+
+  // No more answers will come.
+  [[nodiscard]] bool over() const;
+  [[nodiscard]] const Answers& answers() const { return answers_; }
+
+ private:
+  void take(const resp::Reply& reply);
+
+  Node& node_;
+  const int64_t began_us_;  // TurnClock::patience_us()
+  resp::ReplyReader reader_;
+  bool has_socket_ = true;
+  size_t replies_due_ = SIZE_MAX;
+  Answers answers_;
+};
+
+}  // namespace kvorum::server

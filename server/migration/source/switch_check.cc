@@ -1,0 +1,101 @@
+#include "server/migration/source/switch_check.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/engine/shown_text.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// A Sentinel says hello every 2 s.
+constexpr int64_t kOneHelloUs = 3'000'000, kTwoHellosUs = 5'000'000;
+
+}  // namespace
+
+void SwitchCheck::heard_hello(std::string_view message) {
+  constexpr size_t kLongestHello = 1024, kMostSentinels = 32;
+  if (message.size() > kLongestHello) return;
+  const std::vector<std::string_view> words = base::split(message, ",");
+  if (words.size() != 8) return;
+  std::string address = shown_text(base::concat(words[0], ":", words[1]));
+  if (heard_us_.size() == kMostSentinels && !heard_us_.contains(address)) return;
+  heard_us_[std::move(address)] = listened_us_;
+  master_name_ = shown_text(words[4]);
+}
+
+void SwitchCheck::tick(const std::string& address, bool listens) {
+  constexpr int64_t kLongestTickUs = 500'000, kSoonUs = 1'000'000, kUsualUs = 10'000'000;
+  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t passed_us = std::min(now_us - std::exchange(ticked_us_, now_us), kLongestTickUs);
+  if (!listens || probe_.has_value()) return;
+  listened_us_ += passed_us;
+  std::erase_if(heard_us_,
+                [&](const auto& row) { return listened_us_ - row.second > kTwoHellosUs; });
+  // Each denial would be a line in the source's ACL LOG.
+  if (answers_.denied && !answers_.sentinels && !answers_.time_of_day_us) return;
+  // An operator may be waiting for the obstacle to go.
+  const bool soon = (heard_us_.empty() && sentinels() > 0) || !clock_obstacle().empty();
+  if (asked_us_ == 0 || now_us - asked_us_ >= (soon ? kSoonUs : kUsualUs)) ask(address);
+}
+
+void SwitchCheck::forget() {
+  probe_.reset();
+  answers_ = {};
+  asked_us_ = listened_us_ = 0;
+  heard_us_.clear();
+}
+
+void SwitchCheck::ask(const std::string& address) {
+  asked_us_ = node_.clock().monotonic_us();
+  probe_.emplace(node_, address);
+}
+
+bool SwitchCheck::finish_probe() {
+  if (!probe_.has_value() || !probe_->over()) return false;
+  answers_ = probe_->answers();
+  probe_.reset();
+  return true;
+}
+
+size_t SwitchCheck::sentinels() const {
+  return std::max<size_t>(heard_us_.size(), answers_.sentinels.value_or(0));
+}
+
+// The answer gets old, so that a source that has died with a wrong clock prevents nothing for ever.
+std::optional<int64_t> SwitchCheck::clock_ahead_ms() const {
+  constexpr int64_t kValidUs = 60'000'000;
+  const int64_t age_us = node_.clock().monotonic_us() - answers_.time_read_us;
+  if (!answers_.time_of_day_us.has_value() || age_us > kValidUs) return std::nullopt;
+  return (node_.clock().now_us() - *answers_.time_of_day_us - age_us) / 1000;
+}
+
+std::string SwitchCheck::clock_obstacle() const {
+  constexpr int64_t kToleratedMs = 5000;  // more than a probe can take
+  if (clock_ahead_ms().value_or(0) <= kToleratedMs) return {};
+  return "this cluster's clock is more than 5 s ahead of the source's, so keys would expire early: "
+         "correct the clock that is wrong";
+}
+
+std::string SwitchCheck::obstacle() const {
+  if (sentinels() > 0) {
+    std::string addresses;
+    for (const auto& [address, when] : heard_us_) {
+      addresses += base::concat(addresses.empty() ? " (" : " ", address);
+    }
+    return base::concat(
+        "Sentinels watch the source, and would promote a second master: send "
+        "SENTINEL REMOVE ",
+        master_name_.empty() ? "<name>" : master_name_, " to each of them", addresses,
+        addresses.empty() ? "" : ")", ", and wait for source_sentinels:0 in INFO replication");
+  }
+  if (!answers_.sentinels.has_value() && listened_us_ < kOneHelloUs) {
+    return "it is not known yet whether Sentinels watch the source: wait 3 s";
+  }
+  return clock_obstacle();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,53 @@
+// Finds what would make the switch lose data: Sentinels at the source, which would promote one of
+// its replicas beside this cluster, and a clock that is ahead of the source's, by which keys would
+// expire. Only the leader checks. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/migration/source/source_probe.h"
+
+namespace kvorum::server {
+
+class SwitchCheck {
+ public:
+  explicit SwitchCheck(Node& node) : node_(node) {}
+
+  // A message on kSentinelHelloChannel has come with the source's commands.
+  void heard_hello(std::string_view message);
+  // `listens`: the source's commands are arriving and being run, so its Sentinels would be heard.
+  void tick(const std::string& address, bool listens);
+  // This node does not lead, or follows no source.
+  void forget();
+
+  // Asks the source anew, until probe() is null.
+  void ask(const std::string& address);
+  SourceProbe* probe() { return probe_.has_value() ? &*probe_ : nullptr; }
+  // Takes the answers of a probe that is over. True: there was one.
+  bool finish_probe();
+
+  [[nodiscard]] size_t sentinels() const;
+  // How far the cluster's time is ahead of the source's; nullopt: not known.
+  [[nodiscard]] std::optional<int64_t> clock_ahead_ms() const;
+  // Why the source must not become this cluster's replica now, and what to do; empty: it may.
+  [[nodiscard]] std::string obstacle() const;
+  // Only the part that concerns the clock.
+  [[nodiscard]] std::string clock_obstacle() const;
+
+ private:
+  Node& node_;
+  std::optional<SourceProbe> probe_;
+  SourceProbe::Answers answers_;
+  int64_t asked_us_ = 0, ticked_us_ = 0;  // monotonic; 0: never
+  // A clock that runs only while Sentinels would be heard.
+  int64_t listened_us_ = 0;
+  std::map<std::string, int64_t> heard_us_;  // by that clock, for each Sentinel's address
+  std::string master_name_;
+};
+
+}  // namespace kvorum::server

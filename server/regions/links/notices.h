@@ -1,0 +1,57 @@
+// What a region tells all others outside the log: its version, whether it evicts, and which keys
+// its clients use. Notices pass through other regions, and may be lost. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "server/engine/keys/eviction.h"
+#include "server/engine/node.h"
+#include "server/regions/state/ledger.h"
+#include "server/regions/transport/link_messages.h"
+#include "server/regions/transport/region_connections.h"
+
+namespace kvorum::server {
+
+class Notices {
+ public:
+  // A link whose both ends know notices.
+  struct Neighbour {
+    storage::RegionId region;
+    RegionChannel* channel;
+  };
+
+  Notices(Node& node, const Ledger& ledger);
+  Notices(const Notices&) = delete;
+  Notices& operator=(const Notices&) = delete;
+  ~Notices();
+
+  void received(link::Notice notice, std::span<const Neighbour> neighbours);
+  // Sends this region's notice if it is due, and tells Eviction about the others. `merging`: writes
+  // and evictions of other regions are still to be shown.
+  void tick(std::span<const Neighbour> neighbours, bool merging);
+  // The lowest version of all regions; 0 unless each has told its own.
+  [[nodiscard]] uint32_t lowest_version() const;
+
+ private:
+  struct Heard {
+    link::Notice notice;  // without keys
+    int64_t at_us = 0;    // TurnClock::patience_us()
+  };
+
+  [[nodiscard]] std::vector<link::Notice::Use> take_uses();
+  void pass_on(link::Notice notice, std::span<const Neighbour> neighbours) const;
+  [[nodiscard]] Eviction::OtherRegions other_regions(bool merging) const;
+
+  Node& node_;
+  const Ledger& ledger_;
+  absl::btree_map<storage::RegionId, Heard> heard_;
+  uint64_t told_limit_bytes_;
+  size_t told_neighbours_ = 0;
+  // TurnClock::patience_us()
+  int64_t next_us_ = 0, limit_is_new_until_us_ = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,94 @@
+#include "server/regions/merge/counter_windows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/regions/state/stored_state.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/regions/change_values.h"
+#include "storage/regions/region_state.h"
+#include "storage/values/digest.h"
+
+namespace kvorum::server {
+
+using storage::ChangeKind;
+using storage::SharedChange;
+
+namespace {
+
+bool is_lasting_counter(const storage::Entry* entry) {
+  return entry != nullptr && entry->type() == storage::ValueType::kString &&
+         entry->expiry_ms() == 0 && storage::parse_counter(entry->string()).has_value();
+}
+
+}  // namespace
+
+bool CounterWindows::all_regions_can_read() const {
+  return stored_common_version(node_.keyspace()) >= storage::kRegionTimeVersion;
+}
+
+uint64_t CounterWindows::hash_of(const storage::Effect& effect) const {
+  return storage::hash_key(effect.key, node_.keyspace().hash_seed() + effect.database);
+}
+
+// A client sends the expiry one round trip after the increment.
+void CounterWindows::age() {
+  constexpr int64_t kGenerationUs = 5'000'000;
+  constexpr size_t kGenerationCounters = 50'000;
+  const int64_t age_us = node_.clock().monotonic_us() - aged_us_;
+  if (age_us < kGenerationUs && created_[0].size() < kGenerationCounters) return;
+  aged_us_ += age_us;
+  created_[1] = std::exchange(created_[0], {});
+  if (age_us >= 2 * kGenerationUs) created_[1] = {};
+}
+
+void CounterWindows::note_own(SharedChange& change, const storage::Entry* entry) {
+  const storage::Effect& effect = change.effect;
+  forget_if_replaced(change);
+  const bool creates = change.kind == ChangeKind::kAdd && entry == nullptr &&
+                       effect.type == storage::ValueType::kString;
+  const bool may_open =
+      change.kind == ChangeKind::kExpiry && effect.expiry_ms != 0 && is_lasting_counter(entry);
+  if (!creates && !may_open) return;
+  age();
+  const uint64_t hash = hash_of(effect);
+  if (creates) {
+    created_[0].insert(hash);
+  } else if (created_[0].erase(hash) + created_[1].erase(hash) > 0 && all_regions_can_read()) {
+    change.kind = ChangeKind::kFirstExpiry;
+  }
+}
+
+void CounterWindows::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
+                                  bool counted_unseen) {
+  const storage::Effect& effect = change.effect;
+  forget_if_replaced(change);
+  if (counted_unseen && is_lasting_counter(node_.keyspace().find(effect.database, effect.key))) {
+    to_check_[storage::base_key(effect.database, effect.key)] = effect.expiry_ms - record.time_ms;
+  }
+}
+
+// Somebody has decided anew how long the key lives.
+void CounterWindows::forget_if_replaced(const SharedChange& change) {
+  if (to_check_.empty()) return;
+  if (change.kind != ChangeKind::kOverwrite && change.kind != ChangeKind::kExpiry) return;
+  to_check_.erase(storage::base_key(change.effect.database, change.effect.key));
+}
+
+std::optional<SharedChange> CounterWindows::check_one(std::string& name) {
+  auto checked = to_check_.extract(to_check_.begin());
+  name = checked.key();
+  const auto database = static_cast<uint8_t>(name.front());
+  const std::string_view key = std::string_view(name).substr(1);
+  if (!is_lasting_counter(node_.keyspace().find(database, key))) return std::nullopt;
+  const int64_t now_ms = node_.clock().now_ms();
+  return SharedChange{
+      .kind = all_regions_can_read() ? ChangeKind::kFirstExpiry : ChangeKind::kExpiry,
+      .effect = {
+          .kind = storage::EffectKind::kSetExpiry,
+          .database = database,
+          .key = key,
+          .expiry_ms = now_ms + std::clamp<int64_t>(checked.mapped(), 1, INT64_MAX - now_ms)}};
+}
+
+}  // namespace kvorum::server

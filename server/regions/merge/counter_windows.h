@@ -1,0 +1,52 @@
+// Makes rate limiters work in shared databases: an increment that creates a counter, and then an
+// expiry, which opens a *window*. If the later of two such expiries won, regions that are cut off
+// would extend each other's windows for ever. docs/region-protocol.md, Windows. Belongs to the
+// loop.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "server/engine/node.h"
+#include "storage/keyspace/shared_change.h"
+#include "storage/regions/region_record.h"
+
+namespace kvorum::server {
+
+class CounterWindows {
+ public:
+  explicit CounterWindows(Node& node) : node_(node) {}
+
+  // For each change of this region, before it is applied. `entry`: what clients see; null: nothing.
+  // Turns an expiry that opens a window into kFirstExpiry.
+  void note_own(storage::SharedChange& change, const storage::Entry* entry);
+  // For each change of another region, before it is applied. `counted_unseen`: it is a
+  // kFirstExpiry, and this region has changed the key meanwhile, without overwriting it.
+  void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
+                    bool counted_unseen);
+
+  // If a link is cut between the increment and the expiry, this region goes on counting in a key
+  // without one, and its increments after the window make a counter that never expires.
+  [[nodiscard]] bool any_to_check() const { return !to_check_.empty(); }
+  // Checks one such key, and returns the change that opens a window for it, if it needs one. The
+  // change points into `name`. REQUIRES: any_to_check(); clients see all that has arrived.
+  std::optional<storage::SharedChange> check_one(std::string& name);
+
+ private:
+  [[nodiscard]] bool all_regions_can_read() const;
+  [[nodiscard]] uint64_t hash_of(const storage::Effect& effect) const;
+  void age();
+  void forget_if_replaced(const storage::SharedChange& change);
+
+  Node& node_;
+  // Hashes of the counters that this region has created lately. The second set is the older one.
+  std::array<absl::flat_hash_set<uint64_t>, 2> created_;
+  int64_t aged_us_ = 0;                             // monotonic
+  absl::btree_map<std::string, int64_t> to_check_;  // the window's length in ms, by base_key()
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,131 @@
+#include "server/regions/time/clock_vote.h"
+
+#include <algorithm>
+
+namespace kvorum::server {
+
+namespace {
+
+// Clocks are read once a second. A dead region must not outvote the living ones.
+constexpr int64_t kReadingLastsUs = 10'000'000;
+
+}  // namespace
+
+void ClockVote::remember(int64_t monotonic_us, int64_t time_us) {
+  floor_ = time_us - monotonic_us;
+  agreed_ = false;
+}
+
+void ClockVote::hear(storage::RegionId region, int64_t asked_us, int64_t answered_us,
+                     int64_t own_us, int64_t agreed_us) {
+  // An answer that took this long would agree with wrong clocks too.
+  if (answered_us - asked_us > kToleranceUs) return;
+  const auto clock = [=](int64_t time_us) {
+    return Clock{time_us - answered_us, time_us - asked_us};
+  };
+  readings_[region] = {
+      clock(own_us), agreed_us == 0 ? std::nullopt : std::optional(clock(agreed_us)), answered_us};
+}
+
+void ClockVote::read(int64_t monotonic_us, int64_t own_us, bool alone) {
+  monotonic_us_ = monotonic_us;
+  own_ = own_us - monotonic_us;
+  absl::erase_if(readings_, [monotonic_us](const auto& each) {
+    return monotonic_us - each.second.heard_us > kReadingLastsUs;
+  });
+  if (alone) return agree_on(own_);
+  if (follow_majority() || keep_agreed_time()) return;
+  agreed_ = false;
+  if (follow_agreed_region() || follow_earliest_possible()) return;
+  // Only the log and the own clock are left. Which of them is wrong, or how long this node was
+  // down, cannot be told.
+  const int64_t floor = floor_.value_or(own_);
+  if (floor_.has_value() && Clock{own_, own_}.agrees_with({floor, floor})) return agree_on(own_);
+  now_ = std::max(own_, floor);
+  earliest_ = std::min(own_, floor);
+}
+
+void ClockVote::agree_on(int64_t offset) {
+  floor_ = now_ = earliest_ = offset;
+  agreed_ = true;
+}
+
+bool ClockVote::has_majority(const Clock& clock) const {
+  size_t votes = clock.agrees_with({own_, own_}) ? 1 : 0;
+  for (const auto& [region, reading] : readings_) votes += clock.agrees_with(reading.clock) ? 1 : 0;
+  return votes > 1 && 2 * votes > 1 + readings_.size();
+}
+
+bool ClockVote::follow_majority() {
+  if (has_majority({own_, own_})) {
+    agree_on(own_);
+    return true;
+  }
+  const Clock* chosen = nullptr;
+  for (const auto& [region, reading] : readings_) {
+    const bool earlier = chosen == nullptr || reading.clock.least < chosen->least;
+    if (earlier && has_majority(reading.clock)) chosen = &reading.clock;
+  }
+  // Moved no further than needed, so that it does not jitter with the link's delay.
+  if (chosen != nullptr) agree_on(std::clamp(now_, chosen->least, chosen->most));
+  return chosen != nullptr;
+}
+
+// A clock that has jumped away from the agreed time is the wrong one.
+bool ClockVote::keep_agreed_time() {
+  if (!agreed_) return false;
+  const Clock kept{now_, now_};
+  if (kept.agrees_with({own_, own_})) {
+    agree_on(own_);
+    return true;
+  }
+  return readings_.empty() ||
+         std::any_of(readings_.begin(), readings_.end(), [&kept](const auto& each) {
+           const Reading& reading = each.second;
+           return kept.agrees_with(reading.clock) ||
+                  (reading.agreed && kept.agrees_with(*reading.agreed));
+         });
+}
+
+bool ClockVote::follow_agreed_region() {
+  const Clock* chosen = nullptr;
+  for (const auto& [region, reading] : readings_) {
+    if (reading.agreed && (chosen == nullptr || reading.agreed->least < chosen->least)) {
+      chosen = &*reading.agreed;
+    }
+  }
+  if (chosen != nullptr) agree_on(chosen->agrees_with({own_, own_}) ? own_ : chosen->least);
+  return chosen != nullptr;
+}
+
+// A clock that is behind the log is wrong. Of the others the earliest counts, as a key that lives
+// too long does less harm than one that expires early.
+bool ClockVote::follow_earliest_possible() {
+  const auto possible = [this](int64_t most) { return !floor_ || most + kToleranceUs >= *floor_; };
+  std::optional<int64_t> earliest;
+  for (const auto& [region, reading] : readings_) {
+    if (!possible(reading.clock.most)) continue;
+    earliest = std::min(earliest.value_or(INT64_MAX), reading.clock.least);
+  }
+  if (!earliest.has_value()) return false;
+  agree_on(possible(own_) ? std::min(own_, *earliest) : *earliest);
+  return true;
+}
+
+int64_t ClockVote::lag_of_others_us() const {
+  int64_t lag_us = 0;
+  for (const auto& [region, reading] : readings_) {
+    if (!reading.clock.agrees_with({now_, now_})) continue;
+    lag_us = std::max(lag_us, now_ - reading.clock.least);
+  }
+  return lag_us;
+}
+
+std::optional<int64_t> ClockVote::ahead_us(storage::RegionId region) const {
+  const auto reading = readings_.find(region);
+  if (reading == readings_.end()) return std::nullopt;
+  const Clock& clock = reading->second.clock;
+  return std::clamp(own_, clock.least, clock.most) - own_;
+}
+
+}  // namespace kvorum::server

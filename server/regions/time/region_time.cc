@@ -1,0 +1,174 @@
+#include "server/regions/time/region_time.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "base/text.h"
+#include "server/regions/state/stored_state.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// A clock that is no further from the log is believed: that is what an ordinary restart looks like.
+constexpr int64_t kBelievedGapUs = 60'000'000;
+// Stamps that are ahead by less just wait for the time of day.
+constexpr int64_t kStampSlackMs = 5000;
+// The most that one wrong clock can add to the stamps for good. They have 46 bits of milliseconds.
+constexpr int64_t kLongestStampStepMs = int64_t{30} * 24 * 3600 * 1000;
+
+std::string distance_in_words(int64_t ahead_us) {
+  return base::concat(duration_in_words(std::abs(ahead_us) / 1'000'000),
+                      ahead_us > 0 ? " ahead of" : " behind");
+}
+
+}  // namespace
+
+void RegionTime::follow_log(const storage::RegionTable* table) {
+  RecordLog& log = node_.log();
+  const auto remains = [](const storage::Region& each) { return !each.removed; };
+  const bool joining = table != nullptr && table->stage < storage::RegionStage::kMember;
+  if (joining && !joining_) vote_ = {};
+  joining_ = joining;
+  alone_ = table == nullptr ||
+           (!joining && std::count_if(table->regions.begin(), table->regions.end(), remains) < 2);
+  if (table == nullptr) {
+    node_.keys().changes().regions().doubt = {};
+    return log.set_time_offsets({});
+  }
+  const int64_t monotonic_us = node_.clock().monotonic_us();
+  const std::string_view bytes = system_string(node_.keyspace(), storage::kRegionTimeKey);
+  const bool is_news = bytes != stored_;
+  if (is_news) stored_ = bytes;
+  // The only node's log cannot know better than the node does.
+  if (!joining && !(vote_.agreed() && node_.cluster_status().only_voter)) {
+    const auto stored = is_news ? storage::decode_stored_time(bytes) : std::nullopt;
+    if (stored.has_value()) {
+      vote_.remember(monotonic_us, 1000 * stored->time_ms);
+      stamps_ahead_ms_ = stored->stamps_ahead_ms;
+      stamp_base_ms_.reset();
+    } else if (bytes.empty() && !log.leading() && log.time_ms() != 0) {
+      vote_.remember(monotonic_us, 1000 * static_cast<int64_t>(log.time_ms()));
+    }
+  }
+  // This node may begin to lead before the clocks are read again.
+  judge(monotonic_us, own_offset_us_ ? monotonic_us + *own_offset_us_ : node_.clock().now_us());
+}
+
+int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
+  own_offset_us_ = own_us - monotonic_us;
+  vote_.read(monotonic_us, own_us, alone_);
+  doubt_keys();
+  pace_stamps();
+  // A follower's clock is what its leader tells it.
+  const bool decides = node_.log().leading() || node_.cluster_status().only_voter;
+  return decides ? vote_.now_us() : own_us;
+}
+
+bool RegionTime::in_doubt() const { return vote_.now_us() - vote_.earliest_us() > kBelievedGapUs; }
+
+void RegionTime::doubt_keys() {
+  const RecordLog& log = node_.log();
+  if (!in_doubt() || !log.leading()) {
+    doubted_until_.reset();
+    wrote_in_doubt_ = false;
+  } else if (!doubted_until_.has_value()) {
+    doubted_until_ = log.last_hlc();
+  }
+  node_.keys().changes().regions().doubt = {
+      .due_ms = vote_.earliest_us() < vote_.now_us() ? vote_.earliest_us() / 1000 : INT64_MAX,
+      .changed_until = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
+}
+
+// Stamps that are ahead would only count records until the time has caught up, and the busier
+// region would win every conflict. So they go on from where they are, at the pace of the time.
+void RegionTime::pace_stamps() {
+  RecordLog& log = node_.log();
+  const int64_t now_ms = vote_.now_us() / 1000, floor_ms = vote_.floor_us() / 1000;
+  const int64_t base_ms =
+      in_doubt() && !wrote_in_doubt_ ? floor_ms : std::min(now_ms, floor_ms + kLongestStampStepMs);
+  if (const int64_t step_ms = base_ms - stamp_base_ms_.value_or(base_ms);
+      step_ms > kLongestStampStepMs) {
+    stamps_ahead_ms_ = std::max<int64_t>(stamps_ahead_ms_ - step_ms, 0);
+  }
+  stamp_base_ms_ = base_ms;
+  const int64_t newest_ahead_ms =
+      static_cast<int64_t>(storage::HybridLogicalClock::wall_ms(log.last_hlc())) - base_ms;
+  if (log.leading() && (stamps_ahead_ms_ > 0 || newest_ahead_ms > kStampSlackMs)) {
+    stamps_ahead_ms_ = std::max(stamps_ahead_ms_, newest_ahead_ms);
+  }
+  // A change drops its key if that is due by its record's time, also a key that has not arrived
+  // yet.
+  log.set_time_offsets({.stamp_ms = base_ms + stamps_ahead_ms_ - now_ms,
+                        .time_ms = in_doubt() ? floor_ms - now_ms : 0});
+}
+
+void RegionTime::hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks) {
+  vote_.hear(region, asked_us, node_.clock().monotonic_us(), 1000 * clocks.own_ms,
+             1000 * clocks.agreed_ms);
+  // The same answer may complete a read quorum.
+  if (!vote_.agreed()) node_.refresh_clock();
+}
+
+void RegionTime::write_begins() {
+  if (!in_doubt() || wrote_in_doubt_) return;
+  wrote_in_doubt_ = true;
+  pace_stamps();
+}
+
+void RegionTime::save() {
+  constexpr int64_t kIntervalUs = 500'000;
+  const int64_t monotonic_us = node_.clock().monotonic_us();
+  if (node_.cluster_status().version < storage::kRegionTimeVersion) return;
+  if (!stored_.empty() && monotonic_us - saved_us_ < kIntervalUs) return;
+  saved_us_ = monotonic_us;
+  stored_ = encode(storage::StoredTime{vote_.floor_us() / 1000, stamps_ahead_ms_});
+  node_.keys().changes().apply_here({.kind = storage::EffectKind::kSet,
+                                     .database = storage::kSystemDatabase,
+                                     .key = storage::kRegionTimeKey,
+                                     .value = stored_});
+}
+
+link::Clocks RegionTime::clocks_for(uint32_t version) const {
+  const bool tells = vote_.agreed() && std::min(version, node_.cluster_status().version) >=
+                                           storage::kRegionTimeVersion;
+  const int64_t monotonic_us = node_.clock().monotonic_us();
+  return {.own_ms = (monotonic_us + own_offset_us_.value_or(0)) / 1000,
+          .agreed_ms = tells ? node_.clock().now_ms() : 0};
+}
+
+int64_t RegionTime::due_everywhere_ms() const {
+  return (vote_.earliest_us() - vote_.lag_of_others_us()) / 1000;
+}
+
+int64_t RegionTime::ahead_ms(storage::RegionId region) const {
+  return vote_.ahead_us(region).value_or(0) / 1000;
+}
+
+void RegionTime::raise_alarms(const storage::RegionTable& table, RegionAlarms& alarms) const {
+  constexpr int64_t kLastsUs = 600'000;
+  for (const storage::Region& region : table.regions) {
+    const int64_t ahead_us = vote_.ahead_us(region.id).value_or(0);
+    if (region.removed || std::abs(ahead_us) <= ClockVote::kToleranceUs) continue;
+    alarms.raise(base::concat("clock ", region.name),
+                 base::concat("the clock of region '", region.name, "' is ",
+                              distance_in_words(ahead_us), " this one's"),
+                 kLastsUs);
+  }
+  const int64_t own_ahead_us = vote_.own_us() - vote_.floor_us();
+  if (in_doubt()) {
+    alarms.raise("own clock",
+                 base::concat("this region's clock is ", distance_in_words(own_ahead_us),
+                              " the last time that it was sure of, and no other region has "
+                              "confirmed it: keys that expire in between are refused"),
+                 kLastsUs);
+  } else if (vote_.agreed() && std::abs(own_ahead_us) > ClockVote::kToleranceUs) {
+    alarms.raise("own clock",
+                 base::concat("this region's clock is ", distance_in_words(own_ahead_us),
+                              " the time that the regions have agreed on, and is not used"),
+                 kLastsUs);
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,325 @@
+// A configured quorum holds whatever one node does, and healthy nodes that are one keep serving.
+#include <gmock/gmock.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/simulation/regions/region_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+void use_majorities(RegionPlan& plan) {
+  plan.layout = Layout::kLeaderless;
+  plan.read_quorum.word = plan.write_quorum.word = "majority";
+}
+
+std::string join_at(size_t site) {
+  return "CONFIG SET region-join " + address_of(endpoint_of(site, 1));
+}
+
+// The checkers of the logs cannot follow a region that gets another disk or id.
+void judge_only_replies(RegionScenario& story) {
+  for (const Site& site : story.federation().sites()) story.outsider(site.index()).stop_following();
+}
+
+TEST(RegionTurnoverTest, TheFirstNodeOnAnEmptyDiskRefusesUntilItHasJoinedAnew) {
+  RegionScenario story({1, 1, 1}, use_majorities);
+  story.form();
+  judge_only_replies(story);
+  EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+  story.restart_with(kA, {});
+  for (const char* command : {"GET key", "SET key 2", "FLUSHALL", "EVAL return 0", "DBSIZE"}) {
+    EXPECT_THAT(story.ask(kA, command), StartsWith("-LOADING This cluster has region quorums"));
+  }
+  EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
+  EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+  EXPECT_EQ(story.ask(kA, join_at(kB)), "OK");
+  EXPECT_EQ(story.await(kA, "GET key", "1"), "1");
+  story.run_ms(500);
+  story.node(kB).crash();
+  EXPECT_EQ(story.await(kA, "INCR key", "2"), "2");
+}
+
+TEST(RegionTurnoverTest, ARegionOfSeveralNodesRefusesAMajorityThatGrowsAboveOne) {
+  RegionScenario story({3, 1});
+  story.form(1);
+  story.site(kA).adjust = [](server::Options& options) {
+    options.region_write_quorum = "majority";
+  };
+  for (const auto& node : story.site(kA).nodes()) node->crash();
+  for (const auto& node : story.site(kA).nodes()) node->start();
+  EXPECT_EQ(story.await(kA, "SET key 1", "OK"), "OK");
+  story.site(kB).start();
+  EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
+  story.run_ms(500);
+  EXPECT_THAT(story.ask(kA, "SET key 2"), HasSubstr("need regions of one node each"));
+}
+
+TEST(RegionTurnoverTest, ARemovedPrimaryWithAFunctionSaysWhyItDoesNotJoin) {
+  RegionScenario story({1, 1});
+  story.form();
+  judge_only_replies(story);
+  const std::string library = "#!lua name=l\nredis.register_function('f', function() return 7 end)";
+  EXPECT_EQ(story.client(kA).ask(Words{"FUNCTION", "LOAD", library}), "l");
+  EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+  EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
+  EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+  EXPECT_THAT(story.await(kA, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
+  EXPECT_EQ(story.ask(kA, join_at(kB)), "OK");
+  EXPECT_EQ(story.ask(kA, "REGION LEAVE"), "OK");
+  RegionClient client = story.client(kA);
+  client.send({"FLUSHALL"});
+  client.send({"SET", "key", "2"});
+  EXPECT_EQ(client.answer(), "OK");
+  EXPECT_THAT(client.answer(), HasSubstr("cannot join: it has functions"));
+  EXPECT_THAT(client.ask("GET key"), StartsWith("-LOADING"));
+  EXPECT_EQ(client.ask("FUNCTION FLUSH"), "OK");
+  EXPECT_EQ(story.await(kA, "GET key", "1"), "1");
+  EXPECT_EQ(story.ask(kA, "FCALL f 0"), "7");
+}
+
+TEST(RegionTurnoverTest, ARemovedNodeThatHasLeftServesOnlyThoseWhoWantNoQuorum) {
+  RegionScenario story({1, 1, 1}, use_majorities);
+  story.form();
+  judge_only_replies(story);
+  EXPECT_EQ(story.ask(kC, "SET key 1"), "OK");
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE c"), "OK");
+  EXPECT_THAT(story.await(kC, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
+  EXPECT_EQ(story.ask(kC, "REGION LEAVE"), "OK");
+  EXPECT_EQ(story.ask(kC, join_at(kA)), "OK");
+  RegionClient client = story.client(kC);
+  EXPECT_THAT(client.ask("GET key"), HasSubstr("database 0 has keys"));
+  EXPECT_EQ(client.ask("CLIENT REGIONS 1 1"), "OK");
+  EXPECT_EQ(client.ask("GET key"), "1");
+  EXPECT_EQ(story.ask(kC, "FLUSHALL"), "OK");
+  EXPECT_EQ(story.await(kC, "GET key", "1"), "1");
+}
+
+TEST(RegionTurnoverTest, ARetryThatChangesNothingWaitsForTheWriteQuorum) {
+  const std::vector<std::vector<const char*>> writes = {
+      {"MULTI", "ONCE x", "INCR n", "EXEC"},
+      {"ONCE x INCR n"},
+      {"GETDEL key"},
+      {"SETNX n 1"},
+      {"LREM list 0 a"},
+      {"RENAME key other"},
+      {"BLPOP list 0.01"},
+      {"EVAL return(redis.call('setnx','n',1)) 0"}};
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    use_majorities(plan);
+    plan.read_quorum.word = "1";
+    plan.region_timeout_ms = 60'000;
+    plan.world.write_timeout_ms = 200;
+  });
+  story.form();
+  for (size_t database = 0; database < writes.size(); ++database) {
+    RegionClient client = story.client(kA, static_cast<int>(database));
+    const auto attempt = [&] {
+      std::string reply;
+      for (std::string command : writes[database]) {
+        if (command.starts_with("ONCE")) command.insert(5, std::to_string(database));
+        reply = client.ask(command);
+      }
+      return reply;
+    };
+    EXPECT_EQ(story.await(kA, "SET key 1", "OK", static_cast<int>(database)), "OK");
+    EXPECT_EQ(client.ask("RPUSH list a"), "1");
+    story.isolate(kA);
+    EXPECT_THAT(attempt(), StartsWith("-TIMEOUT"));
+    EXPECT_THAT(attempt(), testing::ContainsRegex("^-(TIMEOUT|TRYAGAIN)")) << writes[database][0];
+    story.reconnect();
+    EXPECT_EQ(client.ask("REGION WAIT 1 9000").starts_with("0"), false);
+    story.run_ms(100);
+    EXPECT_THAT(attempt(), testing::Not(StartsWith("-T"))) << writes[database][0];
+  }
+}
+
+TEST(RegionTurnoverTest, ADeadNodeIsReplacedByAddingAndThenRemoving) {
+  RegionScenario story({1, 1, 1, 1}, use_majorities);
+  story.form(3);
+  story.node(kC).power_cut();
+  story.site(kC).leaves = true;
+  story.site(kD).start();
+  ASSERT_TRUE(story.eventually([&] { return story.figures(kB).others.size() == 3; }));
+  EXPECT_EQ(story.ask(kA, "INCR n"), "1");
+  EXPECT_EQ(story.ask(kB, "INCR n"), "2");
+  EXPECT_EQ(story.ask(kB, "REGION REMOVE c"), "OK");
+  RegionClient client = story.client(kA);
+  for (int n = 3; n < 100; ++n) ASSERT_EQ(client.ask("INCR n"), std::to_string(n));
+  EXPECT_EQ(story.await(kD, "GET n", "99"), "99");
+  story.expect_agreement();
+}
+
+TEST(RegionTurnoverTest, HealthyNodesAreRemovedWhileAnotherIsDown) {
+  RegionScenario story({1, 1, 1, 1, 1}, use_majorities);
+  story.form();
+  story.node(kE).power_cut();
+  story.site(kC).leaves = story.site(kD).leaves = true;
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE d"), "OK");
+  EXPECT_EQ(story.ask(kA, "INCR n"), "1");
+  story.run_ms(200);
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE c"), "OK");
+  EXPECT_EQ(story.ask(kA, "INCR n"), "2");
+  EXPECT_EQ(story.ask(kB, "INCR n"), "3");
+  story.node(kE).start();
+  story.expect_agreement();
+}
+
+TEST(RegionTurnoverTest, AMinorityDoesNotBecomeAMajorityByRemovalsThatTheRestHasNotHeardOf) {
+  RegionScenario story({1, 1, 1, 1, 1}, use_majorities);
+  story.form();
+  for (const size_t near : {kA, kB}) {
+    for (const size_t far : {kC, kD, kE}) story.cut(near, far);
+  }
+  story.run_ms(2000);
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE c"), "OK");
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE d"), "OK");
+  story.run_ms(500);
+  EXPECT_EQ(story.ask(kE, "INCR n"), "1");
+  EXPECT_THAT(story.ask(kA, "INCR n"), StartsWith("-NOREPLICAS"));
+}
+
+TEST(RegionTurnoverTest, RegionsThatAreAWriteQuorumAreNotRemovedAutomatically) {
+  RegionScenario story({1, 1, 1, 1, 1}, [](RegionPlan& plan) {
+    plan.layout = Layout::kLeaderless;
+    plan.write_quorum.word = "2";
+  });
+  story.form();
+  EXPECT_EQ(story.ask(kA, "CONFIG SET region-auto-remove yes region-backlog-limit 1kb"), "OK");
+  for (const size_t near : {kA, kB, kC}) {
+    for (const size_t far : {kD, kE}) story.cut(near, far);
+  }
+  EXPECT_THAT(story.await(kA, "INCR other", "-BACKLOG"), StartsWith("-BACKLOG"));
+  EXPECT_EQ(story.ask(kD, "SET key kept"), "OK");
+  story.run_ms(2000);
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "GET key"), "kept");
+}
+
+TEST(RegionTurnoverTest, AnOldCopyWaitsForEveryRegionAlsoAfterARestart) {
+  RegionScenario story({1, 1, 1}, use_majorities);
+  story.form();
+  judge_only_replies(story);
+  story.node(kC).crash();
+  const RegionScenario::Files files = story.copy_files(kB, "data");
+  EXPECT_EQ(story.await(kB, "SET key 1", "OK"), "OK");
+  story.node(kA).crash();
+  story.restart_with(kB, files);
+  story.node(kC).start();
+  for (int start = 0; start < 2; ++start) {
+    story.run_ms(3000);
+    EXPECT_THAT(story.ask(kB, "GET key"), StartsWith("-TRYAGAIN This data directory is a copy"));
+    EXPECT_THAT(story.ask(kC, "GET key"), StartsWith("-TRYAGAIN"));
+    EXPECT_THAT(story.alarms(kB), HasSubstr("region 'a' has not confirmed"));
+    story.node(kB).crash();
+    story.node(kB).start();
+  }
+  story.node(kA).start();
+  EXPECT_EQ(story.await(kC, "GET key", "1"), "1");
+  EXPECT_THAT(story.await(kB, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
+}
+
+TEST(RegionTurnoverTest, AStarWhoseDirectoriesAreAllMovedServesAgain) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) { plan.topology = Topology::kStar; });
+  story.form();
+  judge_only_replies(story);
+  for (const size_t site : {kA, kB, kC}) story.node(site).crash();
+  for (const size_t site : {kA, kB, kC}) {
+    story.site(site).adjust = [](server::Options& options) { options.region_join.clear(); };
+    story.restart_with(site, story.copy_files(site, "data"));
+  }
+  EXPECT_EQ(story.await(kB, "SET key 1", "OK"), "OK");
+  EXPECT_EQ(story.await(kC, "GET key", "1"), "1");
+}
+
+// Region a writes 2 MB that b lacks, and stops.
+void leave_backlog(RegionScenario& story) {
+  story.form();
+  story.isolate(kB);
+  RegionClient writer = story.client(kA);
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(writer.ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
+  }
+  EXPECT_EQ(writer.ask("SET key last"), "OK");
+  story.run_ms(1500);
+  story.node(kA).crash();
+}
+
+TEST(RegionTurnoverTest, ANodeThatStartsOnAFullDiskDeliversItsBacklogAndFreesIt) {
+  RegionScenario story({1, 1}, [](RegionPlan& plan) {
+    plan.world.segment_bytes = 1 << 20;
+    plan.world.snapshot_wal_bytes = 64 << 20;
+  });
+  leave_backlog(story);
+  story.node(kA).fill_disk(0);
+  story.node(kA).start();
+  story.run_ms(2000);
+  ASSERT_TRUE(story.node(kA).leads());
+  story.reconnect();
+  EXPECT_EQ(story.await(kB, "GET key", "last"), "last");
+  EXPECT_TRUE(story.eventually([&] {
+    return story.figures(kA).backlog_room_bytes > 100'000 &&
+           story.node(kA).node()->log().wal().oldest_lsn() > storage::Lsn{1};
+  }));
+  EXPECT_EQ(story.ask(kA, "INCR n"), "1");
+  story.expect_agreement();
+}
+
+TEST(RegionTurnoverTest, ANodeThatCannotWriteAtAllDeliversItsBacklog) {
+  RegionScenario story({1, 1});
+  leave_backlog(story);
+  for (const auto& [name, bytes] : story.copy_files(kA, "data")) {
+    if (!name.starts_with("spare")) continue;
+    ASSERT_TRUE(story.node(kA).disk().remove("data/" + name).ok());
+  }
+  story.node(kA).fill_disk(0);
+  story.node(kA).start();
+  story.run_ms(2000);
+  ASSERT_FALSE(story.node(kA).leads());
+  story.reconnect();
+  EXPECT_EQ(story.await(kB, "GET key", "last"), "last");
+  story.node(kA).free_disk();
+  story.expect_agreement();
+}
+
+TEST(RegionTurnoverTest, TheNodeThatEndsALongMergeFirstDoesNotStopTheOther) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    use_majorities(plan);
+    for (SitePlan& site : plan.sites) site.history_bytes = 1 << 10;
+    plan.recent_bytes = 1 << 10;
+    plan.region_timeout_ms = 2000;
+    plan.world.sync_us = 10;
+    plan.world.write_timeout_ms = 500;
+  });
+  story.form();
+  story.isolate(kC);
+  RegionClient returning = story.client(kC), first = story.client(kA), second = story.client(kB);
+  EXPECT_EQ(returning.ask("CLIENT REGIONS 1 1"), "OK");
+  EXPECT_EQ(returning.ask("INCRBY n 1000"), "1000");
+  story.run_ms(3000);
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_EQ(first.ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
+  }
+  story.run_ms(500);
+  story.node(kB).slow_disk(600, story.federation().world().now_us() + 20'000'000);
+  story.reconnect();
+  const auto only_b_merges = [&] {
+    return story.figures(kB).merging && !story.figures(kA).merging;
+  };
+  ASSERT_TRUE(story.eventually(only_b_merges));
+  int rounds = 0;
+  for (; story.figures(kB).merging; ++rounds) {
+    ASSERT_THAT(first.ask("INCR n"), testing::Not(StartsWith("-")));
+    ASSERT_EQ(second.ask("INCR m"), std::to_string(rounds + 1));
+  }
+  EXPECT_GT(rounds, 3);
+  story.expect_agreement();
+  EXPECT_EQ(story.await(kC, "GET n", "1"), std::to_string(1000 + rounds));
+}
+
+}  // namespace
+}  // namespace kvorum::simulation

@@ -1,0 +1,334 @@
+// Wrong clocks, and the patterns that rest on expiry.
+#include <gmock/gmock.h>
+
+#include "tests/simulation/regions/region_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+constexpr int64_t kHourUs = 3'600'000'000, kYearUs = kHourUs * 24 * 365;
+
+void with_majorities(RegionPlan& plan) {
+  plan.layout = Layout::kLeaderless;
+  plan.read_quorum = plan.write_quorum = {"majority", plan.sites.size() / 2 + 1};
+}
+
+void restart_with_clock(RegionScenario& story, size_t site, int64_t ahead_us) {
+  for (const auto& node : story.site(site).nodes()) node->crash();
+  story.site(site).set_clocks(ahead_us);
+  for (const auto& node : story.site(site).nodes()) node->start();
+}
+
+void correct_clock(RegionScenario& story, size_t site) {
+  story.reconnect();
+  story.run_ms(3000);
+  story.site(site).set_clocks(0);
+  story.expect_agreement();
+}
+
+// A counter and a hash that live for an hour, in all regions.
+void write_sessions(RegionScenario& story, size_t site, int database = 0) {
+  EXPECT_EQ(story.ask(site, "SET n 100 EX 3600", database), "OK");
+  EXPECT_EQ(story.ask(site, "HSET h a 1 b 2", database), "2");
+  EXPECT_EQ(story.ask(site, "EXPIRE h 3600", database), "1");
+  story.run_ms(1500);
+}
+
+int64_t number_in(const std::string& reply) {
+  return base::parse_integer<int64_t>(reply).value_or(-3);
+}
+
+void expect_about_an_hour(const std::string& ttl) {
+  EXPECT_THAT(number_in(ttl), AllOf(testing::Gt(3500), testing::Le(3600))) << ttl;
+}
+
+TEST(RegionTimeTest, AStartWithAWrongClockAndNoNetworkFreesNothing) {
+  RegionScenario story({1, 1, 1}, with_majorities);
+  story.form();
+  write_sessions(story, kA);
+  story.isolate(kC);
+  restart_with_clock(story, kC, 2 * kHourUs);
+  story.run_ms(8000);
+  story.site(kC).set_clocks(0);
+  story.expect_agreement();
+  for (const size_t site : {kA, kB, kC}) EXPECT_EQ(story.ask(site, "EXISTS n h"), "2");
+}
+
+TEST(RegionTimeTest, AHomeThatStartsWithAWrongClockKeepsItsKeysAndFields) {
+  RegionScenario story({1, 1});
+  story.form();
+  write_sessions(story, kA, 3);
+  EXPECT_EQ(story.ask(kA, "HSETEX fields EX 3600 FIELDS 1 f v", 3), "1");
+  story.isolate(kA);
+  restart_with_clock(story, kA, 2 * kHourUs);
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kA, "HGET fields f", 3), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(story.ask(kA, "SCAN 0 COUNT 100", 3), HasSubstr("fields"));
+  EXPECT_THAT(story.ask(kA, "RANDOMKEY", 3), testing::AnyOf("n", "h", "fields"));
+  story.reconnect();
+  EXPECT_EQ(story.await(kA, "HGET fields f", "v", 3), "v");
+  correct_clock(story, kA);
+  EXPECT_EQ(story.ask(kB, "EXISTS n h fields", 3), "3");
+}
+
+TEST(RegionTimeTest, ARegionInDoubtRefusesOnlyTheKeysThatItCannotJudge) {
+  for (const int nodes : {1, 3}) {
+    RegionScenario story({1, nodes});
+    story.form();
+    write_sessions(story, kA);
+    EXPECT_EQ(story.ask(kA, "SET lasting 1"), "OK");
+    EXPECT_EQ(story.await(kB, "GET lasting", "1"), "1");
+    story.isolate(kB);
+    restart_with_clock(story, kB, 2 * kHourUs);
+    story.run_ms(3000);
+    const auto names_the_clock = AllOf(StartsWith("-TRYAGAIN"), HasSubstr("clock"));
+    EXPECT_THAT(story.ask(kB, "GET n"), names_the_clock);
+    EXPECT_THAT(story.ask(kB, "INCR n"), names_the_clock);
+    EXPECT_THAT(story.ask(kB, "HSET h c 3"), names_the_clock);
+    EXPECT_THAT(story.client(kB).ask(Words{"EVAL", "return redis.call('INCR', 'n')", "0"}),
+                HasSubstr("clock"));
+    EXPECT_THAT(story.alarms(kB), HasSubstr("no other region has confirmed it"));
+    EXPECT_EQ(story.ask(kB, "INCR lasting"), "2");
+    EXPECT_EQ(story.ask(kB, "SET own 1 PX 200"), "OK");
+    story.run_ms(300);
+    EXPECT_EQ(story.ask(kB, "GET own"), "nil");
+    story.reconnect();
+    EXPECT_EQ(story.await(kB, "GET n", "100"), "100");
+    correct_clock(story, kB);
+    EXPECT_EQ(story.ask(kA, "HLEN h"), "2");
+  }
+}
+
+TEST(RegionTimeTest, AWriteInDoubtDropsNoKeyThatHasYetToArrive) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  write_sessions(story, kA);
+  restart_with_clock(story, kB, 2 * kHourUs);
+  EXPECT_EQ(story.ask(kB, "HSET h c 3"), "1");
+  EXPECT_EQ(story.ask(kB, "INCR n"), "1");
+  EXPECT_EQ(story.ask(kB, "SET own 5 PX 1"), "OK");
+  story.run_ms(2);
+  EXPECT_EQ(story.ask(kB, "INCR own"), "1");
+  correct_clock(story, kB);
+  EXPECT_EQ(story.ask(kA, "HLEN h"), "3");
+  EXPECT_EQ(story.ask(kA, "MGET n own"), "[101 1]");
+  expect_about_an_hour(story.ask(kA, "TTL n"));
+}
+
+TEST(RegionTimeTest, AWrongClockIsOutvotedWhetherItJumpsOrStartsSo) {
+  for (const int64_t ahead_us : {2 * kHourUs, -2 * kHourUs, 30 * kYearUs, -50 * kYearUs}) {
+    for (const bool restarts : {false, true}) {
+      SCOPED_TRACE(base::concat(ahead_us, restarts ? " at a start" : ""));
+      RegionScenario story({1, 1, 1}, with_majorities);
+      story.form();
+      write_sessions(story, kA);
+      restarts ? restart_with_clock(story, kC, ahead_us) : story.site(kC).set_clocks(ahead_us);
+      if (restarts) story.run_ms(1500);
+      EXPECT_EQ(story.ask(kC, "GET n"), "100");
+      EXPECT_EQ(story.ask(kC, "INCR n"), "101");
+      EXPECT_EQ(story.ask(kC, "HSET h c 3"), "1");
+      EXPECT_EQ(story.ask(kC, "SET new 1 EX 3600"), "OK");
+      EXPECT_EQ(story.ask(kA, "HLEN h"), "3");
+      expect_about_an_hour(story.ask(kA, "TTL new"));
+      story.run_ms(1500);
+      EXPECT_THAT(story.alarms(kC), HasSubstr("is not used"));
+      EXPECT_THAT(story.alarms(kA), HasSubstr("the clock of region 'c'"));
+      story.site(kC).set_clocks(0);
+      story.expect_agreement();
+    }
+  }
+}
+
+TEST(RegionTimeTest, FollowersAndTheNextLeaderGoByTheAgreedTime) {
+  RegionScenario story({1, 3});
+  story.form();
+  write_sessions(story, kA);
+  story.isolate(kB);
+  story.site(kB).set_clocks(2 * kHourUs);
+  story.run_ms(2000);
+  expect_about_an_hour(story.ask(kB, "TTL n"));
+  story.fail_over(kB);
+  story.run_ms(3000);
+  EXPECT_EQ(story.await(kB, "GET n", "100"), "100");
+  correct_clock(story, kB);
+}
+
+TEST(RegionTimeTest, TheTimeMovesWhenMostClocksDo) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  write_sessions(story, kA);
+  for (const size_t site : {kA, kB}) story.site(site).set_clocks(2 * kHourUs);
+  for (const size_t site : {kA, kB, kC}) EXPECT_EQ(story.await(site, "DBSIZE", "0"), "0");
+  for (const size_t site : {kA, kB}) story.site(site).set_clocks(0);
+  story.run_ms(3000);
+  const int64_t true_s = (VirtualClock::kEpochUs + story.federation().world().now_us()) / 1'000'000;
+  EXPECT_EQ(story.ask(kC, "SET k 1 EX 100"), "OK");
+  EXPECT_NEAR(number_in(story.ask(kC, "EXPIRETIME k")), true_s + 100, 2);
+}
+
+TEST(RegionTimeTest, AJoinerTakesTheAgreedTimeWhicheverClockIsWrong) {
+  for (const size_t wrong : {kA, kC}) {
+    for (const int64_t ahead_us : {2 * kHourUs, -2 * kHourUs}) {
+      RegionScenario story({1, 1, 1}, [](RegionPlan& plan) { plan.topology = Topology::kStar; });
+      story.form(2);
+      write_sessions(story, kA);
+      story.site(wrong).set_clocks(ahead_us);
+      story.site(kC).start();
+      EXPECT_EQ(story.await(kC, "GET n", "100"), "100");
+      EXPECT_EQ(story.ask(kC, "SET new 1 EX 3600"), "OK");
+      story.run_ms(4000);
+      EXPECT_EQ(story.ask(kB, "EXISTS n h"), "2");
+      expect_about_an_hour(story.ask(kB, "TTL new"));
+    }
+  }
+}
+
+TEST(RegionTimeTest, TheLaterWriteWinsAfterAClockHasDraggedTheStampsAhead) {
+  for (const size_t busier : {kA, kB}) {
+    RegionScenario story({1, 1});
+    story.form();
+    story.isolate(kB);
+    restart_with_clock(story, kB, kYearUs);
+    EXPECT_EQ(story.ask(kB, "SET dragged 1"), "OK");
+    story.site(kB).set_clocks(0);
+    story.expect_agreement();
+    story.run_ms(2000);
+    for (const size_t site : {kA, kB}) story.node(site).crash();
+    story.isolate(kB);
+    story.node(busier).start();
+    story.run_ms(5000);
+    story.node(1 - busier).start();
+    for (int i = 0; i < 50; ++i) EXPECT_EQ(story.ask(busier, "SET k earlier"), "OK");
+    story.run_ms(500);
+    EXPECT_EQ(story.ask(1 - busier, "SET k later"), "OK");
+    story.expect_agreement();
+    EXPECT_EQ(story.ask(kA, "GET k"), "later");
+  }
+}
+
+TEST(RegionTimeTest, AStartWithAWrongClockMovesNoStampUntilAClientWrites) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  restart_with_clock(story, kB, kYearUs);
+  story.run_ms(3000);
+  correct_clock(story, kB);
+  const server::Node& node = *story.node(kA).node();
+  EXPECT_NEAR(storage::HybridLogicalClock::wall_ms(story.node(kA).node()->log().last_hlc()),
+              node.clock().now_ms(), 2000);
+}
+
+TEST(RegionTimeTest, ARestartDuringACutGoesOnExpiringKeys) {
+  RegionScenario story({1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kB, "SET k 1 PX 4000"), "OK");
+  story.isolate(kB);
+  story.node(kB).crash();
+  story.run_ms(5000);
+  story.node(kB).start();
+  EXPECT_EQ(story.ask(kB, "GET k"), "nil");
+  EXPECT_EQ(story.await(kB, "DBSIZE", "0"), "0");
+}
+
+// --- Rate limiters.
+
+void count_requests(RegionScenario& story, size_t site, int requests) {
+  RegionClient client = story.client(site);
+  for (int i = 0; i < requests; ++i) {
+    if (client.ask("INCR limit") != "1") continue;
+    EXPECT_EQ(client.ask("PEXPIRE limit 4000"), "1");
+  }
+}
+
+TEST(RegionLimiterTest, AfterACutOfTenWindowsOnlyTheCurrentOneCounts) {
+  RegionScenario story({1, 3});
+  story.form();
+  story.isolate(kB);
+  for (int window = 0; window <= 10; ++window) {
+    if (window > 0) story.run_ms(4050);
+    count_requests(story, kA, 5);
+    story.run_ms(200);
+    count_requests(story, kB, 5);
+  }
+  story.reconnect();
+  for (const size_t site : {kA, kB}) EXPECT_EQ(story.await(site, "GET limit", "10"), "10");
+  story.run_ms(4000);
+  EXPECT_EQ(story.ask(kA, "GET limit"), "nil");
+}
+
+TEST(RegionLimiterTest, CountsOfOneWindowAddUpAndTheFirstExpiryStays) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_EQ(story.ask(site, "INCRBY limit 5"), "5");
+    EXPECT_EQ(story.ask(site, "EXPIRE limit 60"), "1");
+    story.run_ms(10'000);
+  }
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kB, "GET limit"), "10");
+  EXPECT_LE(number_in(story.ask(kB, "TTL limit")), 40);
+}
+
+TEST(RegionLimiterTest, ACutBetweenTheIncrementAndTheExpiryLeavesAnExpiry) {
+  for (const bool overwrites : {false, true}) {
+    RegionScenario story({1, 1});
+    story.form();
+    EXPECT_EQ(story.ask(kA, "INCR limit"), "1");
+    EXPECT_EQ(story.await(kB, "GET limit", "1"), "1");
+    story.isolate(kB);
+    EXPECT_EQ(story.ask(kA, "PEXPIRE limit 1000"), "1");
+    story.run_ms(4000);
+    if (overwrites) {
+      EXPECT_EQ(story.ask(kB, "SET limit 7"), "OK");
+    }
+    count_requests(story, kB, 5);
+    story.expect_agreement();
+    story.run_ms(1100);
+    for (const size_t site : {kA, kB}) {
+      EXPECT_EQ(story.ask(site, "GET limit"), overwrites ? "12" : "nil");
+    }
+  }
+}
+
+TEST(RegionLimiterTest, ACounterThatWasMadeToLastGetsNoExpiry) {
+  for (const size_t persisting : {kB, kC}) {
+    RegionScenario story({1, 1, 1});
+    story.form();
+    story.isolate(kA);
+    count_requests(story, kA, 1);
+    story.run_ms(100);
+    count_requests(story, kB, 1);
+    EXPECT_EQ(story.await(persisting, "GET limit", "1"), "1");
+    story.run_ms(500);
+    EXPECT_EQ(story.ask(persisting, "PERSIST limit"), "1");
+    story.run_ms(500);
+    story.expect_agreement();
+    story.run_ms(5000);
+    EXPECT_EQ(story.ask(kA, "TTL limit"), "-1");
+  }
+}
+
+TEST(RegionLimiterTest, ASlidingSessionLivesWhileEitherSideOfACutUsesIt) {
+  RegionScenario story({1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "HSET session user 1"), "1");
+  EXPECT_EQ(story.ask(kA, "PEXPIRE session 3000"), "1");
+  story.run_ms(300);
+  story.isolate(kB);
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(story.ask(kB, "HINCRBY session visits 1"), std::to_string(i + 1));
+    EXPECT_EQ(story.ask(kB, i < 9 ? "PEXPIRE session 3000" : "EXPIRE session 60"), "1");
+    story.run_ms(1000);
+  }
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "HMGET session user visits"), "[1 10]");
+}
+
+}  // namespace
+}  // namespace kvorum::simulation

@@ -1,0 +1,42 @@
+// A client's connection, plain or with TLS. Every call blocks, and fails if the server is silent
+// for the timeout. One thread.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <chrono>
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "resp/reply_reader.h"
+#include "tools/compare/options.h"
+
+namespace kvorum::compare {
+
+class Connection {
+ public:
+  explicit Connection(std::chrono::seconds timeout);
+  ~Connection();
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  absl::Status open(const ServerOptions& server);
+  // Sends the requests and appends their `count` replies. After an error it is of no use.
+  absl::Status exchange(std::string_view requests, size_t count, std::vector<resp::Reply>& replies);
+
+ private:
+  absl::Status connect(const ServerOptions& server);
+  absl::Status start_tls(const ServerOptions& server);
+  [[nodiscard]] absl::Status wait_for(int events) const;
+  // After a call of `stream_` that has moved no bytes: adds what it waits for to `events`.
+  absl::Status note_retry(int& events) const;
+
+  const std::chrono::seconds timeout_;
+  int socket_ = -1;
+  BIO* stream_ = nullptr;  // the socket, perhaps below TLS
+  resp::ReplyReader reader_;
+};
+
+}  // namespace kvorum::compare

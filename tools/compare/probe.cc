@@ -1,0 +1,459 @@
+#include "tools/compare/probe.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/text.h"
+
+namespace kvorum::compare {
+namespace {
+
+using resp::Reply;
+using Kind = Probe::Kind;
+
+constexpr size_t kPageBytes = size_t{256} << 10, kMostPageElements = 512, kShownValueBytes = 40;
+
+bool is_same(const Reply& one, const Reply& other) {
+  if (one.type != other.type) return false;
+  if (one.type == Reply::Type::kError) return true;  // the key is gone, or has another type
+  return one.integer == other.integer && one.text == other.text &&
+         std::ranges::equal(one.elements, other.elements, is_same);
+}
+
+size_t bytes_of(const Reply& reply) {
+  size_t bytes = sizeof(reply) + reply.text.size();
+  for (const Reply& each : reply.elements) bytes += bytes_of(each);
+  return bytes;
+}
+
+std::string text_of(const Reply& reply) {
+  constexpr size_t kShownElements = 6;
+  if (reply.type == Reply::Type::kNull || reply.type == Reply::Type::kError) return "none";
+  if (reply.type == Reply::Type::kInteger) return std::to_string(reply.integer);
+  if (reply.type != Reply::Type::kArray) return shown(reply.text, kShownValueBytes);
+  std::string text = "[";
+  for (size_t i = 0; i < std::min(reply.elements.size(), kShownElements); ++i) {
+    text += (i == 0 ? "" : " ") + text_of(reply.elements[i]);
+  }
+  return text + (reply.elements.size() > kShownElements ? " ...]" : "]");
+}
+
+std::string contrast(std::string_view what, std::string_view source, std::string_view copy) {
+  return base::concat(what, ": ", source, " at the source, ", copy, " in the copy");
+}
+
+std::string contrast(std::string_view what, const Reply& source, const Reply& copy) {
+  return is_same(source, copy) ? "" : contrast(what, text_of(source), text_of(copy));
+}
+
+std::string expiry_text(int64_t unix_ms) { return unix_ms < 0 ? "none" : std::to_string(unix_ms); }
+
+// Of a reply that is name, value, name, value … Null if it has no such name.
+const Reply* find_field(const Reply& fields, std::string_view name) {
+  for (size_t i = 0; i + 1 < fields.elements.size(); i += 2) {
+    if (fields.elements[i].text == name) return &fields.elements[i + 1];
+  }
+  return nullptr;
+}
+
+// Leaves out the fields that one of the servers is too old to have.
+std::string contrast_fields(std::string_view what, const Reply& source, const Reply& copy,
+                            std::initializer_list<std::string_view> names) {
+  for (const std::string_view name : names) {
+    const Reply *one = find_field(source, name), *other = find_field(copy, name);
+    if (one == nullptr || other == nullptr || is_same(*one, *other)) continue;
+    return contrast(base::concat(name, " of ", what), *one, *other);
+  }
+  return {};
+}
+
+// Of lists of groups, consumers or libraries, in any order.
+std::string contrast_lists(std::string_view what, std::string_view name_field, const Reply& source,
+                           const Reply& copy, std::initializer_list<std::string_view> names) {
+  std::map<std::string_view, std::array<const Reply*, 2>> by_name;
+  for (const size_t side : {kSource, kCopy}) {
+    for (const Reply& each : (side == kSource ? source : copy).elements) {
+      if (const Reply* name = find_field(each, name_field)) by_name[name->text][side] = &each;
+    }
+  }
+  for (const auto& [name, both] : by_name) {
+    const std::string which = base::concat(what, " ", shown(name));
+    if (both[kCopy] == nullptr) return which + " is missing in the copy";
+    if (both[kSource] == nullptr) return which + " is only in the copy";
+    std::string difference = contrast_fields(which, *both[kSource], *both[kCopy], names);
+    if (!difference.empty()) return difference;
+  }
+  return {};
+}
+
+// Empty: there is no later one.
+std::string id_after(std::string_view id) {
+  const size_t dash = std::min(id.find('-'), id.size());
+  const uint64_t ms = base::parse_integer<uint64_t>(id.substr(0, dash)).value_or(UINT64_MAX);
+  const uint64_t sequence =
+      base::parse_integer<uint64_t>(id.substr(std::min(dash + 1, id.size()))).value_or(UINT64_MAX);
+  if (sequence != UINT64_MAX) return base::concat(ms, "-", sequence + 1);
+  return ms == UINT64_MAX ? "" : base::concat(ms + 1, "-0");
+}
+
+bool has_absolute_expiry(const BothAbilities& abilities) {
+  return abilities[kSource].absolute_expiry && abilities[kCopy].absolute_expiry;
+}
+
+// The replies to one probe. Each function returns the difference, or appends to next_.
+class Judge {
+ public:
+  Judge(Probe& probe, const BothReplies& replies, std::vector<Probe>& next)
+      : probe_(probe), replies_(replies), next_(next) {}
+
+  std::string key(bool absolute_expiry, int64_t unix_ms);
+  std::string string();
+  std::string list();
+  std::string scan();
+  std::string members();
+  std::string entries();
+  std::string stream_head();
+  std::string groups();
+  std::string pending();
+
+  // A null reply if that command was not sent.
+  [[nodiscard]] const Reply& reply(size_t side, size_t index = 0) const {
+    static const Reply kNotSent;
+    return index < replies_[side].size() ? replies_[side][index] : kNotSent;
+  }
+
+ private:
+  // A probe of the same key, at the beginning of another part.
+  Probe& follow_with(Kind kind) {
+    return next_.emplace_back(Probe{.kind = kind,
+                                    .key = probe_.key,
+                                    .type = probe_.type,
+                                    .count = probe_.count,
+                                    .key_expiry_ms = probe_.key_expiry_ms});
+  }
+  Probe& follow_with_next_page();
+  std::string begin_value();
+  std::string member(size_t index);
+  [[nodiscard]] size_t page_bytes() const {
+    return std::max(bytes_of(reply(kSource)), bytes_of(reply(kCopy)));
+  }
+  [[nodiscard]] size_t page_elements() const {
+    return std::max(reply(kSource).elements.size(), reply(kCopy).elements.size());
+  }
+
+  Probe& probe_;
+  const BothReplies& replies_;
+  std::vector<Probe>& next_;
+};
+
+// It has as many elements as fit into a page, if they are as long as those of this one.
+Probe& Judge::follow_with_next_page() {
+  const size_t element_bytes = 1 + page_bytes() / probe_.count;
+  Probe& page = next_.emplace_back(probe_);
+  page.offset += probe_.count;
+  page.count = std::clamp<size_t>(kPageBytes / element_bytes, 1,
+                                  std::min(4 * probe_.count, kMostPageElements));
+  page.expected_bytes = page.count * element_bytes;
+  return page;
+}
+
+std::string Judge::key(bool absolute_expiry, int64_t unix_ms) {
+  // Redis before 7.0 sends its replicas the time that is left, and tells nothing else.
+  constexpr int64_t kRelativeToleranceMs = 5000;
+  const std::string &source_type = reply(kSource).text, &copy_type = reply(kCopy).text;
+  std::array<int64_t, 2> expiry = {reply(kSource, 1).integer, reply(kCopy, 1).integer};
+  for (int64_t& each : expiry) {
+    if (!absolute_expiry && each >= 0) each = std::min(each, INT64_MAX - unix_ms) + unix_ms;
+  }
+  probe_.key_expiry_ms = std::max({int64_t{0}, expiry[kSource], expiry[kCopy]});
+  if (source_type == "none") return copy_type == "none" ? "" : "only in the copy";
+  if (probe_.kind == Kind::kKeyOfCopy) return {};
+  if (copy_type == "none") return "missing in the copy";
+  if (source_type != copy_type) return contrast("type", reply(kSource), reply(kCopy));
+  const bool both_expire = expiry[kSource] >= 0 && expiry[kCopy] >= 0;
+  if (absolute_expiry && expiry[kSource] != expiry[kCopy]) {
+    return contrast("expiry", expiry_text(expiry[kSource]), expiry_text(expiry[kCopy]));
+  }
+  if (both_expire ? std::abs(expiry[kSource] - expiry[kCopy]) > kRelativeToleranceMs
+                  : expiry[kSource] != expiry[kCopy]) {
+    return "the expiries differ";
+  }
+  probe_.type = source_type;
+  return begin_value();
+}
+
+std::string Judge::begin_value() {
+  static const std::map<std::string_view, Kind> kFirstProbes = {
+      {"string", Kind::kString}, {"list", Kind::kList}, {"hash", Kind::kScan},
+      {"set", Kind::kScan},      {"zset", Kind::kScan}, {"stream", Kind::kEntries}};
+  const auto first = kFirstProbes.find(probe_.type);
+  if (first == kFirstProbes.end()) return "cannot compare values of the type " + shown(probe_.type);
+  const auto memory_bytes =
+      static_cast<size_t>(std::max(reply(kSource, 2).integer, reply(kCopy, 2).integer));
+  const bool is_small = memory_bytes != 0 && memory_bytes <= kPageBytes;
+  Probe& page = follow_with(first->second);
+  page.count = is_small ? kMostPageElements / 4 : 1;
+  page.expected_bytes = is_small ? memory_bytes : kPageBytes / (memory_bytes == 0 ? 16 : 1);
+  return {};
+}
+
+std::string Judge::string() {
+  std::array<std::string, 2> pages = {reply(kSource).text, reply(kCopy).text};
+  for (const size_t side : {kSource, kCopy}) {
+    if (reply(side).type != Reply::Type::kBulk) pages[side].clear();
+    // Each server caches the cardinality of a HyperLogLog for itself, in these bytes.
+    if (probe_.offset == 0 && pages[side].size() >= 16 && pages[side].starts_with("HYLL")) {
+      pages[side].replace(8, 8, 8, '\0');
+    }
+  }
+  if (pages[kSource] != pages[kCopy]) {
+    auto at = static_cast<size_t>(std::ranges::mismatch(pages[kSource], pages[kCopy]).in1 -
+                                  pages[kSource].begin());
+    if (at < kShownValueBytes) at = 0;
+    const auto excerpt = [&](size_t side) {
+      return shown(pages[side].substr(at, kShownValueBytes));
+    };
+    const uint64_t byte = probe_.offset + at;
+    return contrast(byte == 0 ? "value" : base::concat("value from byte ", byte), excerpt(kSource),
+                    excerpt(kCopy));
+  }
+  if (pages[kSource].size() == kPageBytes) {
+    Probe& page = follow_with(Kind::kString);
+    page.offset = probe_.offset + kPageBytes;
+    page.expected_bytes = kPageBytes;
+  }
+  return {};
+}
+
+std::string Judge::list() {
+  for (size_t i = 0; i < page_elements(); ++i) {
+    const Reply &source = element(reply(kSource), i), &copy = element(reply(kCopy), i);
+    if (is_same(source, copy)) continue;
+    return contrast(base::concat("element ", probe_.offset + i), source, copy);
+  }
+  if (page_elements() == probe_.count) follow_with_next_page();
+  return {};
+}
+
+std::string Judge::scan() {
+  const size_t step = probe_.type == "set" ? 1 : 2;
+  std::set<std::string_view> names;
+  std::array<std::string, 2> cursors;
+  for (const size_t side : {kSource, kCopy}) {
+    if (const std::string& cursor = element(reply(side), 0).text; cursor != "0") {
+      cursors[side] = cursor;
+    }
+    const std::vector<Reply>& found = element(reply(side), 1).elements;
+    for (size_t i = 0; i < found.size(); i += step) names.insert(found[i].text);
+  }
+  if (!names.empty()) {
+    Probe& members = follow_with(Kind::kMembers);
+    members.members.assign(names.begin(), names.end());
+    members.expected_bytes = bytes_of(reply(kSource)) + bytes_of(reply(kCopy));
+  }
+  if (!cursors[kSource].empty() || !cursors[kCopy].empty()) {
+    follow_with_next_page().cursors = cursors;
+  }
+  return {};
+}
+
+std::string Judge::member(size_t index) {
+  const auto which = [&](std::string_view what) {
+    return base::concat(what, " ", shown(probe_.members[index]));
+  };
+  if (probe_.type == "hash") {
+    const auto expiry = [&](size_t side) {
+      const int64_t unix_ms = element(reply(side, 1), index).integer;
+      return unix_ms > 0 ? unix_ms : -1;
+    };
+    const Reply &source = element(reply(kSource), index), &copy = element(reply(kCopy), index);
+    if (is_same(source, copy) && expiry(kSource) == expiry(kCopy)) return {};
+    probe_.field_expiry_ms = std::max({int64_t{0}, expiry(kSource), expiry(kCopy)});
+    if (!is_same(source, copy)) return contrast(which("field"), source, copy);
+    return contrast(which("expiry of field"), expiry_text(expiry(kSource)),
+                    expiry_text(expiry(kCopy)));
+  }
+  const Reply &source = reply(kSource, index), &copy = reply(kCopy, index);
+  if (is_same(source, copy)) return {};
+  if (probe_.type == "set") {
+    return which("member") +
+           (source.integer == 1 ? " is missing in the copy" : " is only in the copy");
+  }
+  // Versions print one number with different digits.
+  if (source.type == Reply::Type::kBulk && copy.type == Reply::Type::kBulk &&
+      std::strtod(source.text.c_str(), nullptr) == std::strtod(copy.text.c_str(), nullptr)) {
+    return {};
+  }
+  return contrast(which("score of"), source, copy);
+}
+
+// Members that were equal once are done with, so a large value settles while others are written.
+std::string Judge::members() {
+  std::string difference;
+  std::vector<std::string> differing;
+  for (size_t i = 0; i < probe_.members.size(); ++i) {
+    std::string text = member(i);
+    if (text.empty()) continue;
+    difference = std::move(text);
+    differing.push_back(probe_.members[i]);
+  }
+  probe_.members = std::move(differing);
+  return difference;
+}
+
+std::string Judge::entries() {
+  for (size_t i = 0; i < page_elements(); ++i) {
+    const Reply &source = element(reply(kSource), i), &copy = element(reply(kCopy), i);
+    if (!is_same(source, copy)) return contrast("entry", source, copy);
+  }
+  const std::string next_id =
+      page_elements() < probe_.count
+          ? ""
+          : id_after(element(element(reply(kSource), probe_.count - 1), 0).text);
+  if (next_id.empty()) {
+    follow_with(Kind::kStreamHead).expected_bytes = 2 * page_bytes() / (1 + page_elements());
+  } else {
+    follow_with_next_page().first_id = next_id;
+  }
+  return {};
+}
+
+std::string Judge::stream_head() {
+  std::string difference =
+      contrast_fields("the stream", reply(kSource), reply(kCopy),
+                      {"length", "last-generated-id", "max-deleted-entry-id", "entries-added"});
+  if (difference.empty()) follow_with(Kind::kGroups);
+  return difference;
+}
+
+std::string Judge::groups() {
+  std::string difference = contrast_lists("group", "name", reply(kSource), reply(kCopy),
+                                          {"last-delivered-id", "entries-read"});
+  if (!difference.empty()) return difference;
+  for (const Reply& group : reply(kSource).elements) {
+    const Reply *name = find_field(group, "name"), *consumers = find_field(group, "consumers");
+    if (name == nullptr || consumers == nullptr) continue;
+    constexpr size_t kRowBytes = 512;
+    Probe& pending = follow_with(Kind::kPending);
+    pending.group = name->text;
+    pending.count = kMostPageElements / 4;
+    pending.expected_bytes = pending.count * kRowBytes / 4;
+    Probe& names = follow_with(Kind::kConsumers);
+    names.group = name->text;
+    names.expected_bytes = static_cast<size_t>(consumers->integer) * kRowBytes;
+  }
+  return {};
+}
+
+// A row is ID, consumer, idle time, deliveries. Each server counts the time by its own clock.
+std::string Judge::pending() {
+  const auto row_text = [&](size_t side, size_t index) {
+    const Reply& row = element(reply(side), index);
+    if (row.elements.empty()) return std::string("none");
+    return base::concat(shown(element(row, 0).text), " for ", shown(element(row, 1).text, SIZE_MAX),
+                        " (deliveries: ", element(row, 3).integer, ")");
+  };
+  for (size_t i = 0; i < page_elements(); ++i) {
+    const std::string source = row_text(kSource, i), copy = row_text(kCopy, i);
+    if (source == copy) continue;
+    return contrast("pending entry of group " + shown(probe_.group), source, copy);
+  }
+  if (page_elements() < probe_.count) return {};
+  const std::string next_id = id_after(element(element(reply(kSource), probe_.count - 1), 0).text);
+  if (!next_id.empty()) follow_with_next_page().first_id = next_id;
+  return {};
+}
+
+void add_member_commands(const Probe& probe, bool field_expiry, std::vector<Command>& commands) {
+  const auto add_for_all = [&](Command command) {
+    command.insert(command.end(), probe.members.begin(), probe.members.end());
+    commands.push_back(std::move(command));
+  };
+  if (probe.type == "hash") {
+    add_for_all({"HMGET", probe.key});
+    if (!field_expiry) return;
+    return add_for_all({"HPEXPIRETIME", probe.key, "FIELDS", std::to_string(probe.members.size())});
+  }
+  // One by one: Redis before 6.2 has no command for several.
+  for (const std::string& member : probe.members) {
+    commands.push_back({probe.type == "set" ? "SISMEMBER" : "ZSCORE", probe.key, member});
+  }
+}
+
+}  // namespace
+
+void add_commands(const Probe& probe, size_t side, const BothAbilities& abilities,
+                  std::vector<Command>& commands) {
+  const auto add = [&commands](Command command) { commands.push_back(std::move(command)); };
+  const std::string &key = probe.key, count = std::to_string(probe.count);
+  const std::string first = std::to_string(probe.offset);
+  switch (probe.kind) {
+    case Kind::kKey:
+    case Kind::kKeyOfCopy:
+      add({"TYPE", key});
+      add({has_absolute_expiry(abilities) ? "PEXPIRETIME" : "PTTL", key});
+      if (probe.kind == Kind::kKey && abilities[side].memory_usage) add({"MEMORY", "USAGE", key});
+      return;
+    case Kind::kString:
+      return add({"GETRANGE", key, first, std::to_string(probe.offset + kPageBytes - 1)});
+    case Kind::kList:
+      return add({"LRANGE", key, first, std::to_string(probe.offset + probe.count - 1)});
+    case Kind::kScan:
+      if (probe.cursors[side].empty()) return;
+      return add({base::upper(probe.type.substr(0, 1)) + "SCAN", key, probe.cursors[side], "COUNT",
+                  count});
+    case Kind::kMembers:
+      return add_member_commands(probe, abilities[side].field_expiry, commands);
+    case Kind::kEntries:
+      return add({"XRANGE", key, probe.first_id, "+", "COUNT", count});
+    case Kind::kStreamHead:
+      return add({"XINFO", "STREAM", key});
+    case Kind::kGroups:
+      return add({"XINFO", "GROUPS", key});
+    case Kind::kConsumers:
+      return add({"XINFO", "CONSUMERS", key, probe.group});
+    case Kind::kPending:
+      return add({"XPENDING", key, probe.group, probe.first_id, "+", count});
+    case Kind::kFunctions:
+      if (abilities[side].functions) add({"FUNCTION", "LIST", "WITHCODE"});
+      return;
+  }
+}
+
+std::string judge(Probe& probe, const BothReplies& replies, const BothAbilities& abilities,
+                  int64_t unix_ms, std::vector<Probe>& next) {
+  Judge answers(probe, replies, next);
+  switch (probe.kind) {
+    case Kind::kKey:
+    case Kind::kKeyOfCopy:
+      return answers.key(has_absolute_expiry(abilities), unix_ms);
+    case Kind::kString:
+      return answers.string();
+    case Kind::kList:
+      return answers.list();
+    case Kind::kScan:
+      return answers.scan();
+    case Kind::kMembers:
+      return answers.members();
+    case Kind::kEntries:
+      return answers.entries();
+    case Kind::kStreamHead:
+      return answers.stream_head();
+    case Kind::kGroups:
+      return answers.groups();
+    case Kind::kConsumers:
+      return contrast_lists(base::concat("in group ", shown(probe.group), ", consumer"), "name",
+                            answers.reply(kSource), answers.reply(kCopy), {});
+    case Kind::kPending:
+      return answers.pending();
+    case Kind::kFunctions:
+      break;
+  }
+  return contrast_lists("library", "library_name", answers.reply(kSource), answers.reply(kCopy),
+                        {"library_code"});
+}
+
+}  // namespace kvorum::compare
