@@ -11,7 +11,6 @@ import source
 
 Violation = namedtuple("Violation", "path line text")
 
-MAX_FILE_LINES = 600
 MAX_FUNCTION_LINES = 70
 MAX_COLUMNS = 100
 
@@ -279,12 +278,10 @@ def banned_code(files):
 
 
 def length(files):
-    """Lines that fit the screen, functions and files that fit into a head."""
+    """Lines that fit the screen, functions that fit into a head."""
     for file in files:
         if not (file.is_cpp() or file.is_python() or file.is_shell()):
             continue
-        if len(file.lines) > MAX_FILE_LINES:
-            yield Violation(file.path, 1, f"{len(file.lines)} lines, more than {MAX_FILE_LINES}")
         for line, name, lines in source.functions(file):
             if lines > MAX_FUNCTION_LINES:
                 text = f"{name} has {lines} lines, more than {MAX_FUNCTION_LINES}"

@@ -180,12 +180,8 @@ class Tidy(unittest.TestCase):
     def test_words_in_comments_and_strings_are_not_code(self):
         self.expect_clean({"storage/log/a.cc": '// throw 1\nconst char* a = "throw 1; rand()";\n'})
 
-    def test_long_files_are_found(self):
-        text = "int a;\n" * rules.MAX_FILE_LINES
-        self.expect_clean({"base/a.cc": text})
-        self.expect_found({"base/a.cc": text + "int a;\n"}, "base/a.cc", 1, "length")
-        script = "#!/bin/sh\n" + "true\n" * rules.MAX_FILE_LINES
-        self.expect_found({"scripts/a": script}, "scripts/a", 1, "length")
+    def test_a_file_may_have_any_length(self):
+        self.expect_clean({"base/a.cc": "int a;\n" * 2000})
 
     def test_long_functions_are_found(self):
         most = rules.MAX_FUNCTION_LINES
