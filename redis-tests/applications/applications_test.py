@@ -4,6 +4,7 @@ import contextlib
 import re
 import tempfile
 import time
+from functools import partial
 from pathlib import Path
 from typing import Callable, List, Sequence
 
@@ -157,6 +158,9 @@ def run(report: Report, server_command: str) -> None:
         if problem := install_node_packages():
             raise ServerFailure(problem)
         with Trial(wanted) as trial:
-            play(trial, server_command)
+            problem = report.problem_of(partial(play, trial, server_command))
             for each in trial.running:
-                report.add(f"{prefix}{each.application.name} ({each.ledger()})", each.problem)
+                name = f"{prefix}{each.application.name} ({each.ledger()})"
+                report.add(name, each.problem or problem)
+            for never_started in wanted[len(trial.running):]:
+                report.add(prefix + never_started.name, problem)

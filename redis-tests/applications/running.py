@@ -16,6 +16,7 @@ from typing import Dict, List, Optional, Sequence
 
 from applications.catalog import Application
 from applications.promises import Ledger
+from harness.processes import spawn
 from harness.servers import Endpoint
 
 PROGRAMS = Path(__file__).resolve().parent / "programs"
@@ -58,7 +59,7 @@ class Running:
         words = Template(command).substitute(self._environment, QUEUE=queue).split()
         with open(self._log, "ab") as log:
             # Many interpreters start at once, and should not keep the nodes from the processor.
-            return subprocess.Popen(
+            return spawn(
                 ["nice", "-n", "5", *words],
                 cwd=PROGRAMS,
                 env=self._environment,

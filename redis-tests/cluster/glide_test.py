@@ -11,6 +11,7 @@ from typing import Dict, List, Optional
 from clients.client_programs import install_node_packages
 from cluster.redis_cluster_test import PROGRESS, TIMEOUT_S, judge, members
 from harness.cluster import NODES, StartedCluster, eventually
+from harness.processes import spawn
 from harness.report import Report
 from harness.servers import ServerFailure
 
@@ -47,7 +48,7 @@ def through_failover(
         loads = {}
         for kind, nodes in kinds.items():
             ports = [str(cluster.endpoints[(leader + node) % NODES].port) for node in nodes]
-            loads[kind] = subprocess.Popen(
+            loads[kind] = spawn(
                 ["node", LOAD, kind, *ports],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,

@@ -12,6 +12,7 @@ from typing import Dict, Optional
 
 from clients.client_programs import install_node_packages, run_command
 from harness.cluster import NODES, StartedCluster, eventually
+from harness.processes import spawn
 from harness.report import Report
 
 HERE = Path(__file__).resolve().parent
@@ -69,7 +70,7 @@ def through_failover(server_command: str) -> Optional[str]:
         port = cluster.endpoints[survivor].port
         loads = {}
         for library, words in LIBRARIES.items():
-            loads[library] = subprocess.Popen(
+            loads[library] = spawn(
                 [*words, "--port", str(port), "--key", library],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,

@@ -12,8 +12,8 @@ from typing import Dict, List, NamedTuple, Optional
 
 from clients.client_programs import install_node_packages
 from harness.cluster import NODES, StartedCluster, eventually
+from harness.processes import spawn
 from harness.report import Report
-from harness.servers import ServerFailure
 
 HERE = Path(__file__).resolve().parent
 NAME = "cluster/rolling-restart/{}"
@@ -41,7 +41,7 @@ def start_loads(cluster: StartedCluster, libraries: List[str]) -> List[Load]:
         for node, endpoint in enumerate(cluster.endpoints):
             key = f"{library}:{node}"
             words = [*LIBRARIES[library], "--port", str(endpoint.port), "--key", key]
-            process = subprocess.Popen(
+            process = spawn(
                 words,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
@@ -115,20 +115,20 @@ def run(report: Report, server_command: str) -> None:
     libraries = [library for library in LIBRARIES if report.wants(NAME.format(library))]
     if not libraries:
         return
-    problem = install_node_packages() if libraries != ["python3-redis"] else None
-    cluster = StartedCluster(server_command) if problem is None else None
-    loads: List[Load] = []
     problems: Dict[str, str] = {}
-    try:
-        if cluster is not None:
+
+    def play() -> None:
+        cluster = StartedCluster(server_command)
+        loads: List[Load] = []
+        try:
             loads = start_loads(cluster, libraries)
-            problems = restart_all(cluster, loads)
-    except (OSError, subprocess.SubprocessError, ServerFailure) as error:
-        problem = f"{type(error).__name__}: {error}"
-    finally:
-        for load in loads:
-            load.process.kill()
-        if cluster is not None:
+            problems.update(restart_all(cluster, loads))
+        finally:
+            for load in loads:
+                load.process.kill()
             cluster.end()
+
+    problem = install_node_packages() if libraries != ["python3-redis"] else None
+    problem = problem or report.problem_of(play)
     for library in libraries:
         report.add(NAME.format(library), problem or problems.get(library) or None)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Callable, List, Optional, Set
 
 from harness.connection import Connection
+from harness.processes import spawn
 from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, Endpoint, ServerFailure
 
 NODES = 3
@@ -69,7 +70,7 @@ class StartedCluster:
         ]
         words += ["--id", str(node + 1), "--cluster-id", "redis-tests", "--peers", peers]
         with open(self._directory / f"log-{node}", "ab") as log:
-            self._processes[node] = subprocess.Popen(
+            self._processes[node] = spawn(
                 words, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT
             )
 

@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple, TypeVar
 
+from harness.processes import spawn
 from harness.resp import AGGREGATE_KINDS, BULK_KINDS, LINE_KINDS, Reply
 from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, Endpoint, ServerFailure, free_port
 
@@ -65,8 +66,8 @@ class Node:
 
     def start(self) -> None:
         with open(self._log, "ab") as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, env={**os.environ, **self.environment})
+            self.process = spawn(self.command, stdin=subprocess.DEVNULL, stdout=log,
+                                 stderr=log, env={**os.environ, **self.environment})
 
     def check_alive(self) -> None:
         if self.process is not None and self.process.poll() is not None:
@@ -156,7 +157,7 @@ class Link:
         if self._process is not None:
             self._process.send_signal(signal.SIGCONT)
             return
-        self._process = subprocess.Popen(self._command, stdout=subprocess.PIPE)
+        self._process = spawn(self._command, stdout=subprocess.PIPE)
         with self._process.stdout as output:
             if not select.select([output], [], [], START_TIMEOUT_S)[0] or not output.readline():
                 raise ServerFailure(f"does not listen: {shlex.join(self._command)}")

@@ -1,27 +1,22 @@
 """One line per test, the details of a failure under it, and the totals."""
 
-import multiprocessing
+import multiprocessing.connection
 import os
 import re
 import sys
-import time
-from typing import Callable, Dict, Iterable, List, Optional, Tuple
+from typing import Dict, Iterable, List, Optional
 
-# Returns its problem or raises.
-Test = Callable[[], Optional[str]]
-
-
-def problem_and_seconds(test: Test) -> Tuple[Optional[str], float]:
-    start = time.monotonic()
-    try:
-        problem = test()
-    except Exception as error:  # pylint: disable=broad-except
-        problem = f"{type(error).__name__}: {error}"
-    return problem, time.monotonic() - start
+from harness.time_limit import TIMEOUT_S, ForkedTest, Test, problem_and_seconds
 
 
 class Report:
-    def __init__(self, only: Optional[str] = None, left_out: Optional[str] = None) -> None:
+    def __init__(
+        self,
+        only: Optional[str] = None,
+        left_out: Optional[str] = None,
+        timeout_s: float = TIMEOUT_S,
+    ) -> None:
+        self._timeout_s = timeout_s
         self._only = only
         self._left_out = left_out
         self.passed = 0
@@ -51,19 +46,23 @@ class Report:
     def run(self, name: str, test: Test) -> None:
         """Runs `test` if the caller wants it."""
         if self.wants(name):
-            self.add(name, *problem_and_seconds(test))
+            self.add(name, *problem_and_seconds(test, self._timeout_s))
+
+    def problem_of(self, shared_part: Test) -> Optional[str]:
+        """Runs what several tests do together, within the time limit. The caller adds them."""
+        return problem_and_seconds(shared_part, self._timeout_s)[0]
 
     def run_side_by_side(self, tests: Dict[str, Test]) -> None:
         """For tests that share nothing and often wait for a reply: two run on each core."""
-        wanted = {name: test for name, test in tests.items() if self.wants(name)}
-        if not wanted:
-            return
-        processes = min(len(wanted), 2 * len(os.sched_getaffinity(0)))
-        with multiprocessing.get_context("fork").Pool(processes) as pool:
-            for name, outcome in zip(wanted, pool.imap(problem_and_seconds, wanted.values())):
-                self.add(name, *outcome)
-            pool.close()
-            pool.join()
+        waiting = [name for name in tests if self.wants(name)]
+        running: Dict[str, ForkedTest] = {}
+        while waiting or running:
+            while waiting and len(running) < 2 * len(os.sched_getaffinity(0)):
+                name = waiting.pop(0)
+                running[name] = ForkedTest(tests[name], self._timeout_s)
+            multiprocessing.connection.wait([each.pipe for each in running.values()], timeout=1)
+            for name in [name for name, each in running.items() if each.is_over()]:
+                self.add(name, *running.pop(name).finish())
 
     def finish(self) -> int:
         """Prints the totals; returns the exit code."""

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import List, Optional
 
 from harness.connection import Connection
+from harness.processes import spawn
 
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 20.0
@@ -81,7 +82,7 @@ class StartedServer:
         if executable is None:
             raise ServerFailure(f"{self._name}: cannot run {command[:1]}")
         with open(self._directory / "log", "wb") as log:
-            self._process = subprocess.Popen(
+            self._process = spawn(
                 [executable, *command[1:]],
                 stdin=subprocess.DEVNULL,
                 stdout=log,

@@ -13,6 +13,7 @@ from typing import Callable, Dict, Iterator, Optional, Sequence, Set
 from clients.client_programs import install_node_packages
 from cluster.probes import PATIENCE_S, Wrong, call, expect, on_new_cluster, text
 from harness.cluster import NODES, StartedCluster, eventually
+from harness.processes import spawn
 from harness.report import Test
 from harness.servers import ServerFailure
 
@@ -51,7 +52,7 @@ class Libraries:
         self._worker = self._start("sidekiq", WORKER)
 
     def _start(self, key: str, command: str) -> subprocess.Popen:
-        process = subprocess.Popen(
+        process = spawn(
             ["nice", "-n", "5", *command.split()],
             cwd=PROGRAMS,
             env={

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Callable, Dict, Optional, Sequence
 from urllib.parse import quote
 
+from harness.processes import spawn
 from harness.report import Report
 from harness.resp import encode_command
 from harness.servers import Endpoint
@@ -137,7 +138,7 @@ class RedisCli:
         """--stat prints a line per interval until it is stopped (on a terminal: at once)."""
         self.load(10)
         main, other = pty.openpty()
-        with subprocess.Popen(
+        with spawn(
             self.words("--stat", "-i", "0.1"), stdout=other, env=environment(self._endpoint)
         ) as process:
             os.close(other)
@@ -174,7 +175,7 @@ class RedisCli:
         return f"INFO lacks {missing}\n{show(result)}" if missing else None
 
     def subscribe(self) -> Optional[str]:
-        with subprocess.Popen(
+        with spawn(
             self.words("--csv", "subscribe", "news"),
             stdout=subprocess.PIPE,
             env=environment(self._endpoint),
@@ -189,7 +190,7 @@ class RedisCli:
         return None
 
     def monitor(self) -> Optional[str]:
-        with subprocess.Popen(
+        with spawn(
             self.words("monitor"), stdout=subprocess.PIPE, env=environment(self._endpoint)
         ) as process:
             first = process.stdout.readline()
@@ -204,7 +205,7 @@ class RedisCli:
         """On a terminal: the prompt, COMMAND DOCS for the hints, a reply, HELP, quit."""
         main, other = pty.openpty()
         variables = {**environment(self._endpoint), "TERM": "dumb", "HOME": "/nonexistent"}
-        with subprocess.Popen(
+        with spawn(
             self.words(), stdin=other, stdout=other, stderr=other, env=variables
         ) as process:
             os.close(other)

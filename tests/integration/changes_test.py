@@ -7,6 +7,7 @@ import unittest
 
 from migration_fixture import (ROOT, MigrationTest, Refused, contents, encode_command, value_of,
                                wait_for, write_at_random)
+from harness.processes import spawn
 
 
 def read_on(node, position, *options, login=()):
@@ -270,7 +271,7 @@ class Example(MigrationTest):
                    *(f"127.0.0.1:{node.port}" for node in cluster.nodes)]
 
         def start():
-            program = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+            program = spawn(command, stderr=subprocess.DEVNULL)
             self.addCleanup(program.wait)
             self.addCleanup(program.kill)
             return program

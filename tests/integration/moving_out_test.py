@@ -11,6 +11,7 @@ from pathlib import Path
 
 from migration_fixture import (LIBRARY, PEER, MigrationTest, Refused, contents, free_port,
                                replication, value_of, wait_for, write_at_random)
+from harness.processes import spawn
 
 
 class Replicas(MigrationTest):
@@ -132,8 +133,8 @@ class Files(MigrationTest):
         node = self.node()
         path = self.directory / "shown"
         with open(path, "wb") as output:
-            cli = subprocess.Popen(["redis-cli", "-p", str(node.port), "--replica"], stdout=output,
-                                   stderr=output)
+            cli = spawn(["redis-cli", "-p", str(node.port), "--replica"], stdout=output,
+                        stderr=output)
         self.addCleanup(cli.wait)
         self.addCleanup(cli.kill)
         wait_for(lambda: b"Logging commands" in path.read_bytes(), "it has its copy")

@@ -24,6 +24,16 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
+// A daemon is nobody's child, so a detached shell has to end it if the test is killed. That shell
+// goes when the directory of the pid file does.
+void kill_daemon_with_this_process(const std::string& pid_file) {
+  const std::string guard = R"sh(while [ -d "/proc/$0" ] && [ -d "${1%/*}" ]; do sleep 0.1; done
+                                 kill -KILL "$(cat "$1")")sh";
+  const Outcome outcome = run_program(
+      {"/usr/bin/setsid", "--fork", "/bin/sh", "-c", guard, std::to_string(::getpid()), pid_file});
+  ASSERT_EQ(outcome.exit, (Exit{0, 0})) << outcome.error;
+}
+
 class RedisStartTest : public ::testing::Test {
  protected:
   void write_conf(const std::string& lines) const {
@@ -71,6 +81,7 @@ TEST_F(RedisStartTest, TheConfigurationMayComeOnStandardInput) {
 
 TEST_F(RedisStartTest, ADaemonIsReadyWhenItsStartReturnsAndAFailedOneSaysWhy) {
   write_conf("daemonize yes\npidfile server.pid\nlogfile server.log\n");
+  kill_daemon_with_this_process(root_.file("server.pid"));
   const Outcome started = run_program({KVORUM_SERVER, conf_});
   ASSERT_EQ(started.exit, (Exit{0, 0})) << started.error;
   const std::string pid = read_file(root_.file("server.pid"));

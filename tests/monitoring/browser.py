@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 from typing import Any, Optional
 
-from nodes import temporary_directory
+from nodes import spawn, temporary_directory
 
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
          "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
@@ -23,7 +23,7 @@ class Browser:
         if os.geteuid() == 0:
             flags.append("--no-sandbox")  # it does not start as root otherwise
         # Chromium reads calls from descriptor 3, and writes to 4.
-        self._process = subprocess.Popen(
+        self._process = spawn(
             ["sh", "-c", 'exec chromium "$@" 3<&0 4>&1 </dev/null >/dev/null', "sh", *flags],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, bufsize=0)
         test.addCleanup(self._close)

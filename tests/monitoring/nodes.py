@@ -16,6 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "redis-tests"))
 
 from harness.connection import Connection  # noqa: E402
+from harness.processes import spawn  # noqa: E402
 from harness.resp import Reply  # noqa: E402
 from harness.servers import free_port  # noqa: E402
 
@@ -73,7 +74,7 @@ class Node:
         command = [os.environ["KVORUM_SERVER"], "--port", str(self.port), "--data-dir",
                    str(self.data), "--metrics-port", str(self.http_port), *self.flags]
         with open(self.directory / "log", "ab") as log:
-            self.process = subprocess.Popen(
+            self.process = spawn(
                 command, cwd=self.directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env={**os.environ, "KVORUM_FAIL_POINTS": fail_points})
         self._test.addCleanup(end, self.process)

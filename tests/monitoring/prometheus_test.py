@@ -7,7 +7,7 @@ import unittest
 from urllib.parse import urlencode
 
 from nodes import (ROOT, cluster, create_and_share, end, eventually, free_port, get, leader_among,
-                   metric_names, temporary_directory, two_regions)
+                   metric_names, spawn, temporary_directory, two_regions)
 
 ALERTS = ROOT / "monitoring/alerts.yml"
 DASHBOARD = ROOT / "monitoring/grafana-dashboard.json"
@@ -119,7 +119,7 @@ class Scraped(unittest.TestCase):
             "scrape_configs": [{"job_name": "kvorum", "static_configs": [{"targets": targets}]}]}))
         self.port = free_port()
         with open(directory / "log", "wb") as log:
-            self.addCleanup(end, subprocess.Popen(
+            self.addCleanup(end, spawn(
                 ["prometheus", f"--config.file={directory}/prometheus.yml",
                  f"--storage.tsdb.path={directory}/data",
                  f"--web.listen-address=127.0.0.1:{self.port}"], stdout=log, stderr=log))

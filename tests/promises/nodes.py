@@ -10,6 +10,7 @@ from typing import Callable, Dict, Iterator, List, Optional, Sequence, Union
 
 from harness.cluster import eventually
 from harness.connection import Connection
+from harness.processes import spawn
 from harness.resp import Reply, encode_command
 from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, free_port
 
@@ -54,7 +55,7 @@ class Node:
 
     def start(self) -> None:
         with self._log.open("ab") as log:
-            self._process = subprocess.Popen(
+            self._process = spawn(
                 self.command_line, cwd=self.directory.parent, env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         wait_until(self._is_loaded, f"{self.directory.name} is loaded")
