@@ -50,4 +50,10 @@ gtest_discover_tests(
   DISCOVERY_TIMEOUT 60
   PROPERTIES LABELS simulation TIMEOUT 3600)
 
+add_test(NAME simulate_script_test
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/simulate_script_test.py)
+set_tests_properties(
+  simulate_script_test PROPERTIES LABELS simulation TIMEOUT ${timeout_s} ENVIRONMENT
+                                  KVORUM_SIMULATOR=$<TARGET_FILE:kvorum_simulator>)
+
 add_subdirectory(regions)

@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "base/text.h"
+#include "tests/simulation/memory_limit.h"
 
 namespace kvorum::simulation {
 
@@ -19,6 +20,19 @@ char abort_text[160];
 
 double seconds_since(Clock::time_point start) {
   return std::chrono::duration<double>(Clock::now() - start).count();
+}
+
+Result run_seed(const CampaignOptions& options, uint64_t seed, bool repeats) {
+  const MemoryLimit limit(
+      options.memory_limit_mib,
+      base::concat("\nfailed: seed ", seed, ": more than ", options.memory_limit_mib,
+                   " MiB of memory\nreplay: ", replay_command(seed, options.flag), "\n"));
+  Result result = options.simulate(seed, options.print);
+  if (repeats && result.failure.empty() &&
+      options.simulate(seed, /*print=*/false).trace_hash != result.trace_hash) {
+    result.failure = "the same seed has gone another way the second time";
+  }
+  return result;
 }
 
 }  // namespace
@@ -45,12 +59,8 @@ CampaignResult run_campaign(const CampaignOptions& options,
     std::snprintf(abort_text, sizeof(abort_text), "\nfailed: seed %llu: a CHECK; replay: %s\n",
                   static_cast<unsigned long long>(seed),
                   replay_command(seed, options.flag).c_str());
-    Result result = options.simulate(seed, options.print);
     const bool repeats = options.repeat_every != 0 && seed % options.repeat_every == 0;
-    if (repeats && result.failure.empty() &&
-        options.simulate(seed, /*print=*/false).trace_hash != result.trace_hash) {
-      result.failure = "the same seed has gone another way the second time";
-    }
+    const Result result = run_seed(options, seed, repeats);
     ++total.seeds;
     total.virtual_seconds += static_cast<double>(result.virtual_us) / 1e6 * (repeats ? 2 : 1);
     total.operations += result.operations;

@@ -19,6 +19,7 @@ struct CampaignOptions {
   bool print = false;          // each seed's events
   uint64_t repeat_every = 50;  // runs every so many-th seed twice, and compares; 0: never
   bool stop_at_failure = true;
+  uint64_t memory_limit_mib = 2048;  // a seed that passes it ends the process
   // The kind of world, and the simulator's flag that chooses it.
   Result (*simulate)(uint64_t seed, bool print) = simulation::simulate;
   std::string flag;

@@ -1,7 +1,7 @@
 // Runs seeds of the cluster simulator; docs/testing.md says what that proves.
 //
 //   kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] [--seconds S]
-//                    [--trace | --print] [--quiet] [--keep-going]
+//                    [--memory-mib N] [--trace | --print] [--quiet] [--keep-going]
 //
 // With --regions each seed is a world of several regions. --seed runs that one alone.
 // Prints a line for every failed seed, with the command that replays it, then a summary. Exit code
@@ -49,6 +49,8 @@ Arguments parse(int count, char** values) {
       arguments.campaign.seeds = std::strtoull(values[++i], nullptr, 10);
     } else if (name == "--seconds" && has_value) {
       arguments.campaign.seconds = std::strtod(values[++i], nullptr);
+    } else if (name == "--memory-mib" && has_value) {
+      arguments.campaign.memory_limit_mib = std::strtoull(values[++i], nullptr, 10);
     } else {
       arguments.valid = false;
     }
@@ -85,7 +87,7 @@ int main(int count, char** values) {
   if (!arguments.valid) {
     std::fprintf(stderr,
                  "usage: kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] "
-                 "[--seconds S] [--trace | --print] [--quiet] [--keep-going]\n");
+                 "[--seconds S] [--memory-mib N] [--trace | --print] [--quiet] [--keep-going]\n");
     return 2;
   }
   kvorum::simulation::announce_seed_on_abort();
