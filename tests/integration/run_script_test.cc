@@ -17,6 +17,7 @@
 namespace kvorum::integration {
 namespace {
 
+using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 using ::testing::MatchesRegex;
 
@@ -46,7 +47,7 @@ class Script {
     process_ =
         std::make_unique<Process>(words, Process::Environment{}, output_, output_ + "-error");
   }
-  // Without this its nodes would go on after the test.
+  // Its nodes have to be gone before their directory is removed.
   ~Script() { stop(); }
 
   bool serves() {
@@ -101,6 +102,20 @@ TEST(RunScriptTest, ThreeNodesBecomeFiveAndNothingIsLeftRunning) {
     expected.insert(base::concat("node-", node, ".log"));
   }
   EXPECT_EQ(files, expected);
+}
+
+TEST(RunScriptTest, ShowsTheProgressOfTheBuildAndItsNodesEndWhenItIsKilled) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(3);
+  Script script(directory, port, "3");
+  ASSERT_TRUE(script.serves()) << script.output();
+  EXPECT_THAT(script.output(), ContainsRegex("about [0-9]+ minutes"));
+  EXPECT_THAT(script.output(), ContainsRegex("\\[[#.]+\\] step [0-9]+ of [0-9]+"));
+
+  EXPECT_EQ(script.stop(SIGKILL), (Exit{-1, SIGKILL}));
+  for (int each = port; each < port + 3; ++each) {
+    EXPECT_TRUE(eventually([each] { return !listens(each); })) << each;
+  }
 }
 
 TEST(RunScriptTest, WithTlsOnlyClientsWithItsCertificatesAreServed) {
