@@ -13,6 +13,10 @@ add_test(NAME tidy.planted_violations_are_found
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 list(APPEND tests tidy.planted_violations_are_found)
 
+add_test(NAME tidy.test_script COMMAND ${Python3_EXECUTABLE}
+                                       ${CMAKE_CURRENT_SOURCE_DIR}/test_script_test.py)
+list(APPEND tests tidy.test_script)
+
 # No other test starts these, and they import modules of other folders.
 foreach(script IN ITEMS bench redis-suite)
   add_test(NAME tidy.${script}_starts COMMAND ${CMAKE_SOURCE_DIR}/scripts/${script} --help)

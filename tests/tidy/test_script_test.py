@@ -1,0 +1,53 @@
+"""How scripts/test chooses tests, and how it and .ci/run add up results."""
+
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+PARTS = Path(__file__).resolve().parents[2] / "scripts/test.d"
+
+
+class TestScript(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def bash(self, part, script, *arguments):
+        command = ["bash", "-c", f'set -uo pipefail; source "$0"; {script}', PARTS / part]
+        return subprocess.run([*command, *arguments], cwd=self.directory, capture_output=True,
+                              text=True, timeout=60, check=False)
+
+    def chosen_tests(self, left_out):
+        (self.directory / "CTestTestfile.cmake").write_text("".join(
+            f"add_test(t{n} true)\nset_tests_properties(t{n} PROPERTIES LABELS l{n % 2})\n"
+            for n in range(1, 31)))
+        script = 'chosen=$(ctest -N -L l0 | tests_except "$1") && ctest -I "$chosen"'
+        result = self.bash("selection.sh", script, left_out)
+        return result.returncode, list(map(int, re.findall(r"Start +\d+: t(\d+)", result.stdout)))
+
+    def test_any_number_of_groups_leaves_tests_out(self):
+        left_out = "|".join(f"^t({n}|x)$" for n in range(3, 27))
+        self.assertEqual(self.chosen_tests(left_out), (0, [2, 28, 30]))
+
+    def test_an_empty_pattern_leaves_nothing_out(self):
+        self.assertEqual(self.chosen_tests(""), (0, list(range(2, 31, 2))))
+
+    def test_an_invalid_pattern_runs_nothing_and_fails(self):
+        self.assertEqual(self.chosen_tests("t(2"), (1, []))
+
+    def totals(self, *parts):
+        script = 'for part; do run part sh -c "$part"; done; finish'
+        result = self.bash("totals.sh", script, *parts)
+        return result.returncode, result.stdout.splitlines()[-1]
+
+    def test_the_last_line_adds_up_the_parts(self):
+        first = "echo 1 passed, 0 failed; echo 7 passed, 0 failed"
+        self.assertEqual(self.totals(first, "echo 5 passed, 0 failed"), (0, "12 passed, 0 failed"))
+        self.assertEqual(self.totals("echo 3 passed, 2 failed; exit 1", first),
+                         (1, "10 passed, 2 failed"))
+        self.assertEqual(self.totals(first, "exit 1"), (1, "7 passed, 1 failed"))
+
+
+if __name__ == "__main__":
+    unittest.main()
