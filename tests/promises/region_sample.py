@@ -28,6 +28,8 @@ APART = ["INCRBY counter 7", "APPEND text -{name}", "RPUSH list {name}", "HSET h
          "PFADD visitors {name}", "SETBIT bits {number} 1", "SET only-{name} v EXAT 32503680000"]
 # What that gives, if `us` has written first.
 MERGED = {"GET counter": "128", "GET text": "start-us-us-eu-eu", "LINDEX created 0": "us"}
+# From version 13 on, the earlier of two expiries holds for a new counter.
+WINDOW = ["INCR window", "EXPIREAT window 325036800{reverse}"]
 
 
 def kinds(version: int) -> List[str]:
@@ -62,7 +64,8 @@ def run(node: Node, database: int, lines: Sequence[str]) -> None:
     node.do("SELECT", database)
     for line in lines:
         name = node.directory.name
-        node.do(*contents.words_of(line.format(name=name, number=10 + NAMES.index(name))))
+        index = NAMES.index(name)
+        node.do(*contents.words_of(line.format(name=name, number=10 + index, reverse=11 - index)))
 
 
 def meet(nodes: Sequence[Node]) -> None:
@@ -105,11 +108,12 @@ def write(server: Path, version: int, work: Path, clock: Environment) -> None:
                                for node in nodes), "the regions are at rest")
 
         eu.stop()
+        window = WINDOW if version >= 13 else []
         run(us, HOME_OF_US, ["XADD at-home 1-1 name us"])
-        run(us, SHARED, [*APART, "DEL deleted", "SAVE", *APART])
+        run(us, SHARED, [*APART, "DEL deleted", "SAVE", *APART, *window])
         us.stop()
         start(eu)
-        run(eu, SHARED, [*APART, "SAVE", *APART])
+        run(eu, SHARED, [*APART, "SAVE", *APART, *window])
         if eu.info("regions")["region_bases"] == "0":
             raise Broken("the sample has no bases")
 
