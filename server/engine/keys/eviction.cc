@@ -92,6 +92,7 @@ void Eviction::options_changed() {
   follow_use_of_keys();
   ceiling_bytes_ = SIZE_MAX;
   fitted_at_ = {};
+  others_.wait_us = others_.wait_at_new_limit_us;
   wait_.reset();
 }
 

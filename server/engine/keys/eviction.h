@@ -38,6 +38,9 @@ class Eviction {
     // An excess that this region's clients have not caused is left to the others, until it has not
     // shrunk for so long.
     int64_t wait_us = 0;
+    // Takes the place of `wait_us` when the options change: a new limit acts at once, before the
+    // next set_other_regions().
+    int64_t wait_at_new_limit_us = 0;
   };
   void set_other_regions(OtherRegions others);
   // Writes of other regions have been applied since used_bytes() was this.

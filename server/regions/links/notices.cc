@@ -102,26 +102,35 @@ void Notices::tick(std::span<const Neighbour> neighbours, bool merging) {
           neighbours);
 }
 
-// The regions take turns by their ids. One with a higher limit would not evict for this excess.
-Eviction::OtherRegions Notices::other_regions(bool merging) const {
-  const int64_t now_us = node_.clock().patience_us();
+bool Notices::is_recent(const Heard& heard) const {
   const int64_t timeout_us = 1000 * node_.options().values().region_timeout_ms;
-  Eviction::OtherRegions others;
+  return node_.clock().patience_us() - heard.at_us <= timeout_us;
+}
+
+// The regions take turns by their ids. One with a higher limit would not evict for this excess.
+int64_t Notices::eviction_wait_us(bool limit_is_new, bool merging) const {
   bool any_evicts = false;
   int64_t earlier = 0;
   for (const auto& [region, heard] : heard_) {
-    if (now_us - heard.at_us > timeout_us) continue;
-    others.rank_by_use |= heard.notice.ranks_by_use;
+    if (!is_recent(heard)) continue;
     // An operator may be setting this limit in all regions, and their notices be on the way.
-    const bool evicts =
-        now_us < limit_is_new_until_us_ ||
-        (heard.notice.limit_bytes != 0 && heard.notice.limit_bytes <= told_limit_bytes_);
+    const bool evicts = limit_is_new || (heard.notice.limit_bytes != 0 &&
+                                         heard.notice.limit_bytes <= told_limit_bytes_);
     any_evicts |= evicts;
     if (evicts && region < ledger_.self()) ++earlier;
   }
-  if (!any_evicts || node_.region_status().shared == 0) return others;
-  others.wait_us = (1 + 2 * earlier) * kEvictionTurnUs + (merging ? kEvictionWaitInMergeUs : 0);
-  return others;
+  if (!any_evicts || node_.region_status().shared == 0) return 0;
+  return (1 + 2 * earlier) * kEvictionTurnUs + (merging ? kEvictionWaitInMergeUs : 0);
+}
+
+Eviction::OtherRegions Notices::other_regions(bool merging) const {
+  const auto ranks_by_use = [this](const auto& each) {
+    return is_recent(each.second) && each.second.notice.ranks_by_use;
+  };
+  const bool limit_is_new = node_.clock().patience_us() < limit_is_new_until_us_;
+  return {.rank_by_use = std::ranges::any_of(heard_, ranks_by_use),
+          .wait_us = eviction_wait_us(limit_is_new, merging),
+          .wait_at_new_limit_us = eviction_wait_us(/*limit_is_new=*/true, merging)};
 }
 
 uint32_t Notices::lowest_version() const {

@@ -43,6 +43,8 @@ class Notices {
 
   [[nodiscard]] std::vector<link::Notice::Use> take_uses();
   void pass_on(link::Notice notice, std::span<const Neighbour> neighbours) const;
+  [[nodiscard]] bool is_recent(const Heard& heard) const;
+  [[nodiscard]] int64_t eviction_wait_us(bool limit_is_new, bool merging) const;
   [[nodiscard]] Eviction::OtherRegions other_regions(bool merging) const;
 
   Node& node_;

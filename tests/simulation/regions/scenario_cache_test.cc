@@ -140,6 +140,7 @@ TEST(RegionCacheTest, OneRegionEvictsForAnExcessThatAllHave) {
   story.form();
   fill_cache(story, kA, "old", 100);
   story.expect_agreement();
+  configure_cache(story, "maxmemory-policy allkeys-random");
   const size_t limit = cache_bytes(story);
   const auto expect_full = [&] {
     story.run_ms(4000);
@@ -151,8 +152,7 @@ TEST(RegionCacheTest, OneRegionEvictsForAnExcessThatAllHave) {
   story.expect_agreement();
   std::vector<RegionClient> operators = {story.client(kA), story.client(kB), story.client(kC)};
   for (RegionClient& each : operators) {
-    each.send({"CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory",
-               std::to_string(limit)});
+    each.send({"CONFIG", "SET", "maxmemory", std::to_string(limit)});
   }
   for (RegionClient& each : operators) EXPECT_EQ(each.answer(), "OK");
   expect_full();
@@ -170,10 +170,10 @@ TEST(RegionCacheTest, ARegionEvictsForWritesOfOneWithoutALimit) {
   story.form();
   fill_cache(story, kA, "old", 50);
   story.expect_agreement();
+  // The policy first: without one, the system database counts too.
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory-policy allkeys-lru"), "OK");
   const size_t limit = cache_bytes(story, kB);
-  EXPECT_EQ(
-      story.ask(kB, base::concat("CONFIG SET maxmemory-policy allkeys-lru maxmemory ", limit)),
-      "OK");
+  EXPECT_EQ(story.ask(kB, base::concat("CONFIG SET maxmemory ", limit)), "OK");
   story.run_ms(1500);
   fill_cache(story, kA, "new", 50);
   story.run_ms(300);
