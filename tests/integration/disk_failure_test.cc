@@ -76,13 +76,14 @@ TEST_F(DiskFailureTest, WritesAreRefusedWhileTheDiskIsFullAndTakenWhenThereIsRoo
 }
 
 TEST_F(DiskFailureTest, ReadsGoOnWhileTheDiskIsFull) {
-  ASSERT_TRUE(server_.start({}, "wal.write:after:5:times:always=enospc"));
+  ASSERT_TRUE(server_.start({}, "wal.write:after:20:times:always=enospc"));
   const std::unique_ptr<Client> client = server_.connect();
   std::string last = "OK";
   long long kept = 0;
   while ((last = client->ask({"INCR", "counter"})) == std::to_string(kept + 1)) ++kept;
   EXPECT_THAT(last, StartsWith("-MISCONF"));
-  EXPECT_EQ(client->ask({"GET", "counter"}), kept == 0 ? "(nil)" : std::to_string(kept));
+  EXPECT_GT(kept, 0);
+  EXPECT_EQ(client->ask({"GET", "counter"}), std::to_string(kept));
   EXPECT_THAT(client->ask({"SET", "a", "1"}), StartsWith("-MISCONF"));
   EXPECT_EQ(client->ask({"MULTI"}), "OK");
   EXPECT_THAT(client->ask({"SET", "a", "1"}), StartsWith("-MISCONF"));

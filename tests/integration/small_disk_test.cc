@@ -121,11 +121,13 @@ TEST_F(SmallDiskTest, AClusterHealsWhenThereIsRoomOnItsFullDisks) {
     if (!mount(cluster.node(node))) return;
   }
   ASSERT_TRUE(cluster.start()) << cluster.logs();
-  // So soon after their birth that they hold no spare files yet: with those they would never run
-  // out of room.
   overwrite(*cluster.connect(cluster.wait_for_leader()), 1);
   for (const auto& disk : disks_) disk->fill();
-  EXPECT_TRUE(eventually([&] { return cluster.ask(1, {"SET", key_of(0), value(0)}) != "OK"; }));
+  // New keys: overwriting old ones could go on for ever in the spare files that the nodes hold.
+  int added = 0;
+  EXPECT_TRUE(eventually([&] {
+    return cluster.ask(1, {"SET", "new" + std::to_string(++added), value(0)}) != "OK";
+  }));
   cluster.kill(2);
   ASSERT_TRUE(cluster.node(2).start()) << cluster.logs();
   for (const auto& disk : disks_) disk->make_room();

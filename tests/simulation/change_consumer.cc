@@ -44,10 +44,10 @@ bool ChangeConsumer::is_bound(Endpoint node) const {
   if (found == promises_.end()) return false;
   const Promise& promise = found->second;
   SimulatedNode& machine = *nodes_[node - 1];
-  // A node also gives up its log if its disk is full, or when it takes the leader's snapshot.
+  // A node also gives up its log if room is short, or when it takes the leader's snapshot.
   return machine.generation() == promise.generation && machine.loaded() &&
          world_.now_us() - promise.given_us < kMinuteOfFastClockUs &&
-         world_.faults.of(Fault::kDiskFull) == 0 &&
+         world_.faults.of(Fault::kDiskFull) == 0 && world_.parameters.disk_bytes == UINT64_MAX &&
          world_.faults.of(Fault::kLogReplaced) == promise.replaced_logs;
 }
 

@@ -150,7 +150,8 @@ TEST_F(ScenarioPositionsTest, WaitForRareKeysKeepsItsPositionAndEndsWithANewerOn
   ASSERT_EQ(waiting.ask({"CHANGES", position, "BLOCK", "0", "MATCH", "quiet:*"}, 10), "silence");
   write_through_snapshots();
   EXPECT_EQ(first_set_after(position), "");  // as after a reconnect
-  EXPECT_EQ(waiting.answer(30'000), "[" + newest_position() + " []]");
+  const std::string answer = waiting.answer(30'000);
+  EXPECT_EQ(answer, "[" + newest_position() + " []]");
 }
 
 TEST_F(ScenarioPositionsTest, ManyPausedConsumersKeepTheirPositions) {

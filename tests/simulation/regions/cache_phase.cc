@@ -62,6 +62,17 @@ void CachePhase::set_policy() {
 }
 
 void CachePhase::set_limits(size_t bytes) {
+  // A node that is loading would change only its own value.
+  const auto none_loads = [this] {
+    return std::ranges::all_of(sites_, [](Site* site) {
+      return std::ranges::all_of(site->nodes(), [](const auto& each) {
+        return each->node() == nullptr || each->loaded();
+      });
+    });
+  };
+  if (!federation_.run_until(none_loads, federation_.plan().world.heal_us)) {
+    world_.fail("healed, and still a node of the cache is loading");
+  }
   for (Site* site : sites_) demand(*site, {"CONFIG", "SET", "maxmemory", std::to_string(bytes)});
 }
 

@@ -279,7 +279,7 @@ TEST_F(SharedCommands, LogWhatTheyMeanEvenIfNothingChangesHere) {
       {"ZADD z 1 a", {kElements}},
       {"ZADD z XX 1 a", {}},
       {"PERSIST n", {kExpiry}},
-      {"PERSIST x", {}},
+      {"PERSIST x", {kExpiry}},
       {"SMOVE s t a", {kElements, kElements}},
       {"SINTERSTORE x y", {kOverwrite}},
       {"BITOP OR x y", {kOverwrite}},
