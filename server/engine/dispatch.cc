@@ -123,6 +123,13 @@ void take_back(CommandContext& context, size_t reply_begin) {
   context.reply.error(error);
 }
 
+// What the messages and events of a command wait for, if it has made no record: what it has read,
+// and its client's earlier writes.
+[[gnu::noinline]] Position record_behind_messages(Node& node, const Session& session) {
+  if (!node.log().leading()) return session.last_write;
+  return std::max(session.last_write, position_shown(node));
+}
+
 // MONITOR shows a command after it ran, as in Redis: SELECT with its new database, EXEC after the
 // commands that it ran.
 [[gnu::noinline]] void show_to_monitors(const CommandContext& context) {
@@ -272,7 +279,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   OutputKind read_kind = OutputKind::kRead;
   if (node_.publications().any()) {
     if (node_.publications().any_message()) read_kind = OutputKind::kPublishingRead;
-    node_.publications().publish(recorded ? record : session.last_write, &session);
+    node_.publications().publish(recorded ? record : record_behind_messages(node_, session),
+                                 &session);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();
   const bool revocable =

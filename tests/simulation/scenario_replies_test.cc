@@ -1,0 +1,78 @@
+// What replies, errors and messages show, above all of records that are not committed, or are lost.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::StartsWith;
+
+class ScenarioRepliesTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    story.elect();
+    leader = story.leader();
+    follower = story.follower();
+    story.run_ms(200);
+  }
+  void TearDown() override { story.expect_recovery(); }
+
+  void commit(std::initializer_list<std::string_view> words) {
+    EXPECT_EQ(story.client(leader).ask(words), "OK");
+    story.run_ms(200);
+  }
+  void write_in_vain(std::initializer_list<std::string_view> words) {
+    story.cut_off(leader);
+    EXPECT_EQ(story.client(leader).ask(words, 5), "silence");
+  }
+  // Soon enough for the old leader to learn the fate of its records before it assumes an outage.
+  void replace_leader() {
+    ASSERT_TRUE(step_until(
+        story, [&] { return story.leader() != 0 && story.leader() != leader; }, 5 * kSecondUs));
+    story.run_ms(20);
+    story.reconnect();
+  }
+  void delay_commits(int64_t ms) {
+    for (const auto& node : story.simulation().nodes()) {
+      node->stick_disk(story.simulation().world().now_us() + 1000 * ms);
+    }
+  }
+
+  Scenario story{3};
+  Endpoint leader = 0, follower = 0;
+};
+
+constexpr std::string_view kPublishValue =
+    "return redis.call('publish', 'c', redis.call('get', 'k'))";
+
+TEST_F(ScenarioRepliesTest, LostValueIsNotPublished) {
+  ScenarioClient subscriber = subscriber_at(story, leader, "c");
+  write_in_vain({"SET", "k", "never"});
+  EXPECT_EQ(story.client(leader).ask({"EVAL", kPublishValue, "0"}, 5), "silence");
+  replace_leader();
+  EXPECT_EQ(subscriber.answer(), "silence");
+}
+
+TEST_F(ScenarioRepliesTest, MessageReachesOtherNodesAfterTheCommitOfWhatWasRead) {
+  ScenarioClient subscriber = subscriber_at(story, follower, "c");
+  delay_commits(250);
+  story.client(leader).send({"SET", "k", "late"});
+  story.client(leader).send({"EVAL", std::string(kPublishValue), "0"});
+  EXPECT_EQ(subscriber.answer(150), "silence");
+  EXPECT_EQ(subscriber.answer(), "[message c late]");
+}
+
+TEST_F(ScenarioRepliesTest, LostDeleteCausesNoKeymiss) {
+  commit({"SET", "k", "v"});
+  commit({"CONFIG", "SET", "notify-keyspace-events", "Em"});
+  ScenarioClient subscriber = subscriber_at(story, leader, "__keyevent@0__:keymiss");
+  write_in_vain({"DEL", "k"});
+  EXPECT_EQ(story.client(leader).ask({"GET", "k"}, 5), "silence");
+  replace_leader();
+  EXPECT_EQ(subscriber.answer(), "silence");
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
