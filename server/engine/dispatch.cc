@@ -23,6 +23,7 @@
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
 
@@ -125,8 +126,19 @@ void take_back(CommandContext& context, size_t reply_begin) {
 
 // What the messages and events of a command wait for, if it has made no record: what it has read,
 // and its client's earlier writes.
-[[gnu::noinline]] Position record_behind_messages(Node& node, const Session& session) {
-  if (!node.log().leading()) return session.last_write;
+[[gnu::noinline]] Position record_behind_messages(Node& node, const Session& session,
+                                                  const std::optional<Gate>& gate) {
+  RecordLog& log = node.log();
+  if (!log.leading()) return session.last_write;
+  // Without a lease another leader may have changed what was read. A message can only wait for a
+  // record, and the commit of a new one proves that there was no such change.
+  if (gate.has_value() && gate->read_us != INT64_MIN && node.publications().any_message() &&
+      !log.disk_full() && node.cluster_status().version >= storage::kSystemDatabaseVersion) {
+    node.keys().change({.kind = storage::EffectKind::kSet,
+                        .database = storage::kSystemDatabase,
+                        .key = storage::kScriptRanKey});
+    return log.seal();
+  }
   return std::max(session.last_write, position_shown(node));
 }
 
@@ -279,7 +291,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   OutputKind read_kind = OutputKind::kRead;
   if (node_.publications().any()) {
     if (node_.publications().any_message()) read_kind = OutputKind::kPublishingRead;
-    node_.publications().publish(recorded ? record : record_behind_messages(node_, session),
+    node_.publications().publish(recorded ? record : record_behind_messages(node_, session, gate),
                                  &session);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();

@@ -80,7 +80,7 @@ constexpr HoldRule kHoldRules[] = {
     {Verdict::kHold,
      [](const Attempt& a) {
        return (a.cluster().transferring || a.cluster().being_removed) && !a.does(kChanges) &&
-              a.does(kReadOnly) &&
+              (a.does(kReadOnly) || (a.is(kExec) && !a.session.watches.keys().empty())) &&
               !a.node.cluster_interface().lease_covers(a.node.clock().monotonic_us());
      }},
     {Verdict::kRun, [](const Attempt& a) { return !a.does(kChanges); }},

@@ -191,7 +191,7 @@ TEST_F(ScenarioMessagesTest, AScriptThatHasPublishedIsNotCalledSafeToRepeat) {
   EXPECT_THAT(
       publisher.ask({"EVAL", "redis.call('PUBLISH', 'c', 'm') return redis.call('GET', 'k')", "0"}),
       testing::StartsWith("-TIMEOUT"));
-  EXPECT_THAT(heard_near_, testing::ElementsAre("[message c m]"));
+  EXPECT_THAT(heard_near_, testing::IsEmpty());  // its read is not confirmed, but may still be
   story_.expect_recovery();
 }
 

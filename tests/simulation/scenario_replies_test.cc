@@ -74,5 +74,38 @@ TEST_F(ScenarioRepliesTest, LostDeleteCausesNoKeymiss) {
   EXPECT_EQ(subscriber.answer(), "silence");
 }
 
+// The others may have elected a leader by now, which may have changed the key.
+TEST_F(ScenarioRepliesTest, WatchedExecNeedsConfirmedLeadership) {
+  ScenarioClient subscriber = subscriber_at(story, leader, "c"), client = story.client(leader);
+  EXPECT_EQ(client.ask({"WATCH", "k"}), "OK");
+  client.ask({"MULTI"});
+  client.ask({"PUBLISH", "c", "m"});
+  story.cut_off(leader);
+  const auto lease_ended = [&] {
+    return !replica_of(story, leader)
+                .lease_covers(story.node(leader).node()->clock().monotonic_us());
+  };
+  ASSERT_TRUE(step_until(story, lease_ended, kSecondUs));
+  client.send({"EXEC"});
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(subscriber.answer(), "silence");
+}
+
+TEST_F(ScenarioRepliesTest, WatchedExecPublishesOnceWithoutLeases) {
+  commit({"CONFIG", "SET", "lease-based-reads", "no"});
+  ScenarioClient subscriber = subscriber_at(story, follower, "c");
+  story.run_ms(200);
+  for (const Endpoint node : {leader, follower}) {
+    ScenarioClient client = story.client(node);
+    client.ask({"WATCH", "k"});
+    client.ask({"MULTI"});
+    client.ask({"PUBLISH", "c", "m"});
+    EXPECT_EQ(client.ask({"EXEC"}), "[1]");
+    EXPECT_EQ(subscriber.answer(), "[message c m]");
+    EXPECT_EQ(subscriber.answer(500), "silence");
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

@@ -111,6 +111,8 @@ void exec(CommandContext& context) {
   }
   const bool broken = session.multi.broken;
   const bool touched = session.watches.touched() || watched_expired(context);
+  // That no watched key has changed is a read: a newer leader may know better.
+  context.keys.basis().reads |= !broken && !touched && !session.watches.keys().empty();
   const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
   context.node.transactions().discard(session);
   context.node.cluster_interface().unwatch(session);
