@@ -22,6 +22,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
+#include "server/engine/uncommitted_settings.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 
@@ -100,6 +101,27 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
   const Placement placement = node.cluster_interface().catch_up(session);
   return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
+}
+
+// Cheap tests that spare most commands the look-ups of uncommitted_settings.h.
+bool users_may_be_uncommitted(Node& node) {
+  return node.access().changed_at() > node.log().commit().lsn;
+}
+
+bool may_meet_uncommitted_settings(Node& node, const Session& session, const Command& command) {
+  using namespace command_flag;
+  return users_may_be_uncommitted(node) || session.login.awaits_users ||
+         (command.flags & (kShowsOptions | kSetsUsers | kExec)) ||
+         (session.reads.wait.has_value() && node.log().leading());
+}
+
+// -NOPERM, -OOM and others may come from a right or a limit that is not committed. A refusal that
+// only says to ask again shows neither.
+std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error) {
+  if (command == nullptr || (command->flags & command_flag::kFromPeers)) return std::nullopt;
+  if (error.starts_with("TRYAGAIN") || error.starts_with("BUSY")) return std::nullopt;
+  if (!has_uncommitted_users(node) && !has_uncommitted_options(node)) return std::nullopt;
+  return Gate{.lsn = node.log().last().lsn, .deadline_us = node.gates().deadline_us()};
 }
 
 // Its options or its session ask for regions, so it may have to refuse keys while it is none.
@@ -183,6 +205,10 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   std::string error;
   const Command* command = node_.commands().resolve(session, arguments, error);
   if (error.empty()) {
+    if (may_meet_uncommitted_settings(node_, session, *command)) [[unlikely]] {
+      const Placement placement = place_by_committed_settings(node_, session, *command);
+      if (const auto waits = follow(placement, session, *command)) return *waits;
+    }
     if (!plainly_allowed(session, *command, arguments)) {
       if (const auto denied = deny_without_right(session, *command, arguments)) return *denied;
     }
@@ -249,6 +275,10 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // The handler looks keys up, and changes them with KeyAccess::change: each effect is added to the
   // open record and applied at once.
   keys.command_begins(session);
+  if (users_may_be_uncommitted(node_) && has_uncommitted_users(node_) &&
+      is_covered_by_gate(session, command)) {
+    keys.depend_on(log.last().lsn);
+  }
   gates.reply_begins(session);
   CommandContext context{node_, keys, session, command, arguments, session.writer()};
   call(context);
@@ -389,6 +419,11 @@ void Dispatch::call(CommandContext& context) {
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
+  // Not INFO, which has to answer when nothing can be committed.
+  if ((command.flags & command_flag::kShowsOptions) && (command.flags & command_flag::kAdmin) &&
+      has_uncommitted_options(node_)) {
+    context.keys.depend_on(node_.log().last().lsn);
+  }
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
   node_.clock().command_ended(node_.host().rough_monotonic_us());
   if (node_.monitors().anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
@@ -506,7 +541,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
   node_.tracking().command_refused(session);
   account_for_refusal(node_.statistics(), session, command, session.output.unsealed());
   session.apply_reply_mode();
-  seal(session, std::nullopt, OutputKind::kRead);
+  seal(session, refusal_gate(node_, command, error), OutputKind::kRead);
 }
 
 Execution Dispatch::protocol_error(Session& session, std::string_view message) {

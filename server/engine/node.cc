@@ -15,6 +15,7 @@
 #include "server/engine/session/script_interface.h"
 #include "server/engine/session/session_kind.h"
 #include "server/engine/shared_options.h"
+#include "server/engine/uncommitted_settings.h"
 
 namespace kvorum::server {
 
@@ -129,13 +130,16 @@ Session& Node::connect() {
   const uint64_t id = next_session_id_;
   next_session_id_ = next_client_id(options_.values(), id);
   Session& session = *(sessions_[id] = std::make_unique<Session>(id, host_));
-  access_->logins().begin(session);
+  connection_known(session);
   session.activity.created_us = session.activity.last_interaction_us = clock_.monotonic_us();
   ++statistics_.connections_received;
   return session;
 }
 
-void Node::connection_known(Session& session) { access_->logins().begin(session); }
+void Node::connection_known(Session& session) {
+  access_->logins().begin(session);
+  session.login.awaits_users |= has_uncommitted_users(*this);
+}
 
 void Node::disconnect(Session& session) {
   session.detach_owner();  // what is ended below may still write replies

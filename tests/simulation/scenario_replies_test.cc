@@ -107,5 +107,68 @@ TEST_F(ScenarioRepliesTest, WatchedExecPublishesOnceWithoutLeases) {
   }
 }
 
+TEST_F(ScenarioRepliesTest, LostPasswordDecidesNoLogin) {
+  commit({"ACL", "SETUSER", "bob", "on", ">old", "+@all"});
+  ScenarioClient with_old = story.client(leader), with_new = story.client(leader);
+  write_in_vain({"ACL", "SETUSER", "bob", "resetpass", ">new"});
+  with_old.send({"AUTH", "bob", "old"});
+  with_new.send({"AUTH", "bob", "new"});
+  replace_leader();
+  EXPECT_EQ(with_old.answer(), "OK");
+  EXPECT_THAT(with_new.answer(), StartsWith("-WRONGPASS"));
+}
+
+TEST_F(ScenarioRepliesTest, LostRightsAllowAndDenyNothing) {
+  commit({"ACL", "SETUSER", "bob", "on", ">pw", "~old", "+@all"});
+  ScenarioClient subscriber = subscriber_at(story, leader, "c"), bob = story.client(leader);
+  EXPECT_EQ(bob.ask({"AUTH", "bob", "pw"}), "OK");
+  write_in_vain({"ACL", "SETUSER", "bob", "resetkeys", "~new", "&c"});
+  bob.send({"GET", "new"});
+  bob.send({"GET", "old"});
+  bob.send({"PUBLISH", "c", "m"});
+  replace_leader();
+  EXPECT_THAT(bob.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(bob.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(bob.answer(), StartsWith("-NOPERM"));
+  EXPECT_EQ(subscriber.answer(), "silence");
+}
+
+TEST_F(ScenarioRepliesTest, LostDefaultUserLetsNoConnectionIn) {
+  ScenarioClient admin = story.client(leader);
+  commit({"ACL", "SETUSER", "default", ">pw"});
+  story.cut_off(leader);
+  admin.send({"ACL", "SETUSER", "default", "nopass"});
+  story.run_ms(5);
+  ScenarioClient client = story.client(leader);
+  replace_leader();
+  EXPECT_THAT(admin.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(client.ask({"GET", "k"}), StartsWith("-NOAUTH"));
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "default", "nopass"}), "OK");
+}
+
+TEST_F(ScenarioRepliesTest, SteadyChangesOfUsersLetALoginThrough) {
+  commit({"ACL", "SETUSER", "bob", "on", ">pw"});
+  ScenarioClient admin = story.client(leader), bob = story.client(leader);
+  std::string reply;
+  bob.listen([&](const std::string& text) { reply = text; });
+  for (int i = 0; i < 1000 && reply.empty(); ++i) {
+    admin.send({"ACL", "SETUSER", "eve", i % 2 == 0 ? "on" : "off"});
+    if (i == 50) bob.send({"AUTH", "bob", "pw"});
+    story.simulation().run_for(100);
+  }
+  EXPECT_EQ(reply, "OK");
+  bob.listen(nullptr);
+}
+
+TEST_F(ScenarioRepliesTest, LostOptionIsNotShown) {
+  ScenarioClient client = story.client(leader);
+  write_in_vain({"CONFIG", "SET", "min-replicas-to-write", "7"});
+  client.send({"CONFIG", "GET", "min-replicas-to-write"});
+  client.send({"SET", "k", "v"});
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

@@ -24,7 +24,7 @@ Access::Access(const Parts& parts)
 // was sure of without this change.
 void Access::refresh(Session* running) {
   if (!users_.refresh()) return;
-  if (running != nullptr) changed_at_ = log_.next().lsn;
+  changed_at_ = running != nullptr || log_.record_open() ? log_.next().lsn : log_.last().lsn;
   logins_.review(running);
   trusted_until_us_ = std::min(trusted_until_us_, logins_.sure_until_us());  // until update_trust()
 }

@@ -47,7 +47,7 @@ class Access {
   [[nodiscard]] bool needs_read_index_each_heartbeat() const;
   // Closes the connections of all subscribers, unless this node turns out to trust its users.
   void drop_subscribers();
-  // The newest record in which a command has changed users at this node.
+  // No later record has changed the users in force. Exact if a command at this node changed them.
   [[nodiscard]] storage::Lsn changed_at() const { return changed_at_; }
 
  private:

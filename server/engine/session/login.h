@@ -31,7 +31,7 @@ struct Login {
   std::shared_ptr<Account> account;  // null: the default user, with every right
   bool restricted = false;           // the account lacks some right
   bool revoked = false;              // the session ends when its commands are answered
-  bool awaits_users = false;         // it has connected before the users were loaded
+  bool awaits_users = false;         // it connected before the users were loaded or committed
   Credential credential;
   // When it logged in (monotonic), if the node was not sure then that its users were the cluster's.
   // The credential is checked again at each change of users, until the node is sure of that time.

@@ -1,0 +1,21 @@
+// A leader puts new users and shared options in force before their record is committed, and that
+// record may be lost. So replies that depend on them are gated, and commands whose effect no gate
+// holds back (AUTH, SUBSCRIBE, CLIENT KILL) do not run before the commit. Belongs to the loop.
+#pragma once
+
+#include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+[[nodiscard]] bool has_uncommitted_users(Node& node);
+[[nodiscard]] bool has_uncommitted_options(Node& node);
+
+// All that the command does is in its record or its reply. For EXEC: all that was queued.
+[[nodiscard]] bool is_covered_by_gate(const Session& session, const Command& command);
+
+// Whether the command may run now. It is refused when it has waited for write-timeout-ms.
+[[nodiscard]] Placement place_by_committed_settings(Node& node, Session& session,
+                                                    const Command& command);
+
+}  // namespace kvorum::server
