@@ -170,5 +170,21 @@ TEST_F(ScenarioRepliesTest, LostOptionIsNotShown) {
   EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
 }
 
+TEST_F(ScenarioRepliesTest, FollowerListsAKeyWhoseRenewalIsUnderWay) {
+  ScenarioClient keys = story.client(follower), scan = story.client(follower),
+                 random = story.client(follower), writer = story.client(leader);
+  writer.send({"SET", "k", "v", "PX", "100"});
+  story.run_ms(60);
+  delay_commits(150);
+  writer.send({"PERSIST", "k"});
+  story.run_ms(60);
+  keys.send({"KEYS", "*"});
+  scan.send({"SCAN", "0"});
+  random.send({"RANDOMKEY"});
+  EXPECT_EQ(keys.answer(), "[k]");
+  EXPECT_EQ(scan.answer(), "[0 [k]]");
+  EXPECT_EQ(random.answer(), "k");
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

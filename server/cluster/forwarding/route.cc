@@ -89,10 +89,10 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
   const auto due = [&](const storage::Entry* entry) {
     return entry != nullptr && may_be_due(node, *entry);
   };
-  // KEYS and similar ones leave out expired keys, if the time is known. The patterns of SORT_RO may
-  // name any key.
-  const bool has_patterns = (command.flags & kMovableKeys) != 0;
-  if ((command.flags & kKeyspaceWide) && (has_patterns || !knows_time(cluster_of(node))))
+  // KEYS, SCAN, RANDOMKEY and the patterns of SORT_RO may meet any key. They must not leave out one
+  // whose expiry the leader has renewed meanwhile.
+  const bool meets_any_key = command.group == "generic";
+  if ((command.flags & kKeyspaceWide) && (meets_any_key || !knows_time(cluster_of(node))))
     return true;
   bool found = false;
   for_each_key(command, arguments,
