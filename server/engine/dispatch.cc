@@ -22,6 +22,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
+#include "server/engine/transaction_undo.h"
 #include "server/engine/uncommitted_settings.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
@@ -144,6 +145,31 @@ void take_back(CommandContext& context, size_t reply_begin) {
   context.session.output.buffer().resize(reply_begin);
   if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
   context.reply.error(error);
+}
+
+// Also notes what the session has seen. `written`: the record that the command answers for, if any.
+// `recorded`: it has just sealed a record of effects.
+[[gnu::always_inline]] inline std::optional<Gate> choose_gate(Node& node, Session& session,
+                                                              const Command& command,
+                                                              Position written, bool recorded,
+                                                              int64_t begin_us) {
+  const ReplyBasis& basis = node.keys().basis();
+  std::optional<Gate> gate;
+  if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
+    session.last_write = std::max(session.last_write, written);
+    session.reads.see(written);
+    gate = retry_gate(node, session, written);
+  } else if (written.lsn != Lsn{0}) {
+    session.last_write = written;
+    session.reads.see(written);
+    gate =
+        Gate{.lsn = written.lsn, .term = written.term, .deadline_us = node.gates().deadline_us()};
+    if (recorded && !(command.flags & kWaitsForMajority)) wait_for_voters(node, session, *gate);
+  } else {
+    if (node.log().leading()) gate = read_gate(node, session, begin_us);
+    if (basis.reads) session.reads.see(position_shown(node));
+  }
+  return gate;
 }
 
 // What the messages and events of a command wait for, if it has made no record: what it has read,
@@ -271,6 +297,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   }
   const int64_t begin_us = node_.clock().monotonic_us();
   const bool writing = writes(session, command);  // EXEC forgets what it carried
+  const auto undo =
+      command.flags & command_flag::kExec ? TransactionUndo::prepare(session) : nullptr;
 
   // The handler looks keys up, and changes them with KeyAccess::change: each effect is added to the
   // open record and applied at once.
@@ -300,21 +328,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // The reply is sealed with a gate, and leaves when that opens: a write's when its record is on
   // the disks of the write quorum (for MEMBER, REGION, CONFIG SET and ACL: of a majority), a read's
   // when what it shows is certain.
-  std::optional<Gate> gate;
   const Position written = recorded && writing ? record : basis.made_record;
-  if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
-    session.last_write = std::max(session.last_write, written);
-    session.reads.see(written);
-    gate = retry_gate(node_, session, written);
-  } else if (written.lsn != Lsn{0}) {
-    session.last_write = written;
-    session.reads.see(written);
-    gate = Gate{.lsn = written.lsn, .term = written.term, .deadline_us = gates.deadline_us()};
-    if (recorded && !(command.flags & kWaitsForMajority)) wait_for_voters(node_, session, *gate);
-  } else {
-    if (log.leading()) gate = read_gate(node_, session, begin_us);
-    if (basis.reads) session.reads.see(position_shown(node_));
-  }
+  std::optional<Gate> gate = choose_gate(node_, session, command, written, recorded, begin_us);
   if (node_.region_status().active) [[unlikely]]
     node_.regions().extend_gate(session, writing || written.lsn != Lsn{0}, gate);
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
@@ -325,10 +340,11 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
                                  &session);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();
-  const bool revocable =
-      node_.waits().tries_again(session) && gate && !session.output.unsealed().empty();
+  const bool answered = !session.output.unsealed().empty();
+  const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
   seal(session, gate, written.lsn != Lsn{0} ? OutputKind::kWrite : read_kind);
-  if (revocable) session.output.make_revocable();
+  if (node_.waits().tries_again(session) && gate && answered) session.output.make_revocable();
+  if (undo != nullptr && answered) undo->follow_reply(node_, session, failed);
   gates.reply_ended(session);
   // A waiter that is being tried again is still listed at its keys: the others come after it.
   if (node_.waits().key_waiters().any_filled() && !node_.waits().tries_again(session) &&

@@ -186,5 +186,34 @@ TEST_F(ScenarioRepliesTest, FollowerListsAKeyWhoseRenewalIsUnderWay) {
   EXPECT_EQ(random.answer(), "k");
 }
 
+TEST_F(ScenarioRepliesTest, LostTransactionLeavesTheConnectionAsItWas) {
+  commit({"SET", "k", "in 0"});
+  ScenarioClient client = story.client(leader);
+  client.ask({"MULTI"});
+  client.ask({"INCR", "a"});
+  client.ask({"SELECT", "1"});
+  client.ask({"CLIENT", "SETNAME", "lost"});
+  story.cut_off(leader);
+  client.send({"EXEC"});
+  client.send({"GET", "k"});
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(client.answer(), "in 0");
+  EXPECT_EQ(client.ask({"CLIENT", "GETNAME"}), "nil");
+}
+
+TEST_F(ScenarioRepliesTest, LostTransactionWithALoginEndsTheConnection) {
+  commit({"ACL", "SETUSER", "bob", "on", ">pw", "+@all"});
+  ScenarioClient client = story.client(leader);
+  client.ask({"MULTI"});
+  client.ask({"INCR", "a"});
+  client.ask({"AUTH", "bob", "pw"});
+  story.cut_off(leader);
+  client.send({"EXEC"});
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(client.answer(), "closed");
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

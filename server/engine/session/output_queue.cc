@@ -34,7 +34,7 @@ bool GateView::opens(const Gate& gate) const {
 }
 
 void OutputQueue::seal(const std::optional<Gate>& gate, OutputKind kind) {
-  if (sealed_ == buffer_.size()) return;
+  if (sealed_ == buffer_.size() && kind != OutputKind::kPush) return;
   sealed_ = buffer_.size();
   if (marks_.empty() && !gate.has_value()) {
     open_ = sealed_;
@@ -66,11 +66,14 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
   CHECK(sealed_ == buffer_.size());
   std::string rebuilt = buffer_.substr(0, open_);
   size_t begin = open_;
+  bool replaced = false;  // the mark before this one
   for (size_t i = 0; i < marks_.size(); ++i) {
     Mark& mark = marks_[i];
     const std::string_view bytes = std::string_view(buffer_).substr(begin, mark.end - begin);
     begin = mark.end;
-    if (!mark.gate || !hopeless(*mark.gate, mark.kind)) {
+    revoked_ |= replaced && mark.revocable && mark.kind == OutputKind::kPush;
+    replaced = mark.gate && hopeless(*mark.gate, mark.kind);
+    if (!replaced) {
       rebuilt.append(bytes);
     } else {
       if (revokes && mark.revocable) {

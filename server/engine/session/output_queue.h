@@ -97,7 +97,8 @@ class OutputQueue {
 
   // The reply that was sealed last vanishes, instead of becoming an error, if a change of leader
   // undoes it or leaves it unconfirmed: its command can be executed again. For one reply at a time.
-  // REQUIRES: it was sealed with a gate.
+  // REQUIRES: it was sealed with a gate. Or it is an empty push behind gated output: that counts as
+  // revoked if the reply before it becomes any error.
   void make_revocable() { marks_.back().revocable = true; }
   // Such a reply is waiting for its gate.
   bool has_revocable() const;
