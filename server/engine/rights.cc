@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/node.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/session/script_interface.h"
 #include "server/engine/stats/call_report.h"
 
 namespace kvorum::server {
@@ -34,7 +36,10 @@ Denial check_named(Node& node, Account& account, const Session& session, const C
   if (row.name == "unwatch") return {};
   if (row.name != "eval" && row.name != "eval_ro") return denial;
   const Command& by_sha = *node.commands().find(row.name == "eval" ? "evalsha" : "evalsha_ro");
-  return account.check(by_sha, arguments) ? denial : Denial();
+  const std::string sha = node.scripts().sha_of(arguments[1]);  // a rule may name it
+  std::vector<std::string_view> as_sent(arguments.begin(), arguments.end());
+  as_sent[1] = sha;
+  return account.check(by_sha, as_sent) ? denial : Denial();
 }
 
 std::string_view transaction_reason(Reason reason) {

@@ -215,5 +215,19 @@ TEST_F(ScenarioRepliesTest, LostTransactionWithALoginEndsTheConnection) {
   EXPECT_EQ(client.answer(), "closed");
 }
 
+TEST_F(ScenarioRepliesTest, RightToOneScriptHoldsInAForwardedTransaction) {
+  constexpr std::string_view kSha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
+  commit({"ACL", "SETUSER", "bob", "on", ">pw", "~*", "+multi", "+exec", "+incr",
+          base::concat("+evalsha|", kSha)});
+  ScenarioClient bob = story.client(follower);
+  EXPECT_EQ(story.client(follower).ask({"EVAL", "return 1", "0"}), "1");
+  EXPECT_EQ(bob.ask({"AUTH", "bob", "pw"}), "OK");
+  bob.ask({"MULTI"});
+  bob.ask({"INCR", "a"});
+  bob.ask({"EVALSHA", kSha, "0"});
+  EXPECT_EQ(bob.ask({"EXEC"}), "[1 1]");
+  EXPECT_THAT(bob.ask({"EVAL", "return 1", "0"}), StartsWith("-NOPERM"));
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
