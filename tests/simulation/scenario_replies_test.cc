@@ -229,5 +229,17 @@ TEST_F(ScenarioRepliesTest, RightToOneScriptHoldsInAForwardedTransaction) {
   EXPECT_THAT(bob.ask({"EVAL", "return 1", "0"}), StartsWith("-NOPERM"));
 }
 
+TEST_F(ScenarioRepliesTest, NoReplicaIsShownAheadOfItsMaster) {
+  ScenarioClient client = story.client(leader);
+  for (const Endpoint node : {leader, follower}) {
+    story.node(node).stick_disk(story.simulation().world().now_us() + 200'000);
+  }
+  const uint64_t next = log_of(story, leader).next().lsn.value();
+  story.client(leader).send({"SET", "k", "v"});
+  story.run_ms(50);
+  EXPECT_THAT(client.ask({"INFO", "replication"}),
+              testing::Not(testing::HasSubstr(base::concat(",offset=", next, ","))));
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
