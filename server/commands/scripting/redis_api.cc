@@ -80,6 +80,7 @@ bool call_from_script(lua_State* state) {
   std::string_view reply = run.call({arguments.data(), arguments.size()});
   if (run.stopped()) lua::Interpreter::stop(state);
   const bool failed = reply.starts_with('-');
+  lua_settop(state, 0);  // the arguments may fill all 8,000 slots that a C function has
   push_reply(state, reply);
   const int64_t work = (1 + clock.monotonic_us() - begin_us) * kInstructionsPerMicrosecond;
   lua::Interpreter::count_work(state, static_cast<size_t>(work) + 20 * arguments.size());

@@ -369,6 +369,12 @@ TEST_F(Scripting, CompilingHasATimeLimitUnlessTheCodeIsStored) {
   EXPECT_EQ(run({"FCALL", "f", "0"}), ":1\r\n");
 }
 
+TEST_F(Scripting, CallWithMostArgumentsGetsItsReply) {
+  EXPECT_EQ(eval("local keys = {} for i = 1, 7999 do keys[i] = 'k' end "
+                 "return #redis.call('mget', unpack(keys))"),
+            ":7999\r\n");
+}
+
 TEST_F(Scripting, DescriptionsOfFunctionsAreLimited) {
   set_option("script-memory-limit", "16mb");
   const auto describe = [&](std::string_view name) {
