@@ -23,7 +23,6 @@ void Replica::step_append(const Message& message) {
   const Lsn end =
       message.records.empty() ? message.position.lsn : message.records.back().header.lsn;
   matched_ = std::max(matched_, end);
-  leader_commit_ = std::max(leader_commit_, message.commit);
   commit_to(std::min(message.commit, end));  // 3.5
   review_doubt();
   if (appended) return;  // acknowledged when it is on disk
@@ -58,6 +57,9 @@ void Replica::follow(const Message& message) {
     CHECK(role_ != Role::kFollower || leader_ == NodeId{0}) << "two leaders in term " << term();
     become_follower(term(), message.from);
   }
+  // Also from an append that is rejected. In heartbeats, older builds tell no more of their commit
+  // than this node has, once they know how little that is.
+  leader_commit_ = std::max(leader_commit_, message.commit);
   leader_heard_us_ = now_us_;
   leader_sent_us_ = std::max(leader_sent_us_, message.sent_us);
   restart_election_timer();

@@ -257,7 +257,7 @@ Message Replica::empty_append(NodeId follower, const Progress& progress, int64_t
   message.to = follower;
   message.term = term();
   message.position = progress.match;  // always matches
-  message.commit = std::min(commit_.lsn, progress.match.lsn);
+  message.commit = commit_.lsn;       // even beyond the match: a doubtful follower has to reach it
   message.sent_us = sent_us;
   return message;
 }
@@ -317,7 +317,6 @@ void Replica::ask_what_has_arrived() {
     Message question = empty_append(id, progress, now_us_);
     const Lsn last = progress.inflight_ends.back();
     question.position = {*log_.term_at(last), last};
-    question.commit = std::min(commit_.lsn, last);
     question.in_order = true;
     send(std::move(question));
   }

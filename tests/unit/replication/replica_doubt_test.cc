@@ -112,6 +112,32 @@ TEST(ReplicaDoubtTest, AnUnknownClaimEndsAtACommitOfTheLeadersTerm) {
   EXPECT_FALSE(follower->doubtful());
 }
 
+TEST(ReplicaDoubtTest, AHeartbeatTellsAFollowerThatLagsTheWholeCommit) {
+  LoneReplica leader = leader_of(3);
+  for (int i = 0; i < 8; ++i) leader.propose();
+  leader.sent();
+  leader.step(2, LoneReplica::ack(1, at(1, 9)));
+  leader.step(3, LoneReplica::ack(1, at(1, 1)));
+  leader.sent();
+  leader.pass(100);
+  const Message heartbeat = leader.sent(MessageKind::kAppend).back();
+  ASSERT_EQ(heartbeat.to, NodeId{3});
+  LoneReplica follower = doubtful({}, true);
+  follower.step(2, heartbeat);
+  EXPECT_TRUE(follower->doubtful());
+  EXPECT_EQ(follower->commit(), at(1, 1));
+}
+
+TEST(ReplicaDoubtTest, TheCommitOfARejectedAppendHasToBeReachedToo) {
+  LoneReplica follower = doubtful({}, true);
+  follower.step(2, LoneReplica::append(1, at(1, 3), {}, 3));
+  follower.step(2, LoneReplica::append(1, at(1, 1), {}, 1));  // as an older build sends it
+  EXPECT_TRUE(follower->doubtful());
+  follower.step(2, LoneReplica::append(1, at(1, 1), {1, 1}, 3));
+  follower.persist();
+  EXPECT_FALSE(follower->doubtful());
+}
+
 TEST(ReplicaDoubtTest, ADoubtfulNodeAloneElectsItself) {
   ReplicaStart start = start_of(1, {1});
   start.claim = at(1, 5);
