@@ -8,6 +8,7 @@
 #include "storage/log/recovery.h"
 #include "storage/log/recovery_segments.h"
 #include "storage/log/segment.h"
+#include "storage/log/trust.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "tools/segment_dump.h"
 
@@ -40,6 +41,8 @@ absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions opt
                         const std::function<void(std::string_view)>& line,
                         base::Progress& progress) {
   const storage::Position snapshot = options.cut;
+  const auto mark = storage::read_end_mark(files, options.directory, options.identity.instance, {});
+  if (!mark.ok()) return mark.status();
   const auto list = list_segments(files, options);
   if (!list.ok()) return list.status();
   // Everything that is there, not only what a start would need.
@@ -63,6 +66,11 @@ absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions opt
                                             log.last.lsn.value(), ", before the snapshot's ",
                                             snapshot.lsn.value()));
   }
+  // As for a standalone node: what a member could get from its peers is still missing here.
+  const storage::TrustVerdict verdict = storage::judge_directory(
+      {options.directory, options.identity, log, *mark, snapshot != storage::Position()});
+  if (verdict.trust == storage::Trust::kRefused) return absl::DataLossError(verdict.reason);
+  if (verdict.trust != storage::Trust::kWhole) line(verdict.reason);
   line(base::concat(options.directory, ": log ok, ", log.segments.size(), " segments, ", records,
                     " records up to lsn ", log.last.lsn.value(), " of term ", log.last.term.value(),
                     log.clean_stop ? ", cleanly stopped" : ""));

@@ -23,6 +23,7 @@
 // | 13 | regions agree on the time of day |
 // |    | the source's server and version |
 // |    | notices between regions; their common version; evictions that spare concurrent writes |
+// |    | every run leaves an end mark
 #pragma once
 
 #include <cstdint>
@@ -77,6 +78,8 @@ inline constexpr uint32_t kSourceServerVersion = 13;
 inline constexpr uint32_t kRegionTimeVersion = 13;
 // Since when regions send each other notices, and an eviction spares concurrent writes.
 inline constexpr uint32_t kRegionEvictionVersion = 13;
+// Since when a directory without an end mark has lost it. Older builds ignore the file.
+inline constexpr uint32_t kEndMarkVersion = 13;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -249,6 +249,8 @@ class FailPointFileSystem final : public FileSystem {
   absl::StatusOr<std::string> birthmark(const std::string& path) override {
     return files_.birthmark(path);
   }
+  std::string change_time(const std::string& path) override { return files_.change_time(path); }
+  std::string mount_id(const std::string& path) override { return files_.mount_id(path); }
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override {
     return files_.free_bytes(directory);
   }

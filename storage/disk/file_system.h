@@ -76,6 +76,11 @@ class FileSystem {
   // Identifies this file: a copy has another birthmark, but writing, renaming or moving the file
   // keeps it. Empty: the file system cannot tell.
   virtual absl::StatusOr<std::string> birthmark(const std::string& path) = 0;
+  // Differs after the file's contents, owner or times were changed. Empty: not known.
+  virtual std::string change_time(const std::string& path) = 0;
+  // Differs after the file system of `path` was unmounted and mounted again, as far as the kernel
+  // tells. A new container or bind mount keeps it.
+  virtual std::string mount_id(const std::string& path) = 0;
   // Free bytes on the file system of `directory`. A quota may allow less.
   virtual absl::StatusOr<uint64_t> free_bytes(const std::string& directory) = 0;
   // Of the existing file `path`. A safe guess where the device does not tell.

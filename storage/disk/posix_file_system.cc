@@ -22,6 +22,7 @@
 
 #include "base/text.h"
 #include "storage/disk/posix_direct_writes.h"
+#include "storage/disk/posix_mount.h"
 #include "storage/disk/posix_sector_size.h"
 
 namespace kvorum::storage {
@@ -326,6 +327,15 @@ class PosixFileSystem final : public FileSystem {
     if ((status.stx_mask & STATX_BTIME) == 0) return std::string();
     return base::concat(status.stx_btime.tv_sec, ".", status.stx_btime.tv_nsec);
   }
+
+  std::string change_time(const std::string& path) override {
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0) return {};
+    return base::concat(status.st_ctim.tv_sec, ".", status.st_ctim.tv_nsec);
+  }
+
+  std::string mount_id(const std::string& path) override { return mount_id_of(path, "/sys"); }
+
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override {
     struct statvfs status {};
     if (::statvfs(directory.c_str(), &status) != 0) {
@@ -335,8 +345,7 @@ class PosixFileSystem final : public FileSystem {
       return absl::UnimplementedError(
           base::concat("the file system of ", directory, " does not tell its size"));
     }
-    // Some blocks are kept for root.
-    const uint64_t blocks = ::geteuid() == 0 ? status.f_bfree : status.f_bavail;
+    const uint64_t blocks = has_reserve_ ? status.f_bfree : status.f_bavail;
     return blocks * status.f_frsize;
   }
 
@@ -374,6 +383,7 @@ class PosixFileSystem final : public FileSystem {
   }
 
   const std::function<void(std::string_view)> warn_;
+  const bool has_reserve_ = may_use_reserved_blocks(::geteuid(), "/proc/self/uid_map");
   std::atomic<bool> warned_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "storage/log/end_mark.h"
 #include "storage/log/segment.h"
 #include "storage/log/users_mark.h"
 
@@ -32,7 +33,8 @@ bool is_data_file(std::string_view name) {
 }
 
 bool is_ignored_file(std::string_view name) {
-  return name == kLockName || name == kTemporaryIdentity || name == kLostAndFoundName;
+  return name == kLockName || name == kTemporaryIdentity || name == kLostAndFoundName ||
+         is_end_mark_file(name);
 }
 
 absl::Status make_directory(FileSystem& files, const std::string& path) {

@@ -104,6 +104,13 @@ absl::Status RecoveryReader::Implementation::open() {
   result_.set_aside = list_.taken_out;
   result_.next_segment = list_.next_segment;
   result_.next_segment_exists = list_.unbegun.has_value();
+  for (const std::vector<SegmentFile>* part : {&list_.begun, &list_.beyond}) {
+    for (const SegmentFile& file : *part) {
+      if (!file.begun) continue;
+      result_.newest_segment = file.number;
+      result_.newest_boot = file.header.boot;
+    }
+  }
   if (list_.begun.empty()) {
     if (!list_.damage.empty()) {
       joined_ = false;

@@ -46,6 +46,9 @@ struct RecoveredLog {
   Lsn commit{0};  // highest commit lsn that a frame of the log carried; ≤ last.lsn
   bool clean_stop = false;
   std::array<uint8_t, 16> kernel_boot{};  // of the newest segment; zeros: unknown, or none
+  // The newest segment with a valid start, even behind damage, and the boot that wrote it; 0: none.
+  uint64_t newest_segment = 0, newest_boot = 0;
+  bool end_is_synced = false;  // known from the end mark
 
   // Doubt (docs/wal-format.md): the node may have acknowledged records up to here that the log does
   // not have any more. Known from a torn tail, from what follows damage, or from an earlier start
@@ -57,7 +60,7 @@ struct RecoveredLog {
   // memberships among them. Only set together with one of the two above.
   bool cut_by_damage = false;
   // All three stay on disk until the log reaches the claim, or Wal::end_doubt(). The node may add
-  // to them before Wal::start (fsync everysec or never, another kernel boot, no clean stop).
+  // to them before Wal::start (trust.h).
 
   // Members only. The log ends before damage: `damage` names file, offset and reason. Wal::start
   // puts the files concerned aside.

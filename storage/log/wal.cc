@@ -29,6 +29,7 @@ Wal::Wal(FileSystem& files, WalOptions options, const Identity& identity,
               .directory = options_.directory,
               .identity = identity,
               .kernel_boot = options_.kernel_boot,
+              .marks_end = options_.marks_end,
               .monotonic_us = options_.monotonic_us,
               .segment_bytes = options_.segment_bytes,
               .grow_bytes = options_.grow_bytes,
@@ -62,7 +63,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
                                                 const Identity& identity,
                                                 const RecoveredLog& recovered) {
   const std::string directory = options.directory;
-  if (!recovered.segments.empty()) {
+  if (!recovered.segments.empty() && !recovered.end_is_synced) {
     // What recovery read may only be in the page cache: sync it before anybody is served from it.
     auto file =
         files.open(join_path(directory, segment_file_name(recovered.segments.back().number)),
@@ -214,7 +215,8 @@ std::unique_ptr<WriteJob> Wal::take_job(uint64_t now_ms) {
   if (queue_.empty() && !pending_hard_state_.has_value() && !cut_.has_value()) {
     const bool unsynced = unsynced_since_ms_.has_value();
     if (!unsynced) sync_requested_ = false;
-    if (!unsynced || !sync_is_due(now_ms)) return nullptr;
+    const bool mark_is_old = options_.fsync == FsyncPolicy::kAlways && writer_.marked_unsynced();
+    if (!mark_is_old && (!unsynced || !sync_is_due(now_ms))) return nullptr;
   }
   return make_job(now_ms, false);
 }

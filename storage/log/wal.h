@@ -34,6 +34,7 @@ struct WalOptions {
   uint64_t grow_bytes = 0;  // how far a segment's file may grow ahead of what is written
   uint64_t sector_bytes = kFrameUnitBytes;  // the disk's (SectorSize); a sync ends with a sector
   FsyncPolicy fsync = FsyncPolicy::kAlways;
+  bool marks_end = false;   // keeps an end mark (end_mark.h)
   uint64_t keep_bytes = 0;  // retention beyond what the newest snapshot needs
   size_t max_spares = 2;    // retired segments kept to be overwritten
   size_t held_spares = 0;   // of these, how many are overwritten only when the disk is full

@@ -13,6 +13,7 @@ void WriteJob::run() {
   if (opening_ != nullptr) status_ = opening_->before();
   if (!status_.ok()) return;
   status_ = begin_and_write();
+  if (!status_.ok() && !absl::IsResourceExhausted(status_)) writer_->mark_failure();
   if (opening_ == nullptr || !began_segment_) return;
   if (absl::Status after = opening_->after(); !after.ok()) status_ = after;
 }
@@ -32,6 +33,8 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
     if (!status.ok()) return status;
     if (std::exchange(began_segment_, true)) left_empty_ = before;
   }
+  const bool all_synced = sync_ || records_.empty();
+  if (absl::Status status = writer_->mark_segment(all_synced); !status.ok()) return status;
   if (clean_stop_ && writer_->synced() < writer_->end()) {
     // The marker says that everything before it is durable: so sync that before writing the marker.
     pieces_.clear();
@@ -42,8 +45,12 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
   }
   absl::Status status = write_frames();
   if (status.ok() && sync_ && writer_->synced() < writer_->end()) status = writer_->sync();
-  if (status.ok()) writer_->write_back();
-  return status;
+  if (!status.ok()) return status;
+  writer_->write_back();
+  LogState after = before_;
+  after.last = last_;
+  after.hard_state = hard_state_.value_or(before_.hard_state);
+  return writer_->mark_progress(after, clean_stop_);
 }
 
 absl::Status WriteJob::write_frames() {

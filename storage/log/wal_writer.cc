@@ -23,13 +23,21 @@ absl::Status fatal(const absl::Status& status) {
 }  // namespace
 
 WalWriter::WalWriter(FileSystem& files, Options options)
-    : files_(files), options_(std::move(options)) {
+    : files_(files),
+      options_(std::move(options)),
+      mark_(files, options_.directory, options_.identity.instance, options_.kernel_boot) {
   CHECK(std::has_single_bit(options_.sector_bytes) && options_.sector_bytes >= kFrameUnitBytes);
+}
+
+// Some file systems, such as NFS, say only at a sync that they are full. Before the first segment
+// has begun that loses nothing: the next try writes its start again.
+absl::Status WalWriter::sync_failure(const absl::Status& status) const {
+  return syncs_ == 0 ? status : fatal(status);
 }
 
 absl::Status WalWriter::sync() {
   const uint64_t begin_us = options_.monotonic_us != nullptr ? options_.monotonic_us() : 0;
-  if (absl::Status status = file_->sync(); !status.ok()) return fatal(status);
+  if (absl::Status status = file_->sync(); !status.ok()) return sync_failure(status);
   if (options_.monotonic_us != nullptr) last_sync_us_ = options_.monotonic_us() - begin_us;
   ++syncs_;
   synced_ = written_back_ = end_;
@@ -93,7 +101,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
   if (!size.ok()) return size.status();
   // The name is durable before anything in the file is acknowledged.
   if (absl::Status status = files_.sync_directory(options_.directory); !status.ok()) {
-    return fatal(status);
+    return sync_failure(status);
   }
   file_ = *std::move(file);
   file_->allow_direct_writes(always_syncs_);
@@ -131,15 +139,37 @@ absl::Status WalWriter::write_start(const LogState& state) {
   seal(header, 0, frame.data(), frame.size());
   const std::array<std::string_view, 2> pieces = {std::string_view(frame.data(), frame.size()),
                                                   padding(frame.size(), state.last, state.commit)};
-  if (absl::Status status = write(pieces); !status.ok()) {
+  absl::Status status = write(pieces);
+  if (status.ok()) status = sync();
+  if (!status.ok()) {
     // Without its start nothing in the file counts: the next try writes it again.
     file_.reset();
     return status;
   }
-  if (absl::Status status = sync(); !status.ok()) return status;
+  synced_last_ = required_ = state.last;
   ++options_.next_segment;
   options_.next_segment_exists = false;
   return absl::OkStatus();
+}
+
+absl::Status WalWriter::mark_segment(bool syncs) {
+  if (!options_.marks_end) return absl::OkStatus();
+  // With everysec the name stays from one sync to the next: each rename costs a sync too.
+  const bool unsynced = !syncs || synced_ < end_ || (marked_unsynced() && !always_syncs_);
+  return mark_.set_name({options_.identity.boot, segment_,
+                         unsynced ? EndMark::State::kUnsynced : EndMark::State::kSynced});
+}
+
+absl::Status WalWriter::mark_progress(const LogState& state, bool clean_stop) {
+  if (!options_.marks_end) return absl::OkStatus();
+  if (state.last != synced_last_) required_ = synced_last_;
+  if (synced_ == end_) synced_last_ = state.last;
+  if (clean_stop) required_ = state.last;
+  absl::Status status =
+      mark_.set_progress({state.last, required_, synced_, state.hard_state, state.membership});
+  if (!status.ok() || !clean_stop) return fatal(status);
+  status = mark_.set_name({options_.identity.boot, segment_, EndMark::State::kStopped});
+  return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;  // the old name holds too
 }
 
 void WalWriter::seal(FrameHeader header, uint64_t at, char* frame, size_t size,

@@ -5,8 +5,8 @@
 // of the sector, or else it is the last one of its segment.
 //
 // Errors: kResourceExhausted only if the disk was full and nothing of the call took effect;
-// every other error, and any failed sync whatever its reason, ends the process and is never
-// retried.
+// every other error, and any failed sync of records whatever its reason, ends the process and is
+// never retried.
 #pragma once
 
 #include <array>
@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "storage/log/end_mark.h"
 #include "storage/log/frame.h"
 #include "storage/log/identity.h"
 
@@ -44,6 +45,7 @@ class WalWriter {
     std::string directory;
     Identity identity;
     std::array<uint8_t, 16> kernel_boot{};
+    bool marks_end = false;
     uint64_t (*monotonic_us)() = nullptr;  // null: syncs are not timed
     uint64_t segment_bytes = 0;            // how large a segment is meant to become
     uint64_t grow_bytes = 0;               // how far a file may grow ahead of the frames
@@ -86,6 +88,14 @@ class WalWriter {
   // wait for the sync at the end of a segment, and this keeps that sync short.
   void write_back();
 
+  // The end mark. Before frames are written: `syncs` if they will be synced at once.
+  absl::Status mark_segment(bool syncs);
+  // After they are written, and before they are acknowledged.
+  absl::Status mark_progress(const LogState& state, bool clean_stop);
+  // After an error that ends the process.
+  void mark_failure() { mark_.distrust_cache(); }
+  bool marked_unsynced() const { return mark_.name().state == EndMark::State::kUnsynced; }
+
   const Identity& identity() const { return options_.identity; }  // also while a job is out
   uint64_t segment() const { return segment_; }
   uint64_t end() const { return end_; }
@@ -105,12 +115,15 @@ class WalWriter {
   absl::Status write_start(const LogState& state);
   absl::Status write_zeros(uint64_t begin, uint64_t end);
   absl::Status take_back(uint64_t size);
+  absl::Status sync_failure(const absl::Status& status) const;
   void note_full();
   // The end has moved by `written` bytes: where that grew the file, grows it further at once.
   absl::Status grow_ahead(uint64_t written);
 
   FileSystem& files_;
   Options options_;
+  EndMarkWriter mark_;
+  Position synced_last_, required_;  // the newest synced record; EndMark::Progress::required
   std::unique_ptr<File> file_;
   std::string padding_;
   uint64_t segment_ = 0;

@@ -68,7 +68,20 @@ class DamageTest : public ::testing::Test {
   std::string segment_;
 };
 
-TEST_F(DamageTest, ATruncatedLogIsServedUpToACompleteWrite) {
+TEST_F(DamageTest, ATruncatedLogIsRefusedIfMoreThanTheLastWriteIsGone) {
+  std::optional<int> found = kDamagedWrites;
+  for (size_t size = segment_.size(); found.has_value(); size -= 1500) {
+    ASSERT_GE(*found, kDamagedWrites - 1);
+    restore_with(segment_.substr(0, size));
+    found = writes_found();
+  }
+}
+
+// As the directories of released versions are.
+TEST_F(DamageTest, WithoutAnEndMarkATruncatedLogIsServedUpToACompleteWrite) {
+  for (const auto& file : std::filesystem::directory_iterator(original())) {
+    if (file.path().filename().string().starts_with("end-")) std::filesystem::remove(file);
+  }
   std::mt19937_64 random(5);
   int before = kDamagedWrites + 1;
   for (size_t size = segment_.size(); size > 2000; size -= std::min(size, 1500 + random() % 1500)) {

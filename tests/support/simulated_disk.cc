@@ -353,6 +353,13 @@ absl::StatusOr<std::string> SimulatedDisk::birthmark(const std::string& path) {
   return std::to_string(found->second->number);
 }
 
+std::string SimulatedDisk::change_time(const std::string& path) {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  const auto found = names_.find(path);
+  if (found == names_.end()) return {};
+  return base::concat(found->second->number, ".", found->second->overwrites);
+}
+
 absl::Status SimulatedDisk::rename(const std::string& from, const std::string& to) {
   const std::lock_guard<std::mutex> guard(mutex_);
   if (absl::Status status = begin(DiskOperation::kRename, to); !status.ok()) return status;
@@ -414,6 +421,7 @@ void SimulatedDisk::power_cut(std::mt19937_64& random) {
   const std::lock_guard<std::mutex> guard(mutex_);
   ++generation_;
   locked_.clear();
+  ++mounts_;
   // Also files that have lost their name: a lost removal brings it back.
   std::vector<std::shared_ptr<Inode>> inodes;
   const auto add = [&inodes](const std::shared_ptr<Inode>& inode) {
@@ -459,6 +467,13 @@ void SimulatedDisk::set_contents(const std::string& path, std::string contents) 
   names_[path] = inode;
   durable_names_[path] = inode;
   directories_.insert(parent_of(path));
+}
+
+void SimulatedDisk::overwrite(const std::string& path, std::string contents) {
+  if (!exists(path)) return set_contents(path, std::move(contents));
+  const std::lock_guard<std::mutex> guard(mutex_);
+  Inode& inode = *names_.at(path);
+  inode = {inode.number, inode.overwrites + 1, contents, contents, {}, {}};
 }
 
 void SimulatedDisk::flip_bit(const std::string& path, uint64_t offset, int bit) {

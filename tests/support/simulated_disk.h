@@ -53,6 +53,8 @@ class SimulatedDisk final : public FileSystem {
   absl::Status remove(const std::string& path) override;
   absl::Status sync_directory(const std::string& path) override;
   absl::StatusOr<std::string> birthmark(const std::string& path) override;
+  std::string change_time(const std::string& path) override;
+  std::string mount_id(const std::string& /*path*/) override { return std::to_string(mounts_); }
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override;
   SectorSize sector_size(const std::string& /*path*/) override {
     return {physical_sector_bytes_, "as the device says"};
@@ -92,6 +94,8 @@ class SimulatedDisk final : public FileSystem {
 
   // Straight to the medium: durable, and seen by readers at once.
   void set_contents(const std::string& path, std::string contents);
+  // The same, but a file that exists keeps its birthmark, as with cp.
+  void overwrite(const std::string& path, std::string contents);
   void flip_bit(const std::string& path, uint64_t offset, int bit);
   // REQUIRES: the file exists.
   std::string contents(const std::string& path) const;
@@ -103,6 +107,7 @@ class SimulatedDisk final : public FileSystem {
 
   struct Inode {
     uint64_t number = 0;  // never used twice
+    uint64_t overwrites = 0;
     std::string data;     // as readers see it
     std::string durable;  // as the medium has it
     std::set<size_t> dirty_sectors;
@@ -132,6 +137,7 @@ class SimulatedDisk final : public FileSystem {
 
   mutable std::mutex mutex_;
   uint64_t inodes_ = 0;      // made so far
+  uint64_t mounts_ = 0;      // one more after each power cut
   uint64_t generation_ = 0;  // of the process: open files and locks of earlier ones are dead
   Names names_;
   Names durable_names_;

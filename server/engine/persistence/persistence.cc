@@ -9,6 +9,7 @@
 #include "server/engine/persistence/region_fsync.h"
 #include "server/engine/persistence/sector_choice.h"
 #include "server/engine/session/cluster_interface.h"
+#include "storage/log/trust.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -80,6 +81,7 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   result.max_spares = kHeldSpares + 2;
   result.held_spares = kHeldSpares;
   result.fsync = options.fsync;
+  result.marks_end = host.newest_version() >= storage::kEndMarkVersion;
   result.keep_bytes = options.keep_bytes;
   result.kernel_boot = host.kernel_boot();
   result.monotonic_us = host.lane_clock_us();
@@ -157,59 +159,48 @@ void Persistence::loaded(const absl::Status& status, Loader::Result result) {
   }
 }
 
+// Decides whether this node still has all that it acknowledged, and acts on that.
+absl::Status Persistence::judge_directory(Loader::Result& result) {
+  if (directory_.identity.restored) return absl::OkStatus();  // it has acknowledged nothing
+  storage::FileSystem& files = host_.file_system();
+  const auto mark = storage::read_end_mark(files, directory_.path, directory_.identity.instance,
+                                           host_.kernel_boot());
+  if (!mark.ok()) return mark.status();
+  storage::Findings found{directory_.path, directory_.identity, result.log, *mark};
+  found.has_snapshot = !result.snapshots.empty();
+  // The log shows a member even if its founding record is lost.
+  found.member = cluster().has_peers() || (!result.memberships.empty() &&
+                                           result.memberships.back().second.members.size() > 1);
+  // Older builds did not store their policy, so it is taken to be that of this start.
+  if (options_.fsync != storage::FsyncPolicy::kAlways &&
+      !ended_as_region(changes_.keyspace(), result.recent)) {
+    const bool same_boot = result.log.kernel_boot == host_.kernel_boot();
+    found.kept_by_older_build = same_boot ? storage::Kept::kInCache : storage::Kept::kInLostCache;
+  }
+  const storage::TrustVerdict verdict = storage::judge_directory(found);
+  if (verdict.trust == storage::Trust::kRefused) return absl::DataLossError(verdict.reason);
+  if (verdict.trust != storage::Trust::kWhole) {
+    host_.log(LogLevel::kWarning, base::concat("the data directory ", verdict.reason));
+  }
+  directory_.identity.copied = verdict.copied;
+  storage::apply_trust(verdict.trust, *mark, result.log);
+  if (verdict.trust != storage::Trust::kNewInstance) return absl::OkStatus();
+  return storage::renew_instance(files, directory_, random_id(host_));
+}
+
 // What has to be done and noted after loading, before the log is written to.
 absl::Status Persistence::prepare_log(Loader::Result& result) {
-  storage::FileSystem& files = host_.file_system();
-  // Segments behind damage still tell this node's vote and how far its log went. With them it is a
-  // doubtful voter; as a new instance it would be none, and might be missed for a majority.
-  const bool remembers = result.log.claim != storage::Position();
-  const bool empty = result.log.segments.empty() && result.snapshots.empty() && !remembers;
+  const bool empty = storage::is_empty(result.log) && result.snapshots.empty();
   newborn_ = empty && !directory_.identity.has_log;
-  const std::string vanished =
-      base::concat(directory_.path, " was used before and holds no log and no snapshot");
-  if (empty && directory_.identity.has_log && cluster().has_peers()) {
-    host_.log(LogLevel::kWarning,
-              base::concat(vanished,
-                           ": what they held comes from the other nodes, and this "
-                           "one votes again when it is caught up"));
-    absl::Status status = storage::renew_instance(files, directory_, random_id(host_));
-    if (!status.ok()) return status;
-  } else if (empty && directory_.identity.has_log && !result.log.next_segment_exists) {
-    // (A first segment without a valid start is no loss: the first start crashed before anything
-    // was acknowledged.)
-    return absl::DataLossError(
-        base::concat(vanished,
-                     ": nobody else has what they held; put the files back, or begin anew "
-                     "with an empty directory"));
-  }
+  if (absl::Status status = judge_directory(result); !status.ok()) return status;
   if (result.log.damaged) {
     host_.log(LogLevel::kError,
               base::concat("ALARM: ", result.log.damage,
                            "; the log ends before it, the rest comes from the other nodes"));
   }
   if (!result.log.clean_stop && !empty) {
-    host_.log(LogLevel::kInfo,
-              base::concat("the log ends with lsn ", result.log.last.lsn.value(),
-                           " and without a clean stop, so a later write that the disk has erased "
-                           "would not show"));
-  }
-  // The log shows a member even if its founding record is lost.
-  const bool member =
-      cluster().has_peers() ||
-      (!result.memberships.empty() && result.memberships.back().second.members.size() > 1);
-  // With fsync everysec or never, a power cut may have lost what was acknowledged.
-  const bool another_boot = result.log.kernel_boot != host_.kernel_boot();
-  if (member && !newborn_ && !result.log.clean_stop && another_boot &&
-      options_.fsync != storage::FsyncPolicy::kAlways &&
-      !ended_as_region(changes_.keyspace(), result.recent)) {
-    result.log.claim_unknown = true;
-  }
-  if (member && directory_.identity.copied) {
-    host_.log(LogLevel::kWarning,
-              base::concat(directory_.path,
-                           " is a copy: what this node has acknowledged since it was made "
-                           "is perhaps not in it, and comes from the other nodes"));
-    result.log.claim_unknown = true;
+    host_.log(LogLevel::kInfo, base::concat("the log ends with lsn ", result.log.last.lsn.value(),
+                                            " and without a clean stop"));
   }
   // The new segment's start names the newest membership: the one whose record was read. The log may
   // name a later one, whose record did not reach the disk.

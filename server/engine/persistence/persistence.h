@@ -139,6 +139,7 @@ class Persistence {
   void load();
   void loaded(const absl::Status& status, Loader::Result result);
   absl::Status start_log(Loader::Result result);
+  absl::Status judge_directory(Loader::Result& result);
   absl::Status prepare_log(Loader::Result& result);
   ClusterStorage& cluster() const;
   bool snapshot_due() const;

@@ -30,6 +30,7 @@ TEST(RegionLastWriteTest, AWriteThatWasSentAndThenDestroyedIsNotWrittenOver) {
   story.isolate(kB);
   story.outsider(kB).stop_following();
   story.node(kB).crash();
+  story.node(kB).disk().mount_again();  // or the end mark would show the loss
   const std::string path = newest_segment(story, kB);
   const std::string segment = story.node(kB).disk().contents(path);
   const size_t at = segment.find("destroyed");

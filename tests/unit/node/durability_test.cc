@@ -572,6 +572,9 @@ TEST_F(DurabilityTest, AnEmptyFirstSegmentIsNotTakenForALostLog) {
   const std::string segment = "./data/segment-0000000001.wal";
   ASSERT_TRUE(host.disk.remove(segment).ok());
   ASSERT_TRUE(host.disk.open(segment, storage::OpenMode::kCreate).ok());
+  // The first start has crashed before it could mark the segment.
+  const std::string mark = host.disk.list("./data")->front();
+  ASSERT_TRUE(mark.starts_with("end-") && host.disk.remove("./data/" + mark).ok());
   open();
   EXPECT_EQ(run({"SET", "k", "v"}), "+OK\r\n");
 }

@@ -58,6 +58,8 @@ TEST_F(RegionLogTest, APowerCutBringsNoDoubtUnlessTheRegionHasEnded) {
   heal();
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   leave();
+  say(*leads, {"SET", "k", "not synced"});
+  ASSERT_FALSE(is_synced(*third));
   EXPECT_TRUE(doubts_after_power_cut(*third));
 }
 

@@ -1,0 +1,106 @@
+"""Real servers whose directories have lost acknowledged records. KVORUM_SERVER and KVORUM_WAL name
+the programs."""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "redis-tests"))
+
+from harness.regions import Node, Region, wait_for  # noqa: E402
+
+SERVER = os.environ["KVORUM_SERVER"] + " --port {port} --data-dir {dir}"
+
+
+def wal_tool(*words):
+    return subprocess.run([os.environ["KVORUM_WAL"], *words], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, timeout=60)
+
+
+class Servers(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kvorum-lost-")))
+
+    def node(self, name):
+        node = Node(SERVER, self.root / name)
+        self.addCleanup(node.kill)
+        return node
+
+    def keys(self, node):
+        return wait_for(lambda: [node.ask("DBSIZE")], f"{node.name} serves")[0]
+
+    def write(self, node, prefix="key"):
+        self.keys(node)
+        node.ask_all(*[("SET", f"{prefix}{i}", i) for i in range(50)])
+
+    def restored_keys(self, node):
+        restored = self.node(f"restored-{node.name}")
+        result = wal_tool("restore", "--from", self.root / node.name,
+                          "--to", self.root / restored.name)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        restored.start()
+        return self.keys(restored)
+
+
+class Standalone(Servers):
+    def test_it_refuses_a_log_without_its_end_and_restore_saves_the_rest(self):
+        losses = {"missing": os.remove, "empty": lambda path: os.truncate(path, 0),
+                  "shortened": lambda path: os.truncate(path, 4096)}
+        for name, lose in losses.items():
+            node = self.node(name)
+            for prefix in ("old", "new"):
+                node.start()
+                self.write(node, prefix)
+                node.kill()
+            lose(max((self.root / name).glob("segment-*.wal")))
+            for _ in range(2):
+                node.start()
+                self.assertEqual(node.process.wait(60), 1, name)
+            verified = wal_tool("verify", self.root / name)
+            self.assertEqual(verified.returncode, 1, name)
+            for text in (node.log(), verified.stdout):
+                self.assertRegex(text, "lacks records that were synced.*segment-0000000002.wal")
+            self.assertEqual(self.restored_keys(node), 50, name)
+
+    def test_it_serves_reads_if_only_syncs_find_the_disk_full(self):
+        node = self.node("full")
+        node.start()
+        self.write(node)
+        for calls in ("any.sync", "wal.sync", "directory.sync_directory"):
+            node.kill()
+            node.environment["KVORUM_FAIL_POINTS"] = f"{calls}:times:always=enospc"
+            node.start()
+            self.assertEqual(self.keys(node), 50, calls)
+
+
+class Members(Servers):
+    def setUp(self):
+        super().setUp()
+        self.cluster = Region("lost", [self.node(name) for name in "abc"])
+        self.cluster.start()
+        self.leader = self.cluster.leader()
+        self.victim, self.absent = (node for node in self.cluster.nodes if node != self.leader)
+        self.leader.ask_all(("SET", "first", 1), ("WAIT", 2, 0))
+        self.absent.kill()
+        self.directory = self.root / self.victim.name
+        self.copy = shutil.copytree(self.directory, self.root / "copy")
+        self.write(self.leader)
+        self.victim.kill()
+        self.leader.kill()
+
+    def test_a_copy_over_the_directory_is_noticed(self):
+        subprocess.run(["cp", "-a", f"{self.copy}/.", self.directory], check=True)
+        self.victim.start()
+        self.absent.start()
+        doubtful = wait_for(lambda: self.victim.info("quorum").get("doubtful"), "it has loaded")
+        self.assertEqual(doubtful, "yes")
+        self.leader.start()
+        self.assertEqual(self.keys(self.victim), 51)
+
+
+if __name__ == "__main__":
+    unittest.main()

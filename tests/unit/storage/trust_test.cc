@@ -1,0 +1,213 @@
+// The table that decides whether a directory has all that was acknowledged, and its end mark.
+#include "storage/log/trust.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "tests/support/log_driver.h"
+#include "tests/support/simulated_disk.h"
+
+namespace kvorum::storage {
+namespace {
+
+void expect_one_right_row(const Evidence& evidence) {
+  const auto matches = [&](const TrustRow& row) { return row.matches(evidence); };
+  ASSERT_EQ(std::ranges::count_if(trust_rows(), matches), 1);
+  const TrustRow& row = decide_trust(evidence);
+  const bool proven = !evidence.copied && evidence.kept <= Kept::kInCache;
+  EXPECT_EQ(row.trust == Trust::kWhole,
+            evidence.lack == Lack::kNothing && (proven || !evidence.member));
+  EXPECT_EQ(row.trust == Trust::kRefused, !evidence.member && evidence.lack >= Lack::kSynced);
+  EXPECT_EQ(row.trust == Trust::kWarned, !evidence.member && evidence.lack == Lack::kLastWrites);
+  EXPECT_EQ(row.trust == Trust::kDamaged, evidence.member && evidence.lack == Lack::kSynced);
+  EXPECT_EQ(row.reason.empty(), row.trust == Trust::kWhole);
+}
+
+TEST(TrustTableTest, EveryCombinationHasOneRowAndOnlyProofIsTrusted) {
+  for (const Lack lack : {Lack::kNothing, Lack::kLastWrites, Lack::kSynced, Lack::kEverything}) {
+    for (const Kept kept : {Kept::kOnDisk, Kept::kInCache, Kept::kInLostCache, Kept::kUnknown}) {
+      for (const int flags : {0, 1, 2, 3}) {
+        expect_one_right_row({(flags & 1) != 0, lack, (flags & 2) != 0, kept});
+      }
+    }
+  }
+}
+
+class TrustTest : public testing::Test {
+ protected:
+  static constexpr char kSegment[] = "data/segment-0000000001.wal";
+  static constexpr char kMark[] = "data/end-a0a1a2a3-1-1-synced";
+
+  static WalOptions options(bool marks_end = true) {
+    WalOptions result;
+    result.directory = "data";
+    result.marks_end = marks_end;
+    result.kernel_boot = {1};
+    return result;
+  }
+  void SetUp() override { ASSERT_TRUE(log_.start().ok()); }
+  void write(int batches) {
+    for (int i = 0; i < batches; ++i) {
+      log_.append("record");
+      ASSERT_TRUE(log_.flush().ok());
+    }
+  }
+  void keep_frames(size_t frames) {
+    disk_.set_contents(kSegment, disk_.contents(kSegment).substr(0, frames * kFrameUnitBytes));
+  }
+  Trust judge(bool member) {
+    RecoveryOptions recovery;
+    recovery.directory = "data";
+    recovery.identity = *read_identity(disk_, "data");
+    recovery.identity.version = version_;
+    recovery.member = member;
+    recovery.read_only = true;
+    const auto mark = read_end_mark(disk_, "data", recovery.identity.instance, boot_);
+    const RecoveredRecords found = recover_log(disk_, recovery);
+    EXPECT_TRUE(found.status.ok()) << found.status;
+    return judge_directory({recovery.directory, recovery.identity, found.log, *mark, false, member})
+        .trust;
+  }
+  Trust standalone() { return judge(false); }
+  Trust member() { return judge(true); }
+
+  SimulatedDisk disk_;
+  LogDriver log_{disk_, options()};
+  KernelBoot boot_{1};
+  uint32_t version_ = kEndMarkVersion;
+};
+
+TEST_F(TrustTest, TheMarkHasTheDocumentedBytes) {
+  log_.wal().save_hard_state({Term{7}, NodeId{5}});
+  write(3);
+  ASSERT_EQ(disk_.contents(kMark).size(), 112u);
+  EXPECT_EQ(absl::BytesToHexString(disk_.contents(kMark).substr(0, 80)),
+            "01000000000000000100000000000000"
+            "01000000000000000300000000000000"
+            "01000000000000000200000000000000"
+            "000a000000000000"
+            "070000000000000005000000000000000000000000000000");
+}
+
+TEST_F(TrustTest, AShortenedSegmentIsNoticed) {
+  write(3);
+  EXPECT_EQ(member(), Trust::kWhole);
+  keep_frames(3);
+  EXPECT_EQ(standalone(), Trust::kWarned);
+  EXPECT_EQ(member(), Trust::kDoubtful);
+  keep_frames(2);
+  EXPECT_EQ(standalone(), Trust::kRefused);
+  EXPECT_EQ(member(), Trust::kDamaged);
+  keep_frames(0);
+  EXPECT_EQ(standalone(), Trust::kRefused);
+  EXPECT_EQ(member(), Trust::kNewInstance);
+}
+
+TEST_F(TrustTest, AfterACleanStopTheLastBatchIsRequiredToo) {
+  write(3);
+  ASSERT_TRUE(log_.clean_stop().ok());
+  std::mt19937_64 random(1);
+  disk_.power_cut(random);
+  keep_frames(3);
+  EXPECT_EQ(standalone(), Trust::kRefused);
+}
+
+TEST_F(TrustTest, ALostVoteIsNoticed) {
+  write(1);
+  log_.wal().save_hard_state({Term{2}, NodeId{3}});
+  ASSERT_TRUE(log_.flush().ok());
+  keep_frames(2);
+  EXPECT_EQ(member(), Trust::kDoubtful);
+}
+
+TEST_F(TrustTest, TheNameAloneShowsAMissingSegmentBehindACleanStop) {
+  write(1);
+  ASSERT_TRUE(log_.clean_stop().ok());
+  ASSERT_TRUE(log_.start().ok());
+  write(1);
+  disk_.overwrite("data/end-a0a1a2a3-2-2-synced", "torn");
+  EXPECT_EQ(member(), Trust::kWhole);
+  ASSERT_TRUE(disk_.remove("data/segment-0000000002.wal").ok());
+  EXPECT_EQ(standalone(), Trust::kRefused);
+  EXPECT_EQ(member(), Trust::kDamaged);
+}
+
+TEST_F(TrustTest, ThePolicyOfTheLastWritesCounts) {
+  log_.wal().set_fsync(FsyncPolicy::kNever);
+  write(1);
+  EXPECT_EQ(member(), Trust::kWhole);
+  boot_ = {2};
+  EXPECT_EQ(member(), Trust::kDoubtful);
+  log_.wal().set_fsync(FsyncPolicy::kAlways);
+  while (auto job = log_.wal().take_job(0)) {
+    job->run();
+    ASSERT_TRUE(log_.wal().finish(std::move(job)).status.ok());
+  }
+  EXPECT_EQ(member(), Trust::kWhole);
+}
+
+TEST_F(TrustTest, AChangedLockCountsAsACopyOnlyAfterACrash) {
+  write(1);
+  disk_.overwrite("data/lock", "");
+  EXPECT_EQ(member(), Trust::kDoubtful);
+  const std::string old_mark = disk_.contents(kMark);
+  ASSERT_TRUE(log_.clean_stop().ok());
+  EXPECT_EQ(member(), Trust::kWhole);
+  disk_.set_contents(kMark, old_mark);
+  EXPECT_EQ(member(), Trust::kDoubtful);
+  ASSERT_TRUE(log_.start().ok());
+  EXPECT_THAT(*disk_.list("data"), testing::Contains(testing::StartsWith("end-")).Times(1));
+}
+
+TEST_F(TrustTest, AMarkThatIsDeletedUnderTheServerComesBack) {
+  write(1);
+  ASSERT_TRUE(disk_.remove(kMark).ok());
+  ASSERT_TRUE(log_.clean_stop().ok());
+  EXPECT_EQ(member(), Trust::kWhole);
+}
+
+TEST_F(TrustTest, OnlyAnOlderVersionMayLackTheMark) {
+  write(1);
+  ASSERT_TRUE(disk_.remove(kMark).ok());
+  EXPECT_EQ(member(), Trust::kDoubtful);
+  version_ = kEndMarkVersion - 1;
+  EXPECT_EQ(member(), Trust::kWhole);
+}
+
+TEST_F(TrustTest, AMarkFromBeforeAnOlderBuildRanIsIgnored) {
+  write(3);
+  log_.drop();
+  disk_.overwrite("data/lock", "");
+  LogDriver older(disk_, options(/*marks_end=*/false));
+  ASSERT_TRUE(older.start().ok());
+  older.truncate(Lsn{1});
+  ASSERT_TRUE(older.flush().ok());
+  version_ = kEndMarkVersion - 1;
+  EXPECT_EQ(member(), Trust::kWhole);
+}
+
+TEST_F(TrustTest, APowerCutAtAnyCallLeavesADirectoryThatStarts) {
+  std::mt19937_64 random(1);
+  for (int round = 0; round < 300; ++round) {
+    disk_.set_fault([left = round % 100](DiskOperation operation, const std::string&) mutable {
+      const bool counts = operation != DiskOperation::kRead && operation != DiskOperation::kOpen &&
+                          operation != DiskOperation::kSize;
+      return counts && --left < 0 ? absl::InternalError("no power") : absl::OkStatus();
+    });
+    for (bool running = log_.start().ok(); running; running = log_.flush().ok()) {
+      log_.wal().set_fsync(random() % 2 == 0 ? FsyncPolicy::kAlways : FsyncPolicy::kNever);
+      log_.append("record");
+    }
+    disk_.set_fault(nullptr);
+    disk_.power_cut(random);
+    ASSERT_NE(standalone(), Trust::kRefused) << round;
+  }
+}
+
+}  // namespace
+}  // namespace kvorum::storage
