@@ -99,7 +99,7 @@ void Replica::overslept(int64_t us, bool heard) {
 }
 
 void Replica::step(const Message& message, const InstanceId& instance) {
-  if (message.from == id_ || message.from == kNobody) return;
+  if (message.from == id_ || message.from == kNobody || has_last_copy_) return;
   if (message.kind == MessageKind::kVoteRequest) return step_vote_request(message);
   if (message.kind == MessageKind::kVoteReply) return step_vote_reply(message, instance);
   if (message.term > term()) become_follower(message.term, kNobody);  // 3.3

@@ -265,6 +265,9 @@ class Replica {
     const size_t count = memberships_.size();
     return membership_committed() || count < 2 ? nullptr : &memberships_[count - 2].membership;
   }
+  // A leader's log lacks records that this node knows to be committed: other nodes have lost them
+  // without noticing. From then on no message is taken, and the driver has to stop.
+  bool has_last_copy() const { return has_last_copy_; }
   bool doubtful() const { return claim_unknown_ || claim_ != storage::Position(); }
   // Whether doubt may be ignored once every voter has answered. Not if damage took records of the
   // only voter: nobody else has them. And not if it may have taken a membership: then this node
@@ -381,6 +384,7 @@ class Replica {
   // --- replica_follower.cc
   void step_append(const Message& message);
   static bool is_well_formed(const Message& message);
+  bool contradicts_commit(const Message& message) const;
   bool matches(storage::Position position) const;
   void follow(const Message& message);
   bool accept_records(const Message& message);
@@ -399,6 +403,7 @@ class Replica {
   void heard_of(Progress& progress, const Message& message, const storage::InstanceId& instance);
   void step_ack(const Message& message, const storage::InstanceId& instance);
   void step_reject(const Message& message, const storage::InstanceId& instance);
+  bool show_contradiction(const Message& answer, const Progress& progress);
   void send_heartbeats();
   void want_commit_news();
   bool commit_news_due() const;
@@ -429,6 +434,7 @@ class Replica {
   bool learner_;
   bool lease_based_reads_;
   bool may_campaign_ = true;
+  bool has_last_copy_ = false;
   uint64_t random_;
 
   int64_t read_us_;  // the monotonic clock at the last read_clocks()

@@ -13,10 +13,13 @@ using storage::NodeId;
 using storage::Position;
 using storage::RecordKind;
 using storage::RecordView;
+using storage::Term;
 
 void Replica::step_append(const Message& message) {
   CHECK(!leading()) << "two leaders in term " << term();
   if (!is_well_formed(message)) return;
+  has_last_copy_ = contradicts_commit(message);
+  if (has_last_copy_) return step_down();
   follow(message);
   if (!matches(message.position)) return reject(message);
   const bool appended = accept_records(message);
@@ -45,6 +48,18 @@ bool Replica::is_well_formed(const Message& message) {
     before = {record.header.term, record.header.lsn};
   }
   return before.term <= message.term;
+}
+
+// The leader has another record in the place of a committed one.
+bool Replica::contradicts_commit(const Message& message) const {
+  const auto differs = [this](Term term, Lsn lsn) {
+    return lsn <= commit_.lsn && (term > commit_.term || log_.term_at(lsn).value_or(term) != term);
+  };
+  for (const RecordView& record : message.records) {
+    if (record.header.lsn > commit_.lsn) break;
+    if (differs(record.header.term, record.header.lsn)) return true;
+  }
+  return differs(message.position.term, message.position.lsn);
 }
 
 // 3.5. A committed position needs no check: every later leader has it in its log (3.6.3).

@@ -197,6 +197,7 @@ void Replica::step_ack(const Message& message, const InstanceId& instance) {
   Progress* progress = progress_of(message.from);
   if (progress == nullptr) return;
   heard_of(*progress, message, instance);
+  if (show_contradiction(message, *progress)) return;
   const Position durable = message.position;
   if (durable.lsn >= log_.base().lsn && !log_.contains(durable)) return;  // it is not in this log
   if (durable.lsn < progress->match.lsn) return;                          // late or repeated
@@ -242,6 +243,20 @@ void Replica::step_reject(const Message& message, const InstanceId& instance) {
     if (probing && !asked && common.next() >= progress->next) return;
   }
   probe(*progress, std::max(common, progress->match.lsn).next());
+  if (progress->state == Progress::State::kSnapshot) show_contradiction(message, *progress);
+}
+
+// True if this log has a later term where the follower has an earlier one. If it knows that record
+// to be committed, it has the last copy. It is shown the place, because a snapshot would replace
+// its log without a comparison.
+bool Replica::show_contradiction(const Message& answer, const Progress& progress) {
+  if (answer.position.term == term()) return false;
+  const Position later = log_.first_after(answer.position.term);
+  if (later == Position() || later.lsn > answer.position.lsn) return false;
+  Message append = empty_append(answer.from, progress, 0);
+  append.position = later;
+  send(std::move(append));
+  return true;
 }
 
 // --- Heartbeats, and telling followers the commit index.

@@ -22,25 +22,32 @@ void TermIndex::append(Position position) {
 void TermIndex::truncate(Lsn lsn) {
   CHECK(base_.lsn <= lsn && lsn <= last_.lsn) << "cut at " << lsn;
   while (!runs_.empty() && runs_.back().first > lsn) runs_.pop_back();
-  last_ = {runs_.empty() ? base_.term : runs_.back().term, lsn};
+  last_ = {runs_.empty() ? origin_.term : runs_.back().term, lsn};
 }
 
 void TermIndex::compact(Lsn lsn) {
   CHECK(base_.lsn <= lsn && lsn <= last_.lsn) << "compacted to " << lsn;
   base_ = {*term_at(lsn), lsn};
-  const auto after = [lsn](const Run& run) { return run.first > lsn; };
-  auto first_after = std::find_if(runs_.begin(), runs_.end(), after);
-  const bool begins_anew = first_after != runs_.end() && first_after->first == lsn.next();
-  if (first_after != runs_.begin() && lsn < last_.lsn && !begins_anew) {
-    --first_after;  // the run that `lsn` is in goes on after it
-    first_after->first = lsn.next();
-  }
-  runs_.erase(runs_.begin(), first_after);
 }
 
 std::optional<Term> TermIndex::term_at(Lsn lsn) const {
   if (lsn < base_.lsn || lsn > last_.lsn) return std::nullopt;
-  if (lsn == base_.lsn) return base_.term;
+  return term_of(lsn);
+}
+
+// A record of the origin's term at or before it was made by the same leader, so is in this log.
+bool TermIndex::ever_contained(Position position) const {
+  return position.lsn <= last_.lsn && term_of(position.lsn) == position.term;
+}
+
+Position TermIndex::first_after(Term term) const {
+  if (origin_.term > term) return origin_;
+  const auto run = std::ranges::upper_bound(runs_, term, {}, &Run::term);
+  return run == runs_.end() ? Position() : Position{run->term, run->first};
+}
+
+Term TermIndex::term_of(Lsn lsn) const {
+  if (lsn <= origin_.lsn) return origin_.term;
   const auto before = [](Lsn wanted, const Run& run) { return wanted < run.first; };
   return std::prev(std::upper_bound(runs_.begin(), runs_.end(), lsn, before))->term;
 }
@@ -48,12 +55,13 @@ std::optional<Term> TermIndex::term_at(Lsn lsn) const {
 Lsn TermIndex::run_begin(Lsn lsn) const {
   CHECK(base_.lsn < lsn && lsn <= last_.lsn) << "no record " << lsn;
   const auto before = [](Lsn wanted, const Run& run) { return wanted < run.first; };
-  return std::prev(std::upper_bound(runs_.begin(), runs_.end(), lsn, before))->first;
+  return std::max(std::prev(std::upper_bound(runs_.begin(), runs_.end(), lsn, before))->first,
+                  base_.lsn.next());
 }
 
 Position TermIndex::newest_up_to(Term term, Lsn lsn) const {
   Lsn end = std::min(lsn, last_.lsn);
-  for (auto run = runs_.rbegin(); run != runs_.rend(); ++run) {
+  for (auto run = runs_.rbegin(); run != runs_.rend() && end > base_.lsn; ++run) {
     if (run->first > end) continue;
     if (run->term <= term) return {run->term, end};
     end = run->first.previous();

@@ -13,7 +13,7 @@ namespace kvorum::replication {
 class TermIndex {
  public:
   // A log that begins after `base`: the last position that a snapshot contains, or zeros.
-  explicit TermIndex(storage::Position base = {}) : base_(base), last_(base) {}
+  explicit TermIndex(storage::Position base = {}) : origin_(base), base_(base), last_(base) {}
 
   storage::Position base() const { return base_; }
   storage::Position last() const { return last_; }
@@ -23,7 +23,7 @@ class TermIndex {
   void append(storage::Position position);
   // Forgets what is after `lsn`. REQUIRES: base().lsn <= lsn <= last().lsn.
   void truncate(storage::Lsn lsn);
-  // Forgets what is before `lsn`, which becomes the base. REQUIRES: as truncate.
+  // Takes what is before `lsn` out of the log: it becomes the base. REQUIRES: as truncate.
   void compact(storage::Lsn lsn);
 
   // The term of the record with this lsn, the base's included; nullopt: not in the log.
@@ -35,13 +35,22 @@ class TermIndex {
   // would be before the base.
   storage::Position newest_up_to(storage::Term term, storage::Lsn lsn) const;
 
+  // These two also know the records that compact() has taken out.
+  // False, too, for a record of an earlier term than the first base.
+  bool ever_contained(storage::Position position) const;
+  // The oldest known record of a later term; zeros: none.
+  storage::Position first_after(storage::Term term) const;
+
  private:
   struct Run {
     storage::Lsn first{0};
     storage::Term term{0};
   };
+  storage::Term term_of(storage::Lsn lsn) const;
+
+  storage::Position origin_;  // the first base
   storage::Position base_, last_;
-  std::vector<Run> runs_;  // ascending; empty: the log is empty
+  std::vector<Run> runs_;  // ascending, from origin_ on
 };
 
 }  // namespace kvorum::replication

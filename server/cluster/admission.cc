@@ -8,6 +8,7 @@
 #include "server/cluster/members/birth.h"
 #include "server/cluster/members/birth_file.h"
 #include "server/cluster/members/growth.h"
+#include "server/cluster/members/last_copy.h"
 #include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
@@ -31,6 +32,8 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
   directory_ = &directory;
   load_ = std::move(load);
   if (storage::is_member(directory_->identity)) {
+    absl::Status usable = check_last_copy(host_.file_system(), directory_->path);
+    if (!usable.ok()) return usable;
     absl::StatusOr<peer::Birth> birth = load_birth(host_.file_system(), directory_->path);
     if (!birth.ok() && !absl::IsNotFound(birth.status())) return birth.status();
     if (birth.ok()) birth_ = *std::move(birth);

@@ -28,7 +28,8 @@ bool is_data_file(std::string_view name) {
   constexpr std::array<std::string_view, 6> kPrefixes = {"segment-", "spare-",    "torn-",
                                                          "damaged-", "orphaned-", "offered-"};
   const auto begins = [name](std::string_view prefix) { return name.starts_with(prefix); };
-  return name == "birth" || name == kUsersMarkName || is_snapshot_file(name) ||
+  return name == "birth" || name == kUsersMarkName || name == kLastCopyName ||
+         is_snapshot_file(name) ||
          (name.ends_with(".wal") && std::ranges::any_of(kPrefixes, begins));
 }
 
@@ -47,6 +48,13 @@ absl::Status make_directory(FileSystem& files, const std::string& path) {
     if (absl::Status status = files.sync_directory(parent); !status.ok()) return status;
   }
   return absl::OkStatus();
+}
+
+absl::Status put_empty_file(FileSystem& files, const std::string& directory,
+                            std::string_view name) {
+  const auto file = files.open(join_path(directory, name), OpenMode::kCreate);
+  if (!file.ok() && !absl::IsAlreadyExists(file.status())) return file.status();
+  return files.sync_directory(directory);
 }
 
 absl::StatusOr<std::unique_ptr<FileLock>> lock_directory(FileSystem& files,

@@ -17,6 +17,8 @@ inline constexpr std::string_view kTemporaryIdentity = "identity.tmp";
 inline constexpr std::string_view kLockName = "lock";
 // Exists while an import makes the directory (import_directory.h).
 inline constexpr std::string_view kImportingName = "importing";
+// Exists if the log has committed records that its cluster has lost.
+inline constexpr std::string_view kLastCopyName = "last-copy";
 // The root of a fresh ext4 volume has it.
 inline constexpr std::string_view kLostAndFoundName = "lost+found";
 
@@ -30,6 +32,9 @@ inline constexpr std::string_view kLostAndFoundName = "lost+found";
 
 // Makes the directory and its missing parents, durably. Blocks.
 [[nodiscard]] absl::Status make_directory(FileSystem& files, const std::string& path);
+// Makes the file durably, unless it exists. Blocks.
+[[nodiscard]] absl::Status put_empty_file(FileSystem& files, const std::string& directory,
+                                          std::string_view name);
 // kUnavailable: another process holds it.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<FileLock>> lock_directory(FileSystem& files,
                                                                        const std::string& path);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::storage {
@@ -13,9 +14,7 @@ bool has_users_mark(FileSystem& files, const std::string& directory) {
 }
 
 absl::Status put_users_mark(FileSystem& files, const std::string& directory) {
-  const auto file = files.open(join_path(directory, kUsersMarkName), OpenMode::kCreate);
-  if (!file.ok() && !absl::IsAlreadyExists(file.status())) return file.status();
-  return files.sync_directory(directory);
+  return put_empty_file(files, directory, kUsersMarkName);
 }
 
 absl::Status remove_users_mark(FileSystem& files, const std::string& directory) {

@@ -101,6 +101,19 @@ class Members(Servers):
         self.leader.start()
         self.assertEqual(self.keys(self.victim), 51)
 
+    def test_after_an_unnoticed_rollback_the_last_copy_is_kept(self):
+        for path in [*self.copy.glob("segment-*"), *self.copy.glob("end-*")]:
+            (self.directory / path.name).write_bytes(path.read_bytes())
+        self.victim.start()
+        self.absent.start()
+        self.assertEqual(self.keys(self.absent), 1)
+        for cause in ("ALARM", "last-copy"):
+            self.leader.start()
+            self.assertEqual(self.leader.process.wait(60), 1)
+            self.assertIn(f"{cause}: the cluster lacks committed records", self.leader.log())
+            self.victim.kill()
+        self.assertEqual(self.restored_keys(self.leader), 51)
+
 
 if __name__ == "__main__":
     unittest.main()

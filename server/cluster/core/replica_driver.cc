@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/members/last_copy.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 
@@ -116,7 +117,7 @@ void ReplicaDriver::propose_sealed() {
 }
 
 void ReplicaDriver::receive(const Session& from, Message& message) {
-  if (replica_ == nullptr || log_.closing()) return;
+  if (replica_ == nullptr || log_.closing() || replica_->has_last_copy()) return;
   message.from = from.peer;
   message.to = cluster_.identity().node;
   if (const auto told = members_before_vote_.find(from.id); told != members_before_vote_.end()) {
@@ -140,6 +141,10 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   const int64_t confirmed_us = confirming_us_ == 0 ? 0 : replica_->reads_until_us();
   replica_->step(message, from.peer_instance);
   do_ready();
+  if (replica_->has_last_copy()) {
+    return stop_with_last_copy(host_, node_.options().values().data_dir, from.peer,
+                               replica_->commit());
+  }
   // The answer may have to wait for the disk, and a leader closes the connection of a follower that
   // is silent for long. So this tells it that we are alive.
   PeerLink* const link = held_.empty() ? nullptr : cluster_.ready_link(from.peer);

@@ -268,5 +268,45 @@ TEST(ReplicaDoubtTest, AVoterOfTheCommittedMembershipHasToAnswerToo) {
   }
 }
 
+// --- The last copy.
+
+LoneReplica with_commit(uint64_t lsn) {
+  ReplicaStart start = start_of(3, {1, 1, 1, 1});
+  start.commit = at(1, lsn);
+  return LoneReplica(std::move(start));
+}
+
+TEST(ReplicaLastCopyTest, CommittedRecordsAreNeitherReplacedNorContinued) {
+  for (const Message& append :
+       {LoneReplica::append(2, at(1, 1), {1, 2}), LoneReplica::append(2, at(2, 4), {2})}) {
+    LoneReplica follower = with_commit(4);
+    follower.step(2, append);
+    EXPECT_TRUE(follower->has_last_copy());
+    follower.step(2, LoneReplica::append(2, {}));
+    EXPECT_EQ(follower->leader(), NodeId{0});
+    EXPECT_EQ(follower->log().last(), at(1, 4));
+    EXPECT_TRUE(follower.sent().empty());
+  }
+}
+
+TEST(ReplicaLastCopyTest, ItShowsBeforeASnapshotReplacesTheLog) {
+  for (const uint64_t commit : {2, 3}) {
+    LoneReplica leader = leader_of(3, {1, 1});
+    for (int i = 0; i < 7; ++i) leader.propose();
+    leader.sent();
+    leader.step(2, LoneReplica::ack(2, at(2, 10)));
+    leader->compacted(Lsn{9});
+    leader.pass(100);
+    leader.sent();
+    LoneReplica follower = with_commit(commit);
+    follower.step(2, LoneReplica::append(2, {}));
+    leader.step(3, follower.sent().at(0));
+    for (const Message& message : leader.sent()) {
+      if (message.to == NodeId{3}) follower.step(2, message);
+    }
+    EXPECT_EQ(follower->has_last_copy(), commit == 3);
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::replication

@@ -116,11 +116,13 @@ TEST(ReplicaFollowerTest, TheCommitNeverFalls) {
   EXPECT_EQ(follower->commit(), at(1, 2));
 }
 
-TEST(ReplicaFollowerDeathTest, ACommittedRecordIsNeverCutOff) {
+TEST(ReplicaFollowerTest, ACommittedRecordIsNeverCutOff) {
   ReplicaStart start = start_of(3, {1, 1});
   start.commit = at(1, 2);
   LoneReplica follower(std::move(start));
-  EXPECT_DEATH(follower.step(2, LoneReplica::append(2, at(1, 1), {2})), "never cut off");
+  follower.step(2, LoneReplica::append(2, at(1, 1), {2}));
+  EXPECT_FALSE(follower->ready().truncate.has_value());
+  EXPECT_TRUE(follower->has_last_copy());
 }
 
 TEST(ReplicaFollowerDeathTest, TwoLeadersInATermAreABrokenInvariant) {
