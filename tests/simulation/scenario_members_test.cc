@@ -182,5 +182,25 @@ TEST_F(ScenarioMembersTest, ANodeJoinsThroughALeaderThatItsFileDoesNotName) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioMembersTest, WipedFoundersRejoinAClusterThatHasOutgrownTheirFiles) {
+  Scenario story(2, [](Parameters& parameters) { parameters.spares = 3; });
+  story.elect();
+  for (const Endpoint id : {3, 4, 5}) {
+    story.start(id);
+    ASSERT_EQ(add(story, 1, id), "OK");
+    ASSERT_TRUE(wait_for_voter(story, id));
+    story.run_ms(200);
+  }
+  ASSERT_EQ(story.client(1).ask({"SET", "k", "v"}), "OK");
+  for (const Endpoint id : {1, 2}) story.wipe(id);
+  story.run_ms(10'000);
+  for (const Endpoint id : {1, 2}) story.start(id);
+  for (const Endpoint id : {1, 2}) {
+    ASSERT_TRUE(wait_for_voter(story, id));
+    EXPECT_EQ(story.client(id).ask({"GET", "k"}), "v");
+  }
+  story.expect_recovery();
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

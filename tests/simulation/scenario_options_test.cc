@@ -54,7 +54,8 @@ TEST(ScenarioOptionsTest, ADeposedLeaderTakesBackAnOptionThatWasNotCommitted) {
 }
 
 TEST(ScenarioOptionsTest, AnOptionComesWithASnapshot) {
-  Scenario story(3, [](Parameters& parameters) { parameters.segment_bytes = 64 << 10; });
+  // SAVE would be refused during an automatic snapshot.
+  Scenario story(3, [](Parameters& parameters) { parameters.snapshot_wal_bytes = 0; });
   story.elect();
   const Endpoint away = story.follower();
   story.crash(away);

@@ -93,6 +93,7 @@ void Cluster::make_birth(replication::Membership seed, std::optional<peer::Birth
                          std::function<void(const peer::Birth&, bool learner)> born) {
   Birth::Settings settings{identity_.node, identity_.instance, std::move(seed),
                            identity_.incarnation, identity_.hash_seed};
+  settings.listens_until_us = node_.host().monotonic_us() + 2 * PeerLink::kMaxUnreachedBackoffUs;
   Birth::Events events;
   events.send = [this](NodeId peer, const peer::Birth& offered) {
     if (PeerLink* link = ready_link(peer)) link->send(offered);
@@ -115,6 +116,7 @@ std::string Cluster::forming_waits_for() const {
 void Cluster::start(ClusterStart start) {
   identity_ = start.identity;
   save_birth_ = std::move(start.save_birth);
+  if (start.birth.has_value()) handshake_.set_birth(*start.birth);
   if (birth_ != nullptr) {
     // Peers that have dialled us may have heard that we belong to no cluster. Closing the
     // connections makes them ask again.
@@ -184,12 +186,15 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
 
 void Cluster::tick() {
   links_.tick(clock_.monotonic_us());
+  if (birth_ != nullptr) birth_->tick();
   if (!started()) return;
   // The only voter has to lead even when it is stopping: no other node can commit the end of its
   // log.
   const bool leaves = node_.shut_down().in_progress() && voters_ > 1;
+  const bool second_cluster = handshake_.hears_other_cluster();
+  if (second_cluster && leads()) driver_.step_down();
   driver_.replica().set_may_campaign(!log_.disk_full() && !keyspace_differs() &&
-                                     !snapshots_.receiving() && !leaves &&
+                                     !snapshots_.receiving() && !leaves && !second_cluster &&
                                      own_membership_.may_campaign());
   // Wait until the boot counter is on disk, which a full disk prevents. Otherwise an earlier
   // process may have used the same value, and answers to its requests would be taken for ours.

@@ -40,7 +40,7 @@ absl::Status check_cluster(const Hello& ours, const Hello& theirs) {
   const storage::Incarnation unborn{};
   if (theirs.incarnation != ours.incarnation && theirs.incarnation != unborn &&
       ours.incarnation != unborn) {
-    return mismatch("cluster incarnation", hex(ours.incarnation), hex(theirs.incarnation));
+    return mismatch(kOtherIncarnation, hex(ours.incarnation), hex(theirs.incarnation));
   }
   return absl::OkStatus();
 }

@@ -12,6 +12,9 @@
 
 namespace kvorum::server::peer {
 
+// Part of the refusal of a node that belongs to another cluster.
+inline constexpr std::string_view kOtherIncarnation = "cluster incarnation";
+
 // A node that has dialled us, and has the secret. `known`: the nodes that may do so, by the
 // configuration and the membership; our own id never may. kFailedPrecondition: version (too old for
 // this build or the cluster), cluster id, node id, instance or incarnation. Two incarnations go

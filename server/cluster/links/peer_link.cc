@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/links/hello_check.h"
 #include "server/cluster/wire/peer_fields.h"
 
 namespace kvorum::server {
@@ -241,9 +242,13 @@ void PeerLink::go_down(std::string_view reason) {
   if (!was_ready) address_ = (address_ + 1) % identity_.addresses.size();
   const int64_t now_us = host_.monotonic_us();
   if (was_ready && now_us - ready_at_us_ >= kProvenAfterUs) backoff_us_ = kMinBackoffUs;
+  const bool unreached =
+      state_ == State::kDialling || reason.find(peer::kOtherIncarnation) != std::string_view::npos;
+  const int64_t backoff_us =
+      unreached ? std::min(backoff_us_, kMaxUnreachedBackoffUs) : backoff_us_;
   // At random between half the backoff and all of it, so that two nodes that lost each other do not
   // always dial at the same moment.
-  const auto half = static_cast<uint64_t>(backoff_us_ / 2);
+  const auto half = static_cast<uint64_t>(backoff_us / 2);
   dial_at_us_ = now_us + static_cast<int64_t>(half + host_.random() % (half + 1));
   backoff_us_ = std::min(2 * backoff_us_, kMaxBackoffUs);
   state_ = State::kDown;

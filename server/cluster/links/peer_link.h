@@ -29,6 +29,9 @@ class PeerLink {
   static constexpr int64_t kHandshakeTimeoutUs = 1'000'000;  // for each answer
   static constexpr int64_t kMinBackoffUs = 50'000;
   static constexpr int64_t kMaxBackoffUs = 2'000'000;
+  // While nobody listens at the address, or a node of another cluster does. A peer that starts
+  // with an empty directory has to be dialled before it founds a second cluster (birth.h).
+  static constexpr int64_t kMaxUnreachedBackoffUs = 200'000;
   static constexpr int64_t kOlderBuildWaitUs = 5'000'000;  // longer than its backoff
   static constexpr int64_t kProvenAfterUs =
       1'000'000;                                      // ready for so long: the backoff begins anew

@@ -111,6 +111,10 @@ void Birth::linked(const peer::Hello& theirs) {
   if (may_found()) found();
 }
 
+void Birth::tick() {
+  if (may_found()) found();
+}
+
 void Birth::link_lost(NodeId node) { peers_[node].linked = false; }
 
 void Birth::heard(const peer::Hello& theirs) { note(peers_[theirs.node], theirs); }
@@ -126,6 +130,10 @@ void Birth::note(Peer& peer, const peer::Hello& theirs) {
 // restored node itself names an incarnation.
 bool Birth::may_found() const {
   if (state_ != State::kUnborn) return false;
+  const bool member_heard = std::ranges::any_of(
+      peers_, [](const auto& entry) { return entry.second.hello && !unborn(*entry.second.hello); });
+  if (!restored() && (member_heard || host_.monotonic_us() < settings_.listens_until_us))
+    return false;
   for (const replication::Member& member : settings_.seed.members) {
     if (member.id == settings_.node) continue;
     if (member.id < settings_.node && !restored()) return false;

@@ -9,12 +9,17 @@
 // one that does not (its directory was wiped, or it is new) joins as a learner, because it has
 // forgotten what the directory before it promised.
 //
-// So there is never a second cluster. A founder that dies before the record is on disk has told
-// nobody. One that dies later offers it again after its restart; if its disk is lost, the nodes
-// that it has told do so. If all directories but one are wiped, that one still names its
+// So these peers never found a second cluster. A founder that dies before the record is on disk has
+// told nobody. One that dies later offers it again after its restart; if its disk is lost, the
+// nodes that it has told do so. If all directories but one are wiped, that one still names its
 // incarnation, so nobody founds another cluster; while its node is down, not all have answered, so
 // nobody founds one either. Members of two clusters are told apart by their incarnations, and an
 // unborn node that hears of two joins neither.
+//
+// The configured peers may be only some of today's members, and all be wiped. So a founder first
+// listens for a while: the other members keep dialling it, and it founds nothing once it has heard
+// one. If they are heard only later, the new cluster stops serving
+// (Handshake::hears_other_cluster).
 //
 // A restored data directory (storage/log/identity.h) founds its cluster anew under the same rule:
 // every other configured peer says "never a member". It has an incarnation already, and need not
@@ -70,6 +75,7 @@ class Birth {
     // A restored directory founds its cluster with these. Zeros: both are drawn at random.
     storage::Incarnation incarnation{};
     uint64_t hash_seed = 0;
+    int64_t listens_until_us = 0;  // monotonic; no cluster is founded before
   };
   struct Events {
     // Happens once: this node belongs to a cluster now. The owner makes it durable (save_birth,
@@ -88,6 +94,7 @@ class Birth {
   // Our link to a peer is up, and this is its answer. Any peer, configured or not.
   void linked(const peer::Hello& theirs);
   void link_lost(storage::NodeId peer);
+  void tick();
   // A peer has dialled us.
   void heard(const peer::Hello& theirs);
   // A peer has offered its founding record. OK: accepted, or known already. kInvalidArgument:

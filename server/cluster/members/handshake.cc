@@ -8,6 +8,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/hello_check.h"
+#include "server/cluster/members/birth.h"
 
 namespace kvorum::server {
 
@@ -94,6 +95,7 @@ bool Handshake::authenticate(Session& session, resp::Arguments arguments,
 bool Handshake::accept(Session& session, const peer::Hello& hello,
                        const std::optional<peer::Proof>& proof) {
   const peer::Hello ours = our_hello();
+  if (proof.has_value() && proof->dialled() == ours.node) note_other_cluster(ours, hello);
   absl::Status status = check_dialler(ours, hello);
   // Whoever answers at another node's address could pass our challenge on, and the proof back.
   if (status.ok() && proof.has_value() && proof->dialled() != ours.node) {
@@ -119,6 +121,30 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
   session.output.buffer().append(proof.has_value() ? proof->answer(ours)
                                                    : peer::encode_hello_answer(ours));
   return true;
+}
+
+// Of two clusters, the older one dials nodes that do not know the dialler: it has grown beyond what
+// their files list. A cluster that was restored, or whose members were changed, is meant to exist.
+void Handshake::note_other_cluster(const peer::Hello& ours, const peer::Hello& theirs) {
+  const bool other = theirs.cluster_id == ours.cluster_id && theirs.incarnation != kNoIncarnation &&
+                     theirs.incarnation != ours.incarnation;
+  if (!other || !cluster_.started() || cluster_.membership().find(theirs.node) != nullptr) return;
+  if (cluster_.membership().members != empty_founders_) return;
+  if (!hears_other_cluster()) {
+    host_.log(LogLevel::kError,
+              base::concat("ALARM: there are two clusters with this cluster id: node ",
+                           theirs.node.value(),
+                           " of the other one takes this node for a member, so this one serves no "
+                           "clients. Start its nodes with empty directories to join the other "
+                           "one, or stop that"));
+  }
+  other_cluster_until_us_ = clock_.monotonic_us() + 3 * PeerLink::kMaxBackoffUs;
+}
+
+void Handshake::set_birth(const peer::Birth& birth) {
+  const auto founding = founding_membership(birth);
+  // A founder that brings data is the only voter.
+  if (founding.ok() && founding->voters().size() > 1) empty_founders_ = founding->members;
 }
 
 void Handshake::session_closed(const Session& session) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "resp/parser.h"
@@ -46,6 +47,11 @@ class Handshake {
   void session_closed(const Session& session);
   // The peer has sent the secret itself, on a connection that is still open.
   bool showed_secret(storage::NodeId peer) const { return showing_.contains(peer); }
+  // The founding record of this node's cluster.
+  void set_birth(const peer::Birth& birth);
+  // Members of another cluster, with the same id and secret, keep dialling this node as one of
+  // theirs. This cluster was then founded by mistake, and must not serve.
+  bool hears_other_cluster() const { return clock_.monotonic_us() < other_cluster_until_us_; }
   // Closes a peer's session, and refuses its data directory with this error from now on.
   void shut_out(Session& session, absl::Status reason);
   // Closes a session whose message could not be decoded.
@@ -58,6 +64,7 @@ class Handshake {
   absl::Status check_unknown_node(const peer::Hello& theirs) const;
   void refuse(Session& session, const peer::Hello& theirs, const absl::Status& status,
               const std::optional<peer::Proof>& proof = std::nullopt);
+  void note_other_cluster(const peer::Hello& ours, const peer::Hello& theirs);
   void log_refusal(const Session& session, const peer::Hello& theirs, std::string_view reason);
   bool may_log_unauthenticated();
 
@@ -74,6 +81,8 @@ class Handshake {
   std::map<storage::NodeId, uint64_t> showing_;  // older builds, and the sessions they have dialled
   std::map<storage::InstanceId, absl::Status> shut_out_;
   std::map<storage::NodeId, std::string> refusals_;  // logged, by node id
+  std::vector<replication::Member> empty_founders_;  // none: the cluster was founded with data
+  int64_t other_cluster_until_us_ = 0;
   int64_t next_unauthenticated_log_us_ = 0;
 };
 

@@ -535,5 +535,37 @@ TEST_F(MembersTest, OutdatedPeersInTheConfigurationDoNotMatterAfterTheBirth) {
   }
 }
 
+TEST_F(MembersTest, ASecondClusterRefusesClientsOnceItHearsTheFirst) {
+  start(2);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  for (const uint16_t id : {3, 4, 5}) {
+    ASSERT_EQ(say(node(1), {"MEMBER", "ADD", std::to_string(id), address(id)}), "+OK\r\n");
+    Member& added = start_new(id, {1, 2});
+    ASSERT_TRUE(wait_for([&] { return is_voter(added) && settled(); }));
+  }
+  ASSERT_EQ(say(node(1), {"SET", "k", "v"}), "+OK\r\n");
+  const auto wipe_founders = [this] {
+    for (const int index : {0, 1}) {
+      kill(*members[index]);
+      empty_disk(*members[index]);
+      open(*members[index]);
+    }
+  };
+  for (const uint16_t id : {3, 4, 5}) {
+    for (const uint16_t founder : {1, 2}) separate(NodeId{founder}, NodeId{id});
+  }
+  wipe_founders();
+  ASSERT_TRUE(wait_for([&] { return is_voter(node(1)) && is_voter(node(2)); }));
+  heal();
+  run_ms(20'000);
+  for (const uint16_t id : {1, 2})
+    EXPECT_THAT(say(node(id), {"GET", "k"}), StartsWith("-CLUSTERDOWN"));
+  EXPECT_THAT(node(1).host.log_lines, testing::Contains(HasSubstr("there are two clusters")));
+  EXPECT_EQ(say(node(3), {"GET", "k"}), "$1\r\nv\r\n");
+  wipe_founders();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  EXPECT_EQ(say(node(1), {"GET", "k"}), "$1\r\nv\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server

@@ -191,6 +191,17 @@ int64_t wait_ms(PeerLink& link, TestHost& host) {
 TEST_F(PeerLinkTest, DialsLaterEachTimeUpToTwoSeconds) {
   tick();
   for (const int64_t most_ms : {50, 100, 200, 400, 800, 1600, 2000, 2000, 2000}) {
+    link.connected();
+    link.closed("reset");
+    const int64_t waited_ms = wait_ms(link, host);
+    EXPECT_GE(waited_ms, most_ms / 2);
+    EXPECT_LE(waited_ms, most_ms + 1);
+  }
+}
+
+TEST_F(PeerLinkTest, APeerThatDoesNotListenIsDialledOften) {
+  tick();
+  for (const int64_t most_ms : {50, 100, 200, 200, 200, 200}) {
     link.closed("connection refused");
     const int64_t waited_ms = wait_ms(link, host);
     EXPECT_GE(waited_ms, most_ms / 2);
