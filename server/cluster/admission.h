@@ -27,6 +27,9 @@ class Admission final : public ClusterStorage {
   std::optional<SnapshotLabel> snapshot_label(bool another_node) const override;
   void log_replaced(const storage::SnapshotInfo& info) override { cluster_.log_replaced(info); }
   bool keyspace_differs() const override { return cluster_.keyspace_differs(); }
+  bool has_writes_until(int64_t time_us) override {
+    return cluster_.read_index().has_writes_until(time_us);
+  }
   uint32_t version() const override { return cluster_.version(); }
   std::vector<storage::Lsn> follower_positions() const override;
   bool sends(const std::string& snapshot) const override;

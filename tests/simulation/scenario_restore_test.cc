@@ -186,5 +186,23 @@ TEST(ScenarioRestoreTest, AFirstStartInterruptedByAPowerCutIsRepeated) {
   story.expect_recovery();
 }
 
+TEST(ScenarioRestoreTest, ABackupHasEveryAcknowledgedWriteOrFails) {
+  Scenario story(3);
+  story.elect();
+  const Endpoint leader = story.leader(), behind = story.follower();
+  story.cut_off(behind);
+  ASSERT_EQ(story.client(leader).ask({"SET", "key", "acknowledged"}), "OK");
+  ScenarioClient client = story.client(behind);
+  EXPECT_TRUE(client.ask({"BACKUP", "/old"}).starts_with("-ERR this node may lack acknowledged"));
+  storage::SimulatedDisk& disk = story.node(behind).disk();
+  EXPECT_TRUE(disk.list("/old")->empty());
+  EXPECT_EQ(client.ask({"BACKUP", "/new"}, 100), "silence");
+  story.reconnect();
+  ASSERT_EQ(client.answer(), "OK");
+  const std::string snapshot = disk.contents("/new/" + disk.list("/new")->back());
+  EXPECT_NE(snapshot.find("acknowledged"), std::string::npos);
+  story.expect_recovery();
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

@@ -119,17 +119,24 @@ void ReadIndex::link_lost(NodeId peer) {
 void ReadIndex::update_current() {
   const int64_t now_us = clock_.monotonic_us();
   // /ready depends on it, too.
-  const bool wanted = tracking_.anyone() || keeps_current_ || options_.metrics_port != 0;
+  const bool wanted = tracking_.anyone() || keeps_current_ || options_.metrics_port != 0 ||
+                      applied_us_ < wanted_us_;
   probe_due_ = wanted && now_us - sent_us_ >= int64_t{1000} * cluster_.membership().heartbeat_ms;
-  if (log_.disk_full()) return;  // keys expire without a record
   if (cluster_.leads_alone()) {
-    current_us_ = now_us;
+    applied_us_ = now_us;
   } else if (cluster_.leads()) {
-    current_us_ = std::max(current_us_, std::min(now_us, cluster_.replica().reads_until_us()));
+    applied_us_ = std::max(applied_us_, std::min(now_us, cluster_.replica().reads_until_us()));
   } else if (answer_.has_value() && answer_->index <= log_.applied().lsn) {
-    current_us_ = std::max(current_us_, answer_->asked_us);
+    applied_us_ = std::max(applied_us_, answer_->asked_us);
     answer_.reset();
   }
+  if (!log_.disk_full()) current_us_ = applied_us_;  // else keys expire without a record
+}
+
+bool ReadIndex::has_writes_until(int64_t time_us) {
+  if (cluster_.leads_alone()) return log_.applied() >= log_.last();
+  wanted_us_ = std::max(wanted_us_, time_us);
+  return applied_us_ >= time_us;
 }
 
 void ReadIndex::tick() {

@@ -71,6 +71,9 @@ class ReadIndex {
   // heartbeat to learn it.
   int64_t current_us() const { return current_us_; }
   void keep_current(bool keep) { keeps_current_ = keep; }
+  // For backups: the keyspace has every write that was answered before this time. If not, a
+  // follower asks for an index.
+  bool has_writes_until(int64_t time_us);
   // Done at each tick.
   void update_current();
 
@@ -135,6 +138,8 @@ class ReadIndex {
   };
   std::optional<Answer> answer_;
   int64_t current_us_ = 0;
+  int64_t applied_us_ = 0;  // the same, but goes on while the disk is full
+  int64_t wanted_us_ = 0;   // by has_writes_until()
 
   // Leader: of each follower the newest request, until it is answered.
   std::map<storage::NodeId, Request> open_;

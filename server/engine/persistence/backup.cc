@@ -48,8 +48,13 @@ void Backup::start(std::string directory, Room room, const storage::Identity& id
       },
       [this](const absl::Status& status) {
         if (!status.ok()) return finish(status);
-        stage_ = Stage::kWaiting;
+        begin_waiting();
       });
+}
+
+void Backup::begin_waiting() {
+  stage_ = Stage::kWaiting;
+  waits_since_us_ = host_.monotonic_us();
 }
 
 void Backup::write(storage::Keyspace& keyspace, storage::SnapshotInfo info, uint32_t version) {
@@ -73,8 +78,7 @@ void Backup::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
     // Records in the snapshot were undone, so it shows a state that never was: take another one.
     host_.log(LogLevel::kInfo,
               base::concat("backup ", directory_, ": ", outcome.status.message(), ", begun again"));
-    stage_ = Stage::kWaiting;
-    return;
+    return begin_waiting();
   }
   stage_ = Stage::kFinishing;
   if (!outcome.status.ok()) return clean_up(outcome.status);

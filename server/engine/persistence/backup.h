@@ -54,11 +54,13 @@ class Backup {
   // snapshot is undone, the backup is waiting() again. REQUIRES: waiting(); nobody else takes a
   // snapshot until writing() is false.
   void write(storage::Keyspace& keyspace, storage::SnapshotInfo info, uint32_t version);
+  // Since when it is waiting(), on the monotonic clock.
+  int64_t waits_since_us() const { return waits_since_us_; }
   bool writing() const { return taker_.in_progress(); }
   // See SnapshotTaker.
   bool step(SpareTime& time) { return taker_.step(time); }
   void abandon(std::unique_ptr<storage::Keyspace> keyspace) { taker_.abandon(std::move(keyspace)); }
-  // Ends with this error, because this keyspace is known to be wrong. REQUIRES: waiting().
+  // Ends with this error, because this keyspace is wrong or old. REQUIRES: waiting().
   void fail(absl::Status status) { finish(std::move(status)); }
 
   BackupFigures figures() const;
@@ -69,6 +71,7 @@ class Backup {
   void run_blocking(std::function<absl::Status()> work,
                     std::function<void(const absl::Status&)> next);
   void snapshot_taken(const SnapshotTaker::Outcome& outcome);
+  void begin_waiting();
   void clean_up(const absl::Status& failure);
   void finish(absl::Status status);
 
@@ -80,7 +83,7 @@ class Backup {
   bool has_users_ = false;
   ClusterStorage::Supplement supplement_;
   Done done_;
-  int64_t started_us_ = 0;  // monotonic
+  int64_t started_us_ = 0, waits_since_us_ = 0;  // monotonic
   uint64_t bytes_ = 0;
   BackupFigures figures_;
 };

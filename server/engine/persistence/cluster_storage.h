@@ -45,6 +45,9 @@ class ClusterStorage {
   virtual void log_replaced(const storage::SnapshotInfo& info) = 0;
   // True if this keyspace is known to be wrong.
   virtual bool keyspace_differs() const = 0;
+  // True if the keyspace is known to have every write that any node answered before this time
+  // (monotonic). If not, the node sets out to learn it: ask again later.
+  virtual bool has_writes_until(int64_t time_us) = 0;
   // The cluster's version: nothing that needs a later one may be written
   // (storage/disk/cluster_version.h).
   virtual uint32_t version() const = 0;

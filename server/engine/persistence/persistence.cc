@@ -421,6 +421,14 @@ bool Persistence::step_backup(SpareTime& time) {
     backup_.fail(differing_keyspace());
     return false;
   }
+  if (!cluster().has_writes_until(backup_.waits_since_us())) {
+    if (clock_.monotonic_us() - backup_.waits_since_us() >= 1000 * options_.write_timeout_ms) {
+      backup_.fail(absl::UnavailableError(
+          "this node may lack acknowledged writes, as it has no leader or is still catching up: "
+          "try again, or back up another node"));
+    }
+    return false;
+  }
   std::optional<storage::SnapshotInfo> info = cut(/*another_node=*/true);
   if (!info.has_value()) return false;
   backup_.write(changes_.keyspace(), *std::move(info), cluster().version());
