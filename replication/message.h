@@ -31,6 +31,9 @@ struct Message {
   // the record before the first one sent. kAck: durable at the follower and known to match the
   // leader's log. kReject: the newest record that may still match.
   storage::Position position;
+  // kAck: how far the follower's log is synced, if that is less than `position` (fsync everysec
+  // or never). The driver sets it.
+  storage::Lsn synced = storage::Lsn::max();
   // kAppend: the leader's commit index. The receiver applies it only as far as this message proves
   // that the logs match.
   storage::Lsn commit{0};

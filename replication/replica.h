@@ -79,6 +79,7 @@ struct Progress {
   };
   State state = State::kProbe;
   storage::Position match;    // newest record that is durable there and matches ours
+  storage::Lsn synced{0};     // up to `match`: what is synced there, whatever its fsync policy
   storage::Lsn next{1};       // next record to send
   uint32_t inflight = 0;      // messages with records sent and not yet acknowledged
   int64_t heard_us = 0;       // when its last message was received
@@ -170,6 +171,10 @@ class Replica {
   // The log up to `durable` and the hard state `saved` are on disk. Ignored for records that have
   // been cut off since.
   void persisted(storage::Position durable, const storage::HardState& saved);
+  // Follower: acknowledges once more, without waiting for the next heartbeat.
+  void repeat_ack() {
+    if (!leading() && leader_ != storage::kNobody) acknowledge();
+  }
   // The disk is full, and all records after `kept` were cut off this node's log. For leaders and
   // followers; a leader steps down, unless it is the only member. If other nodes have the lost
   // records, these may still be committed. commit() falls back to `kept` if it was beyond.

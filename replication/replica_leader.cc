@@ -207,6 +207,7 @@ void Replica::step_ack(const Message& message, const InstanceId& instance) {
     progress->asked_us = 0;
   }
   progress->match = durable;
+  progress->synced = std::max(progress->synced, std::min(durable.lsn, message.synced));
   auto& ends = progress->inflight_ends;
   while (!ends.empty() && ends.front() <= durable.lsn) ends.pop_front();
   progress->inflight = static_cast<uint32_t>(ends.size());
@@ -234,6 +235,7 @@ void Replica::step_reject(const Message& message, const InstanceId& instance) {
   const bool newer_than_ack = message.sent_us > progress->match_sent_us;
   if (common < progress->match.lsn && newer_than_ack) {
     progress->match = {};  // it has lost records that it had acknowledged
+    progress->synced = Lsn{0};
   } else {
     if (message.position.lsn < progress->match.lsn) return;
     const bool probing = progress->state == Progress::State::kProbe;

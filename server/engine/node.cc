@@ -207,7 +207,11 @@ void Node::open_gates() {
 
 void Node::drop_gates_above(Lsn kept, bool for_good) {
   for (const auto& [id, session] : sessions_) {
-    if (session->last_write.lsn > kept) session->last_write = log_.last();
+    if (session->last_write.lsn <= kept) continue;
+    if (!for_good)
+      session->write_elsewhere = std::max(session->write_elsewhere, session->last_write);
+    // The log may already go on with records of a later term.
+    session->last_write = log_.last().lsn == kept ? log_.last() : log_.commit();
   }
   if (for_good) {
     gates_.drop_above(kept);

@@ -23,7 +23,7 @@
 // | 13 | regions agree on the time of day |
 // |    | the source's server and version |
 // |    | notices between regions; their common version; evictions that spare concurrent writes |
-// |    | every run leaves an end mark
+// |    | every run leaves an end mark; followers say how far they have synced
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Lets a command wait at the leader until something is true of all that its session has written
-// and seen. Belongs to the loop.
+// Lets a command wait at the leader until something is true of its session's last write.
+// Belongs to the loop.
 #pragma once
 
 #include <cstdint>

@@ -13,11 +13,16 @@ namespace {
 
 using storage::Lsn;
 
-// Followers that have everything up to there on disk.
+// Followers that have acknowledged everything up to there.
 int64_t followers_with(Node& node, Lsn lsn) {
   const auto& followers = cluster_of(node).replica().progress();
   return std::count_if(followers.begin(), followers.end(),
                        [&](const auto& follower) { return follower.second.match.lsn >= lsn; });
+}
+
+int64_t followers_that_synced(Node& node, Lsn lsn) {
+  return std::ranges::count_if(cluster_of(node).replica().progress(),
+                               [&](const auto& follower) { return follower.second.synced >= lsn; });
 }
 
 bool durable_here(Node& node, Lsn lsn) {
@@ -51,23 +56,21 @@ void waitaof_command(CommandContext& context) {
     return;
   }
   if (!read_timeout_ms(context, context.arguments[3], timeout_ms)) return;
-  if (local == 1 && !context.session.inside.any() &&
-      !durable_here(node, context.session.last_write.lsn)) {
-    node.log().wal().request_sync();  // goes out at the end of this turn
-  }
+  // Under fsync never, nobody would sync without being asked.
+  const auto reached = [&node, local, replicas, waits = !context.session.inside.any()](Lsn lsn) {
+    const bool here = local == 0 || durable_here(node, lsn);
+    const bool there = followers_that_synced(node, lsn) >= replicas;
+    if (waits && !here) node.log().wal().request_sync();
+    if (waits && !there) cluster_of(node).driver().ask_followers_to_sync(lsn);
+    return here && there;
+  };
   wait_until_reached(context, timeout_ms,
-                     {.reached =
-                          [&node, local, replicas](Lsn lsn) {
-                            return (local == 0 || durable_here(node, lsn)) &&
-                                   followers_with(node, lsn) >= replicas;
-                          },
-                      .answer =
-                          [&node](Session& session, Lsn lsn) {
-                            resp::ReplyWriter reply = session.writer();
-                            reply.array(2);
-                            reply.integer(durable_here(node, lsn) ? 1 : 0);
-                            reply.integer(followers_with(node, lsn));
-                          }});
+                     {.reached = reached, .answer = [&node](Session& session, Lsn lsn) {
+                        resp::ReplyWriter reply = session.writer();
+                        reply.array(2);
+                        reply.integer(durable_here(node, lsn) ? 1 : 0);
+                        reply.integer(followers_that_synced(node, lsn));
+                      }});
 }
 
 }  // namespace kvorum::server

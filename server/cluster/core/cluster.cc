@@ -264,6 +264,7 @@ void Cluster::log_persisted(Position durable, const HardState& saved) {
   if (!started()) return;
   driver_.propose_sealed();
   driver_.replica().persisted(durable, saved);
+  driver_.report_sync();
   end_turn();
 }
 
@@ -496,6 +497,10 @@ void Cluster::handle(Session& session, const peer::SnapshotAck& ack) {
 
 void Cluster::handle(Session& session, const peer::SnapshotWanted& wanted) {
   if (started()) snapshots_.handle(session.peer, wanted);
+}
+
+void Cluster::handle(Session&, const peer::Sync& sync) {
+  if (started()) driver_.sync_for_leader(sync.through);
 }
 
 void Cluster::handle(Session& session, peer::Commands& commands) {

@@ -146,6 +146,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void handle(Session& session, peer::SnapshotChunk& chunk);
   void handle(Session& session, const peer::SnapshotAck& ack);
   void handle(Session& session, const peer::SnapshotWanted& wanted);
+  void handle(Session& session, const peer::Sync& sync);
   void handle(Session& session, peer::Commands& commands);
   void handle(Session& session, const peer::Replies& replies);
   void handle(Session& session, const peer::Messages& messages);

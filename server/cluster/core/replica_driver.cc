@@ -261,9 +261,40 @@ void ReplicaDriver::send(const Message& message) {
   if (link == nullptr) return;
   if (message.in_order) {
     link->send_bulk(message);
+  } else if (message.kind == replication::MessageKind::kAck &&
+             link->version() >= peer::Sync::kSince) {
+    Message ack = message;
+    ack.synced = log_.wal().synced().lsn;
+    link->send(ack);
   } else {
     link->send(message);
   }
+}
+
+void ReplicaDriver::ask_followers_to_sync(storage::Lsn lsn) {
+  const int64_t now_us = clock_.monotonic_us();
+  const int64_t repeat_us = int64_t{1000} * replica_->membership().heartbeat_ms;
+  for (const auto& [follower, progress] : replica_->progress()) {
+    if (progress.match.lsn < lsn || progress.synced >= lsn) continue;
+    SyncRequest& request = sync_requests_[follower];
+    PeerLink* const link = cluster_.link_since(follower, peer::Sync::kSince);
+    if (link == nullptr || (request.through >= lsn && now_us - request.sent_us < repeat_us))
+      continue;
+    request = {progress.match.lsn, now_us};
+    link->send(peer::Sync{request.through});
+  }
+}
+
+void ReplicaDriver::sync_for_leader(storage::Lsn through) {
+  sync_to_report_ = through;
+  if (log_.wal().synced().lsn < through) log_.wal().request_sync();
+  report_sync();
+}
+
+void ReplicaDriver::report_sync() {
+  if (!sync_to_report_.has_value() || log_.wal().synced().lsn < *sync_to_report_) return;
+  sync_to_report_.reset();
+  replica_->repeat_ack();
 }
 
 // Votes and other promises are sent when the term and vote are on disk.

@@ -113,6 +113,13 @@ class ReplicaDriver {
   void log_tail_lost(storage::Position kept);
   void warn_of_damage() const;
 
+  // For WAITAOF. Leader: asks the followers that have this record, but have not synced it, to do
+  // so. It may be called as often as the wait is checked.
+  void ask_followers_to_sync(storage::Lsn lsn);
+  // Follower: syncs the log. report_sync(), after each write of the log, then tells the leader.
+  void sync_for_leader(storage::Lsn through);
+  void report_sync();
+
   // The membership in force at the newest applied record; nullptr: a newer one has to be applied
   // first.
   const replication::Membership* applied_membership() const;
@@ -147,6 +154,12 @@ class ReplicaDriver {
   // Since then: when the others were last sent a sign of life, and the longest time that they had
   // to wait for one.
   int64_t sign_us_ = 0, silent_us_ = 0;
+  struct SyncRequest {
+    storage::Lsn through{0};
+    int64_t sent_us = 0;
+  };
+  std::map<storage::NodeId, SyncRequest> sync_requests_;  // the newest to each follower
+  std::optional<storage::Lsn> sync_to_report_;
   bool doubted_ = false;  // the replica was doubtful at the start, and the log still says so
   bool in_ready_ = false;
 };

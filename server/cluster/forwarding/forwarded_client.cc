@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/long_work.h"
+#include "base/text.h"
+#include "server/cluster/forwarding/last_write.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/access.h"
 #include "server/engine/call_replay.h"
@@ -193,6 +196,11 @@ ForwardedClient::Next ForwardedClient::send_some() {
 }
 
 bool ForwardedClient::may_send(size_t index, uint32_t version) {
+  if (queue[index].waits_for_copies()) {
+    // After a lost write, one that is under way may still become the last.
+    const Fate fate = fate_of(cluster_.replica(), last_write_of(session));
+    if (fate == Fate::kOpen || (fate == Fate::kLost && queue.sent() > 0)) return false;
+  }
   if (version < peer::Commands::kSince) {
     return queue.sent() < peer::Forward::kMaxUnderWay && !queue[index].inherits_database;
   }
@@ -201,9 +209,19 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
          (!queue[index].inherits_database || queue[index - 1].state == State::kSent);
 }
 
-// True for a transaction that this leader must not execute.
+// True for a transaction that this leader must not execute, and for WAIT after a lost write.
 bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   ForwardedCommand& command = queue[index];
+  if (command.waits_for_copies() &&
+      fate_of(cluster_.replica(), last_write_of(session)) == Fate::kLost) {
+    std::string_view words = command.words;
+    std::vector<std::string_view> arguments;
+    CHECK(peer::take_words(words, arguments));
+    const bool is_waitaof = base::equal_ignoring_case(arguments[0], "waitaof");
+    take_reply(command, is_waitaof ? "*2\r\n:0\r\n:0\r\n" : ":0\r\n");
+    queue.count(command);
+    return true;
+  }
   if (!command.settings.transaction) return false;
   if (command.watch == Watch::kEnds && watch_lost(index)) {
     if (command.may_have_published()) {
@@ -324,6 +342,7 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     take_reply(command, bytes.substr(begin, end - begin));
     if (!counted) queue.count(command);
     command.reflects = reflects;
+    if (command.at_most_once()) session.write_elsewhere = reflects;
     begin = end;
   }
   trace_.relayed_through(std::min(through, sequence_));
@@ -582,6 +601,7 @@ void ForwardedClient::settle(ForwardedCommand& command, uint64_t executed) {
   const bool may_have_acted = command.repeat != ForwardedCommand::Repeat::kHarmless;
   if (const auto* recorded = trace_.committed_answer(cluster_.replica(), command.sequence)) {
     session.reads.see(recorded->record);
+    session.write_elsewhere = recorded->record;
     take_reply(command, recorded->reply);
     queue.count(command);
     ++node_.statistics().replies_from_log;

@@ -95,6 +95,7 @@ struct ForwardedCommand {
   bool may_have_published() const { return repeat == Repeat::kByMessageId && losses > 0; }
   bool waits() const { return extras != nullptr && extras->timeout != TimeoutForm::kNone; }
   bool waits_for_key() const { return waits() && extras->timeout != TimeoutForm::kMilliseconds; }
+  bool waits_for_copies() const { return waits() && !waits_for_key(); }  // as WAIT does
   // Once it is answered: to deliver it is only to append its answer to the client's output.
   bool only_answer() const {
     return extras == nullptr && following.empty() && !silent && !sets_options && !is_publish();

@@ -90,18 +90,30 @@ Message decode_append(FieldReader& fields, const storage::Incarnation& incarnati
   return message;
 }
 
-Message decode_ack(FieldReader& fields, const storage::Incarnation&) {
-  replication::Message message = message_of(MessageKind::kAck, fields);
+replication::Message answer_to_append(MessageKind kind, FieldReader& fields) {
+  replication::Message message = message_of(kind, fields);
   message.position = fields.position("position");
   message.sent_us = fields.number<int64_t>("sending clock");
   message.wall_us = fields.number<int64_t>("wall clock");
   return message;
 }
 
-Message decode_reject(FieldReader& fields, const storage::Incarnation& incarnation) {
-  Message message = decode_ack(fields, incarnation);
-  std::get<replication::Message>(message).kind = MessageKind::kReject;
+Message decode_ack(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = answer_to_append(MessageKind::kAck, fields);
+  if (fields.left() == 0) return message;
+  message.synced = fields.named<Lsn>("synced");
+  if (!fields.failed() && message.synced >= message.position.lsn) {
+    fields.fail("synced", "less than is acknowledged", std::to_string(message.synced.value()));
+  }
   return message;
+}
+
+Message decode_reject(FieldReader& fields, const storage::Incarnation&) {
+  return answer_to_append(MessageKind::kReject, fields);
+}
+
+Message decode_sync(FieldReader& fields, const storage::Incarnation&) {
+  return Sync{fields.named<Lsn>("through")};
 }
 
 Message decode_timeout_now(FieldReader& fields, const storage::Incarnation&) {
@@ -463,6 +475,7 @@ constexpr Word kWords[] = {
     {kSnapshot, decode_snapshot},
     {kSnapshotAck, decode_snapshot_ack},
     {kSnapshotWanted, decode_snapshot_wanted},
+    {kSync, decode_sync},
     {kDigest, decode_digest},
     {kDiffers, decode_differs},
     {kOrphans, decode_orphans},

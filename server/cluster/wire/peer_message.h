@@ -84,6 +84,13 @@ struct SnapshotAck {
   bool failed = false;
 };
 
+// The leader asks a follower to sync its log now, for WAITAOF. From the same version on, an ACK
+// says if less is synced than it acknowledges.
+struct Sync {
+  static constexpr uint32_t kSince = 13;
+  storage::Lsn through{0};
+};
+
 // A differing node asks for a snapshot of at least this lsn, for its keyspace alone.
 struct SnapshotWanted {
   storage::Lsn at_least{0};
@@ -298,11 +305,11 @@ struct Part {
   std::string bytes;
 };
 
-using Message =
-    std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
-                 SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
-                 Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
-                 DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Part>;
+using Message = std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members,
+                             SnapshotChunk, SnapshotAck, SnapshotWanted, Commands, Replies,
+                             Messages, MessagesAck, Forward, Relay, Gone, Alive, Recall, ReadIndex,
+                             ReadIndexAck, Published, Subscribers, Used, DigestReport, Differs,
+                             Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

@@ -27,12 +27,14 @@ std::string append_head(const replication::Message& message, size_t records_byte
 }
 
 std::string encode_ack(std::string_view word, const replication::Message& message) {
-  return FieldWriter(word, 5)
-      .number(message.term.value())
+  const bool tells_synced = message.synced < message.position.lsn;
+  FieldWriter out(word, tells_synced ? 6 : 5);
+  out.number(message.term.value())
       .position(message.position)
       .signed_number(message.sent_us)
-      .signed_number(message.wall_us)
-      .take();
+      .signed_number(message.wall_us);
+  if (tells_synced) out.number(message.synced.value());
+  return out.take();
 }
 
 std::string encode_voted(const replication::Message& message) {
@@ -162,6 +164,9 @@ struct Encode {
   }
   std::string operator()(const SnapshotWanted& wanted) const {
     return FieldWriter(kSnapshotWanted, 1).number(wanted.at_least.value()).take();
+  }
+  std::string operator()(const Sync& sync) const {
+    return FieldWriter(kSync, 1).number(sync.through.value()).take();
   }
   std::string operator()(const Commands& commands) const {
     return FieldWriter(kCommands, 5, commands.bytes.size())

@@ -20,6 +20,7 @@ inline constexpr std::string_view kMembers = "MEMBERS";
 inline constexpr std::string_view kSnapshot = "SNAPSHOT";
 inline constexpr std::string_view kSnapshotAck = "SNAPSHOT-ACK";
 inline constexpr std::string_view kSnapshotWanted = "SNAPSHOT-WANTED";
+inline constexpr std::string_view kSync = "SYNC";
 inline constexpr std::string_view kCommands = "COMMANDS";
 inline constexpr std::string_view kReplies = "REPLIES";
 inline constexpr std::string_view kMessages = "MESSAGES";

@@ -116,6 +116,9 @@ class Session {
   ReplyMode reply_mode = ReplyMode::kOn;
   OutputQueue output;
   storage::Position last_write;  // newest record this session made
+  // For WAIT: its last write if that is not in last_write, because it was forwarded or was cut off
+  // this log. Of the two, the later one counts.
+  storage::Position write_elsewhere;
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
   size_t unsent_output_bytes() const { return output.size() + forwarding.held_output_bytes; }
 
