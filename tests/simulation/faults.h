@@ -39,6 +39,8 @@ enum class Fault : uint8_t {
   kMemberChange,
   kSuspend,
   kOutage,
+  kFaultsInARow,
+  kBackup,
   // Not drawn: consequences of the drawn faults, and upgrades.
   kElection,
   kEarlyCampaign,              // after the leader's connection has ended
@@ -78,6 +80,7 @@ enum class Fault : uint8_t {
   kChangesRead,
   kChangesSnapshot,  // read to its end
   kChangesGone,      // NOPOSITION
+  kBackupChecked,
   kCount,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
@@ -113,6 +116,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "change of members",
     "suspended machine",
     "majority away",
+    "faults in a row",
+    "backup",
     "election",
     "early campaign",
     "early campaign beside a leader",
@@ -151,6 +156,7 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "changes read",
     "snapshot of changes read",
     "position of changes gone",
+    "backup checked",
 };
 
 struct FaultCounters {

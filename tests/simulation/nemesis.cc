@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/cluster/core/cluster_of.h"
+#include "tests/simulation/data_loss.h"
 
 namespace kvorum::simulation {
 
@@ -29,7 +30,7 @@ void Nemesis::schedule_next() {
   world_.queue.after(delay_us, [this] {
     if (!active_) return;
     Fault fault;
-    if (draw(fault)) strike(fault);
+    if (!in_a_row_ && draw(fault)) strike(fault);
     schedule_next();
   });
 }
@@ -107,6 +108,10 @@ void Nemesis::strike(Fault fault) {
     struck = suspend();
   } else if (fault == Fault::kOutage) {
     struck = take_majority_away();
+  } else if (fault == Fault::kFaultsInARow) {
+    struck = begin_faults_in_a_row();
+  } else if (fault == Fault::kBackup) {
+    struck = back_up();
   } else {
     struck = !repairs_are_due() && changer_.begin();
   }
@@ -363,6 +368,59 @@ bool Nemesis::flip_bits() {
   node.needs_repair = true;
   events_.disk_damaged(node);
   return true;
+}
+
+// A minority goes down, so each write needs all other voters. One of those then loses its records,
+// the rest crash, and all return in any order.
+bool Nemesis::begin_faults_in_a_row() {
+  SimulatedNode& victim = any_node();
+  if (!may_lose_data(victim) || world_.members.voters.size() < 3) return false;
+  spare_the_other_disks();
+  std::vector<SimulatedNode*> voters;
+  size_t to_crash = (world_.members.voters.size() - 1) / 2;
+  for (const auto& node : nodes_) {
+    if (!world_.members.voters.contains(node->id())) continue;
+    voters.push_back(node.get());
+    if (node.get() == &victim || node->leads() || to_crash == 0) continue;
+    node->crash();
+    --to_crash;
+  }
+  const uint64_t kind = random_.below(DataLoss::kNames.size());
+  const auto loss = std::make_shared<DataLoss>(victim, static_cast<DataLoss::Kind>(kind),
+                                               random_.one_in(2) ? "everysec" : "never");
+  in_a_row_ = true;
+  world_.queue.after(
+      random_.between(50'000, 1'500'000), [=, this, &victim, process = victim.generation()] {
+        if (!active_) return;
+        // A copy from before a later start is refused, which takes an operator.
+        if (victim.generation() == process) {
+          world_.print("node ", victim.id(), " loses records: ", DataLoss::kNames[kind]);
+          loss->strike();
+          events_.disk_damaged(victim);
+        }
+        end_faults_in_a_row(victim, voters);
+      });
+  return true;
+}
+
+void Nemesis::end_faults_in_a_row(SimulatedNode& victim,
+                                  const std::vector<SimulatedNode*>& voters) {
+  // It may hear the leader for a moment, and begin to catch up.
+  if (random_.one_in(2)) victim.restart_after(1000);
+  world_.queue.after(random_.between(0, 100'000), [this, &victim, voters] {
+    in_a_row_ = false;
+    if (!active_) return;
+    for (SimulatedNode* node : voters) {
+      if (node != &victim) node->crash();
+      node->restart_after(down_time_us());
+    }
+  });
+}
+
+bool Nemesis::back_up() {
+  SimulatedNode& node = any_node();
+  if (node.loaded()) events_.back_up(node);
+  return node.loaded();
 }
 
 // Most clocks are right at any time, but the wrong ones are not always those of the same nodes.

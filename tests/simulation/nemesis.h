@@ -20,6 +20,7 @@ class Nemesis {
   struct Events {
     std::function<void(SimulatedNode&)> disk_damaged;
     std::function<void(int64_t delay_us)> strikes_after;
+    std::function<void(SimulatedNode&)> back_up;
   };
   Nemesis(World& world, std::vector<std::unique_ptr<SimulatedNode>>& nodes, Events events);
 
@@ -60,6 +61,9 @@ class Nemesis {
   bool take_majority_away();
   bool wipe();
   bool flip_bits();
+  bool begin_faults_in_a_row();
+  void end_faults_in_a_row(SimulatedNode& victim, const std::vector<SimulatedNode*>& voters);
+  bool back_up();
 
   bool may_lose_data(const SimulatedNode& node) const;
 
@@ -70,6 +74,7 @@ class Nemesis {
   const Events events_;
   Random random_;
   bool active_ = false;
+  bool in_a_row_ = false;    // no other fault strikes meanwhile
   uint64_t partitions_ = 0;  // so that the end of one does not heal the next
   std::vector<SimulatedNode*> wrong_clocks_;
   int64_t mended_us_ = 0;  // when a clock was last corrected

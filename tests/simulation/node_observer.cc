@@ -48,7 +48,7 @@ void NodeObserver::input_handled(SimulatedNode& machine) {
   if (!machine.loaded() || world_.parameters.nodes == 1) return;
   const uint32_t id = machine.id();
   Seen& seen = seen_[id];
-  const Position synced = machine.node()->log().wal().synced();
+  const Position synced = machine.node()->log().wal().durable();
   if (seen.generation != machine.generation() || synced.lsn <= seen.synced) return;
   if (synced.lsn.value() > logs_.last(id) || logs_.term_at(id, synced.lsn.value()) != synced.term)
     return;
@@ -193,8 +193,8 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
     append_from(machine, same);
     seen.last = log.last();
   }
-  if (log.wal().synced().lsn > seen.synced) {
-    seen.synced = log.wal().synced().lsn;
+  if (log.wal().durable().lsn > seen.synced) {
+    seen.synced = log.wal().durable().lsn;
     logs_.synced(id, seen.synced.value());
   }
   const Lsn commit = std::min(log.commit().lsn, log.last().lsn);

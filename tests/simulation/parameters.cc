@@ -79,6 +79,23 @@ void draw_change_consumers(Parameters& p) {
   if (p.nodes > 1 && random.one_in(3)) p.change_consumers = static_cast<int>(random.between(1, 2));
 }
 
+void draw_further_clients(Parameters& p, Random& random) {
+  p.caching_client = p.nodes > 1 && random.one_in(2);
+  draw_collections(p);
+  draw_request_clients(p);
+  draw_deliveries(p);
+  draw_users(p);
+  draw_change_consumers(p);
+}
+
+void draw_losses_and_backups(Parameters& p) {
+  Random random(p.seed ^ 0x6c6f73736573u);
+  // Copies and backups need room, and older builds notice fewer losses.
+  if (p.nodes == 1 || p.disk_bytes != UINT64_MAX || p.begins_old()) return;
+  if (random.one_in(2)) p.weight(Fault::kFaultsInARow) = 40;  // few strikes find all nodes well
+  if (random.one_in(2)) p.weight(Fault::kBackup) = 20;
+}
+
 }  // namespace
 
 void Parameters::draw_sectors() {
@@ -151,12 +168,8 @@ Parameters Parameters::draw(uint64_t seed) {
   p.lonely_leaders = p.nodes > 3 && random.one_in(2);
   draw_small_disk(p, random);
   draw_outages(p, random);
-  p.caching_client = p.nodes > 1 && random.one_in(2);
-  draw_collections(p);
-  draw_request_clients(p);
-  draw_deliveries(p);
-  draw_users(p);
-  draw_change_consumers(p);
+  draw_further_clients(p, random);
+  draw_losses_and_backups(p);
   p.draw_sectors();
   return p;
 }

@@ -217,6 +217,13 @@ void SimulatedNode::give_sign() {
   });
 }
 
+void SimulatedNode::set_option(std::string_view name, std::string_view value) {
+  post([this, option = server::OptionTable::find(name), text = std::string(value)] {
+    CHECK(process_->options.set(*option, text).ok());
+    node()->options_changed();
+  });
+}
+
 // --- The disk.
 
 absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation) {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <random>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/engine/node.h"
@@ -59,6 +60,9 @@ class SimulatedNode {
   bool paused() const { return world_.now_us() < paused_until_us_; }
   // The whole machine is suspended, its clocks too.
   void suspend(int64_t for_us);
+
+  // As CONFIG SET does it for an option of one node: until the process ends.
+  void set_option(std::string_view name, std::string_view value);
 
   // --- Faults of the disk.
   void lose_power_after(uint64_t calls) { calls_to_power_loss_ = static_cast<int64_t>(calls); }

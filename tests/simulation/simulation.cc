@@ -8,6 +8,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/log/orphan_file.h"
+#include "tests/simulation/backup_checker.h"
 
 namespace kvorum::simulation {
 
@@ -29,7 +30,8 @@ Simulation::Simulation(const Parameters& parameters, bool print)
       versions_(world_, nodes_),
       nemesis_(world_, nodes_,
                {[this](SimulatedNode& machine) { observer_.disk_damaged(machine); },
-                [this](int64_t delay_us) { delivery_clients_.burst_before(delay_us); }}) {
+                [this](int64_t delay_us) { delivery_clients_.burst_before(delay_us); },
+                [this](SimulatedNode& machine) { take_checked_backup(world_, logs(), machine); }}) {
   world_.observer = this;
   records_.fewest_voters = [this] { return logs().fewest_voters(); };
   records_.most_voters = [this] { return logs().most_voters(); };

@@ -417,11 +417,21 @@ void SimulatedDisk::crash() {
   locked_.clear();
 }
 
+void SimulatedDisk::drop_unsynced(const std::string& path) {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  Inode& inode = *names_.at(path);
+  inode = {inode.number, inode.overwrites, inode.durable, inode.durable, {}, {}};
+}
+
+void SimulatedDisk::mount_again() {
+  for (const auto& [path, inode] : names_) drop_unsynced(path);
+  ++mounts_;
+}
+
 void SimulatedDisk::power_cut(std::mt19937_64& random) {
   const std::lock_guard<std::mutex> guard(mutex_);
   ++generation_;
   locked_.clear();
-  ++mounts_;
   // Also files that have lost their name: a lost removal brings it back.
   std::vector<std::shared_ptr<Inode>> inodes;
   const auto add = [&inodes](const std::shared_ptr<Inode>& inode) {

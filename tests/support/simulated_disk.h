@@ -72,6 +72,10 @@ class SimulatedDisk final : public FileSystem {
   // larger physical sector with anything unsynced may be destroyed whole, with what was synced in
   // it.
   void power_cut(std::mt19937_64& random);
+  // The file loses all that was not synced, without a trace.
+  void drop_unsynced(const std::string& path);
+  // So do all files, as when a volume is detached and mounted again.
+  void mount_again();
   // A multiple of kSectorBytes.
   void set_physical_sector_bytes(uint64_t bytes) { physical_sector_bytes_ = bytes; }
   // Is told of each write that continues synced bytes inside their physical sector.
@@ -136,8 +140,8 @@ class SimulatedDisk final : public FileSystem {
   static void apply(const NameChange& change, Names& names);
 
   mutable std::mutex mutex_;
-  uint64_t inodes_ = 0;      // made so far
-  uint64_t mounts_ = 0;      // one more after each power cut
+  uint64_t inodes_ = 0;  // made so far
+  uint64_t mounts_ = 0;
   uint64_t generation_ = 0;  // of the process: open files and locks of earlier ones are dead
   Names names_;
   Names durable_names_;

@@ -1,0 +1,51 @@
+// The ways in which one machine loses records that it has acknowledged, and keeps its directory.
+// Scenarios and the nemesis share them.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "tests/simulation/simulated_node.h"
+
+namespace kvorum::simulation {
+
+class DataLoss {
+ public:
+  enum class Kind : uint8_t {
+    kCopyInNewDirectory,
+    kCopyOverDirectory,   // as cp does it
+    kCopyOfChangedFiles,  // as rsync --delete does it
+    kSegmentMissing,
+    kSegmentEmpty,
+    kSegmentShortened,
+    kSegmentAndMarkMissing,
+    // These lose what is not synced, after fsync was changed at run time.
+    kPowerCut,
+    kNewMount,
+    kFailedWriteBack,
+  };
+  static constexpr std::array<std::string_view, 10> kNames = {
+      "CopyInNewDirectory", "CopyOverDirectory", "CopyOfChangedFiles",    "SegmentMissing",
+      "SegmentEmpty",       "SegmentShortened",  "SegmentAndMarkMissing", "PowerCut",
+      "NewMount",           "FailedWriteBack"};
+
+  // What the machine acknowledges from now on will be lost. REQUIRES: it is loaded.
+  DataLoss(SimulatedNode& machine, Kind kind, std::string_view fsync = "never");
+
+  // Ends the process, and takes the records. The caller tells the checkers.
+  void strike();
+
+ private:
+  std::map<std::string, std::string> read_files() const;
+  void put_copy_back();
+  void remove(const std::string& path);
+
+  SimulatedNode& machine_;
+  const Kind kind_;
+  const std::map<std::string, std::string> copy_;  // by path
+};
+
+}  // namespace kvorum::simulation

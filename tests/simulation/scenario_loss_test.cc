@@ -1,0 +1,106 @@
+// One node is down, and a second one comes back with less than it has acknowledged.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/simulation/data_loss.h"
+#include "tests/simulation/scenario_damage.h"
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+class ScenarioLossTest : public testing::Test {
+ protected:
+  using Kind = DataLoss::Kind;
+
+  void SetUp() override {
+    story_.elect();
+    leader_ = story_.leader();
+    victim_ = story_.follower(0);
+    absent_ = story_.follower(1);
+    story_.run_ms(300);
+    story_.crash(absent_);
+  }
+  void write() {
+    ScenarioClient client = story_.client(leader_);
+    for (int i = 1; i <= 5; ++i) ASSERT_EQ(client.ask({"INCR", "n"}), std::to_string(i));
+  }
+  void write_and_lose(Kind kind) {
+    DataLoss loss(story_.node(victim_), kind);
+    write();
+    loss.strike();
+    note_damage(story_, story_.node(victim_));
+  }
+  void expect_that_the_others_wait_for_the_leader() {
+    story_.crash(leader_);
+    story_.start(victim_);
+    story_.start(absent_);
+    story_.run_ms(3000);
+    ASSERT_EQ(story_.leader(), 0u) << "elected without acknowledged records";
+    story_.crash(victim_);
+    story_.start(victim_);
+    story_.run_ms(3000);
+    ASSERT_EQ(story_.leader(), 0u) << "a restart has ended the doubt";
+    story_.start(leader_);
+    story_.wait_for_leader();
+    EXPECT_EQ(story_.client(victim_).ask({"GET", "n"}), "5");
+    story_.expect_recovery();
+  }
+  void play(Kind kind) {
+    write_and_lose(kind);
+    expect_that_the_others_wait_for_the_leader();
+  }
+
+  Scenario story_{3};
+  Endpoint leader_ = 0, victim_ = 0, absent_ = 0;
+};
+
+TEST_F(ScenarioLossTest, ACopyInANewDirectory) { play(Kind::kCopyInNewDirectory); }
+TEST_F(ScenarioLossTest, ACopyOverTheDirectory) { play(Kind::kCopyOverDirectory); }
+TEST_F(ScenarioLossTest, ACopyOfTheChangedFiles) { play(Kind::kCopyOfChangedFiles); }
+TEST_F(ScenarioLossTest, AMissingSegment) { play(Kind::kSegmentMissing); }
+TEST_F(ScenarioLossTest, AnEmptySegment) { play(Kind::kSegmentEmpty); }
+TEST_F(ScenarioLossTest, AShortenedSegment) { play(Kind::kSegmentShortened); }
+TEST_F(ScenarioLossTest, AMissingSegmentAndMark) { play(Kind::kSegmentAndMarkMissing); }
+TEST_F(ScenarioLossTest, APowerCutAfterConfigSet) { play(Kind::kPowerCut); }
+TEST_F(ScenarioLossTest, ANewMount) { play(Kind::kNewMount); }
+TEST_F(ScenarioLossTest, AFailedWriteBack) { play(Kind::kFailedWriteBack); }
+
+TEST_F(ScenarioLossTest, AFailedSync) {
+  story_.node(victim_).set_option("fsync", "everysec");
+  write();
+  story_.node(victim_).fail_next_sync();
+  ASSERT_TRUE(step_until(
+      story_, [&] { return !story_.node(victim_).loaded(); }, 2 * kSecondUs));
+  note_damage(story_, story_.node(victim_));
+  expect_that_the_others_wait_for_the_leader();
+}
+
+TEST_F(ScenarioLossTest, HeartbeatsDoNotEndTheDoubtOfANodeThatTakesNoRecords) {
+  write_and_lose(Kind::kCopyInNewDirectory);
+  story_.start(victim_);
+  SimulatedNode& victim = story_.node(victim_);
+  ASSERT_TRUE(step_until(
+      story_, [&] { return victim.loaded(); }, kSecondUs));
+  victim.stick_disk(story_.simulation().world().now_us() + 2 * kSecondUs);
+  story_.run_ms(1000);
+  ASSERT_EQ(replica_of(story_, victim_).leader().value(), leader_);
+  EXPECT_TRUE(replica_of(story_, victim_).doubtful());
+  story_.expect_recovery();
+}
+
+TEST_F(ScenarioLossTest, ACrashAloneCausesNoDoubtUnderAnyPolicy) {
+  story_.node(victim_).set_option("fsync", "never");
+  write();
+  story_.crash(victim_);
+  story_.crash(leader_);
+  story_.start(victim_);
+  story_.start(absent_);
+  story_.wait_for_leader();
+  EXPECT_EQ(story_.client(absent_).ask({"GET", "n"}), "5");
+  story_.expect_recovery();
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
