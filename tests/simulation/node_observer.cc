@@ -14,6 +14,18 @@ using server::RecordLog;
 using storage::Lsn;
 using storage::Position;
 
+namespace {
+
+// Not Wal::durable(), whose mistakes the checkers have to find.
+Position may_acknowledge(SimulatedNode& machine) {
+  server::Node& node = *machine.node();
+  const bool syncs =
+      node.options().values().fsync == storage::FsyncPolicy::kAlways || node.region_status().active;
+  return syncs ? node.log().wal().synced() : node.log().wal().written();
+}
+
+}  // namespace
+
 NodeObserver::NodeObserver(World& world)
     : world_(world),
       logs_(world.parameters.machines(), world.parameters.nodes, world.verdict),
@@ -48,7 +60,7 @@ void NodeObserver::input_handled(SimulatedNode& machine) {
   if (!machine.loaded() || world_.parameters.nodes == 1) return;
   const uint32_t id = machine.id();
   Seen& seen = seen_[id];
-  const Position synced = machine.node()->log().wal().durable();
+  const Position synced = may_acknowledge(machine);
   if (seen.generation != machine.generation() || synced.lsn <= seen.synced) return;
   if (synced.lsn.value() > logs_.last(id) || logs_.term_at(id, synced.lsn.value()) != synced.term)
     return;
@@ -193,8 +205,8 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
     append_from(machine, same);
     seen.last = log.last();
   }
-  if (log.wal().durable().lsn > seen.synced) {
-    seen.synced = log.wal().durable().lsn;
+  if (may_acknowledge(machine).lsn > seen.synced) {
+    seen.synced = may_acknowledge(machine).lsn;
     logs_.synced(id, seen.synced.value());
   }
   const Lsn commit = std::min(log.commit().lsn, log.last().lsn);

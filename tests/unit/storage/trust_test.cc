@@ -151,6 +151,19 @@ TEST_F(TrustTest, ThePolicyOfTheLastWritesCounts) {
   EXPECT_EQ(member(), Trust::kWhole);
 }
 
+TEST_F(TrustTest, AFailedWriteCausesDoubtEvenIfTheCacheStillHasEverything) {
+  log_.wal().set_fsync(FsyncPolicy::kNever);
+  write(1);
+  EXPECT_EQ(member(), Trust::kWhole);
+  disk_.set_fault([](DiskOperation operation, const std::string& path) {
+    const bool fails = operation == DiskOperation::kWrite && path == kSegment;
+    return fails ? absl::DataLossError("EIO") : absl::OkStatus();
+  });
+  log_.append("record");
+  ASSERT_FALSE(log_.flush().ok());
+  EXPECT_EQ(member(), Trust::kDoubtful);
+}
+
 TEST_F(TrustTest, AChangedLockCountsAsACopyOnlyAfterACrash) {
   write(1);
   disk_.overwrite("data/lock", "");
