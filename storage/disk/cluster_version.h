@@ -23,7 +23,8 @@
 // | 13 | regions agree on the time of day |
 // |    | the source's server and version |
 // |    | notices between regions; their common version; evictions that spare concurrent writes |
-// |    | every run leaves an end mark; followers say how far they have synced
+// |    | every run leaves an end mark; followers say how far they have synced |
+// |    | followers tell the leader that a client's write was lost |
 #pragma once
 
 #include <cstdint>
@@ -80,6 +81,8 @@ inline constexpr uint32_t kRegionTimeVersion = 13;
 inline constexpr uint32_t kRegionEvictionVersion = 13;
 // Since when a directory without an end mark has lost it. Older builds ignore the file.
 inline constexpr uint32_t kEndMarkVersion = 13;
+// Since when a follower tells the leader that its client's last write was lost.
+inline constexpr uint32_t kLostWriteVersion = 13;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "base/long_work.h"
-#include "base/text.h"
 #include "server/cluster/forwarding/last_write.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/access.h"
@@ -196,10 +194,9 @@ ForwardedClient::Next ForwardedClient::send_some() {
 }
 
 bool ForwardedClient::may_send(size_t index, uint32_t version) {
-  if (queue[index].waits_for_copies()) {
-    // After a lost write, one that is under way may still become the last.
-    const Fate fate = fate_of(cluster_.replica(), last_write_of(session));
-    if (fate == Fate::kOpen || (fate == Fate::kLost && queue.sent() > 0)) return false;
+  if (queue[index].waits_for_copies() &&
+      fate_of(cluster_.replica(), last_write_of(session)) == Fate::kOpen) {
+    return false;
   }
   if (version < peer::Commands::kSince) {
     return queue.sent() < peer::Forward::kMaxUnderWay && !queue[index].inherits_database;
@@ -209,19 +206,9 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
          (!queue[index].inherits_database || queue[index - 1].state == State::kSent);
 }
 
-// True for a transaction that this leader must not execute, and for WAIT after a lost write.
+// True for a transaction that this leader must not execute.
 bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   ForwardedCommand& command = queue[index];
-  if (command.waits_for_copies() &&
-      fate_of(cluster_.replica(), last_write_of(session)) == Fate::kLost) {
-    std::string_view words = command.words;
-    std::vector<std::string_view> arguments;
-    CHECK(peer::take_words(words, arguments));
-    const bool is_waitaof = base::equal_ignoring_case(arguments[0], "waitaof");
-    take_reply(command, is_waitaof ? "*2\r\n:0\r\n:0\r\n" : ":0\r\n");
-    queue.count(command);
-    return true;
-  }
   if (!command.settings.transaction) return false;
   if (command.watch == Watch::kEnds && watch_lost(index)) {
     if (command.may_have_published()) {
@@ -251,6 +238,7 @@ void ForwardedClient::send(size_t index) {
   if (index == 0) command.shorten_wait(command.sent_us);
   command.stream = stream_;
   command.sequence = ++sequence_;
+  command.after_lost_write = fate_of(cluster_.replica(), last_write_of(session)) != Fate::kKept;
   if (command.at_most_once() && !shows_in_log(command)) trace_.doubt_through(sequence_);
   queue.set_state(command, State::kSent);
   move_deadline(command);

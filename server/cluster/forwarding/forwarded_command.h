@@ -78,6 +78,7 @@ struct ForwardedCommand {
   bool keeps_its_place = false;    // among the waiters: it has been at a leader
   bool to_recall = false;          // as soon as it is the oldest
   bool recalled_for_good = false;  // as its client may be gone, or this node stops
+  bool after_lost_write = false;   // see PackedCommand
   int losses = 0;                  // how often it was sent and neither answered nor refused
   uint64_t stream = 0, sequence = 0;
   int64_t taken_us = 0, sent_us = 0;

@@ -1,5 +1,5 @@
-// What has become of a session's last write, which WAIT asks about. Only the client's own node can
-// tell: a new leader does not know what the client wrote before. Belongs to the loop.
+// What has become of a session's last write, which WAIT asks about. A new leader does not know what
+// the client wrote before, so the client's node tells it of a loss. Belongs to the loop.
 #pragma once
 
 #include <algorithm>
@@ -17,6 +17,8 @@ enum class Fate : uint8_t {
 };
 
 inline storage::Position last_write_of(const Session& session) {
+  constexpr storage::Position kInNoLog{storage::Term{0}, storage::Lsn::max()};
+  if (session.proxy.write_lost_at == session.last_write) return kInNoLog;
   return std::max(session.last_write, session.write_elsewhere);
 }
 

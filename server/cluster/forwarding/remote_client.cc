@@ -47,6 +47,7 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
       cluster_(cluster),
       links_(links),
       term_(term),
+      begun_at_(node.log().last()),
       reply_recorder_(node.log()) {
   session.proxy.client = this;
   if (!links.is_self(follower)) session.proxy.command_names = &command_names_;
@@ -58,7 +59,7 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
   session.connection.address = origin.address;  // an older build does not say the client's
   session.activity.created_us = session.activity.last_interaction_us = node.clock().monotonic_us();
   // What the client wrote before is not known here, so its WAIT waits for the whole log.
-  session.last_write = node.log().last();
+  session.last_write = begun_at_;
 }
 
 // A removed node loses its link, and an element that is taken for its client would be lost with it.
@@ -207,6 +208,7 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   session.protocol = settings.protocol;
   session.settings.write_quorum = replication::WriteQuorum(settings.write_quorum);
   session.settings.rolls_back = settings.rolls_back;
+  session.proxy.write_lost_at = command.after_lost_write ? std::optional(begun_at_) : std::nullopt;
   session.publisher.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
   // Use the version of the newest membership, committed or not. The follower may learn of its
   // commit before a new leader does, and then expects records to name their commands. This node's

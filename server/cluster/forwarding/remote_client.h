@@ -90,6 +90,7 @@ class RemoteClient {
   const ClusterView& cluster_;
   ForwardingLinks& links_;
   const storage::Term term_;
+  const storage::Position begun_at_;  // the end of the log when the stream began
   ReplyRecorder reply_recorder_;
   CallReport report_;
   std::deque<peer::Commands> waiting_;  // have commands that are not executed

@@ -23,6 +23,7 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
   if (tracked != nullptr) tracked->leader_is_older = version_ < storage::kFullCallReportVersion;
   if (version_ < peer::Commands::kSince)
     return send_to_old_build(command, packed, oldest_unanswered);
+  packed.after_lost_write = command.after_lost_write && version_ >= storage::kLostWriteVersion;
   packed.reports_keys = tracked != nullptr && tracked->runs_scripts && !tracked->leader_is_older;
   if (command.extras != nullptr && version_ >= storage::kUsersVersion) {
     packed.attachment = command.extras->attachment;

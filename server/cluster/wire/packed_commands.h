@@ -45,6 +45,7 @@ struct PackedCommand {
   CommandSettings settings;
   bool keeps_database = false;  // it runs in the database that the command before it has left
   bool records_reply = false;
+  bool after_lost_write = false;  // the client's last write before this stream is, or may be, lost
   bool counted = false, reports_keys = false;  // see CallReport::command_begins
   uint64_t waited_us = 0;
   uint64_t serial = 0;           // MessageId::serial; 0: its messages have no id

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "server/engine/options/command_names.h"
@@ -47,6 +48,8 @@ struct ProxyState {
   CallReport* call_report = nullptr;            // set if the other node counts its commands
   const CommandNames* command_names = nullptr;  // those of the other node
   std::string_view attachment;                  // of the command that runs (users_to_load.h)
+  // Its last write was lost with an earlier leader, as long as Session::last_write is still this.
+  std::optional<storage::Position> write_lost_at;
 };
 
 }  // namespace kvorum::server

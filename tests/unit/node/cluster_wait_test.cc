@@ -16,6 +16,12 @@ class ClusterWaitTest : public ThreeNodes {
     EXPECT_EQ(ask(client, {"WAIT", "2", "0"}), ":0\r\n");
     EXPECT_EQ(ask(client, {"GET", "k"}), "$-1\r\n");
     EXPECT_EQ(ask(client, {"WAITAOF", "1", "2", "0"}), "*2\r\n:0\r\n:0\r\n");
+    EXPECT_EQ(ask(client, {"WAIT", "two", "0"}),
+              "-ERR value is not an integer or out of range\r\n");
+    client.send({"MULTI"});
+    client.send({"WAIT", "2", "0"});
+    client.send({"EXEC"});
+    EXPECT_EQ(all_replies(client), "+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
     client.send({"SET", "k", "again"});
     client.send({"WAIT", "2", "0"});
     EXPECT_EQ(all_replies(client), "+OK\r\n:2\r\n");
