@@ -3,7 +3,8 @@
 //
 // What must survive a power cut is in the file's name, because a rename is atomic and needs no
 // free block. The contents change after every write and are not synced. So they may be old or
-// unreadable, but never call more synced than was. Blocks on the disk; one thread at a time.
+// unreadable, but never say that unsynced bytes were synced. Blocks on the disk; one thread at a
+// time.
 #pragma once
 
 #include <array>

@@ -44,7 +44,7 @@ std::string print_identity(const Identity& identity) {
                    "\nboot ", identity.boot, "\n");
   if (identity.has_log) text += "log 1\n";
   if (identity.restored) text += "restored 1\n";
-  if (identity.copied) text += "copied 1\n";
+  if (identity.copied && identity.version >= 2) text += "copied 1\n";
   if (!identity.birthmark.empty()) text += base::concat("birthmark ", identity.birthmark, "\n");
   text += base::concat("checksum ", hex_number(crc32c(text)), "\n");
   return text;

@@ -33,7 +33,7 @@ constexpr std::array<TrustRow, 12> kTrustRows = {{
     {kMember, Lack::kNothing, kCopied, kEither, Trust::kDoubtful,
      "is a copy: what this node has acknowledged since it was made is perhaps not in it"},
     {kMember, Lack::kNothing, kOriginal, Kept::kUnknown, Trust::kDoubtful,
-     "lacks its file end-*, so nothing proves that the log is whole"},
+     "lacks the file end-* of its last run, so nothing proves that the log is whole"},
     {kMember, Lack::kNothing, kOriginal, Kept::kInLostCache, Trust::kDoubtful,
      "may lack writes that were not synced, after a reboot, a new mount or a disk error"},
     {kMember, Lack::kNothing, kOriginal, Kept::kInCache, Trust::kWhole, ""},
@@ -86,7 +86,10 @@ Kept find_kept(const Findings& found) {
     return found.log.clean_stop ? Kept::kOnDisk : found.kept_by_older_build;
   }
   // Every build that opens this version marks its segment before it writes a record.
-  const bool none_written = found.mark.has_value() || found.log.last == Position();
+  const RecoveredLog& log = found.log;
+  const bool newest_is_empty =
+      !log.segments.empty() && log.segments.back().first_lsn > log.last.lsn;
+  const bool none_written = (found.mark.has_value() && newest_is_empty) || log.last == Position();
   return none_written ? Kept::kOnDisk : Kept::kUnknown;
 }
 

@@ -222,5 +222,39 @@ TEST_F(TrustTest, APowerCutAtAnyCallLeavesADirectoryThatStarts) {
   }
 }
 
+TEST_F(TrustTest, AMarkOfAnEarlierRunProvesNothingAboutLaterRecords) {
+  write(1);
+  log_.drop();
+  LogDriver unmarked(disk_, options(/*marks_end=*/false));
+  ASSERT_TRUE(unmarked.start().ok());
+  EXPECT_EQ(member(), Trust::kWhole);
+  unmarked.append("record");
+  ASSERT_TRUE(unmarked.flush().ok());
+  EXPECT_EQ(member(), Trust::kDoubtful);
+}
+
+TEST_F(TrustTest, TwoMissingSegmentsAreNoticed) {
+  for (int run = 0; run < 2; ++run) {
+    ASSERT_TRUE(log_.start().ok());
+    write(1);
+  }
+  ASSERT_TRUE(disk_.remove("data/segment-0000000002.wal").ok());
+  ASSERT_TRUE(disk_.remove("data/segment-0000000003.wal").ok());
+  EXPECT_EQ(standalone(), Trust::kRefused);
+  EXPECT_EQ(member(), Trust::kDamaged);
+}
+
+TEST_F(TrustTest, AMarkWithoutRoomForItsContentsStopsNoWrite) {
+  write(1);
+  disk_.set_fault([](DiskOperation operation, const std::string& path) {
+    return operation == DiskOperation::kWrite && path == kMark
+               ? absl::ResourceExhaustedError("full")
+               : absl::OkStatus();
+  });
+  write(1);
+  EXPECT_EQ(disk_.contents(kMark), "");
+  EXPECT_EQ(member(), Trust::kWhole);
+}
+
 }  // namespace
 }  // namespace kvorum::storage
