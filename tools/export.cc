@@ -36,9 +36,7 @@ void export_entries(const storage::Keyspace& keyspace, RdbWriter& writer,
 absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderKind reader,
                           storage::File& file, RestoreReport& report, base::Progress& progress) {
   constexpr size_t kWrittenTogetherBytes = size_t{1} << 20;
-  const storage::Entry* const source = keyspace.find(storage::kSystemDatabase, storage::kSourceKey);
-  if (source != nullptr && source->type() == storage::ValueType::kString &&
-      source->string().starts_with(storage::kSourceIsLoading)) {
+  if (storage::loads_source(keyspace)) {
     return absl::FailedPreconditionError(
         "at that point the data is only a part of a source's copy");
   }

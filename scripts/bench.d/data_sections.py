@@ -76,6 +76,8 @@ def snapshot_running(client):
 
 def begin_snapshot(client):
     """A snapshot that the server began by itself is waited for first."""
+    if client.command("CONFIG", "GET", "write-dump"):  # each server writes one file, in its format
+        client.command("CONFIG", "SET", "write-dump", "no")
     deadline = time.monotonic() + SNAPSHOT_LIMIT_S
     while True:
         try:

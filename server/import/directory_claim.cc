@@ -4,13 +4,14 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
 namespace {
 
 std::string claim_path(const std::string& directory) {
-  return storage::join_path(directory, "kvorum-claim");
+  return storage::join_path(directory, storage::kClaimName);
 }
 
 std::string claim_of(const Options& options) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "server/engine/persistence/dump_file.h"
 #include "server/import/directory_claim.h"
 #include "server/import/import.h"
 #include "server/import/import_source.h"
@@ -64,6 +65,10 @@ absl::Status FirstStart::run(base::Progress& progress) {
     host_.log(LogLevel::kWarning, base::concat("kvorum's data is not read: ", other_data));
   }
   if (identity.ok()) {
+    if (!found_.dump.empty() &&
+        find_dump_owner({files_, directory_, options_.dbfilename}) == DumpOwner::kThisServer) {
+      found_.dump.clear();
+    }
     for (const std::string& path : {found_.dump, found_.append_only}) {
       warn_unread(path, base::concat("only a first start imports, and ", data_dir_,
                                      " already has kvorum's data"));

@@ -4,6 +4,8 @@
 
 #include <string_view>
 
+#include "storage/keyspace/keyspace.h"
+
 namespace kvorum::storage {
 
 inline constexpr std::string_view kSourceKey = "source";
@@ -11,5 +13,12 @@ inline constexpr std::string_view kSourceKey = "source";
 inline constexpr std::string_view kSourceIsLoading = "loading";
 // Which server has made the copy, as that says: "Redis 7.0.15". Since version 13.
 inline constexpr std::string_view kSourceServerKey = "source-server";
+
+// True while the keyspace has only a part of the source's copy.
+inline bool loads_source(const Keyspace& keyspace) {
+  const Entry* const source = keyspace.find(kSystemDatabase, kSourceKey);
+  return source != nullptr && source->type() == ValueType::kString &&
+         source->string().starts_with(kSourceIsLoading);
+}
 
 }  // namespace kvorum::storage

@@ -35,7 +35,14 @@ bool is_data_file(std::string_view name) {
 
 bool is_ignored_file(std::string_view name) {
   return name == kLockName || name == kTemporaryIdentity || name == kLostAndFoundName ||
-         is_end_mark_file(name);
+         name == kDumpChecksumName || name == kUnfinishedDumpName || is_end_mark_file(name);
+}
+
+bool is_free_name(std::string_view name) {
+  constexpr std::array<std::string_view, 6> kTaken = {
+      "", ".", "..", kIdentityName, kImportingName, kClaimName};
+  return std::ranges::count(kTaken, name) == 0 && name.find('/') == std::string_view::npos &&
+         !is_data_file(name) && !is_ignored_file(name);
 }
 
 absl::Status make_directory(FileSystem& files, const std::string& path) {

@@ -19,6 +19,11 @@ inline constexpr std::string_view kLockName = "lock";
 inline constexpr std::string_view kImportingName = "importing";
 // Exists if the log has committed records that its cluster has lost.
 inline constexpr std::string_view kLastCopyName = "last-copy";
+// Says which of the servers that share a `dir` has its data there.
+inline constexpr std::string_view kClaimName = "kvorum-claim";
+// Has the checksum of the last dump.rdb that this server wrote.
+inline constexpr std::string_view kDumpChecksumName = "kvorum-dump";
+inline constexpr std::string_view kUnfinishedDumpName = "kvorum-dump.tmp";
 // The root of a fresh ext4 volume has it.
 inline constexpr std::string_view kLostAndFoundName = "lost+found";
 
@@ -29,6 +34,8 @@ inline constexpr std::string_view kLostAndFoundName = "lost+found";
 [[nodiscard]] bool is_data_file(std::string_view name);
 // A directory with only such entries counts as empty.
 [[nodiscard]] bool is_ignored_file(std::string_view name);
+// A plain file name that none of kvorum's files can have.
+[[nodiscard]] bool is_free_name(std::string_view name);
 
 // Makes the directory and its missing parents, durably. Blocks.
 [[nodiscard]] absl::Status make_directory(FileSystem& files, const std::string& path);

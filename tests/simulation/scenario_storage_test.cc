@@ -308,7 +308,7 @@ TEST(ScenarioStorageTest, ANodeThatBelievesToBeTheOnlyVoterInstallsASnapshot) {
   story.start(back);  // with a new segment
   story.wait_for_leader();
   story.run_ms(1000);
-  story.client(back).ask({"BGSAVE"});
+  story.client(back).ask({"BGREWRITEAOF"});
   const auto retired = [&, node = back] {
     return log_of(story, node).wal().oldest_lsn() > replica_of(story, node).membership_lsn();
   };
@@ -398,7 +398,7 @@ TEST(ScenarioStorageTest, AnOlderSnapshotIsNotInstalled) {
   SimulatedNode& follower = story.node(story.follower());
   ScenarioClient client = story.client(leader);
   ASSERT_EQ(client.ask({"SET", "key", "old"}), "OK");
-  client.ask({"BGSAVE"});
+  client.ask({"BGREWRITEAOF"});
   story.run_ms(1000);
   const server::PublishedSnapshot* snapshot =
       story.node(leader).node()->persistence().newest_snapshot();

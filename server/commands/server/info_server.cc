@@ -206,9 +206,9 @@ void write_persistence_section(Node& node, InfoLines& lines) {
   lines.add("current_save_keys_processed", figures.snapshot_keys_done);
   lines.add("current_save_keys_total", figures.snapshot_keys_total);
   lines.add("rdb_changes_since_last_save", figures.changes_since_snapshot);
-  lines.add("rdb_bgsave_in_progress", figures.snapshot_in_progress ? 1 : 0);
-  lines.add("rdb_last_save_time", figures.snapshot_last_save_s);
-  lines.add("rdb_last_bgsave_status", last_snapshot);
+  lines.add("rdb_bgsave_in_progress", figures.save.in_progress ? 1 : 0);
+  lines.add("rdb_last_save_time", figures.save.last_unix_s);
+  lines.add("rdb_last_bgsave_status", figures.save.last_ok ? "ok" : "err");
   lines.add("rdb_last_bgsave_time_sec", figures.snapshot_last_seconds);
   lines.add("rdb_current_bgsave_time_sec", figures.snapshot_current_seconds);
   lines.add("rdb_saves", figures.snapshots_taken);

@@ -11,19 +11,14 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/persistence/dump.h"
 #include "server/engine/persistence/shut_down.h"
 
 namespace kvorum::server {
 namespace {
 
-// Begins a snapshot. False if it has replied with an error.
-bool start_snapshot(CommandContext& context) {
-  Persistence& persistence = context.node.persistence();
-  if (persistence.snapshot_in_progress()) {
-    context.reply.error("ERR Background save already in progress");
-    return false;
-  }
-  const absl::Status status = persistence.start_snapshot();
+// False if it has replied with the error.
+bool has_begun(CommandContext& context, const absl::Status& status) {
   if (status.ok()) return true;
   context.reply.error(base::concat("ERR ", status.message()));
   return false;
@@ -38,15 +33,20 @@ bool has_more_than_abort(resp::Arguments arguments) {
 
 // SAVE
 void save_command(CommandContext& context) {
-  if (!start_snapshot(context)) return;
+  if (!has_begun(context, context.node.persistence().start_save())) return;
+  const bool dumps = context.node.options().values().write_dump;
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
-  blocked->try_finish = [&node = context.node](Session& session) {
-    if (node.persistence().snapshot_in_progress()) return false;
-    if (node.persistence().last_snapshot_written()) {
+  blocked->try_finish = [&node = context.node, dumps](Session& session) {
+    Persistence& persistence = node.persistence();
+    if (persistence.save_in_progress()) return false;
+    if (dumps ? persistence.dump().outcome().ok() : persistence.last_snapshot_written()) {
       session.writer().ok();
-    } else {
+    } else if (!persistence.last_snapshot_written()) {
       session.writer().error("ERR the snapshot could not be written, the log says why");
+    } else {
+      session.writer().error(base::concat("ERR the dump could not be written: ",
+                                          persistence.dump().outcome().message()));
     }
     return true;
   };
@@ -57,7 +57,8 @@ void save_command(CommandContext& context) {
 // BGSAVE [SCHEDULE | CANCEL]
 void bgsave_command(CommandContext& context) {
   if (context.arguments.size() == 2 && is_word(context.arguments[1], "cancel")) {
-    if (context.node.persistence().cancel_snapshot()) {
+    const bool had_dump = context.node.persistence().dump().cancel();
+    if (context.node.persistence().cancel_snapshot() || had_dump) {
       return context.reply.simple_string("Background saving cancelled");
     }
     return context.reply.error("ERR Background saving is currently not in progress or scheduled");
@@ -67,7 +68,9 @@ void bgsave_command(CommandContext& context) {
     context.reply.error(kSyntaxError);
     return;
   }
-  if (start_snapshot(context)) context.reply.simple_string("Background saving started");
+  if (has_begun(context, context.node.persistence().start_save())) {
+    context.reply.simple_string("Background saving started");
+  }
 }
 
 // BGREWRITEAOF
@@ -76,7 +79,7 @@ void bgrewriteaof_command(CommandContext& context) {
     context.reply.error("ERR Background append only file rewriting already in progress");
     return;
   }
-  if (start_snapshot(context)) {
+  if (has_begun(context, context.node.persistence().start_snapshot())) {
     context.reply.simple_string("Background append only file rewriting started");
   }
 }
@@ -113,7 +116,7 @@ void backup_command(CommandContext& context) {
 
 // LASTSAVE
 void lastsave_command(CommandContext& context) {
-  context.reply.integer(context.node.persistence().figures().snapshot_last_save_s);
+  context.reply.integer(context.node.persistence().figures().save.last_unix_s);
 }
 
 // SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER] [ABORT]

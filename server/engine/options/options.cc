@@ -156,7 +156,7 @@ std::vector<Row> import_rows() {
         "either, in the working directory."},
        &Options::import_dir},
       {{"import", "dbfilename", "", kString, false, false, 0, 0, "",
-        "Name of Redis's snapshot there."},
+        "Name of Redis's snapshot there, and of the dump that SAVE writes into data-dir."},
        &Options::dbfilename},
       {{"import", "appendonly", "", kChoice, false, false, 0, 0, "yes|no",
         "Whether Redis's append-only files count, or its snapshot. It never turns the log off, and "
@@ -297,6 +297,10 @@ std::vector<Row> snapshot_rows() {
       {{"snapshot", "snapshot-further-rules", "", kRules, true, false, 0, kNoLimit, "",
         "More pairs like snapshot-interval and snapshot-changes; any of them starts a snapshot."},
        &Options::snapshot_further_rules},
+      {{"snapshot", "write-dump", "", kBoolean, true, false, 0, 1, "",
+        "SAVE and BGSAVE also write dbfilename in Redis's format, and the rules above renew that "
+        "file."},
+       &Options::write_dump},
   };
 }
 

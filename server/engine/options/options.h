@@ -133,6 +133,7 @@ struct Options {
   int64_t snapshot_interval_s = 3600;    // 0: never
   uint64_t snapshot_changes = 1;
   std::vector<int64_t> snapshot_further_rules;  // seconds, changes, seconds, changes, …
+  bool write_dump = true;
   // [limits]
   uint64_t max_bulk_bytes = 512 << 20;  // proto-max-bulk-len
   uint64_t max_query_bytes = 1 << 30;   // client-query-buffer-limit

@@ -6,9 +6,12 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/persistence/dump.h"
 #include "server/engine/persistence/region_fsync.h"
+#include "server/engine/persistence/save_rules.h"
 #include "server/engine/persistence/sector_choice.h"
 #include "server/engine/session/cluster_interface.h"
+#include "storage/keyspace/source_key.h"
 #include "storage/log/trust.h"
 #include "storage/log/wal.h"
 
@@ -114,7 +117,8 @@ Persistence::Persistence(Host& host, const Options& options, const TurnClock& cl
       taker_(host, log, [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
       backup_(host, log),
       retention_(host, options, clock, log, cluster, changes.regions().status),
-      room_(host, options, clock, log, changes, retention_, taker_) {}
+      room_(host, options, clock, log, changes, retention_, taker_),
+      dump_(std::make_unique<Dump>(host, options, clock, log, *this)) {}
 
 Persistence::~Persistence() = default;
 
@@ -240,6 +244,7 @@ absl::Status Persistence::start_log(Loader::Result result) {
   log_.start(changes_.keyspace(), *std::move(wal), std::move(start));
   retention_.start(std::move(result.snapshots), std::move(result.spare),
                    static_cast<int64_t>(result.time_ms));
+  dump_->find_file();
   update_fsync();
   draw_limit();
   last_check_us_ = clock_.monotonic_us();
@@ -272,6 +277,7 @@ bool Persistence::step(SpareTime& time) {
   if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
   if (left_region_at_ != storage::Lsn{0}) update_fsync();
   const bool another_plan = room_.tick();
+  dump_->step();
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
@@ -279,8 +285,12 @@ bool Persistence::step(SpareTime& time) {
       clock_.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
   last_check_us_ = clock_.monotonic_us();
-  if (!events_.stopping() && snapshot_due() && start_snapshot().ok()) return true;
-  return false;
+  if (events_.stopping()) return false;
+  if (dump_->due() && may_try_snapshot() && !backlog_needs_the_room() && !log_.waits_for_room()) {
+    dump_->begin();
+    return true;
+  }
+  return snapshot_due() && start_snapshot().ok();
 }
 
 bool Persistence::must_wait_for_room(uint64_t bytes) {
@@ -330,15 +340,7 @@ bool Persistence::snapshot_due() const {
               std::max(options_.snapshot_wal_size, last_bytes))) {
     return true;
   }
-  const auto rule_applies = [this](int64_t seconds, uint64_t changes) {
-    return seconds != 0 && (retention_.newest_age_ms() - 1) / 1000 >= seconds &&
-           changes_since_snapshot() >= changes;
-  };
-  const std::vector<int64_t>& rules = options_.snapshot_further_rules;
-  for (size_t i = 0; i < rules.size(); i += 2) {
-    if (rule_applies(rules[i], static_cast<uint64_t>(rules[i + 1]))) return true;
-  }
-  return rule_applies(options_.snapshot_interval_s, options_.snapshot_changes);
+  return save_rule_applies(options_, retention_.newest_age_ms(), changes_since_snapshot());
 }
 
 // While a region is absent, a snapshot only shortens the next start, and the one before the backlog
@@ -375,6 +377,18 @@ absl::Status Persistence::start_snapshot() {
   room_.snapshot_begins(info->position.lsn);
   taker_.start(changes_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
   return absl::OkStatus();
+}
+
+absl::Status Persistence::start_save() {
+  if (save_in_progress()) return absl::UnavailableError("Background save already in progress");
+  if (!options_.write_dump || !cluster_.status.started) return start_snapshot();
+  dump_->begin();
+  return absl::OkStatus();
+}
+
+// A dump waits for a snapshot that is under way. If BGSAVE were refused, no new file would come.
+bool Persistence::save_in_progress() const {
+  return dump_->in_progress() || (!options_.write_dump && snapshot_in_progress());
 }
 
 std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
@@ -415,20 +429,22 @@ void Persistence::note_version(uint32_t version, std::function<void(const absl::
       });
 }
 
+absl::StatusOr<bool> Persistence::has_writes_until(int64_t time_us) {
+  if (cluster().keyspace_differs()) return differing_keyspace();
+  if (cluster().has_writes_until(time_us)) return true;
+  if (clock_.monotonic_us() - time_us < 1000 * options_.write_timeout_ms) return false;
+  return absl::UnavailableError(
+      "this node may lack acknowledged writes, as it has no leader or is still catching up: "
+      "try again, or back up another node");
+}
+
+bool Persistence::loads_source() const { return storage::loads_source(changes_.keyspace()); }
+
 bool Persistence::step_backup(SpareTime& time) {
   if (backup_.writing()) return backup_.step(time);
-  if (cluster().keyspace_differs()) {
-    backup_.fail(differing_keyspace());
-    return false;
-  }
-  if (!cluster().has_writes_until(backup_.waits_since_us())) {
-    if (clock_.monotonic_us() - backup_.waits_since_us() >= 1000 * options_.write_timeout_ms) {
-      backup_.fail(absl::UnavailableError(
-          "this node may lack acknowledged writes, as it has no leader or is still catching up: "
-          "try again, or back up another node"));
-    }
-    return false;
-  }
+  const absl::StatusOr<bool> current = has_writes_until(backup_.waits_since_us());
+  if (!current.ok()) backup_.fail(current.status());
+  if (!current.value_or(false)) return false;
   std::optional<storage::SnapshotInfo> info = cut(/*another_node=*/true);
   if (!info.has_value()) return false;
   backup_.write(changes_.keyspace(), *std::move(info), cluster().version());
@@ -485,7 +501,7 @@ void Persistence::options_changed() {
   log_.wal().set_retention(options_.keep_bytes);
 }
 
-// The next start decides by the log whether acknowledged records may be lost (ended_as_region). So
+// An older build decides by the log whether acknowledged records may be lost (ended_as_region). So
 // the option counts again only when the end of the region is on disk.
 void Persistence::update_fsync() {
   storage::Wal& wal = log_.wal();
@@ -520,6 +536,8 @@ PersistenceFigures Persistence::figures() const {
   figures.snapshot_in_progress = taker_.in_progress();
   figures.snapshot_last_ok = last_ok_;
   figures.snapshot_last_save_s = retention_.last_save_unix_ms() / 1000;
+  figures.save = {snapshot_in_progress(), last_ok_, figures.snapshot_last_save_s};
+  dump_->show_in(figures.save);
   figures.snapshot_last_seconds = last_seconds_;
   if (taker_.in_progress()) {
     figures.snapshot_current_seconds = (clock_.monotonic_us() - started_us_) / 1'000'000;

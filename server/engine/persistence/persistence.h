@@ -25,11 +25,20 @@
 namespace kvorum::server {
 
 class ClusterStorage;
+class Dump;
+
+// What a script asks after BGSAVE: of the dump if there is one, or else of the snapshot.
+struct SaveFigures {
+  bool in_progress = false;
+  bool last_ok = true;
+  int64_t last_unix_s = 0;
+};
+
 struct PersistenceFigures {
   LoadingProgress loading;
   bool snapshot_in_progress = false;
   bool snapshot_last_ok = true;
-  int64_t snapshot_last_save_s = 0;  // Unix time of the newest snapshot, or of start (LASTSAVE)
+  int64_t snapshot_last_save_s = 0;  // Unix time of the newest snapshot, or of start
   int64_t snapshot_last_seconds = -1;
   int64_t snapshot_current_seconds = -1;
   uint64_t snapshot_keys_done = 0, snapshot_keys_total = 0;
@@ -48,6 +57,7 @@ struct PersistenceFigures {
   uint64_t wal_sector_bytes = 0;
   std::string fsync_policy;
   BackupFigures backup;
+  SaveFigures save;
 };
 
 class Persistence {
@@ -100,6 +110,19 @@ class Persistence {
   bool cancel_snapshot();
   // False if it has failed or was given up.
   bool last_snapshot_written() const { return last_ok_ && !cancelled_; }
+  // Begins a snapshot and, with write-dump, a dump after it. kUnavailable while one is in progress
+  // or loading.
+  absl::Status start_save();
+  // True until what start_save() has begun is over.
+  bool save_in_progress() const;
+  Dump& dump() { return *dump_; }
+  // For backups and dumps. True: the keyspace has every write that was acknowledged before that
+  // monotonic time. False: ask again. An error: it is wrong, or still old after write-timeout-ms.
+  absl::StatusOr<bool> has_writes_until(int64_t time_us);
+  // True while the keyspace has only a part of the copy that a followed Redis sends.
+  bool loads_source() const;
+  // Bytes on the log's disk that the log can spare.
+  uint64_t room_for_others() const { return room_.room_for_others(); }
   // True if the disk has little room left for a record of `bytes`, and a snapshot will free some:
   // writes have to wait for that. If none is being taken, one is due now.
   bool must_wait_for_room(uint64_t bytes);
@@ -178,6 +201,7 @@ class Persistence {
   Backup backup_;
   Retention retention_;
   RoomKeeper room_;
+  const std::unique_ptr<Dump> dump_;
   bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
   bool syncs_for_region_ = false;

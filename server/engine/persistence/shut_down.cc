@@ -1,6 +1,7 @@
 #include "server/engine/persistence/shut_down.h"
 
 #include "base/text.h"
+#include "server/engine/persistence/dump.h"
 
 namespace kvorum::server {
 
@@ -10,8 +11,9 @@ void ShutDown::begin(bool snapshot, bool force) {
   begun_us_ = clock_.monotonic_us();
   force_ = force;
   snapshot_ = snapshot;
-  if (snapshot && !persistence_.snapshot_in_progress()) {
-    const absl::Status status = persistence_.start_snapshot();
+  if (snapshot) persistence_.dump().cancel();  // one that is under way lacks the last writes
+  if (snapshot && !persistence_.save_in_progress()) {
+    const absl::Status status = persistence_.start_save();
     if (!status.ok() && !force) {
       host_.log(LogLevel::kError,
                 base::concat("not stopping, as no snapshot can be taken: ", status.message()));
@@ -31,12 +33,13 @@ bool ShutDown::abort() {
 
 void ShutDown::tick() {
   if (!in_progress_ || closing_log_) return;
-  if (snapshot_ && persistence_.snapshot_in_progress()) return;
+  if (snapshot_ && persistence_.save_in_progress()) return;
   if (snapshot_ && !persistence_.last_snapshot_written() && !force_) {
     host_.log(LogLevel::kError, "not stopping: the snapshot asked for could not be written");
     in_progress_ = false;
     return;
   }
+  persistence_.dump().cancel();
   if (!log_.started()) {  // still loading: nothing of this run is on disk
     closing_log_ = true;
     host_.stopped(0);

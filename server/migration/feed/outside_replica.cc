@@ -35,7 +35,7 @@ void OutsideReplica::begin_with_copy(bool uses_psync) {
   copy_.emplace(node_.host(), node_.log(), node_.persistence(),
                 newest_settled(node_.log()).position.lsn,
                 [&files = node_.host().file_system(), form](const std::string& path) {
-                  return open_replica_copy(files, path, form);
+                  return open_rdb_copy(files, path, form);
                 });
   log(LogLevel::kInfo, "gets a full copy");
 }

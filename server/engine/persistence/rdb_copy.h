@@ -1,5 +1,5 @@
-// A snapshot as a replica gets it: a file in Redis's format, between a head and perhaps an end
-// mark. The background thread's.
+// Turns a snapshot into a file in Redis's format, for a replica or for dump.rdb. Belongs to the
+// background thread.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +18,11 @@ struct CopyForm {
   storage::RdbReaderKind reader = storage::RdbReaderKind::kRedis;
   std::string end_mark;  // empty: the head has the length instead
   CopyContents contents = CopyContents::kAll;
+  bool has_head = true;  // the line that a replica expects before the file
 };
 
-[[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_replica_copy(
-    storage::FileSystem& files, const std::string& path, const CopyForm& form);
+[[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_rdb_copy(storage::FileSystem& files,
+                                                                       const std::string& path,
+                                                                       const CopyForm& form);
 
 }  // namespace kvorum::server

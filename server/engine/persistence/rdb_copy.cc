@@ -1,4 +1,4 @@
-#include "server/migration/feed/replica_copy.h"
+#include "server/engine/persistence/rdb_copy.h"
 
 #include <optional>
 #include <utility>
@@ -15,10 +15,10 @@ using storage::SnapshotEntries;
 using storage::SnapshotReader;
 
 // Reads the snapshot twice: first for the version and the length, which the head has to say.
-class ReplicaCopy final : public PartMaker {
+class RdbCopy final : public PartMaker {
  public:
-  ReplicaCopy(std::unique_ptr<SnapshotReader> first, std::unique_ptr<SnapshotReader> second,
-              CopyForm form)
+  RdbCopy(std::unique_ptr<SnapshotReader> first, std::unique_ptr<SnapshotReader> second,
+          CopyForm form)
       : form_(std::move(form)), second_(std::move(second)) {
     begin_pass(std::move(first), /*version=*/0);
   }
@@ -35,8 +35,10 @@ class ReplicaCopy final : public PartMaker {
     }
     length_ += part.size();
     if (*more) return true;
-    parts.push_back(form_.end_mark.empty() ? base::concat("$", length_, "\r\n")
-                                           : base::concat("$EOF:", form_.end_mark, "\r\n"));
+    if (form_.has_head) {
+      parts.push_back(form_.end_mark.empty() ? base::concat("$", length_, "\r\n")
+                                             : base::concat("$EOF:", form_.end_mark, "\r\n"));
+    }
     begin_pass(std::move(second_), writer_->version());
     return true;
   }
@@ -50,7 +52,7 @@ class ReplicaCopy final : public PartMaker {
   absl::StatusOr<bool> write_some() {
     constexpr size_t kStepBytes = size_t{1} << 20;
     if (form_.contents == CopyContents::kNothing) return false;
-    const bool only_version = second_ != nullptr && !form_.end_mark.empty();
+    const bool only_version = second_ != nullptr && !(form_.has_head && form_.end_mark.empty());
     storage::EncodedEntry entry;
     for (size_t bytes = 0; bytes < kStepBytes; bytes += 1 + entry.key_value.size()) {
       absl::StatusOr<bool> more = entries_->next(entry);
@@ -74,14 +76,14 @@ class ReplicaCopy final : public PartMaker {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<PartMaker>> open_replica_copy(storage::FileSystem& files,
-                                                             const std::string& path,
-                                                             const CopyForm& form) {
+absl::StatusOr<std::unique_ptr<PartMaker>> open_rdb_copy(storage::FileSystem& files,
+                                                         const std::string& path,
+                                                         const CopyForm& form) {
   auto first = SnapshotReader::open(files, path);
   if (!first.ok()) return first.status();
   auto second = SnapshotReader::open(files, path);
   if (!second.ok()) return second.status();
-  return std::make_unique<ReplicaCopy>(*std::move(first), *std::move(second), form);
+  return std::make_unique<RdbCopy>(*std::move(first), *std::move(second), form);
 }
 
 }  // namespace kvorum::server

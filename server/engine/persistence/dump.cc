@@ -1,0 +1,103 @@
+#include "server/engine/persistence/dump.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/engine/persistence/save_rules.h"
+
+namespace kvorum::server {
+
+void Dump::find_file() {
+  remove_unfinished_dump(place());
+  if (find_dump_owner(place()) != DumpOwner::kNoFile) take_into_use();
+}
+
+void Dump::take_into_use() {
+  saved_unix_s_ = persistence_.figures().save.last_unix_s;
+  in_use_ = true;
+  begun_us_ = clock_.monotonic_us();
+}
+
+void Dump::begin() {
+  CHECK(!in_progress());
+  take_into_use();
+  begun_us_ = host_.monotonic_us();  // the turn may have begun before the command arrived
+  stage_ = Stage::kAwaitsWrites;
+  step();
+}
+
+void Dump::step() {
+  if (stage_ == Stage::kAwaitsWrites) {
+    const absl::StatusOr<bool> current = persistence_.has_writes_until(begun_us_);
+    if (current.ok() && !*current) return;
+    outcome_ = current.status();  // the snapshot is of use even without a dump
+    stage_ = Stage::kAwaitsTurn;
+  }
+  if (stage_ == Stage::kAwaitsTurn && !persistence_.snapshot_in_progress()) {
+    cut_ = log_.applied().lsn;
+    outcome_.Update(persistence_.start_snapshot());
+    stage_ = Stage::kAwaitsSnapshot;
+  }
+  if (stage_ == Stage::kAwaitsSnapshot) {
+    if (persistence_.loads_source()) {
+      outcome_.Update(absl::UnavailableError("the data is only a part of a source's copy"));
+    }
+    if (!persistence_.snapshot_in_progress()) write_file();
+  }
+  if (stage_ == Stage::kWriting && writer_->made()) finish(writer_->status());
+}
+
+void Dump::write_file() {
+  if (!outcome_.ok()) return finish(outcome_);
+  if (persistence_.last_snapshot_written()) snapshot_ = persistence_.lend_snapshot(cut_);
+  if (snapshot_ == nullptr) return finish(absl::UnavailableError("its snapshot has failed"));
+  stage_ = Stage::kWriting;
+  writer_.emplace(host_,
+                  [place = place(), path = snapshot_->path, room = persistence_.room_for_others()] {
+                    return open_dump_writer(place, path, room);
+                  });
+}
+
+bool Dump::cancel() {
+  if (!in_progress()) return false;
+  finish(absl::CancelledError("it was cancelled"));
+  return true;
+}
+
+void Dump::finish(absl::Status status) {
+  outcome_ = std::move(status);
+  stage_ = Stage::kIdle;
+  snapshot_ = nullptr;
+  writer_.reset();
+  if (outcome_.ok()) {
+    last_ok_ = true;
+    saved_cut_ = cut_;
+    saved_unix_s_ = host_.wall_us() / 1'000'000;
+    host_.log(LogLevel::kInfo, base::concat("the dump ", options_.dbfilename, " is written"));
+    return;
+  }
+  host_.run(
+      Lane::kBackground, [place = place()] { remove_unfinished_dump(place); }, [] {});
+  if (absl::IsCancelled(outcome_)) return;
+  last_ok_ = false;
+  host_.log(LogLevel::kError, base::concat("the dump ", options_.dbfilename,
+                                           " could not be written: ", outcome_.message()));
+}
+
+bool Dump::due() const {
+  if (!in_use_ || !options_.write_dump || in_progress()) return false;
+  const uint64_t changes = std::max(log_.applied().lsn, saved_cut_).value() - saved_cut_.value();
+  return changes > 0 &&
+         save_rule_applies(options_, (clock_.monotonic_us() - begun_us_) / 1000, changes);
+}
+
+void Dump::show_in(SaveFigures& figures) const {
+  figures.in_progress |= in_progress();
+  if (!in_use_ || !options_.write_dump) return;
+  figures.last_ok &= last_ok_;
+  figures.last_unix_s = saved_unix_s_;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,139 @@
+#include "server/engine/persistence/dump_file.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/engine/persistence/rdb_copy.h"
+#include "storage/log/directory_files.h"
+#include "storage/log/segment.h"
+
+namespace kvorum::server {
+namespace {
+
+std::string path_beside_dump(const DumpPlace& place, std::string_view name) {
+  return storage::join_path(place.directory, name);
+}
+
+// A dump ends with its checksum. Empty if the file is too short for one.
+absl::StatusOr<std::string> read_dump_checksum(const DumpPlace& place, std::string_view name) {
+  const auto file = place.files.open(path_beside_dump(place, name), storage::OpenMode::kRead);
+  if (!file.ok()) return file.status();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.status();
+  std::string bytes(sizeof(uint64_t), '\0');
+  if (*size < bytes.size()) return std::string();
+  const auto read = (*file)->read_at(*size - bytes.size(), bytes.data(), bytes.size());
+  if (!read.ok()) return read.status();
+  return bytes;
+}
+
+absl::Status note_own_dump(const DumpPlace& place) {
+  const auto checksum = read_dump_checksum(place, place.name);
+  if (!checksum.ok()) return checksum.status();
+  const auto file =
+      storage::create_anew(place.files, path_beside_dump(place, storage::kDumpChecksumName));
+  if (!file.ok()) return file.status();
+  const absl::Status status = (*file)->write_at(0, std::array<std::string_view, 1>{*checksum});
+  return status.ok() ? (*file)->sync() : status;
+}
+
+absl::Status keep_foreign_dump(const DumpPlace& place) {
+  if (find_dump_owner(place) != DumpOwner::kOther) return absl::OkStatus();
+  const auto names = place.files.list(place.directory);
+  if (!names.ok()) return names.status();
+  std::string kept = place.name + ".original";
+  for (int number = 2; std::ranges::binary_search(*names, kept); ++number) {
+    kept = base::concat(place.name, ".original-", number);
+  }
+  const absl::Status status =
+      place.files.rename(path_beside_dump(place, place.name), path_beside_dump(place, kept));
+  return status.ok() ? place.files.sync_directory(place.directory) : status;
+}
+
+class DumpWriter final : public PartMaker {
+ public:
+  DumpWriter(DumpPlace place, std::unique_ptr<PartMaker> copy, std::unique_ptr<storage::File> file,
+             uint64_t max_bytes)
+      : place_(std::move(place)),
+        copy_(std::move(copy)),
+        file_(std::move(file)),
+        max_bytes_(max_bytes) {}
+
+  absl::StatusOr<bool> step(std::vector<std::string>& /*parts*/) override {
+    std::vector<std::string> made;
+    absl::StatusOr<bool> more = copy_->step(made);
+    absl::Status status = more.status();
+    for (const std::string& part : made) {
+      if (status.ok()) status = append(part);
+    }
+    if (status.ok() && !*more) status = publish();
+    if (!status.ok()) return status;
+    return more;
+  }
+
+ private:
+  absl::Status append(std::string_view part) {
+    if (part.size() > max_bytes_ - bytes_) {
+      return absl::ResourceExhaustedError(base::concat(
+          "no space left on device: ", max_bytes_, " bytes are left besides what the log needs"));
+    }
+    absl::Status status = file_->write_at(bytes_, std::array<std::string_view, 1>{part});
+    file_->write_back(bytes_, part.size());
+    bytes_ += part.size();
+    return status;
+  }
+
+  // After a crash before the checksum is written, the next dump renames this one to .original.
+  // That only wastes space.
+  absl::Status publish() {
+    absl::Status status = file_->sync();
+    if (status.ok()) status = keep_foreign_dump(place_);
+    if (status.ok()) {
+      status = place_.files.rename(path_beside_dump(place_, storage::kUnfinishedDumpName),
+                                   path_beside_dump(place_, place_.name));
+    }
+    if (status.ok()) status = note_own_dump(place_);
+    return status.ok() ? place_.files.sync_directory(place_.directory) : status;
+  }
+
+  const DumpPlace place_;
+  const std::unique_ptr<PartMaker> copy_;
+  const std::unique_ptr<storage::File> file_;
+  const uint64_t max_bytes_;
+  uint64_t bytes_ = 0;
+};
+
+}  // namespace
+
+DumpOwner find_dump_owner(const DumpPlace& place) {
+  const auto checksum = read_dump_checksum(place, place.name);
+  if (absl::IsNotFound(checksum.status())) return DumpOwner::kNoFile;
+  const std::string own = read_dump_checksum(place, storage::kDumpChecksumName).value_or("");
+  return !own.empty() && checksum.value_or("") == own ? DumpOwner::kThisServer : DumpOwner::kOther;
+}
+
+absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& place,
+                                                            const std::string& snapshot,
+                                                            uint64_t max_bytes) {
+  if (!storage::is_free_name(place.name)) {
+    return absl::InvalidArgumentError(
+        "dbfilename must be a plain file name, and not that of one of kvorum's other files");
+  }
+  auto copy = open_rdb_copy(place.files, snapshot, {.end_mark = {}, .has_head = false});
+  if (!copy.ok()) return copy.status();
+  auto file =
+      storage::create_anew(place.files, path_beside_dump(place, storage::kUnfinishedDumpName));
+  if (!file.ok()) return file.status();
+  return std::make_unique<DumpWriter>(place, *std::move(copy), *std::move(file), max_bytes);
+}
+
+void remove_unfinished_dump(const DumpPlace& place) {
+  const std::string path = path_beside_dump(place, storage::kUnfinishedDumpName);
+  if (place.files.open(path, storage::OpenMode::kRead).ok()) place.files.remove(path).IgnoreError();
+}
+
+}  // namespace kvorum::server

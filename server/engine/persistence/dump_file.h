@@ -1,0 +1,30 @@
+// The file dump.rdb in a data directory. A file of that name which this server has not written is
+// never overwritten. Blocks on the disk.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/engine/host/background_parts.h"
+#include "storage/disk/file_system.h"
+
+namespace kvorum::server {
+
+struct DumpPlace {
+  storage::FileSystem& files;
+  std::string directory;
+  std::string name;  // dbfilename
+};
+
+enum class DumpOwner : uint8_t { kNoFile, kThisServer, kOther };
+[[nodiscard]] DumpOwner find_dump_owner(const DumpPlace& place);
+
+// Each step of the result writes some of the dump, and the last gives it its name. It hands out no
+// parts, and fails rather than write more than `max_bytes`.
+[[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(
+    const DumpPlace& place, const std::string& snapshot, uint64_t max_bytes);
+void remove_unfinished_dump(const DumpPlace& place);
+
+}  // namespace kvorum::server

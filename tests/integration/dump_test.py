@@ -1,0 +1,145 @@
+"""Backup scripts that send BGSAVE and copy dump.rdb. KVORUM_SERVER and KVORUM_WAL name the
+programs."""
+
+import shutil
+import time
+import unittest
+from pathlib import Path
+
+from lost_records_test import Region, Servers, wait_for
+
+DUMP_OF_REDIS = b"REDIS0009\x00\x01k\x01v\xff" + bytes(8)
+
+
+class Dumps(Servers):
+    def dump_of(self, node):
+        directory, name = (node.ask("CONFIG", "GET", option)[1].decode()
+                           for option in ("dir", "dbfilename"))
+        return Path(directory, name)
+
+    def keys_in_dump(self, node):
+        reader = self.node(f"reader-{len(list(self.root.iterdir()))}")
+        (self.root / reader.name).mkdir()
+        shutil.copy(self.dump_of(node), self.root / reader.name / "dump.rdb")
+        reader.start()
+        return self.keys(reader)
+
+    def passed_lastsave(self, node):
+        last = node.ask("LASTSAVE")
+        wait_for(lambda: int(time.time()) > last, "the next second begins")
+        return last
+
+    def run_script(self, node):
+        before = self.passed_lastsave(node)
+        node.ask("BGSAVE")
+        wait_for(lambda: node.ask("LASTSAVE") != before, "LASTSAVE changes")
+        return self.keys_in_dump(node)
+
+    def expect_failure(self, node, cause):
+        before = self.passed_lastsave(node)
+        with self.assertRaisesRegex(Exception, f"the dump could not be written.*{cause}"):
+            node.ask("SAVE")
+        self.assertEqual(node.ask("LASTSAVE"), before)
+        self.assertEqual(node.info("persistence")["rdb_last_bgsave_status"], "err")
+        unfinished = self.root / node.name / "kvorum-dump.tmp"
+        wait_for(lambda: not unfinished.exists(), "the unfinished file is removed")
+
+    def after_redis(self, *flags, fail_points=""):
+        node = self.node("moved")
+        (self.root / "moved").mkdir()
+        (self.root / "moved/dump.rdb").write_bytes(DUMP_OF_REDIS)
+        node.command += flags
+        node.environment["KVORUM_FAIL_POINTS"] = fail_points
+        node.start()
+        self.write(node)
+        return node
+
+    def kept_files(self):
+        return [path.read_bytes() for path in sorted(self.root.glob("moved/dump.rdb.original*"))]
+
+
+class Standalone(Dumps):
+    def test_the_script_gets_a_current_dump_and_files_of_others_are_kept(self):
+        node = self.after_redis()
+        self.assertEqual(self.run_script(node), 51)
+        node.kill()
+        node.start()
+        self.write(node, "more")
+        self.assertEqual(self.run_script(node), 101)
+        self.assertNotIn("is not read", node.log())
+        self.assertEqual(self.kept_files(), [DUMP_OF_REDIS])
+        self.dump_of(node).write_bytes(b"notes")
+        node.ask("SAVE")
+        self.assertEqual(self.kept_files(), [DUMP_OF_REDIS, b"notes"])
+
+    def test_a_snapshot_that_is_under_way_does_not_pass_for_the_dump(self):
+        node = self.after_redis(fail_points="snapshot.rename:times:always=delay-300")
+        self.passed_lastsave(node)
+        node.ask_all(("BGREWRITEAOF",), ("SET", "late", 1))
+        self.assertEqual(self.run_script(node), 52)
+
+    def test_the_rules_of_save_renew_a_dump_that_exists(self):
+        node = self.after_redis()
+        before = node.ask("LASTSAVE")
+        node.ask("CONFIG", "SET", "save", "1 1")
+        wait_for(lambda: node.ask("LASTSAVE") != before, "LASTSAVE changes")
+        self.assertEqual(self.keys_in_dump(node), 51)
+
+    def test_shutdown_save_writes_it(self):
+        node = self.after_redis()
+        with self.assertRaisesRegex(Exception, "closed"):
+            node.ask("SHUTDOWN", "SAVE")
+        self.assertEqual(node.process.wait(60), 0)
+        node.start()
+        self.assertEqual(self.keys(node), self.keys_in_dump(node))
+
+    def test_it_can_be_turned_off(self):
+        node = self.after_redis("--write-dump", "no")
+        self.assertEqual(self.run_script(node), 1)
+
+    def test_a_full_disk_leaves_the_last_dump(self):
+        node = self.after_redis()
+        node.ask_all(("SAVE",), ("SET", "late", 1))
+        node.kill()
+        node.environment["KVORUM_FAIL_POINTS"] = "other.sync=enospc"
+        node.start()
+        self.keys(node)
+        self.expect_failure(node, "kvorum-dump.tmp")
+        self.assertEqual(self.keys_in_dump(node), 51)
+        self.assertEqual(self.run_script(node), 52)
+        self.assertEqual(node.info("persistence")["rdb_last_bgsave_status"], "ok")
+
+    def test_a_stop_in_the_middle_is_clean(self):
+        node = self.after_redis(fail_points="other.sync:times:always=delay-300")
+        node.ask("BGSAVE")
+        wait_for(lambda: list(self.root.glob("moved/kvorum-dump*")), "the dump has begun")
+        node.stop()
+        self.assertIn(DUMP_OF_REDIS, [each.read_bytes() for each in self.root.glob("moved/dump*")])
+
+    def test_dbfilename_cannot_name_a_file_of_the_server(self):
+        node = self.node("named")
+        node.command += ["--dbfilename", "identity"]
+        node.start()
+        self.write(node)
+        self.expect_failure(node, "dbfilename must be")
+
+
+class Members(Dumps):
+    def test_the_dump_of_any_node_is_current_or_fails(self):
+        cluster = Region("dump", [self.node(name) for name in "abc"])
+        cluster.start()
+        for count, node in enumerate(cluster.nodes, 1):
+            self.keys(node)
+            self.write(cluster.leader(), node.name)
+            node.ask("SAVE")
+            self.assertEqual(self.keys_in_dump(node), 50 * count)
+        leader = cluster.leader()
+        lone, other = (node for node in cluster.nodes if node != leader)
+        lone.ask("CONFIG", "SET", "write-timeout-ms", 300)
+        leader.kill()
+        other.kill()
+        self.expect_failure(lone, "may lack acknowledged writes")
+
+
+if __name__ == "__main__":
+    unittest.main()
