@@ -68,6 +68,16 @@ struct Membership {
   // A failover may drop acknowledged writes, as the write quorum is below a majority; they are
   // merged later.
   bool merges() const;
+  // Whether both promise a write the same.
+  bool same_write_rules(const Membership& other) const {
+    return write_quorum == other.write_quorum && divergence == other.divergence;
+  }
+  // Whether both have the same values of what CONFIG SET can change.
+  bool same_options(const Membership& other) const {
+    return same_write_rules(other) && heartbeat_ms == other.heartbeat_ms &&
+           election_timeout_ms == other.election_timeout_ms &&
+           max_clock_drift_ms == other.max_clock_drift_ms;
+  }
   const Member* find(storage::NodeId id) const;
   bool is_voter(storage::NodeId id) const;
   std::vector<storage::NodeId> voters() const;

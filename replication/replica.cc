@@ -65,7 +65,7 @@ Replica::Replica(ReplicaStart start)
   handed_out_commit_ = commit_ = {*log_.term_at(committed), committed};
   forget_old_memberships();
   if (is_another_instance()) learner_ = true;
-  restart_election_timer();
+  adopt_election_timeout();
 }
 
 void Replica::read_clocks(int64_t now_us, int64_t wall_us) {
@@ -314,6 +314,20 @@ void Replica::membership_has_changed() {
   const bool campaigns = role_ == Role::kPreCandidate || role_ == Role::kCandidate;
   if (campaigns && !is_voter() && !still_needed()) step_down();
   if (leading()) follow_membership();
+  if (election_timeout_us() != adopted_timeout_us_) adopt_election_timeout();
+}
+
+// A timer that was drawn from a shorter timeout would let this node campaign during the lease. And
+// a leader must not judge the silence between the old heartbeats by a shorter one.
+void Replica::adopt_election_timeout() {
+  adopted_timeout_us_ = election_timeout_us();
+  restart_election_timer();
+  if (!leading()) return;
+  timeout_changed_at_ = membership_lsn();
+  heartbeat_wanted_ = true;
+  for (auto& [id, progress] : progress_) {
+    if (progress.active) progress.heard_us = now_us_;
+  }
 }
 
 // Terms never fall along a log. So a record that is not after the commit position, and not in this

@@ -358,6 +358,7 @@ class Replica {
   void forget_old_memberships();
   void enter_membership(storage::Lsn lsn, const Membership& membership);
   void membership_has_changed();
+  void adopt_election_timeout();
   void commit_to(storage::Lsn lsn);
   void review_doubt();
 
@@ -422,7 +423,7 @@ class Replica {
 
   // --- replica_lease.cc: check-quorum, lease, handing over.
   bool quorum_heard() const { return now_us_ - majority_heard_us() < election_timeout_us(); }
-  int64_t newest_of_majority(int64_t Progress::*clock) const;
+  int64_t newest_of_majority(int64_t Progress::*clock, storage::Position having = {}) const;
   // The newest of our clock readings that a majority has sent back; this node itself counts as now.
   int64_t majority_acked_us() const { return newest_of_majority(&Progress::acked_sent_us); }
   bool has_lease() const { return lease_based_reads_ && !timeout_now_sent_; }
@@ -447,8 +448,10 @@ class Replica {
   const int64_t start_us_;
   int64_t wall_us_ = 0;  // 0: not known
   ClusterTime time_;
-  int64_t timer_us_ = 0;    // when the election timer was started
-  int64_t timeout_us_ = 0;  // how long it runs: random in [T, 2T)
+  int64_t timer_us_ = 0;                // when the election timer was started
+  int64_t timeout_us_ = 0;              // how long it runs: random in [T, 2T)
+  int64_t adopted_timeout_us_ = 0;      // T
+  storage::Lsn timeout_changed_at_{0};  // the record by which this leader has last changed T
   // After connection_ended(): how long after timer_us_ this node campaigns early.
   std::optional<int64_t> early_timeout_us_;
   // Of a leader of any term: the lease of a deposed one still counts on it.

@@ -48,6 +48,7 @@ void Replica::become_leader() {
   votes_.clear();
   timeout_now_sent_ = false;
   last_lease_us_ = kLongAgo;
+  timeout_changed_at_ = Lsn{0};
   transfer_failed_ = NodeId{0};
   heartbeat_wanted_ = true;
 }

@@ -19,12 +19,12 @@ size_t Replica::reachable_voters() const {
 }
 
 // The newest time that `clock` has reached for a majority of the voters. This node itself counts as
-// now.
-int64_t Replica::newest_of_majority(int64_t Progress::*clock) const {
+// now, and a follower only if it has acknowledged the log up to `having`.
+int64_t Replica::newest_of_majority(int64_t Progress::*clock, storage::Position having) const {
   absl::InlinedVector<int64_t, 8> times;  // on the stack: asked for at every turn of the loop
   if (is_voter()) times.push_back(now_us_);
   for (const auto& [id, progress] : progress_) {
-    if (progress.counts) times.push_back(progress.*clock);
+    if (progress.counts && progress.match >= having) times.push_back(progress.*clock);
   }
   if (times.size() < majority()) return kLongAgo;
   const auto nth = times.begin() + static_cast<ptrdiff_t>(majority() - 1);
@@ -34,7 +34,13 @@ int64_t Replica::newest_of_majority(int64_t Progress::*clock) const {
 
 // --- The lease: 6.4.1, counted from the time at which the heartbeat was sent.
 
-int64_t Replica::lease_us() const { return majority_acked_us() + election_timeout_us() * 8 / 10; }
+// A follower sticks to its leader for the election timeout in its own log. That is certainly ours
+// once it has a record of this term, and the one that has last changed the timeout.
+int64_t Replica::lease_us() const {
+  const int64_t promised_us =
+      newest_of_majority(&Progress::acked_sent_us, {term(), timeout_changed_at_});
+  return std::max(majority_acked_us(), promised_us + election_timeout_us() * 8 / 10);
+}
 
 int64_t Replica::reads_until_us() const {
   constexpr int64_t kNever = std::numeric_limits<int64_t>::min();

@@ -109,7 +109,9 @@ class ClusterAdapter final : public ClusterOwner {
   std::optional<bool> committed(Position record) const override {
     return cluster_.replica().committed(record);
   }
-  bool offers_cut_records() const override { return cluster_.merges(); }
+  bool offers_cut_records() const override {
+    return cluster_.merges() || node_.log().cut_mergeable();
+  }
   std::optional<storage::Term> term_at(Lsn lsn) const override {
     return cluster_.replica().log().term_at(lsn);
   }

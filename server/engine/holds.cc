@@ -88,6 +88,12 @@ constexpr HoldRule kHoldRules[] = {
      [](const Attempt& a) {
        return a.cluster().transferring || stopping(a) || a.node.migration_status().holds_writes;
      }},
+    // Neither the old rules nor the new ones are certain to hold for this write.
+    {Verdict::kHold, [](const Attempt& a) { return a.cluster().changes_write_rules; }},
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.cluster().membership_busy && a.is(kOfMembers) && a.is(kSetsOptions);
+     }},
     {Verdict::kHold,
      [](const Attempt& a) {
        return paused(a, ClientPause::Mode::kWrite) && !of_scripts_or_options(a.session, a.command);

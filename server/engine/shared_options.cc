@@ -9,6 +9,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
@@ -53,23 +54,46 @@ const Option* usable_option(std::string_view name, std::string_view value) {
   return OptionTable().set(*option, value).ok() ? option : nullptr;
 }
 
-// The options by which a node finds its cluster can be set only at a standalone node, so that it
-// can grow. They have to fit together, as at a start.
+bool is_standalone(Node& node) {
+  return node.cluster_status().started && !node.cluster_interface().storage().has_peers();
+}
+
+// Such a command becomes a membership record, which can hold nothing else.
+bool sets_membership(Node& node, const Session& session, resp::Arguments arguments) {
+  for (size_t i = 2; i < arguments.size(); i += 2) {
+    if (!is_membership_option(base::lower(arguments[i]))) return false;
+  }
+  // A new leader may not know yet that the version is committed.
+  const uint32_t version = std::max(node.cluster_status().version, session.proxy.source_version);
+  return version >= storage::kMembershipOptionsVersion && !is_standalone(node) &&
+         !session.multi.open && !session.inside.any();
+}
+
+std::string why_member_cannot_set(Node& node, std::string_view name) {
+  if (!is_membership_option(name)) return config_set_failure(name, "can't set immutable config");
+  if (!node.cluster_status().started) return node.cluster_interface().why_not_started();
+  if (node.cluster_status().version < storage::kMembershipOptionsVersion) {
+    return config_set_failure(name, needs_version(node, "it", storage::kMembershipOptionsVersion));
+  }
+  return config_set_failure(name, "it needs a command of its own, outside of a transaction");
+}
+
+// A standalone node can set the options that describe its cluster, so that it can grow. They have
+// to fit together, as at a start.
 std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
   std::optional<OptionTable> wanted;
   for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
     const std::string name = base::lower(arguments[i]);
-    if (name != "cluster-id" && name != "cluster-secret" && name != "peers") continue;
+    const bool finds_cluster = name == "cluster-id" || name == "cluster-secret" || name == "peers";
+    if (!finds_cluster && !is_membership_option(name)) continue;
     if (!wanted.has_value()) wanted = node.options();
     const Option& option = *OptionTable::find(name);
     const bool same = wanted->set(option, arguments[i + 1]).ok() &&
                       wanted->get(option) == node.options().get(option);
-    if (!same &&
-        (!node.cluster_status().started || node.cluster_interface().storage().has_peers())) {
-      return config_set_failure(name, "can't set immutable config");
-    }
+    if (!same && !is_standalone(node)) return why_member_cannot_set(node, name);
   }
-  const auto problem = wanted.has_value() ? check_cluster_options(wanted->values()) : std::nullopt;
+  if (!wanted.has_value() || !is_standalone(node)) return {};
+  const auto problem = check_cluster_options(wanted->values());
   return problem.has_value() ? config_set_failure(problem->option, problem->text) : std::string();
 }
 
@@ -78,14 +102,20 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
 const Command& SharedOptions::row_for(const Session& session, resp::Arguments arguments) {
   using namespace command_flag;
   const Command& row = *find_subcommand(*node_.commands().find("config"), "set");
+  // Without kAdmin, as its record tells whether it was executed: it may be sent to the next leader.
+  constexpr uint64_t kWriting = kWrite | kSetsOptions | kNoScript | kSkipMonitor;
+  if (sets_membership(node_, session, arguments)) {
+    membership_row_ = row;
+    membership_row_.flags = kWriting | kOfMembers;
+    return membership_row_;
+  }
   const OptionScope scope =
       session.proxy.client != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
   // After a mistake there are no changes, so the client's own node answers with the error.
   if (!refusal_of(arguments).empty()) return row;
   if (!is_logged(read_option_changes(node_.options(), arguments, scope), arguments)) return row;
   writing_row_ = row;
-  // Without kAdmin, as its record tells whether it was executed: it may be sent to the next leader.
-  writing_row_.flags = kWrite | kSetsOptions | kNoScript | kSkipMonitor;
+  writing_row_.flags = kWriting;
   return writing_row_;
 }
 
@@ -93,6 +123,11 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   if (std::string error = refusal_of_cluster_options(node_, arguments); !error.empty())
     return error;
   const ClusterStatus& cluster = node_.cluster_status();
+  // Only this node's value would change, and the log may be about to replace that.
+  if (!cluster.started && node_.cluster_interface().storage().has_peers() &&
+      !read_option_changes(node_.options(), arguments, OptionScope::kBoth).shared.empty()) {
+    return node_.cluster_interface().why_not_started();
+  }
   const bool goes_to_leader =
       cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1;
   if (!goes_to_leader) return {};
@@ -157,10 +192,10 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     set_options(node_.options(), changes.own);
     node_.options_changed();
     warn_without_meaning(node_.host(), changes);
-    awaited_ = std::max(awaited_, record.lsn);
-    awaited_until_us_ =
-        node_.clock().monotonic_us() + 1000 * node_.options().values().write_timeout_ms;
   }
+  awaited_ = std::max(awaited_, record.lsn);
+  awaited_until_us_ =
+      node_.clock().monotonic_us() + 1000 * node_.options().values().write_timeout_ms;
 }
 
 bool SharedOptions::behind() const {

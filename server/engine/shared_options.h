@@ -26,11 +26,11 @@ class SharedOptions {
   explicit SharedOptions(Node& node) : node_(node) {}
 
   // The row with which this CONFIG SET runs. If it changes options of the cluster, that is a copy
-  // of the table's row with the flag kWrite.
+  // of the table's row with the flag kWrite; for those of the membership, also with kOfMembers.
   const Command& row_for(const Session& session, resp::Arguments arguments);
   // The error if this CONFIG SET names an option that the leader's build may not know, or empty.
-  // Such a leader would skip the name, and answer OK. Also if it changes cluster-id, cluster-secret
-  // or peers at a member, or to values that do not fit together.
+  // Such a leader would skip the name, and answer OK. Also if it changes an option that describes
+  // the cluster where that is not possible, or to values that do not fit together.
   [[nodiscard]] std::string refusal_of(resp::Arguments arguments) const;
   // The new requirepass of this CONFIG SET, if the default user has passwords of its own in the
   // log: as in Redis, it replaces them.
@@ -55,7 +55,7 @@ class SharedOptions {
   void log_override(const Option& option, std::string_view value) const;
 
   Node& node_;
-  Command writing_row_;
+  Command writing_row_, membership_row_;
   std::string stored_;       // the value of kOptionsKey that is in force
   OptionValues overridden_;  // this node's own values, where the cluster's are in force
   storage::Lsn awaited_{0};

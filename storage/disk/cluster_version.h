@@ -25,6 +25,7 @@
 // |    | notices between regions; their common version; evictions that spare concurrent writes |
 // |    | every run leaves an end mark; followers say how far they have synced |
 // |    | followers tell the leader that a client's write was lost |
+// |    | the write quorum, divergence and the timing can change |
 #pragma once
 
 #include <cstdint>
@@ -83,6 +84,9 @@ inline constexpr uint32_t kRegionEvictionVersion = 13;
 inline constexpr uint32_t kEndMarkVersion = 13;
 // Since when a follower tells the leader that its client's last write was lost.
 inline constexpr uint32_t kLostWriteVersion = 13;
+// Since when the options in the membership can change, and a forwarded write without CLIENT QUORUM
+// goes by the leader's write quorum.
+inline constexpr uint32_t kMembershipOptionsVersion = 13;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

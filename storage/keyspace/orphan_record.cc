@@ -83,7 +83,7 @@ bool is_blind(std::string_view effects) {
   return true;
 }
 
-MergeableRecords mergeable_records(std::string_view records) {
+MergeableRecords mergeable_records(std::string_view records, bool allowed) {
   std::vector<RecordView> all;
   while (!records.empty()) all.push_back(take_record(records));
   MergeableRecords result;
@@ -93,7 +93,7 @@ MergeableRecords mergeable_records(std::string_view records) {
     if (record->header.kind != RecordKind::kEffects) continue;
     const std::string_view effects = orphan_record(*record).effects;
     if (is_housekeeping(effects)) continue;
-    if (is_blind(effects) && !changed.meets(effects)) {
+    if (allowed && is_blind(effects) && !changed.meets(effects)) {
       taken.push_back(record->bytes);
     } else {
       changed.add(effects);

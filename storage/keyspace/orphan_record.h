@@ -31,7 +31,7 @@ struct MergeableRecords {
   std::string records;  // whole, in log order
   uint64_t kept = 0;    // how many were left out; those without effects are not counted
 };
-// `records`: whole and verified, in log order.
-[[nodiscard]] MergeableRecords mergeable_records(std::string_view records);
+// `records`: whole and verified, in log order. Unless `allowed`, all are left out.
+[[nodiscard]] MergeableRecords mergeable_records(std::string_view records, bool allowed = true);
 
 }  // namespace kvorum::storage

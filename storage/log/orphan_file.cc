@@ -22,6 +22,8 @@ constexpr std::string_view kOrphanSuffix = ".wal";
 constexpr std::string_view kTemporaryOrphans = "orphaned.tmp";
 constexpr size_t kFrameBytes = size_t{1} << 20;
 constexpr size_t kMinDigits = 10;
+// In the start's field `membership`, which has no other use in these files.
+constexpr Lsn kNotMergeable{1};
 
 // Receives the file's contents in order.
 using Sink = std::function<absl::Status(uint64_t offset, std::string_view bytes)>;
@@ -31,9 +33,9 @@ class OrphanEncoder {
  public:
   OrphanEncoder(const Identity& identity, const Sink& sink) : identity_(identity), sink_(sink) {}
 
-  absl::Status encode(Position first, std::string_view records) {
+  absl::Status encode(Position first, std::string_view records, bool mergeable) {
     last_.lsn = first.lsn.previous();
-    if (absl::Status status = put_start(); !status.ok()) return status;
+    if (absl::Status status = put_start(mergeable); !status.ok()) return status;
     CHECK(!records.empty());
     while (!records.empty()) {
       if (absl::Status status = put_records(first, records); !status.ok()) return status;
@@ -42,8 +44,9 @@ class OrphanEncoder {
   }
 
  private:
-  absl::Status put_start() {
+  absl::Status put_start(bool mergeable) {
     SegmentStart start;
+    if (!mergeable) start.membership = kNotMergeable;
     start.node = identity_.node;
     start.incarnation = identity_.incarnation;
     start.instance = identity_.instance;
@@ -156,14 +159,14 @@ absl::Status publish(FileSystem& files, const std::string& directory, Position f
 
 absl::StatusOr<std::string> write_orphan_file(FileSystem& files, const std::string& directory,
                                               const Identity& identity, Position first,
-                                              std::string_view records) {
+                                              std::string_view records, bool mergeable) {
   const std::string temporary_path = join_path(directory, kTemporaryOrphans);
   auto file = create_anew(files, temporary_path);
   if (!file.ok()) return file.status();
   const Sink write = [&file](uint64_t offset, std::string_view bytes) {
     return (*file)->write_at(offset, {&bytes, 1});
   };
-  absl::Status status = OrphanEncoder(identity, write).encode(first, records);
+  absl::Status status = OrphanEncoder(identity, write).encode(first, records, mergeable);
   if (status.ok()) status = (*file)->sync();
   std::string path;
   if (status.ok()) status = publish(files, directory, first, **file, path);
@@ -173,7 +176,7 @@ absl::StatusOr<std::string> write_orphan_file(FileSystem& files, const std::stri
 }
 
 absl::StatusOr<std::string> read_orphan_file(FileSystem& files, const std::string& path,
-                                             const Identity& identity) {
+                                             const Identity& identity, bool* mergeable) {
   const auto file = files.open(path, OpenMode::kRead);
   if (!file.ok()) return file.status();
   const auto size = (*file)->size();
@@ -190,8 +193,11 @@ absl::StatusOr<std::string> read_orphan_file(FileSystem& files, const std::strin
                        header.offset == at;
     if (!valid) return absl::DataLossError(base::concat(path, ": damaged at offset ", at));
     if (header.kind == FrameKind::kCleanStop) return records;
-    if (header.kind != FrameKind::kRecords) continue;
     std::string_view payload = rest.substr(kFrameHeaderBytes, header.payload_bytes);
+    if (SegmentStart start; header.kind == FrameKind::kSegmentStart && mergeable != nullptr) {
+      *mergeable = decode_segment_start(payload, start) && start.membership != kNotMergeable;
+    }
+    if (header.kind != FrameKind::kRecords) continue;
     records += payload;
     for (RecordView record; !payload.empty();) {
       if (decode_record(identity.incarnation, payload, record) == RecordError::kNone) continue;

@@ -21,17 +21,17 @@ namespace kvorum::storage {
 // always whole. Errors are the file system's (kResourceExhausted: the disk is full); then nothing
 // is promised, and a next call begins anew. REQUIRES: there are records, and they verify with the
 // identity's incarnation.
-[[nodiscard]] absl::StatusOr<std::string> write_orphan_file(FileSystem& files,
-                                                            const std::string& directory,
-                                                            const Identity& identity,
-                                                            Position first,
-                                                            std::string_view records);
+// `mergeable` is stored too. False: their clients may have been told that they had no effect.
+[[nodiscard]] absl::StatusOr<std::string> write_orphan_file(
+    FileSystem& files, const std::string& directory, const Identity& identity, Position first,
+    std::string_view records, bool mergeable = true);
 
 // The records of such a file, whole, as they were saved. kDataLoss: it is damaged, or not one that
 // this data directory wrote.
 [[nodiscard]] absl::StatusOr<std::string> read_orphan_file(FileSystem& files,
                                                            const std::string& path,
-                                                           const Identity& identity);
+                                                           const Identity& identity,
+                                                           bool* mergeable = nullptr);
 
 // The leader has judged all of them: the file gets the name offered-<term>-<lsn>.wal, durably,
 // which is returned. A file that has it already is replaced: it had the same records.

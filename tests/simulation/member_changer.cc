@@ -32,6 +32,27 @@ bool MemberChanger::upgrade() {
   return true;
 }
 
+// No value promises less than the world's parameters, by which the checkers judge.
+bool MemberChanger::change_option() {
+  if (!idle() || stopped_) return false;
+  const Parameters& world = world_.parameters;
+  if (world.divergence == "merge" && random_.one_in(3)) {
+    say({"CONFIG", "SET", "divergence", random_.one_in(2) ? "save" : "merge"},
+        {Fault::kDivergenceChanged});
+  } else if (world.write_quorum != "all" && random_.one_in(2)) {
+    const std::vector<std::string> quorums = {world.write_quorum, "majority", "all"};
+    say({"CONFIG", "SET", "write-quorum", random_.pick(quorums)}, {Fault::kQuorumChanged});
+  } else {
+    constexpr int64_t kShortestMs = 150;
+    const int64_t timeout_ms = random_.one_in(2) ? kShortestMs : world.election_timeout_ms;
+    say({"CONFIG", "SET", "election-timeout-ms", std::to_string(timeout_ms), "heartbeat-ms",
+         std::to_string(world.heartbeat_ms * timeout_ms / world.election_timeout_ms),
+         "max-clock-drift-ms", std::to_string(random_.between(400, 500))},
+        {Fault::kTimingChanged});
+  }
+  return true;
+}
+
 bool MemberChanger::add() {
   std::vector<SimulatedNode*> others;
   for (const auto& machine : nodes_) {

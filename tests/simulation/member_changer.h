@@ -22,6 +22,8 @@ class MemberChanger {
   bool begin();
   // Asks for the newest version. False: a change is in progress.
   bool upgrade();
+  // Sets an option of the membership. False: a change is in progress.
+  bool change_option();
   // REQUIRES: idle().
   void remove(Endpoint id);
   // No change is in progress: it was answered, or nobody answers any more.

@@ -97,6 +97,7 @@ void MergeChecker::membership(Stamp stamp, bool merges, uint64_t voters) {
   voters_ = voters;
   if (merges && !merging_) since_ = stamp;
   merging_ = merges;
+  was_ever_off_ |= !merges;
 }
 
 std::string MergeChecker::judged(storage::NodeId node, std::string_view orphans) const {

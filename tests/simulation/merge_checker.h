@@ -29,6 +29,8 @@ class MergeChecker {
   // is merged by now, or must not be. Returns what is wrong, or empty.
   std::string judged(storage::NodeId node, std::string_view orphans) const;
 
+  // Whether some committed membership has not merged.
+  bool was_ever_off() const { return was_ever_off_; }
   uint64_t merges() const { return merged_.size(); }
   // Keys of the clients that a merge has changed: no history of commands explains their values.
   const std::set<std::string, std::less<>>& touched() const { return touched_; }
@@ -47,6 +49,7 @@ class MergeChecker {
   std::array<storage::Stamp, storage::kTableCount> whole_{};  // of a flush or swap
   std::set<storage::Stamp> merged_;                           // orphans in the log
   std::set<std::string, std::less<>> touched_;                // keys of database 0
+  bool was_ever_off_ = false;
   // Since when the cluster merges. Removals before that are not known to its nodes, so that nothing
   // older is merged.
   storage::Stamp since_;

@@ -104,6 +104,8 @@ void Nemesis::strike(Fault fault) {
     struck = strike_disk(fault);
   } else if (fault <= Fault::kClockDrift) {
     struck = strike_clock(fault);
+  } else if (fault == Fault::kOptionChange) {
+    struck = !repairs_are_due() && changer_.change_option();
   } else if (fault == Fault::kSuspend) {
     struck = suspend();
   } else if (fault == Fault::kOutage) {

@@ -73,6 +73,11 @@ void draw_users(Parameters& p) {
   p.users = p.nodes > 1 && !p.begins_old() && random.one_in(3);
 }
 
+void draw_option_changes(Parameters& p) {
+  if (p.nodes > 1 && Random(p.seed ^ 0x6f7074696f6eu).one_in(3))
+    p.weight(Fault::kOptionChange) = 60;
+}
+
 void draw_change_consumers(Parameters& p) {
   Random random(p.seed ^ 0x6368616e676573u);
   // The checkers do not know the log of a standalone node.
@@ -85,6 +90,7 @@ void draw_further_clients(Parameters& p, Random& random) {
   draw_request_clients(p);
   draw_deliveries(p);
   draw_users(p);
+  draw_option_changes(p);
   draw_change_consumers(p);
 }
 

@@ -349,8 +349,10 @@ void Simulation::judge_orphans() {
 
 void Simulation::judge_orphan_file(SimulatedNode& machine, const std::string& path,
                                    const storage::Identity& identity) {
-  const auto records = storage::read_orphan_file(machine.disk(), path, identity);
+  bool mergeable = false;
+  const auto records = storage::read_orphan_file(machine.disk(), path, identity, &mergeable);
   if (!records.ok()) return;  // its disk was damaged
+  if (!mergeable && logs().merges().was_ever_off()) return;
   world_.faults.count(Fault::kOrphansJudged);
   const std::string error = logs().merges().judged(identity.node, *records);
   if (!error.empty()) world_.fail("node ", machine.id(), ": ", error);

@@ -28,6 +28,10 @@ void member_move_command(CommandContext& context);
 void member_promote_command(CommandContext& context);
 void member_remove_command(CommandContext& context);
 void member_upgrade_command(CommandContext& context);
+// CONFIG SET of the membership's options, at the leader.
+void set_membership_options(CommandContext& context);
+// The reply shows them, so it waits until a change of them is committed.
+void depend_on_membership_options(CommandContext& context);
 
 // operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
 // returns false if this node has to answer; else it sees to the reply.

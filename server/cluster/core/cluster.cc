@@ -161,7 +161,7 @@ void Cluster::update_keep_recent() {
 void Cluster::region_changed() {
   region_ = node_.region_status().active;
   update_keep_recent();
-  node_.keyspace().keep_tombstones(merges(), log_.applied_hlc());
+  node_.keyspace().keep_tombstones(keeps_tombstones(), log_.applied_hlc());
   node_.persistence().options_changed();
 }
 
@@ -287,7 +287,7 @@ void Cluster::membership_changed() {
   voters_ = membership().voters().size();
   log_.wal().set_membership(replica().membership_lsn());
   update_keep_recent();
-  node_.keyspace().keep_tombstones(merges(), log_.applied_hlc());
+  node_.keyspace().keep_tombstones(keeps_tombstones(), log_.applied_hlc());
   member_links_.review();
 }
 
@@ -398,7 +398,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
     CHECK(replication::decode_membership(info.membership, membership));
     driver_.replica().installed(cut, membership, cut.lsn, contains);
   }
-  node_.keyspace().keep_tombstones(merges(), log_.applied_hlc());
+  node_.keyspace().keep_tombstones(keeps_tombstones(), log_.applied_hlc());
   end_turn();
 }
 

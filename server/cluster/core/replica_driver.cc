@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "server/cluster/members/last_copy.h"
 #include "server/engine/node.h"
+#include "server/engine/options/membership_options.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
 
 namespace kvorum::server {
@@ -218,7 +220,19 @@ void ReplicaDriver::do_ready() {
   if (moved) listener_.progressed();
 }
 
-void ReplicaDriver::update_status() { node_.set_cluster_status(cluster_.status()); }
+void ReplicaDriver::update_status() {
+  node_.set_cluster_status(cluster_.status());
+  if (!cluster_.started()) return;
+  log_.set_tail_mergeable(cluster_.tail_is_mergeable());
+  node_.keyspace().keep_tombstones(cluster_.keeps_tombstones(), log_.applied_hlc());
+  // As with keys, only a leader shows what is not committed, and its replies wait for the commit.
+  const replication::Membership& shown =
+      log_.leading() ? replica_->membership() : replica_->committed_membership();
+  if (in_options_.has_value() && in_options_->same_options(shown)) return;
+  if (!node_.cluster_interface().storage().has_peers()) return;
+  in_options_ = shown;
+  copy_from_membership(shown, node_.options());
+}
 
 void ReplicaDriver::do_log_changes(const Ready& ready) {
   const bool cuts = ready.truncate.has_value() && ready.truncate->lsn < log_.last().lsn;

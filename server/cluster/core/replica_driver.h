@@ -160,6 +160,7 @@ class ReplicaDriver {
   };
   std::map<storage::NodeId, SyncRequest> sync_requests_;  // the newest to each follower
   std::optional<storage::Lsn> sync_to_report_;
+  std::optional<replication::Membership> in_options_;  // whose values the node's options have
   bool doubted_ = false;  // the replica was doubtful at the start, and the log still says so
   bool in_ready_ = false;
 };

@@ -567,6 +567,12 @@ uint64_t ForwardedClient::newest_executed() {
 
 // Answers those that may have been executed, and lets the others wait for a leader again.
 void ForwardedClient::settle_unanswered() {
+  // Merging may have been turned on at the leader before this node knew.
+  for (const ForwardedCommand& command : queue) {
+    if (command.state == State::kSent && command.at_most_once() && !shows_in_log(command)) {
+      trace_.doubt_through(command.sequence);
+    }
+  }
   const uint64_t executed = newest_executed();
   bool counts_loss = true;
   for (ForwardedCommand& command : queue) {

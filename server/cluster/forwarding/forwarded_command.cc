@@ -45,9 +45,12 @@ Repeat repeat_of(const Session& session, const Command& command, uint32_t versio
 
 void take_settings(Node& node, const Session& session, ForwardedCommand& forwarded) {
   forwarded.settings = {
-      static_cast<uint8_t>(session.database), session.protocol,
+      static_cast<uint8_t>(session.database),
+      session.protocol,
       session.settings.write_quorum.value_or(node.cluster_status().write_quorum).setting(),
-      session.settings.rolls_back, session.multi.open};
+      session.settings.rolls_back,
+      session.multi.open,
+      session.settings.write_quorum.has_value()};
   forwarded.taken_us = node.clock().monotonic_us();
 }
 

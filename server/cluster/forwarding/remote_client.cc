@@ -207,6 +207,10 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   }
   session.protocol = settings.protocol;
   session.settings.write_quorum = replication::WriteQuorum(settings.write_quorum);
+  // The client's node may not have heard of a new write quorum yet.
+  if (!settings.own_quorum && cluster_.membership().version >= storage::kMembershipOptionsVersion) {
+    session.settings.write_quorum = cluster_.membership().write_quorum;
+  }
   session.settings.rolls_back = settings.rolls_back;
   session.proxy.write_lost_at = command.after_lost_write ? std::optional(begun_at_) : std::nullopt;
   session.publisher.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/options/membership_options.h"
 
 namespace kvorum::server {
 
@@ -32,7 +33,7 @@ absl::StatusOr<replication::Membership> first_membership(const Options& options,
         base::concat("write-quorum is ", options.write_quorum,
                      ", which this node cannot reach while the others catch up"));
   }
-  standalone.write_quorum = configured.write_quorum;
+  copy_to_membership(options, standalone);
   standalone.members.front().address = configured.find(standalone.members.front().id)->address;
   return standalone;
 }

@@ -4,6 +4,8 @@
 #include <cstdlib>
 
 #include "base/text.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/options/membership_options.h"
 
 namespace kvorum::server {
 
@@ -74,6 +76,16 @@ absl::Status check_remaining(const Replica& replica, const Membership& changed) 
   return absl::OkStatus();
 }
 
+// With too short a timeout no leader could be elected, and so nobody could raise it again.
+bool majority_answers_within(const Replica& replica, int64_t limit_us) {
+  const auto quick = std::ranges::count_if(replica.progress(), [limit_us](const auto& each) {
+    const replication::Progress& progress = each.second;
+    return progress.counts && progress.active &&
+           progress.heard_us - progress.acked_sent_us <= limit_us;
+  });
+  return static_cast<size_t>(quick) >= replica.membership().voters().size() / 2;
+}
+
 }  // namespace
 
 absl::Status may_change_membership(const Replica& replica) {
@@ -137,6 +149,26 @@ absl::StatusOr<Membership> remove_member(const Replica& replica, NodeId id) {
   std::erase_if(changed.members, [id](const Member& each) { return each.id == id; });
   if (voter) {
     if (absl::Status status = check_remaining(replica, changed); !status.ok()) return status;
+  }
+  return changed;
+}
+
+absl::StatusOr<Membership> change_options(const Replica& replica, const Options& wanted) {
+  if (absl::Status status = may_change_membership(replica); !status.ok()) return status;
+  const Membership& present = replica.membership();
+  Membership changed = present;
+  copy_to_membership(wanted, changed);
+  const size_t voters = changed.voters().size();
+  if (changed.write_quorum != present.write_quorum &&
+      changed.write_quorum.needed(voters) > voters) {
+    return refused("write-quorum ", wanted.write_quorum, " can never be reached by ", voters,
+                   voters == 1 ? " voter" : " voters");
+  }
+  if (const auto problem = check_timing(wanted)) return refused(problem->text);
+  if (changed.election_timeout_ms < present.election_timeout_ms &&
+      !majority_answers_within(replica, 1000 * wanted.election_timeout_ms / 3)) {
+    return refused("a majority takes more than a third of election-timeout-ms (",
+                   wanted.election_timeout_ms, ") to answer the leader");
   }
   return changed;
 }

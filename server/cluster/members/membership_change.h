@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "replication/membership.h"
 #include "replication/replica.h"
+#include "server/engine/options/options.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -34,6 +35,10 @@ namespace kvorum::server {
 // Refused for the last voter, and if the remaining voters could not go on.
 [[nodiscard]] absl::StatusOr<replication::Membership> remove_member(
     const replication::Replica& replica, storage::NodeId id);
+
+// Takes the membership's options from `wanted`. Refused if the cluster could not work with them.
+[[nodiscard]] absl::StatusOr<replication::Membership> change_options(
+    const replication::Replica& replica, const Options& wanted);
 
 // Close enough to the log's end that as a voter it will not hold up commits.
 [[nodiscard]] bool caught_up(const replication::Replica& replica, storage::NodeId id);

@@ -47,7 +47,7 @@ Verdict judge_orphan(const storage::Keyspace& keyspace, const OrphanRecord& orph
 
 bool OrphanMerge::may_write() const {
   if (!cluster_.leads() || !cluster_.replica().settled() || cluster_.replica().transferring() ||
-      cluster_.being_removed() || obstacles_.writes_held() || keys_.regions().active ||
+      cluster_.being_removed() || obstacles_.writes_held() || !cluster_.merges() ||
       keys_.keyspace().tombstones() == nullptr) {
     return false;
   }

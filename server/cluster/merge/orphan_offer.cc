@@ -106,9 +106,11 @@ void OrphanOffer::load() {
   host_.run(
       Lane::kBackground,
       [this, read, path = files_.front(), identity = cluster_.identity()] {
-        const auto records = storage::read_orphan_file(host_.file_system(), path, identity);
+        bool allowed = false;
+        const auto records =
+            storage::read_orphan_file(host_.file_system(), path, identity, &allowed);
         if (records.ok()) {
-          *read = storage::mergeable_records(*records);
+          *read = storage::mergeable_records(*records, allowed);
         } else {
           *read = records.status();
         }

@@ -13,7 +13,23 @@ ClusterStatus ClusterView::status() const {
           .version = version(),
           .time_unknown = time_unknown(),
           .transferring = leads() && replica_->transferring(),
-          .being_removed = being_removed()};
+          .being_removed = being_removed(),
+          .membership_busy = leads() && !(replica_->settled() && replica_->membership_committed()),
+          .changes_write_rules =
+              leads() && !membership().same_write_rules(replica_->committed_membership())};
+}
+
+bool ClusterView::keeps_tombstones() const {
+  return merges() || (replica_->committed_membership().merges() && !region_);
+}
+
+// No write follows a change of these rules before it is committed. So if the change is the last
+// record, the uncommitted writes were made under the rules before it.
+bool ClusterView::tail_is_mergeable() const {
+  const replication::Membership* earlier = replica_->earlier_membership();
+  const bool is_last =
+      earlier != nullptr && replica_->membership_lsn() == replica_->log().last().lsn;
+  return is_last ? earlier->merges() && !region_ : merges();
 }
 
 std::string ClusterView::leader_address() const {

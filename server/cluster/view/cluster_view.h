@@ -74,6 +74,10 @@ class ClusterView {
   // Orphans are merged, and not only saved. Never in a region: other regions would take a merged
   // orphan for a new write.
   bool merges() const { return membership().merges() && !region_; }
+  // Also while the end of merging is not committed.
+  bool keeps_tombstones() const;
+  // Whether the uncommitted writes in this log may be merged if they are cut off.
+  bool tail_is_mergeable() const;
   // The cluster's version; a standalone node has one too. The log, snapshots and backups contain
   // nothing that a later version introduced (storage/disk/cluster_version.h). It never falls, but a
   // node that has just started or become leader may not know the newest one before

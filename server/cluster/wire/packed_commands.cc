@@ -28,8 +28,9 @@ enum CommandBit : uint64_t {
   kReportsKeys = 1 << 10,
   kHasAttachment = 1 << 11,
   kAfterLostWrite = 1 << 12,
+  kOwnQuorum = 1 << 13,
   kOptionalFields = kHasSerial | kHasWaited | kHasDescription | kHasScript | kHasAttachment,
-  kAllCommandBits = (1 << 13) - 1,
+  kAllCommandBits = (1 << 14) - 1,
 };
 enum ClientBit : uint64_t {
   kIsMonitored = 1 << 0,
@@ -77,8 +78,10 @@ uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
   if (bits > kAllCommandBits || database > UINT8_MAX || quorum > UINT16_MAX) return false;
   command.settings = {static_cast<uint8_t>(database),
                       bits & kUsesResp3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
-                      static_cast<uint16_t>(quorum), (bits & kRollsBack) != 0,
-                      (bits & kIsTransaction) != 0};
+                      static_cast<uint16_t>(quorum),
+                      (bits & kRollsBack) != 0,
+                      (bits & kIsTransaction) != 0,
+                      (bits & kOwnQuorum) != 0};
   command.keeps_database = (bits & kKeepsDatabase) != 0;
   command.records_reply = (bits & kRecordsReply) != 0;
   command.after_lost_write = (bits & kAfterLostWrite) != 0;
@@ -226,7 +229,7 @@ void append_command(const PackedCommand& command, std::string& out) {
       bit_if(!command.description.empty(), kHasDescription) |
       bit_if(!command.script.empty(), kHasScript) | bit_if(command.reports_keys, kReportsKeys) |
       bit_if(!command.attachment.empty(), kHasAttachment) |
-      bit_if(command.after_lost_write, kAfterLostWrite);
+      bit_if(command.after_lost_write, kAfterLostWrite) | bit_if(settings.own_quorum, kOwnQuorum);
   char head[4 * storage::kMaxVarintBytes];
   char* end = store_varint(head, bits);
   end = store_varint(end, settings.database);

@@ -38,6 +38,7 @@ struct CommandSettings {
   uint16_t write_quorum = 0;  // replication::WriteQuorum::setting()
   bool rolls_back = false;
   bool transaction = false;  // the words are what MULTI has queued, and EXEC is to run them
+  bool own_quorum = false;   // the client has chosen write_quorum
 };
 
 // The views point into the message, or into the sender's memory.

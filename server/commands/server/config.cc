@@ -4,10 +4,12 @@
 
 #include "absl/status/status.h"
 #include "base/text.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/options/glob.h"
 #include "server/engine/shared_options.h"
 
@@ -47,6 +49,7 @@ std::string apply_to_sockets(Node& node, const OptionValues& changes) {
 
 // CONFIG GET pattern [pattern ...]
 void config_get_command(CommandContext& context) {
+  depend_on_membership_options(context);
   OptionValues matching;
   OptionValues values = all_values(context.node.options());
   // With the cluster's secret or the default user's password it would get more rights than it has.
@@ -83,6 +86,11 @@ void config_resetstat_command(CommandContext& context) {
 
 // CONFIG REWRITE
 void config_rewrite_command(CommandContext& context) {
+  // The write quorum of a cluster that has grown may not fit the peers in this node's file.
+  if (const auto problem = check_cluster_options(context.node.options().values())) {
+    return context.reply.error(base::concat(
+        "ERR Rewriting config file: the node would not start with it: ", problem->text));
+  }
   const absl::Status status = context.node.host().rewrite_configuration();
   if (status.ok()) {
     context.reply.ok();
@@ -95,6 +103,7 @@ void config_rewrite_command(CommandContext& context) {
 
 // CONFIG SET parameter value [parameter value ...]
 void config_set_command(CommandContext& context) {
+  if (context.command.flags & command_flag::kOfMembers) return set_membership_options(context);
   Node& node = context.node;
   const std::string refusal = node.shared_options().refusal_of(context.arguments);
   if (!refusal.empty()) return context.reply.error(refusal);

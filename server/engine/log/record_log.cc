@@ -285,18 +285,20 @@ void RecordLog::truncate(Position kept) {
   last_ = kept;
   told_effects_ = std::min(told_effects_, kept.lsn);
   ++saving_;
-  save_orphans({first_dropped, std::make_shared<std::string>(recent_.truncate(kept.lsn))});
+  save_orphans(
+      {first_dropped, std::make_shared<std::string>(recent_.truncate(kept.lsn)), tail_mergeable_});
   wal_->truncate(kept, last_hlc_);
 }
 
 // Meanwhile the log writes nothing: the records are safe in their file before the log drops them.
 void RecordLog::save_orphans(Orphans orphans) {
+  cut_mergeable_ = orphans.mergeable;
   auto path = std::make_shared<absl::StatusOr<std::string>>();
   host_.run(
       Lane::kBackground,
       [this, orphans, path] {
         *path = storage::write_orphan_file(host_.file_system(), directory_, identity_,
-                                           orphans.first, *orphans.bytes);
+                                           orphans.first, *orphans.bytes, orphans.mergeable);
       },
       [this, orphans, path] { orphans_written(orphans, *path); });
 }
@@ -335,7 +337,8 @@ void RecordLog::install(storage::Keyspace& keyspace, Position cut, Hlc hlc, bool
     const Position first_dropped{recent_.header_of(first).term, first};
     orphaned_records_ += last_.lsn.value() - commit_.lsn.value();
     ++saving_;
-    save_orphans({first_dropped, std::make_shared<std::string>(recent_.truncate(commit_.lsn))});
+    save_orphans({first_dropped, std::make_shared<std::string>(recent_.truncate(commit_.lsn)),
+                  tail_mergeable_});
   }
   keyspace_ = &keyspace;
   if (cut.lsn > applied_.lsn) {

@@ -89,6 +89,10 @@ class RecordLog {
   void save_hard_state(const storage::HardState& state);
   // Whether to keep the newest records in memory, to send them to other members.
   void set_keep_recent(bool keep) { keep_recent_ = keep; }
+  // Whether uncommitted records may be merged if they are cut off. Their file says so.
+  void set_tail_mergeable(bool mergeable) { tail_mergeable_ = mergeable; }
+  // The same of the records that were cut off last.
+  bool cut_mergeable() const { return cut_mergeable_; }
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
   void tell_records(bool tell) { tell_records_ = tell; }
@@ -246,6 +250,7 @@ class RecordLog {
   struct Orphans {
     storage::Position first;
     std::shared_ptr<const std::string> bytes;
+    bool mergeable = false;
   };
 
   void open_record(uint64_t now_ms);
@@ -284,6 +289,7 @@ class RecordLog {
   storage::Lsn oldest_reader_ = storage::Lsn::max();
   RecentRecords recent_;
   bool keep_recent_ = false;
+  bool tail_mergeable_ = false, cut_mergeable_ = false;
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
   bool leading_ = false;
   bool tell_effects_ = false, tell_records_ = false, tell_record_ends_ = false;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/options/membership_options.h"
 #include "server/engine/options/tls_options.h"
 
 namespace kvorum::server {
@@ -79,14 +80,6 @@ std::optional<ClusterProblem> check_names(const Options& options) {
   return std::nullopt;
 }
 
-std::optional<ClusterProblem> check_timing(const Options& options) {
-  if (options.heartbeat_ms * 3 < options.election_timeout_ms) return std::nullopt;
-  return ClusterProblem{
-      "heartbeat-ms", 0,
-      base::concat("heartbeat-ms (", options.heartbeat_ms, ") must be less than a third of ",
-                   "election-timeout-ms (", options.election_timeout_ms, ")")};
-}
-
 std::optional<ClusterProblem> check_quorum(const Options& options) {
   const size_t nodes = std::max<size_t>(options.peers.size(), 1);
   const auto quorum = replication::WriteQuorum::parse(options.write_quorum);
@@ -145,6 +138,14 @@ absl::StatusOr<std::vector<PeerAddress>> parse_peers(std::span<const std::string
   return peers;
 }
 
+std::optional<ClusterProblem> check_timing(const Options& options) {
+  if (options.heartbeat_ms * 3 < options.election_timeout_ms) return std::nullopt;
+  return ClusterProblem{
+      "heartbeat-ms", 0,
+      base::concat("heartbeat-ms (", options.heartbeat_ms, ") must be less than a third of ",
+                   "election-timeout-ms (", options.election_timeout_ms, ")")};
+}
+
 std::optional<ClusterProblem> check_cluster_options(const Options& options) {
   std::optional<ClusterProblem> problem = check_peers(options);
   if (!problem) problem = check_names(options);
@@ -160,12 +161,7 @@ replication::Membership configured_membership(const Options& options) {
   for (const PeerAddress& peer : *peers) {
     membership.members.push_back({peer.id, peer.address, {}, true});
   }
-  membership.write_quorum = *replication::WriteQuorum::parse(options.write_quorum);
-  membership.heartbeat_ms = static_cast<uint32_t>(options.heartbeat_ms);
-  membership.election_timeout_ms = static_cast<uint32_t>(options.election_timeout_ms);
-  membership.max_clock_drift_ms = static_cast<uint32_t>(options.max_clock_drift_ms);
-  membership.divergence = options.divergence == "merge" ? replication::Divergence::kMerge
-                                                        : replication::Divergence::kSave;
+  copy_to_membership(options, membership);
   return membership;
 }
 

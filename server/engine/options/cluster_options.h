@@ -45,6 +45,8 @@ struct ClusterProblem {
   std::string text;
 };
 [[nodiscard]] std::optional<ClusterProblem> check_cluster_options(const Options& options);
+// Only heartbeat-ms against election-timeout-ms.
+[[nodiscard]] std::optional<ClusterProblem> check_timing(const Options& options);
 // The membership with which a new cluster begins. REQUIRES: there is no problem.
 [[nodiscard]] replication::Membership configured_membership(const Options& options);
 // Warnings for the log about settings that are allowed but probably a mistake. REQUIRES: there is

@@ -198,7 +198,7 @@ std::vector<Row> peer_rows() {
 std::vector<Row> cluster_rows() {
   using enum OptionType;
   return {
-      {{"cluster", "write-quorum", "", kQuorum, false, false, 0, 0, "",
+      {{"cluster", "write-quorum", "", kQuorum, true, false, 0, 0, "",
         "Nodes that must have a write on disk before it is answered, the leader counted."},
        &Options::write_quorum},
       {{"cluster", "min-replicas-to-write", "min-slaves-to-write", kInteger, true, false, 0,
@@ -209,17 +209,17 @@ std::vector<Row> cluster_rows() {
       {{"cluster", "write-timeout-ms", "", kInteger, true, false, 1, 3'600'000, "",
         "Milliseconds to wait for the write quorum before a write is answered -TIMEOUT."},
        &Options::write_timeout_ms},
-      {{"cluster", "heartbeat-ms", "", kInteger, false, false, 1, 60'000, "",
+      {{"cluster", "heartbeat-ms", "", kInteger, true, false, 1, 60'000, "",
         "Milliseconds between a leader's heartbeats; less than a third of election-timeout-ms."},
        &Options::heartbeat_ms},
-      {{"cluster", "election-timeout-ms", "", kInteger, false, false, 10, 600'000, "",
+      {{"cluster", "election-timeout-ms", "", kInteger, true, false, 10, 600'000, "",
         "Milliseconds without a leader after which a follower may campaign; each waits between "
         "this and twice as long."},
        &Options::election_timeout_ms},
-      {{"cluster", "max-clock-drift-ms", "", kInteger, false, false, 1, 3'600'000, "",
+      {{"cluster", "max-clock-drift-ms", "", kInteger, true, false, 1, 3'600'000, "",
         "A clock that differs by more than this from the cluster's time of day raises an alarm."},
        &Options::max_clock_drift_ms},
-      {{"cluster", "divergence", "", kChoice, false, false, 0, 0, "save|merge",
+      {{"cluster", "divergence", "", kChoice, true, false, 0, 0, "save|merge",
         "What becomes of records that a deposed leader has to drop: save them in a file, or, with "
         "a "
         "write-quorum below a majority, offer them to the new leader too, which merges those that "

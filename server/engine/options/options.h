@@ -90,8 +90,8 @@ struct Options {
   // [cluster]
   std::string cluster_id;
   std::string cluster_secret;
-  std::vector<std::string> peers;         // "1=127.0.0.1:7000"; see parse_peers()
-  std::string write_quorum = "majority";  // seeds the first start, as do peers and timing
+  std::vector<std::string> peers;  // "1=127.0.0.1:7000"; see parse_peers()
+  std::string write_quorum = "majority";
   int64_t min_replicas_to_write = 0;
   int64_t write_timeout_ms = 5000;
   int64_t heartbeat_ms = 50;

@@ -36,9 +36,11 @@ struct ClusterStatus {
   replication::WriteQuorum write_quorum = {};  // the membership's
   uint32_t version = 0;                        // that all members understand
   // Only at the leader:
-  bool time_unknown = false;   // the voters' clocks contradict each other
-  bool transferring = false;   // leadership is being handed over
-  bool being_removed = false;  // its own removal is in the log, but not committed yet
+  bool time_unknown = false;         // the voters' clocks contradict each other
+  bool transferring = false;         // leadership is being handed over
+  bool being_removed = false;        // its own removal is in the log, but not committed yet
+  bool membership_busy = false;      // no new membership can be appended yet
+  bool changes_write_rules = false;  // a new write-quorum or divergence is not committed yet
 
   bool operator==(const ClusterStatus&) const = default;
 };

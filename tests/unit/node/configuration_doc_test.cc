@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/options/membership_options.h"
 #include "server/engine/options/options.h"
 
 namespace kvorum::server {
@@ -122,9 +123,9 @@ std::string row(const Option& option) {
   return base::concat("| `", option.name, "`", key, " | ",
                       option.redis_name.empty() ? "" : code(option.redis_name), " | ",
                       default_cell(option), " | ", values_cell(option), " | ",
-                      is_shared(option)   ? "yes, the cluster's"
-                      : option.changeable ? "yes"
-                                          : "no",
+                      is_shared(option) || is_membership_option(option.name) ? "yes, the cluster's"
+                      : option.changeable                                    ? "yes"
+                                                                             : "no",
                       " | ", cell(option.documentation), " |\n");
 }
 
