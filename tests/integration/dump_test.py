@@ -2,6 +2,7 @@
 programs."""
 
 import shutil
+import subprocess
 import time
 import unittest
 from pathlib import Path
@@ -133,12 +134,18 @@ class Members(Dumps):
             self.write(cluster.leader(), node.name)
             node.ask("SAVE")
             self.assertEqual(self.keys_in_dump(node), 50 * count)
+            self.dump_of(node).unlink()
+            subprocess.run(["redis-cli", "-p", str(node.port), "--rdb", self.dump_of(node)],
+                           check=True, capture_output=True, timeout=60)
+            self.assertEqual(self.keys_in_dump(node), 50 * count)
         leader = cluster.leader()
         lone, other = (node for node in cluster.nodes if node != leader)
         lone.ask("CONFIG", "SET", "write-timeout-ms", 300)
         leader.kill()
         other.kill()
         self.expect_failure(lone, "may lack acknowledged writes")
+        with self.assertRaisesRegex(Exception, "may lack acknowledged writes"):
+            lone.ask("SYNC")
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/persistence/persistence.h"
 #include "server/engine/refusals.h"
 #include "server/engine/session/session_kind.h"
 #include "server/migration/commands/handlers.h"
@@ -153,6 +154,31 @@ void switch_over(CommandContext& context, std::string_view id, int64_t offset) {
   feed_old_source(context, offset, node.log().last().lsn, OldSource::kSwitches);
 }
 
+// redis-cli --rdb makes a backup this way. No stream of later writes makes up for an old copy.
+void send_current_copy(CommandContext& context, bool uses_psync) {
+  Node& node = context.node;
+  const auto try_begin = [&node, uses_psync,
+                          asked_us = node.host().monotonic_us()](Session& session) {
+    const absl::StatusOr<bool> current = node.persistence().has_writes_until(asked_us);
+    if (current.ok() && !*current) return false;
+    const std::string refusal =
+        current.ok() ? refusal_to_feed(node, session)
+                     : base::concat("ERR no copy can be made: ", current.status().message());
+    if (refusal.empty()) {
+      migration_of(node).replicas().add(session).begin_with_copy(uses_psync);
+    } else {
+      session.writer().error(refusal);
+    }
+    return true;
+  };
+  if (try_begin(context.session)) return;
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish = try_begin;
+  blocked->on_timeout = [](Session&) {};
+  node.waits().block(context.session, std::move(blocked));
+}
+
 }  // namespace
 
 void note_replconf(CommandContext& context) {
@@ -171,8 +197,7 @@ void note_replconf(CommandContext& context) {
 
 // SYNC
 void sync_command(CommandContext& context) {
-  if (!may_feed(context)) return;
-  migration_of(context.node).replicas().add(context.session).begin_with_copy(/*uses_psync=*/false);
+  if (may_feed(context)) send_current_copy(context, /*uses_psync=*/false);
 }
 
 // PSYNC replicationid offset [FAILOVER]
@@ -196,6 +221,9 @@ void psync_command(CommandContext& context) {
   }
   if (fails_over && !ended_at(state, id, offset)) return switch_over(context, id, offset);
   if (!may_feed(context)) return;
+  if (migration.replicas().options_of(context.session).only_copy) {
+    return send_current_copy(context, /*uses_psync=*/true);
+  }
   std::shared_ptr<Feed> feed = migration.replicas().take_feed(id, offset);
   OutsideReplica& replica = migration.replicas().add(context.session);
   feed != nullptr ? replica.go_on_with(std::move(feed))
