@@ -1,5 +1,6 @@
 #include "server/cluster/commands/record_wait.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -35,7 +36,11 @@ int64_t deadline_us(Node& node, int64_t timeout_ms) {
 void wait_until_reached(CommandContext& context, int64_t timeout_ms,
                         const RecordQuestion& question) {
   Node& node = context.node;
-  const Position record = last_write_of(context.session);
+  // What the client has read counts too: a repeated SETNX only finds what the first one wrote.
+  const Position write = last_write_of(context.session);
+  const Position record = fate_of(cluster_of(node).replica(), write) == Fate::kKept
+                              ? std::max(write, context.session.reads.seen)
+                              : write;
   const auto kept = [&node, record] {
     return fate_of(cluster_of(node).replica(), record) == Fate::kKept;
   };

@@ -13,16 +13,22 @@ namespace {
 
 using storage::Lsn;
 
+// If the client has neither written nor read, the followers that are connected count, as in Redis.
+bool reaches(const replication::Progress& follower, Lsn has, Lsn wanted) {
+  return wanted == Lsn{0} ? follower.active : has >= wanted;
+}
+
 // Followers that have acknowledged everything up to there.
 int64_t followers_with(Node& node, Lsn lsn) {
-  const auto& followers = cluster_of(node).replica().progress();
-  return std::count_if(followers.begin(), followers.end(),
-                       [&](const auto& follower) { return follower.second.match.lsn >= lsn; });
+  return std::ranges::count_if(cluster_of(node).replica().progress(), [lsn](const auto& each) {
+    return reaches(each.second, each.second.match.lsn, lsn);
+  });
 }
 
 int64_t followers_that_synced(Node& node, Lsn lsn) {
-  return std::ranges::count_if(cluster_of(node).replica().progress(),
-                               [&](const auto& follower) { return follower.second.synced >= lsn; });
+  return std::ranges::count_if(cluster_of(node).replica().progress(), [lsn](const auto& each) {
+    return reaches(each.second, each.second.synced, lsn);
+  });
 }
 
 bool durable_here(Node& node, Lsn lsn) {

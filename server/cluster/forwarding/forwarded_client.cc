@@ -321,6 +321,9 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     base::append_long(all, bytes);
     bytes = all;
   }
+  // A reply does not say whether its command has written. So only a record replaces a lost write.
+  const bool stays_lost = fate_of(cluster_.replica(), last_write_of(session)) == Fate::kLost &&
+                          !shared_.links.is_self(leader_);
   size_t begin = 0;
   for (ForwardedCommand& command : queue) {
     if (command.state != State::kSent) continue;
@@ -330,7 +333,7 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     take_reply(command, bytes.substr(begin, end - begin));
     if (!counted) queue.count(command);
     command.reflects = reflects;
-    if (command.at_most_once()) session.write_elsewhere = reflects;
+    if (command.at_most_once() && !stays_lost) session.write_elsewhere = reflects;
     begin = end;
   }
   trace_.relayed_through(std::min(through, sequence_));

@@ -10,6 +10,7 @@
 // Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -75,6 +76,8 @@ class ForwardedClient {
   void applying(uint64_t sequence) { applied_sequence_ = sequence; }
   void command_applied(const storage::RecordView& record) {
     trace_.command_applied(record, sequence_);
+    session.write_elsewhere =
+        std::max(session.write_elsewhere, {record.header.term, record.header.lsn});
   }
   bool hold_push(std::string_view bytes);
   // A snapshot takes the place of records that this node has not seen.

@@ -15,6 +15,7 @@ class ClusterWaitTest : public ThreeNodes {
   void expect_lost_until_the_next_write(TestClient& client) {
     EXPECT_EQ(ask(client, {"WAIT", "2", "0"}), ":0\r\n");
     EXPECT_EQ(ask(client, {"GET", "k"}), "$-1\r\n");
+    EXPECT_EQ(ask(client, {"DEL", "k"}), ":0\r\n");
     EXPECT_EQ(ask(client, {"WAITAOF", "1", "2", "0"}), "*2\r\n:0\r\n:0\r\n");
     EXPECT_EQ(ask(client, {"WAIT", "two", "0"}),
               "-ERR value is not an integer or out of range\r\n");
@@ -77,6 +78,15 @@ TEST_F(ClusterWaitTest, WaitAofMakesFollowersSyncAndCountsOnlyThoseThatHave) {
     EXPECT_EQ(ask(client, {"WAITAOF", "1", "2", "0"}), "*2\r\n:1\r\n:2\r\n");
     for (Member* each : alive()) EXPECT_GE(each->node->log().wal().synced(), write);
   }
+}
+
+TEST_F(ClusterWaitTest, AnAbsentFollowerDoesNotCountForAClientThatHasNotWritten) {
+  start_three();
+  isolate(*third);
+  ASSERT_EQ(say(*leads, {"SET", "k", "v"}), "+OK\r\n");
+  EXPECT_EQ(all_replies(send(*leads, {{"SETNX", "k", "v"}, {"WAIT", "2", "10"}})), ":0\r\n:1\r\n");
+  run_ms(1000);
+  EXPECT_EQ(say(*leads, {"WAIT", "2", "10"}), ":1\r\n");
 }
 
 }  // namespace
