@@ -183,6 +183,8 @@ class Replica {
   // contains the cut (`log_kept`).
   void installed(storage::Position cut, const Membership& membership, storage::Lsn membership_lsn,
                  bool log_kept);
+  // See TermIndex::remember.
+  void remember_terms(std::span<const storage::Position> ends) { log_.remember(ends); }
   // The log's records up to `base` were deleted: their terms are no longer needed. Not beyond
   // commit().
   void compacted(storage::Lsn base);

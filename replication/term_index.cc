@@ -46,6 +46,27 @@ Position TermIndex::first_after(Term term) const {
   return run == runs_.end() ? Position() : Position{run->term, run->first};
 }
 
+std::vector<Position> TermIndex::term_ends(Lsn lsn, size_t most) const {
+  std::vector<Position> ends;
+  Term before = origin_.term;
+  for (const Run& run : runs_) {
+    if (run.first > lsn) break;
+    if (run.term != before && before != Term{0}) ends.push_back({before, run.first.previous()});
+    before = run.term;
+  }
+  if (ends.size() > most) ends.erase(ends.begin(), ends.end() - static_cast<ptrdiff_t>(most));
+  return ends;
+}
+
+void TermIndex::remember(std::span<const Position> ends) {
+  for (size_t i = ends.size(); i-- > 0;) {
+    if (ends[i].lsn >= origin_.lsn || ends[i].term >= origin_.term) continue;
+    if (!runs_.empty() && runs_.front().term == origin_.term) runs_.erase(runs_.begin());
+    runs_.insert(runs_.begin(), {ends[i].lsn.next(), origin_.term});
+    origin_ = ends[i];
+  }
+}
+
 Term TermIndex::term_of(Lsn lsn) const {
   if (lsn <= origin_.lsn) return origin_.term;
   const auto before = [](Lsn wanted, const Run& run) { return wanted < run.first; };

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "storage/disk/types.h"
@@ -40,6 +41,11 @@ class TermIndex {
   bool ever_contained(storage::Position position) const;
   // The oldest known record of a later term; zeros: none.
   storage::Position first_after(storage::Term term) const;
+  // The last record of each known term that ends before `lsn`, oldest first; only the newest
+  // `most`.
+  std::vector<storage::Position> term_ends(storage::Lsn lsn, size_t most) const;
+  // Learns the terms before the first base, from term_ends() of a snapshot at or after it.
+  void remember(std::span<const storage::Position> ends);
 
  private:
   struct Run {

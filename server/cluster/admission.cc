@@ -205,6 +205,11 @@ std::optional<SnapshotLabel> Admission::snapshot_label(bool another_node) const 
   // which must not go by it.
   const bool lone = !birth_.has_value() && cluster_.membership().members.size() == 1;
   if (another_node && lone) label.membership.clear();
+  // After a full disk the keyspace may be ahead of the log.
+  const replication::TermIndex& terms = cluster_.replica().log();
+  if (!lone && membership->version >= storage::kTermEndsVersion && terms.contains(log_.applied())) {
+    label.term_ends = terms.term_ends(log_.applied().lsn, storage::kMaxTermEnds);
+  }
   return label;
 }
 

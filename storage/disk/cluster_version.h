@@ -26,6 +26,7 @@
 // |    | every run leaves an end mark; followers say how far they have synced |
 // |    | followers tell the leader that a client's write was lost |
 // |    | the write quorum, divergence and the timing can change |
+// |    | snapshots say where earlier terms ended |
 #pragma once
 
 #include <cstdint>
@@ -87,6 +88,8 @@ inline constexpr uint32_t kLostWriteVersion = 13;
 // Since when the options in the membership can change, and a forwarded write without CLIENT QUORUM
 // goes by the leader's write quorum.
 inline constexpr uint32_t kMembershipOptionsVersion = 13;
+// Since when a snapshot says where earlier terms ended.
+inline constexpr uint32_t kTermEndsVersion = 13;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <numeric>
 
+#include "base/check.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/plausible.h"
@@ -83,7 +84,9 @@ bool decode_block_header(std::string_view bytes, uint32_t seed, SnapshotBlockHea
 std::string encode_snapshot_info(const SnapshotInfo& info) {
   std::string out;
   const uint32_t format = format_of(info);
-  append_integer(out, format);
+  CHECK_LE(info.term_ends.size(), kMaxTermEnds);
+  append_integer(out, static_cast<uint16_t>(format));
+  append_integer(out, static_cast<uint16_t>(info.term_ends.size()));
   append_integer(out, static_cast<uint32_t>(kPartitionCount));
   out.append(reinterpret_cast<const char*>(info.incarnation.data()), info.incarnation.size());
   append_integer(out, info.node.value());
@@ -93,14 +96,21 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
   append_integer(out, info.hlc.value());
   append_integer(out, info.wall_ms);
   for (size_t i = 0; i < counted_tables(format); ++i) append_integer(out, info.keys[i]);
+  for (const Position end : info.term_ends) {
+    append_integer(out, end.term.value());
+    append_integer(out, end.lsn.value());
+  }
   out += info.membership;
   return out;
 }
 
 SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& info) {
-  uint32_t version = 0;
-  if (!take_integer(payload, version)) return SnapshotInfoError::kMalformed;
-  if (version < kSnapshotFormatVersion || version > kSnapshotFormatWithRegions) {
+  uint16_t version = 0, term_ends = 0;
+  if (!take_integer(payload, version) || !take_integer(payload, term_ends)) {
+    return SnapshotInfoError::kMalformed;
+  }
+  if (version < kSnapshotFormatVersion || version > kSnapshotFormatWithRegions ||
+      term_ends > kMaxTermEnds) {
     return SnapshotInfoError::kVersion;
   }
   info.of_region = version == kSnapshotFormatWithRegions;
@@ -125,6 +135,13 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
   info.node = NodeId{node};
   info.position = {Term{term}, Lsn{lsn}};
   info.hlc = Hlc{hlc};
+  info.term_ends.resize(term_ends);
+  for (Position& end : info.term_ends) {
+    if (!take_integer(payload, term) || !take_integer(payload, lsn)) {
+      return SnapshotInfoError::kMalformed;
+    }
+    end = {Term{term}, Lsn{lsn}};
+  }
   info.membership = payload;
   return is_plausible(info.position) ? SnapshotInfoError::kNone : SnapshotInfoError::kMalformed;
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "storage/disk/types.h"
 #include "storage/keyspace/effect.h"
@@ -13,6 +14,8 @@
 #include "storage/values/placement.h"
 
 namespace kvorum::storage {
+
+inline constexpr size_t kMaxTermEnds = 255;  // in one snapshot
 
 inline constexpr std::string_view kSnapshotMagic = "kvsnap\r\n";
 inline constexpr uint32_t kSnapshotFormatVersion = 1;
@@ -50,7 +53,10 @@ struct SnapshotInfo {
   uint64_t wall_ms = 0;                      // Unix time when it was begun
   std::array<uint64_t, kTableCount> keys{};  // in each database
   std::string membership;                    // in force at the cut, in the encoding of its record
-  bool of_region = false;                    // it needs kSnapshotFormatWithRegions
+  // The last record of each term before the cut's, oldest first. With them a leader can still show
+  // a returning node that their committed logs differ.
+  std::vector<Position> term_ends;
+  bool of_region = false;  // it needs kSnapshotFormatWithRegions
 
   [[nodiscard]] uint64_t total_keys() const;
   // Without scripts, request ids and bases: what operators are shown.

@@ -107,6 +107,14 @@ class Members(Servers):
         self.victim.start()
         self.absent.start()
         self.assertEqual(self.keys(self.absent), 1)
+        for _ in range(2):  # until only snapshots know where the first term ended
+            self.write(self.absent, "later")
+            for node in (self.victim, self.absent):
+                node.ask("SAVE")
+            for node in (self.victim, self.absent):
+                node.stop()
+                node.start()
+        self.assertEqual(self.keys(self.absent), 51)
         for cause in ("ALARM", "last-copy"):
             self.leader.start()
             self.assertEqual(self.leader.process.wait(60), 1)

@@ -397,6 +397,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
     replication::Membership membership;
     CHECK(replication::decode_membership(info.membership, membership));
     driver_.replica().installed(cut, membership, cut.lsn, contains);
+    driver_.replica().remember_terms(info.term_ends);
   }
   node_.keyspace().keep_tombstones(keeps_tombstones(), log_.applied_hlc());
   end_turn();

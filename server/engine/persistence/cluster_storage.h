@@ -21,6 +21,7 @@ namespace kvorum::server {
 struct SnapshotLabel {
   std::string membership;  // as encoded
   uint64_t wall_ms = 0;
+  std::vector<storage::Position> term_ends = {};
 };
 
 class ClusterStorage {

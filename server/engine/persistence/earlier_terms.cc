@@ -86,6 +86,7 @@ absl::Status add_earlier_terms(storage::FileSystem& files, const LogPlan& plan, 
     if (absl::Status status = add_terms_up_to(files, plan, end, all); !status.ok()) return status;
   }
   add_later_terms(terms, all);
+  all.remember(terms.term_ends(cut.lsn, SIZE_MAX));
   terms = std::move(all);
   return absl::OkStatus();
 }

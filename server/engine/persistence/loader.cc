@@ -138,6 +138,7 @@ void Loader::block_read(Slot& slot) {
 }
 
 void Loader::begin_log() {
+  std::vector<storage::Position> term_ends;
   if (snapshot_ != nullptr) {
     const storage::SnapshotInfo& info = snapshot_->info();
     result_.applied = info.position;
@@ -148,8 +149,10 @@ void Loader::begin_log() {
       keyspace_->keep_tombstones(membership.merges(), info.hlc);
       result_.memberships.emplace_back(info.position.lsn, std::move(membership));
     }
+    term_ends = info.term_ends;
   }
   result_.terms = replication::TermIndex(result_.applied);
+  result_.terms.remember(term_ends);
   result_.recent.reset(result_.applied);
   load_log();
 }

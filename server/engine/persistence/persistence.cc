@@ -403,6 +403,7 @@ std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
   info.hlc = log_.applied_hlc();
   info.membership = std::move(label->membership);
   info.wall_ms = label->wall_ms;
+  info.term_ends = std::move(label->term_ends);
   return info;
 }
 

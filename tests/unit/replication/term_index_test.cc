@@ -96,5 +96,24 @@ TEST(TermIndexTest, BehavesAsAListOfTerms) {
   }
 }
 
+TEST(TermEndsTest, ASnapshotCarriesTheTermsBeforeItsCut) {
+  const auto place = [](uint64_t term, uint64_t lsn) {
+    return storage::Position{storage::Term{term}, storage::Lsn{lsn}};
+  };
+  TermIndex whole;
+  for (const auto end : {place(1, 5), place(3, 9), place(4, 20)}) whole.append(end);
+  const auto ends = whole.term_ends(storage::Lsn{15}, 10);
+  EXPECT_EQ(ends, (std::vector{place(1, 5), place(3, 9)}));
+  EXPECT_EQ(whole.term_ends(storage::Lsn{15}, 1), std::vector{place(3, 9)});
+  TermIndex loaded(place(4, 15));
+  loaded.append(place(4, 20));
+  loaded.remember(ends);
+  EXPECT_EQ(loaded.base(), place(4, 15));
+  EXPECT_EQ(loaded.first_after(storage::Term{1}), place(3, 6));
+  EXPECT_TRUE(loaded.ever_contained(place(1, 2)));
+  EXPECT_FALSE(loaded.ever_contained(place(3, 10)));
+  EXPECT_EQ(loaded.term_ends(storage::Lsn{20}, 10), ends);
+}
+
 }  // namespace
 }  // namespace kvorum::replication
