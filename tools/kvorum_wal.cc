@@ -239,6 +239,9 @@ int Tool::restore_or_export() {
   const auto done = exports ? export_rdb(*files_, options, reader, progress_)
                             : restore(*files_, options, progress_);
   if (!done.ok()) return finish(done.status());
+  if (!done->lost_end.empty()) {
+    std::fprintf(stderr, "kvorum-wal: warning: %s\n", done->lost_end.c_str());
+  }
   JsonList passed_over;
   for (const std::string& damage : done->passed_over) {
     std::fprintf(stderr, "kvorum-wal: passed over: %s\n", damage.c_str());

@@ -12,6 +12,7 @@
 #include "storage/keyspace/users_key.h"
 #include "storage/log/identity.h"
 #include "storage/log/segment.h"
+#include "storage/log/trust.h"
 #include "storage/log/users_mark.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "storage/snapshot/snapshot_loader.h"
@@ -112,6 +113,10 @@ absl::Status Restore::identify() {
 absl::StatusOr<RestoredData> Restore::run_in_memory() {
   if (absl::Status status = identify(); !status.ok()) return status;
   if (absl::Status status = load(); !status.ok()) return status;
+  if (!report_.lost_end.empty()) {
+    return absl::DataLossError(base::concat(report_.lost_end, "; for what is left, give --until ",
+                                            report_.position.lsn.value()));
+  }
   return RestoredData{std::move(keyspace_), report_};
 }
 
@@ -345,6 +350,8 @@ bool Restore::wanted(const storage::RecordView& record) const {
 }
 
 absl::Status Restore::apply_log() {
+  const auto mark = storage::read_end_mark(files_, options_.from, identity_.instance, {});
+  if (!mark.ok()) return mark.status();
   const auto log = open_log();
   if (!log.ok()) return log.status();
   progress_.begin("restore: the log", (*log)->progress().bytes_total);
@@ -352,7 +359,12 @@ absl::Status Restore::apply_log() {
     const auto record = (*log)->next();
     if (!record.ok()) return record.status();
     report_.commit = std::max(report_.commit, (*log)->commit());
-    if (*record == nullptr) return check_end((*log)->log());
+    if (*record == nullptr) {
+      const storage::TrustVerdict verdict = storage::judge_directory(
+          {options_.from, identity_, (*log)->log(), *mark, base_ != nullptr});
+      if (verdict.trust == storage::Trust::kRefused) report_.lost_end = verdict.reason;
+      return check_end((*log)->log());
+    }
     if (!wanted(**record)) return absl::OkStatus();
     apply(**record);
     progress_.reach((*log)->progress().bytes_read);

@@ -41,6 +41,7 @@ struct RestoreReport {
   // As far as the log itself said; records after it may never have been answered.
   storage::Lsn commit{0};
   std::vector<std::string> passed_over;  // damaged snapshots, and what is wrong with them
+  std::string lost_end;                  // why the log has ended too early; empty: it has not
 };
 
 // `from` is only read. After an error `to` is empty.
@@ -55,7 +56,7 @@ struct RestoredData {
   std::unique_ptr<storage::Keyspace> keyspace;
   RestoreReport report;  // without keys and bytes
 };
-// The same, but in memory: `to` is not used.
+// The same, but in memory: `to` is not used. A lost end of the log is an error here.
 [[nodiscard]] absl::StatusOr<RestoredData> restore_data(storage::FileSystem& files,
                                                         const RestoreOptions& options,
                                                         base::Progress& progress);

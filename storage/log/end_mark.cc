@@ -75,15 +75,13 @@ bool known_to_differ(uint64_t one, uint64_t other) {
   return one != 0 && other != 0 && one != other;
 }
 
-std::optional<MarkContents> read_mark_contents(FileSystem& files, const std::string& path,
-                                               const EndMark::Name& name) {
+std::optional<MarkContents> read_mark_contents(FileSystem& files, const std::string& path) {
   const auto file = files.open(path, OpenMode::kRead);
   if (!file.ok()) return std::nullopt;
   MarkContents contents;
   const auto got = (*file)->read_at(0, reinterpret_cast<char*>(&contents), sizeof(contents));
-  const bool valid = got.ok() && *got == sizeof(contents) &&
-                     contents.checksum == contents.right_checksum() && contents.boot == name.boot &&
-                     contents.segment == name.segment;
+  const bool valid =
+      got.ok() && *got == sizeof(contents) && contents.checksum == contents.right_checksum();
   return valid ? std::optional(contents) : std::nullopt;
 }
 
@@ -106,8 +104,13 @@ absl::StatusOr<std::optional<EndMark>> read_end_mark(FileSystem& files,
   mark.name = std::ranges::max(names);
   mark.replaced = names.size() > 1;
   const std::string path = join_path(directory, mark_file_name(instance, mark.name));
-  const std::optional<MarkContents> contents = read_mark_contents(files, path, mark.name);
+  const std::optional<MarkContents> contents = read_mark_contents(files, path);
   if (!contents.has_value()) return mark;
+  const auto order =
+      std::pair(contents->boot, contents->segment) <=> std::pair(mark.name.boot, mark.name.segment);
+  // A copy made of hard links keeps the old name, and shares the later contents.
+  mark.replaced |= std::is_gt(order);
+  if (std::is_neq(order)) return mark;
   mark.progress = {contents->written, contents->required, contents->synced_bytes,
                    HardState{Term{contents->term}, NodeId{static_cast<uint16_t>(contents->vote)}},
                    Lsn{contents->membership}};

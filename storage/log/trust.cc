@@ -13,8 +13,10 @@ namespace {
 constexpr bool kStandalone = false, kMember = true;
 constexpr bool kOriginal = false, kCopied = true;
 constexpr std::nullopt_t kEither = std::nullopt;
+constexpr std::string_view kNoMark =
+    "lacks the file end-* of its last run, so nothing proves that the log is whole";
 
-constexpr std::array<TrustRow, 12> kTrustRows = {{
+constexpr std::array<TrustRow, 15> kTrustRows = {{
     {kStandalone, Lack::kEverything, kEither, kEither, Trust::kRefused,
      "was used before and holds no log and no snapshot: nobody else has what they held; put the "
      "files back, or begin anew with an empty directory"},
@@ -23,7 +25,10 @@ constexpr std::array<TrustRow, 12> kTrustRows = {{
      "directory of what is left"},
     {kStandalone, Lack::kLastWrites, kEither, kEither, Trust::kWarned,
      "lacks its last writes, which may have been acknowledged"},
-    {kStandalone, Lack::kNothing, kEither, kEither, Trust::kWhole, ""},
+    {kStandalone, Lack::kNothing, kEither, Kept::kUnknown, Trust::kWarned, kNoMark},
+    {kStandalone, Lack::kNothing, kEither, Kept::kInLostCache, Trust::kWhole, ""},
+    {kStandalone, Lack::kNothing, kEither, Kept::kInCache, Trust::kWhole, ""},
+    {kStandalone, Lack::kNothing, kEither, Kept::kOnDisk, Trust::kWhole, ""},
 
     {kMember, Lack::kEverything, kEither, kEither, Trust::kNewInstance,
      "was used before and holds no log and no snapshot: what they held comes from the other nodes"},
@@ -32,8 +37,7 @@ constexpr std::array<TrustRow, 12> kTrustRows = {{
      "lacks its last writes, which may have been acknowledged"},
     {kMember, Lack::kNothing, kCopied, kEither, Trust::kDoubtful,
      "is a copy: what this node has acknowledged since it was made is perhaps not in it"},
-    {kMember, Lack::kNothing, kOriginal, Kept::kUnknown, Trust::kDoubtful,
-     "lacks the file end-* of its last run, so nothing proves that the log is whole"},
+    {kMember, Lack::kNothing, kOriginal, Kept::kUnknown, Trust::kDoubtful, kNoMark},
     {kMember, Lack::kNothing, kOriginal, Kept::kInLostCache, Trust::kDoubtful,
      "may lack writes that were not synced, after a reboot, a new mount or a disk error"},
     {kMember, Lack::kNothing, kOriginal, Kept::kInCache, Trust::kWhole, ""},
@@ -65,7 +69,11 @@ Lack find_lack(const Findings& found, std::string& detail) {
     return Lack::kSynced;
   }
   const EndMark::Progress* progress = progress_in_newest(*found.mark, log);
-  if (progress == nullptr) return Lack::kNothing;
+  if (progress == nullptr) {
+    if (found.mark->name.state != EndMark::State::kStopped || log.clean_stop) return Lack::kNothing;
+    detail = base::concat(" (", segment, " has lost its clean stop)");
+    return Lack::kSynced;
+  }
   // What a member's claim covers is accounted for already.
   const Position end = found.member ? std::max(log.last, log.claim) : log.last;
   if (end >= progress->written && log.hard_state >= progress->hard_state) return Lack::kNothing;

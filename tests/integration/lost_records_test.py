@@ -62,7 +62,11 @@ class Standalone(Servers):
                 self.assertEqual(node.process.wait(60), 1, name)
             verified = wal_tool("verify", self.root / name)
             self.assertEqual(verified.returncode, 1, name)
-            for text in (node.log(), verified.stdout):
+            exported = wal_tool("export", self.root / name, self.root / "dump.rdb")
+            self.assertEqual(exported.returncode, 1, name)
+            restored = wal_tool("restore", "--from", self.root / name,
+                                "--to", self.root / f"rest-of-{name}")
+            for text in (node.log(), verified.stdout, exported.stdout, restored.stdout):
                 self.assertRegex(text, "lacks records that were synced.*segment-0000000002.wal")
             self.assertEqual(self.restored_keys(node), 50, name)
 

@@ -19,11 +19,13 @@ void expect_one_right_row(const Evidence& evidence) {
   const auto matches = [&](const TrustRow& row) { return row.matches(evidence); };
   ASSERT_EQ(std::ranges::count_if(trust_rows(), matches), 1);
   const TrustRow& row = decide_trust(evidence);
+  const bool unmarked = evidence.lack == Lack::kNothing && evidence.kept == Kept::kUnknown;
   const bool proven = !evidence.copied && evidence.kept <= Kept::kInCache;
   EXPECT_EQ(row.trust == Trust::kWhole,
-            evidence.lack == Lack::kNothing && (proven || !evidence.member));
+            evidence.lack == Lack::kNothing && (evidence.member ? proven : !unmarked));
   EXPECT_EQ(row.trust == Trust::kRefused, !evidence.member && evidence.lack >= Lack::kSynced);
-  EXPECT_EQ(row.trust == Trust::kWarned, !evidence.member && evidence.lack == Lack::kLastWrites);
+  EXPECT_EQ(row.trust == Trust::kWarned,
+            !evidence.member && (evidence.lack == Lack::kLastWrites || unmarked));
   EXPECT_EQ(row.trust == Trust::kDamaged, evidence.member && evidence.lack == Lack::kSynced);
   EXPECT_EQ(row.reason.empty(), row.trust == Trust::kWhole);
 }
@@ -188,6 +190,7 @@ TEST_F(TrustTest, OnlyAnOlderVersionMayLackTheMark) {
   write(1);
   ASSERT_TRUE(disk_.remove(kMark).ok());
   EXPECT_EQ(member(), Trust::kDoubtful);
+  EXPECT_EQ(standalone(), Trust::kWarned);
   version_ = kEndMarkVersion - 1;
   EXPECT_EQ(member(), Trust::kWhole);
 }
@@ -254,6 +257,25 @@ TEST_F(TrustTest, AMarkWithoutRoomForItsContentsStopsNoWrite) {
   write(1);
   EXPECT_EQ(disk_.contents(kMark), "");
   EXPECT_EQ(member(), Trust::kWhole);
+}
+
+TEST_F(TrustTest, TheNameAloneShowsAMissingCleanStop) {
+  write(3);
+  ASSERT_TRUE(log_.clean_stop().ok());
+  disk_.overwrite("data/end-a0a1a2a3-1-1-stopped", "");
+  EXPECT_EQ(member(), Trust::kWhole);
+  keep_frames(2);
+  EXPECT_EQ(standalone(), Trust::kRefused);
+  EXPECT_EQ(member(), Trust::kDamaged);
+}
+
+TEST_F(TrustTest, ACopyMadeOfHardLinksIsNoticed) {
+  write(1);
+  ASSERT_TRUE(log_.start().ok());
+  write(1);
+  ASSERT_TRUE(disk_.remove("data/segment-0000000002.wal").ok());
+  ASSERT_TRUE(disk_.rename("data/end-a0a1a2a3-2-2-synced", kMark).ok());
+  EXPECT_EQ(member(), Trust::kDoubtful);
 }
 
 }  // namespace
