@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/log/recovered_sync.h"
 #include "storage/log/recovery_aside.h"
 #include "storage/log/segment.h"
 
@@ -64,12 +65,17 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
                                                 const RecoveredLog& recovered) {
   const std::string directory = options.directory;
   if (!recovered.segments.empty() && !recovered.end_is_synced) {
-    // What recovery read may only be in the page cache: sync it before anybody is served from it.
-    auto file =
-        files.open(join_path(directory, segment_file_name(recovered.segments.back().number)),
-                   OpenMode::kReadWrite);
-    if (!file.ok()) return file.status();
-    if (absl::Status status = (*file)->sync(); !status.ok()) return status;
+    const RecoveredLog::Segment& last = recovered.segments.back();
+    auto deferred =
+        sync_recovered_segment(files, join_path(directory, segment_file_name(last.number)),
+                               last.end, options.starts_unsynced);
+    if (!deferred.ok()) return deferred.status();
+    if (*deferred != nullptr) {
+      options.prepare = [sync = *std::move(deferred), prepare = std::move(options.prepare)] {
+        const absl::Status status = sync();
+        return status.ok() && prepare != nullptr ? prepare() : status;
+      };
+    }
   }
   auto spares = measure_spares(files, directory, recovered.spares);
   if (!spares.ok()) return spares.status();

@@ -34,10 +34,11 @@ struct WalOptions {
   uint64_t grow_bytes = 0;  // how far a segment's file may grow ahead of what is written
   uint64_t sector_bytes = kFrameUnitBytes;  // the disk's (SectorSize); a sync ends with a sector
   FsyncPolicy fsync = FsyncPolicy::kAlways;
-  bool marks_end = false;   // keeps an end mark (end_mark.h)
-  uint64_t keep_bytes = 0;  // retention beyond what the newest snapshot needs
-  size_t max_spares = 2;    // retired segments kept to be overwritten
-  size_t held_spares = 0;   // of these, how many are overwritten only when the disk is full
+  bool marks_end = false;        // keeps an end mark (end_mark.h)
+  bool starts_unsynced = false;  // also if a full disk cannot sync what was recovered
+  uint64_t keep_bytes = 0;       // retention beyond what the newest snapshot needs
+  size_t max_spares = 2;         // retired segments kept to be overwritten
+  size_t held_spares = 0;        // of these, how many are overwritten only when the disk is full
   std::array<uint8_t, 16> kernel_boot{};  // the kernel's boot id, zeros where unknown
   uint64_t (*monotonic_us)() = nullptr;   // to time the syncs for INFO; null: they are not
   // Called on the writing thread before the first write; may be null. If it, or the write after it,

@@ -80,6 +80,18 @@ class Standalone(Servers):
             node.start()
             self.assertEqual(self.keys(node), 50, calls)
 
+    def test_it_serves_unsynced_records_on_a_full_disk_and_goes_on_when_there_is_room(self):
+        node = self.node("unsynced")
+        node.command += ["--fsync", "never"]
+        node.start()
+        self.write(node)
+        for times in ("always", 2):
+            node.kill()
+            node.environment["KVORUM_FAIL_POINTS"] = f"wal.sync:times:{times}=enospc"
+            node.start()
+            self.assertEqual(self.keys(node), 50)
+        wait_for(lambda: node.ask("SET", "more", 1), "it takes writes")
+
 
 class Members(Servers):
     def setUp(self):

@@ -217,9 +217,12 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
 absl::Status Persistence::start_log(Loader::Result result) {
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
   storage::FileSystem& files = host_.file_system();
-  absl::StatusOr<std::unique_ptr<storage::Wal>> wal =
-      storage::Wal::start(files, wal_options(options_, host_, directory_, sector_bytes_),
-                          directory_.identity, result.log);
+  storage::WalOptions settings = wal_options(options_, host_, directory_, sector_bytes_);
+  // A member or a region would tell the others that it has synced all of its log.
+  settings.starts_unsynced =
+      !holds_region(changes_.keyspace()) &&
+      (!cluster().has_peers() || options_.fsync != storage::FsyncPolicy::kAlways);
+  auto wal = storage::Wal::start(files, std::move(settings), directory_.identity, result.log);
   if (!wal.ok()) return wal.status();
   const storage::Identity found = directory_.identity;
   if ((*wal)->begun()) {
