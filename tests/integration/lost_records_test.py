@@ -92,6 +92,16 @@ class Standalone(Servers):
             self.assertEqual(self.keys(node), 50)
         wait_for(lambda: node.ask("SET", "more", 1), "it takes writes")
 
+    def test_files_that_are_deleted_under_it_raise_an_alarm_and_a_backup_saves_the_data(self):
+        node, saved = self.node("deleted"), self.node("saved")
+        node.start()
+        self.write(node)
+        shutil.rmtree(self.root / node.name)
+        wait_for(lambda: "ALARM: the files of" in node.log(), "it notices")
+        node.ask("BACKUP", str(self.root / saved.name))
+        saved.start()
+        self.assertEqual(self.keys(saved), 50)
+
 
 class Members(Servers):
     def setUp(self):

@@ -280,6 +280,7 @@ bool Persistence::step(SpareTime& time) {
   if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
   if (left_region_at_ != storage::Lsn{0}) update_fsync();
   const bool another_plan = room_.tick();
+  if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
@@ -318,6 +319,16 @@ void Persistence::tell_of_waiting() {
   host_.log(LogLevel::kWarning,
             "little room is left on the disk: writes wait until a snapshot has been taken and "
             "old log removed");
+}
+
+// Writes to a deleted file succeed, and are lost with the process. The node keeps running, as its
+// memory may be the only copy.
+void Persistence::report_deleted_files() {
+  if (clock_.monotonic_us() < next_deleted_log_us_) return;
+  next_deleted_log_us_ = clock_.monotonic_us() + kWaitLogIntervalUs;
+  host_.log(LogLevel::kError, base::concat("ALARM: the files of ", directory_.path,
+                                           " were deleted or moved: send BACKUP before this node "
+                                           "stops, and start it on that backup"));
 }
 
 bool Persistence::may_try_snapshot() const {

@@ -174,6 +174,7 @@ class Persistence {
   std::optional<storage::SnapshotInfo> cut(bool another_node) const;
   bool step_backup(SpareTime& time);
   void tell_of_waiting();
+  void report_deleted_files();
   bool may_try_snapshot() const;
   void snapshot_taken(const SnapshotTaker::Outcome& outcome);
   // True while a snapshot is being written, or old log and snapshots are being removed. A snapshot
@@ -214,6 +215,7 @@ class Persistence {
   int64_t started_us_ = 0, failed_us_ = 0, last_check_us_ = 0;  // monotonic
   int64_t retry_us_ = 0;          // how long to wait after one has failed
   int64_t next_wait_log_us_ = 0;  // the next log line that says that writes wait
+  int64_t next_deleted_log_us_ = 0;
 };
 
 }  // namespace kvorum::server

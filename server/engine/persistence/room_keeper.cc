@@ -4,6 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include "storage/log/directory_files.h"
+#include "storage/log/segment.h"
+
 namespace kvorum::server {
 namespace {
 
@@ -30,12 +33,21 @@ bool RoomKeeper::tick() {
     looking_ = true;
     next_look_us_ = clock_.monotonic_us() + kLookIntervalUs;
     auto free = std::make_shared<absl::StatusOr<uint64_t>>();
+    auto deleted = std::make_shared<bool>();
     host_.run(
         Lane::kBackground,
-        [&files = host_.file_system(), directory = log_.directory(), free] {
+        [&files = host_.file_system(), directory = log_.directory(), free, deleted] {
           *free = files.free_bytes(directory);
+          *deleted =
+              absl::IsNotFound(files
+                                   .open(storage::join_path(directory, storage::kIdentityName),
+                                         storage::OpenMode::kRead)
+                                   .status());
         },
-        [this, free] { looked(*free); });
+        [this, free, deleted] {
+          files_are_deleted_ = *deleted;
+          looked(*free);
+        });
   }
   return std::exchange(changed_, false);
 }

@@ -52,6 +52,8 @@ class RoomKeeper {
   uint64_t snapshot_bytes() const;
   // How much of the disk something else may take without disturbing the log.
   uint64_t room_for_others() const;
+  // The last look at the disk found the data directory, or its identity file, gone.
+  bool files_are_deleted() const { return files_are_deleted_; }
 
  private:
   struct Cut {
@@ -80,7 +82,7 @@ class RoomKeeper {
   uint64_t appended_bytes_ = 0;  // to the log, when the plan was made
   // Of the snapshot that was begun last, and of the newest finished one if this process took it.
   Cut next_cut_, newest_cut_;
-  bool looking_ = false, changed_ = false;
+  bool looking_ = false, changed_ = false, files_are_deleted_ = false;
   int64_t next_look_us_ = 0, next_excess_us_ = 0;  // monotonic
 };
 
