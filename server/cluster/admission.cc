@@ -145,7 +145,7 @@ void Admission::start(Loader::Result result, bool newborn) {
   cluster_.start(std::move(start));
 }
 
-// The log's membership is in force; the options only seed the first start.
+// The log's members are in force; `peers` only seeds the first start.
 void Admission::warn_of_difference(const replication::Membership& membership) const {
   if (!names_peers(options_)) return;
   if (!birth_.has_value() && membership.members.size() == 1) {
@@ -155,18 +155,15 @@ void Admission::warn_of_difference(const replication::Membership& membership) co
     return;
   }
   replication::Membership configured = configured_membership(options_);
-  configured.version = membership.version;
   for (replication::Member& member : configured.members) {
     const replication::Member* known = membership.find(member.id);
     if (known != nullptr) member.instance = known->instance;
     if (known != nullptr) member.voter = known->voter;
     if (known != nullptr) member.stays_learner = known->stays_learner;
   }
-  if (configured == membership) return;
+  if (configured.members == membership.members) return;
   host_.log(LogLevel::kWarning,
-            "the options of [cluster] differ from the membership in the log, which is in "
-            "force: peers, write-quorum, divergence and the times only count at the first "
-            "start");
+            "peers differs from the members in the log, which hold: change them with MEMBER");
 }
 
 // The founding record is the first in every log of the cluster, and is committed from the

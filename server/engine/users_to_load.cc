@@ -27,7 +27,10 @@ absl::StatusOr<UserRules> users_to_load(Node& node, const Session& session) {
   if (options.aclfile.empty()) return absl::FailedPreconditionError(std::string(kNoUserFile));
   absl::StatusOr<UserRules> users =
       read_user_file(node.host().file_system(), options, node.access().users().rule_context());
-  if (users.ok()) return users;
+  if (users.ok()) {
+    node.access().users().file_is_loading(*users);
+    return users;
+  }
   return absl::InvalidArgumentError(
       base::concat("Error loading ACLs, no user was changed: ", users.status().message()));
 }

@@ -27,6 +27,7 @@
 // |    | followers tell the leader that a client's write was lost |
 // |    | the write quorum, divergence and the timing can change |
 // |    | snapshots say where earlier terms ended |
+// |    | nodes report edits of their files; the log notes which were applied |
 #pragma once
 
 #include <cstdint>

@@ -24,6 +24,8 @@ inline constexpr std::string_view kClaimName = "kvorum-claim";
 // Has the checksum of the last dump.rdb that this server wrote.
 inline constexpr std::string_view kDumpChecksumName = "kvorum-dump";
 inline constexpr std::string_view kUnfinishedDumpName = "kvorum-dump.tmp";
+// What the node's configuration said when it was last read.
+inline constexpr std::string_view kSettingsReadName = "settings-read";
 // The root of a fresh ext4 volume has it.
 inline constexpr std::string_view kLostAndFoundName = "lost+found";
 

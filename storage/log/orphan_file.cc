@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/frame.h"
 #include "storage/log/record.h"
 #include "storage/log/segment.h"
@@ -177,17 +178,12 @@ absl::StatusOr<std::string> write_orphan_file(FileSystem& files, const std::stri
 
 absl::StatusOr<std::string> read_orphan_file(FileSystem& files, const std::string& path,
                                              const Identity& identity, bool* mergeable) {
-  const auto file = files.open(path, OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  const auto size = (*file)->size();
-  if (!size.ok()) return size.status();
-  std::string contents(*size, '\0');
-  const auto read = (*file)->read_at(0, contents.data(), contents.size());
-  if (!read.ok()) return read.status();
+  const auto contents = read_whole_file(files, path);
+  if (!contents.ok()) return contents.status();
   std::string records;
   FrameHeader header;
-  for (size_t at = 0; at < *read; at += frame_bytes(header.payload_bytes)) {
-    const std::string_view rest = std::string_view(contents).substr(at, *read - at);
+  for (size_t at = 0; at < contents->size(); at += frame_bytes(header.payload_bytes)) {
+    const std::string_view rest = std::string_view(*contents).substr(at);
     const bool valid = decode_frame_header(identity.instance, rest, header) == FrameError::kNone &&
                        check_frame_payload(identity.instance, header, rest) == FrameError::kNone &&
                        header.offset == at;

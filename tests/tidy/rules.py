@@ -23,7 +23,8 @@ NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/commands/"]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys access persistence"
 CLUSTER_ROOMS = (
-    "wire links view members leadership shipping merge pubsub requests core forwarding commands"
+    "wire links view members leadership shipping merge pubsub requests settings core forwarding "
+    "commands"
 )
 REGION_ROOMS = "state transport time backlog merge writes joining links core commands"
 MIGRATION_ROOMS = "changes feed source transfer core commands"

@@ -32,6 +32,8 @@ void member_upgrade_command(CommandContext& context);
 void set_membership_options(CommandContext& context);
 // The reply shows them, so it waits until a change of them is committed.
 void depend_on_membership_options(CommandContext& context);
+// After CONFIG REWRITE, whose changes are no edit of the file.
+void note_rewritten_options(Node& node);
 
 // operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
 // returns false if this node has to answer; else it sees to the reply.

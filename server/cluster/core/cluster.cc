@@ -76,7 +76,10 @@ Cluster::Cluster(Node& node)
       succession_(*this, driver_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
                     clock_, log_),
-      keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()) {}
+      keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()),
+      file_edits_(node, *this, [this](const replication::Membership& changed) {
+        driver_.change_membership(changed);
+      }) {}
 
 Cluster::~Cluster() = default;
 
@@ -130,6 +133,7 @@ void Cluster::start(ClusterStart start) {
   membership_changed();
   driver_.warn_of_damage();
   orphan_offer_.start();
+  file_edits_.start();
   driver_.update_status();
   tick();
 }
@@ -218,6 +222,7 @@ void Cluster::tick() {
   subscriber_reports_.tick();
   message_sender_.tick();
   orphan_offer_.step();
+  file_edits_.tick();
   // Earlier records are neither in memory nor in the log's files: no follower can be sent them.
   driver_.replica().compacted(
       std::min(log_.wal().oldest_lsn().previous(), log_.recent().base().lsn));
@@ -503,6 +508,12 @@ void Cluster::handle(Session& session, const peer::SnapshotWanted& wanted) {
 void Cluster::handle(Session&, const peer::Sync& sync) {
   if (started()) driver_.sync_for_leader(sync.through);
 }
+
+void Cluster::handle(Session& session, const peer::Edits& edits) {
+  file_edits_.receive(session.peer, edits);
+}
+
+void Cluster::handle(Session&, const peer::Edited& answer) { file_edits_.receive(answer); }
 
 void Cluster::handle(Session& session, peer::Commands& commands) {
   listener_->receive(session, std::move(commands));

@@ -31,6 +31,7 @@
 #include "server/cluster/requests/busy_nodes.h"
 #include "server/cluster/requests/cluster_pause.h"
 #include "server/cluster/requests/node_requests.h"
+#include "server/cluster/settings/file_edits.h"
 #include "server/cluster/shipping/shipper.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
 #include "server/cluster/view/cluster_view.h"
@@ -65,6 +66,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // nodes, unless it has one. Blocks. kUnavailable: in a moment. REQUIRES: it leads.
   [[nodiscard]] absl::Status found_alone(const replication::Membership& first);
   void options_changed();
+  FileEdits& file_edits() { return file_edits_; }
 
   // --- Time.
   // The readings of this node's clocks. Returns the cluster's time of day.
@@ -147,6 +149,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void handle(Session& session, const peer::SnapshotAck& ack);
   void handle(Session& session, const peer::SnapshotWanted& wanted);
   void handle(Session& session, const peer::Sync& sync);
+  void handle(Session& session, const peer::Edits& edits);
+  void handle(Session& session, const peer::Edited& answer);
   void handle(Session& session, peer::Commands& commands);
   void handle(Session& session, const peer::Replies& replies);
   void handle(Session& session, const peer::Messages& messages);
@@ -197,6 +201,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   Succession succession_;
   MemberWatch member_watch_;
   KeyspaceCheck keyspace_check_;
+  FileEdits file_edits_;
 };
 
 }  // namespace kvorum::server

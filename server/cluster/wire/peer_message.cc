@@ -116,6 +116,23 @@ Message decode_sync(FieldReader& fields, const storage::Incarnation&) {
   return Sync{fields.named<Lsn>("through")};
 }
 
+Message decode_edits(FieldReader& fields, const storage::Incarnation&) {
+  Edits edits;
+  edits.of_users = fields.flag("of users");
+  edits.serial = fields.number<uint64_t>("serial");
+  edits.digests_before = fields.bytes("digests before");
+  edits.values = fields.bytes("values");
+  return edits;
+}
+
+Message decode_edited(FieldReader& fields, const storage::Incarnation&) {
+  Edited edited;
+  edited.serial = fields.number<uint64_t>("serial");
+  edited.record = fields.position("record");
+  edited.outcome = fields.bytes("outcome");
+  return edited;
+}
+
 Message decode_timeout_now(FieldReader& fields, const storage::Incarnation&) {
   replication::Message message = message_of(MessageKind::kTimeoutNow, fields);
   message.wall_us = fields.number<int64_t>("wall clock");
@@ -476,6 +493,8 @@ constexpr Word kWords[] = {
     {kSnapshotAck, decode_snapshot_ack},
     {kSnapshotWanted, decode_snapshot_wanted},
     {kSync, decode_sync},
+    {kEdits, decode_edits},
+    {kEdited, decode_edited},
     {kDigest, decode_digest},
     {kDiffers, decode_differs},
     {kOrphans, decode_orphans},

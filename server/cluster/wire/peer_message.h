@@ -91,6 +91,21 @@ struct Sync {
   storage::Lsn through{0};
 };
 
+// A node's files have changed since it last read them (file_edits.h).
+struct Edits {
+  static constexpr uint32_t kSince = 13;
+  bool of_users = false;               // or else of options
+  uint64_t serial = 0;                 // of the last reading
+  std::string digests_before, values;  // see pack_settings
+};
+
+// The leader's answer: the edits are settled once `record` is committed.
+struct Edited {
+  uint64_t serial = 0;
+  storage::Position record;
+  std::string outcome;  // for the log
+};
+
 // A differing node asks for a snapshot of at least this lsn, for its keyspace alone.
 struct SnapshotWanted {
   storage::Lsn at_least{0};
@@ -305,11 +320,12 @@ struct Part {
   std::string bytes;
 };
 
-using Message = std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members,
-                             SnapshotChunk, SnapshotAck, SnapshotWanted, Commands, Replies,
-                             Messages, MessagesAck, Forward, Relay, Gone, Alive, Recall, ReadIndex,
-                             ReadIndexAck, Published, Subscribers, Used, DigestReport, Differs,
-                             Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync, Part>;
+using Message =
+    std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
+                 SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
+                 Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
+                 DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
+                 Edits, Edited, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

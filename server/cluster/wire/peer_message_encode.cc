@@ -168,6 +168,21 @@ struct Encode {
   std::string operator()(const Sync& sync) const {
     return FieldWriter(kSync, 1).number(sync.through.value()).take();
   }
+  std::string operator()(const Edits& edits) const {
+    return FieldWriter(kEdits, 4)
+        .flag(edits.of_users)
+        .number(edits.serial)
+        .bytes(edits.digests_before)
+        .bytes(edits.values)
+        .take();
+  }
+  std::string operator()(const Edited& edited) const {
+    return FieldWriter(kEdited, 4)
+        .number(edited.serial)
+        .position(edited.record)
+        .bytes(edited.outcome)
+        .take();
+  }
   std::string operator()(const Commands& commands) const {
     return FieldWriter(kCommands, 5, commands.bytes.size())
         .number(commands.stream)

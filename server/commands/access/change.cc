@@ -11,6 +11,7 @@
 #include "server/engine/access/password.h"
 #include "server/engine/node.h"
 #include "server/engine/users_to_load.h"
+#include "storage/disk/whole_file.h"
 
 namespace kvorum::server {
 
@@ -129,8 +130,11 @@ void acl_save_command(CommandContext& context) {
   std::string text;
   for (const std::string& line : user_lines(context)) text += base::concat(line, "\n");
   absl::Status status = check_file_reads_back(context.node, text);
-  if (status.ok()) status = write_user_file(context.node.host().file_system(), path, text);
-  if (status.ok()) return context.reply.ok();
+  if (status.ok()) status = storage::replace_file(context.node.host().file_system(), path, text);
+  if (status.ok()) {
+    context.node.access().users().file_saved();
+    return context.reply.ok();
+  }
   context.reply.error(
       base::concat("ERR There was an error trying to save the ACLs: ", status.message()));
 }

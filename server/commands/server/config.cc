@@ -93,6 +93,7 @@ void config_rewrite_command(CommandContext& context) {
   }
   const absl::Status status = context.node.host().rewrite_configuration();
   if (status.ok()) {
+    note_rewritten_options(context.node);
     context.reply.ok();
   } else if (absl::IsFailedPrecondition(status)) {
     context.reply.error("ERR The server is running without a config file");

@@ -50,7 +50,7 @@ Logins::Logins(const Options& options, const TurnClock& clock, Users& users,
 bool Logins::default_is_open() { return accepts(kDefaultUser, {}); }
 
 bool Logins::accepts(std::string_view user, const Credential& credential) {
-  if (!users_.known()) return false;
+  if (!users_.known() || !users_.edit_allows(user, credential)) return false;
   const std::shared_ptr<Account> account = users_.find(user);
   return account != nullptr && account->user().accepts(credential, options_.requirepass);
 }
@@ -121,7 +121,7 @@ void Logins::review_remote(Session& session, std::string_view user, uint64_t id)
 // --- Changes.
 
 void Logins::review(Session* running) {
-  if (!users_.known()) return;
+  if (!users_.known() && !users_.in_log()) return;
   for (const auto& [id, session] : sessions_) {
     if (session->peer != storage::NodeId{0} || session->login.revoked) continue;
     if (session->login.credential.evidence == Evidence::kRescue) continue;

@@ -8,7 +8,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/access/user.h"
-#include "storage/disk/sized_bytes.h"
+#include "server/engine/options/settings.h"
 
 namespace kvorum::server {
 
@@ -138,40 +138,15 @@ absl::StatusOr<UserRules> configured_users(storage::FileSystem& files, const Opt
   return lines.finish();
 }
 
-absl::Status write_user_file(storage::FileSystem& files, const std::string& path,
-                             std::string_view text) {
-  const std::string temporary = base::concat(path, ".tmp");
-  const auto file = storage::create_anew(files, temporary);
-  if (!file.ok()) return file.status();
-  absl::Status status = (*file)->write_at(0, {&text, 1});
-  if (status.ok()) status = (*file)->sync();
-  if (status.ok()) status = files.rename(temporary, path);
-  if (!status.ok()) {
-    files.remove(temporary).IgnoreError();
-    return status;
-  }
-  const size_t slash = path.rfind('/');
-  return files.sync_directory(slash == std::string::npos ? "." : path.substr(0, slash + 1));
-}
-
-std::string pack_users(const UserRules& users) {
-  std::string bytes;
-  for (const auto& [name, rules] : users) {
-    storage::append_sized(name, bytes);
-    storage::append_sized(rules, bytes);
-  }
-  return bytes;
-}
+std::string pack_users(const UserRules& users) { return pack_settings(users); }
 
 std::optional<UserRules> unpack_users(std::string_view bytes) {
-  UserRules users;
-  for (std::string_view name, rules; !bytes.empty(); users.emplace(name, rules)) {
-    if (!storage::take_sized(bytes, name) || !storage::take_sized(bytes, rules) ||
-        !check_user_name(name).empty()) {
-      return std::nullopt;
-    }
+  std::optional<UserRules> users = unpack_settings(bytes);
+  if (!users.has_value() || !users->contains(kDefaultUser)) return std::nullopt;
+  for (const auto& [name, rules] : *users) {
+    if (!check_user_name(name).empty()) return std::nullopt;
   }
-  return users.contains(kDefaultUser) ? std::optional(std::move(users)) : std::nullopt;
+  return users;
 }
 
 }  // namespace kvorum::server

@@ -34,10 +34,6 @@ inline constexpr size_t kMaxUserFileBytes = size_t{16} << 20;
                                                          const Options& options,
                                                          const RuleContext& context);
 
-// Replaces the file, all or nothing.
-[[nodiscard]] absl::Status write_user_file(storage::FileSystem& files, const std::string& path,
-                                           std::string_view text);
-
 // How a follower sends the users of its file to the leader.
 [[nodiscard]] std::string pack_users(const UserRules& users);
 [[nodiscard]] std::optional<UserRules> unpack_users(std::string_view bytes);

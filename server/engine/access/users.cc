@@ -90,23 +90,38 @@ bool Users::refresh() {
   stamp_ = stamp;
   earlier_ = std::exchange(accounts_, {});
   if (in_log() && !marked_) set_mark(true);
-  if (in_log() && !std::exchange(compared_, true)) compare_with_files();
+  if (loading_.has_value() && *loading_ == all()) take_as_files(*std::move(loading_));
   return true;
 }
 
-void Users::compare_with_files() {
-  if (!in_files_ || all() == of_files_) return;
-  host_.log(LogLevel::kWarning,
-            base::concat("the users in the log differ from those of ",
-                         options_.aclfile.empty() ? "the configuration" : options_.aclfile,
-                         ", and win; change them with ACL SETUSER",
-                         options_.aclfile.empty() ? "" : " or ACL LOAD"));
+// --- The files.
+
+void Users::take_as_files(UserRules users) {
+  of_files_ = std::move(users);
+  loading_.reset();
+  ++file_updates_;
+}
+
+void Users::set_edited(const std::vector<std::string>& names) {
+  edited_.clear();
+  for (const std::string& name : names) {
+    const auto rules = of_files_.find(name);
+    edited_[name] =
+        rules == of_files_.end() ? nullptr : std::make_shared<Account>(name, 0, rules->second);
+  }
+}
+
+bool Users::edit_allows(std::string_view name, const Credential& credential) const {
+  const auto edited = edited_.find(name);
+  if (edited == edited_.end()) return true;
+  return edited->second != nullptr &&
+         edited->second->user().accepts(credential, options_.requirepass);
 }
 
 // --- The mark.
 
 bool Users::forget_mark() {
-  if (known()) return false;
+  if (in_log() || !marked_) return false;
   set_mark(false);
   return true;
 }
@@ -155,7 +170,6 @@ void Users::put_row(std::string_view name, Row row) {
 
 void Users::seed() {
   if (entry() != nullptr) return;
-  compared_ = true;
   for (const auto& [name, rules] : of_files_) put_row(name, {0, rules});
 }
 

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -33,8 +34,23 @@ class Users {
   [[nodiscard]] bool in_log() const { return stamp_.has_value(); }
   // The files have more to say than the option requirepass.
   [[nodiscard]] bool in_files() const { return in_files_; }
-  // False: the log has users, but they are not loaded. Nobody can log in.
-  [[nodiscard]] bool known() const { return in_log() || !marked_; }
+  // False: the log has users, but they are not loaded, or an edit of the files is about to change
+  // them. Nobody can log in.
+  [[nodiscard]] bool known() const { return in_log() ? !awaits_edit_ : !marked_; }
+
+  // --- The files.
+  // As this node has last read or written them.
+  [[nodiscard]] const UserRules& of_files() const { return of_files_; }
+  // How often ACL LOAD or ACL SAVE has replaced those.
+  [[nodiscard]] uint64_t file_updates() const { return file_updates_; }
+  void file_saved() { take_as_files(all()); }
+  // They count as read once the log has them.
+  void file_is_loading(UserRules users) { loading_ = std::move(users); }
+  // The files have changed these users, and the log has not yet.
+  void set_edited(const std::vector<std::string>& names);
+  void set_awaits_edit(bool awaits) { awaits_edit_ = awaits; }
+  // False if such an edit takes this login away.
+  [[nodiscard]] bool edit_allows(std::string_view name, const Credential& credential) const;
 
   // Null if there is no such user.
   [[nodiscard]] std::shared_ptr<Account> find(std::string_view name);
@@ -65,7 +81,7 @@ class Users {
   void put_row(std::string_view name, Row row);
   void change(std::string_view rows);
   void set_mark(bool marked);
-  void compare_with_files();
+  void take_as_files(UserRules users);
 
   Host& host_;
   const Options& options_;
@@ -73,7 +89,10 @@ class Users {
   const CommandLookup::Find find_command_;
   UserRules of_files_;
   bool in_files_ = false;
-  bool compared_ = false;
+  uint64_t file_updates_ = 0;
+  std::optional<UserRules> loading_;
+  Accounts edited_;  // as the files have them; null: deleted
+  bool awaits_edit_ = false;
   bool marked_ = false;                  // see storage/log/users_mark.h
   bool changed_ = false;                 // in the open record, whose stamp stays the same
   std::optional<storage::Stamp> stamp_;  // of the hash

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
@@ -61,6 +62,7 @@ std::string_view why_not_ready(Node& node) {
   if (node.shut_down().in_progress()) return "stopping";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
   if (cluster.removed()) return "no longer a member";
+  if (!node.access().users().known()) return "loading";
   if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;
   // The only voter still serves reads, and there is no other node to send clients to.
   if (node.log().disk_full()) return cluster.leads_alone() ? "" : "the disk is full";
@@ -105,6 +107,8 @@ std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
       {"backup_failed", "The last backup has failed.", !disk.backup.last_ok},
       {"out_of_memory", "Memory is above maxmemory and no key can be evicted: writes are refused.",
        member && node.options().values().maxmemory != 0 && node.eviction().out_of_memory()},
+      {"settings_differ", "This node's files differ from the users or options in force.",
+       member && !cluster_of(node).file_edits().differences().empty()},
       {"alarm_logged", "The log has a line that begins with ALARM, from the last five minutes.",
        watch.alarm_logged()},
   };

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/access/password.h"
 #include "server/engine/access/user_files.h"
+#include "storage/disk/whole_file.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -38,7 +39,7 @@ class UsersAtOneNode : public NodeFixture {
   void put_file(std::string_view text) {
     ASSERT_TRUE(host.disk.create_directory("/etc").ok());
     ASSERT_TRUE(host.disk.sync_directory("/").ok());
-    ASSERT_TRUE(write_user_file(host.disk, std::string(kFile), text).ok());
+    ASSERT_TRUE(storage::replace_file(host.disk, std::string(kFile), text).ok());
     set_option("aclfile", kFile);
   }
   std::string text_of(const std::string& path) {
@@ -138,20 +139,21 @@ TEST_F(UsersAtOneNode, UsersOutliveRestartsSnapshotsAndFlushAll) {
   EXPECT_EQ(say(logged_in("bob pw"), "SET b 1"), kOk);
 }
 
-TEST_F(UsersAtOneNode, TheFileSeedsTheLogAndThenTheLogWins) {
+TEST_F(UsersAtOneNode, TheFileSeedsTheLogAndAnUnchangedOneRollsNothingBack) {
   put_file("user bob on >first +ping\n");
   restart();
   tick();
   settle();
   EXPECT_TRUE(may_log_in("bob first"));
-  put_file("user bob on >second +ping\n");
+  ASSERT_EQ(say("ACL SETUSER bob resetpass >second"), kOk);
   restart();
-  EXPECT_TRUE(may_log_in("bob first"));
-  EXPECT_FALSE(may_log_in("bob second"));
-  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("the users in the log differ")));
-  ASSERT_EQ(say("ACL LOAD"), kOk);
+  tick();
   EXPECT_FALSE(may_log_in("bob first"));
   EXPECT_TRUE(may_log_in("bob second"));
+  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("files, and hold: user bob")));
+  ASSERT_EQ(say("ACL LOAD"), kOk);
+  EXPECT_TRUE(may_log_in("bob first"));
+  EXPECT_FALSE(may_log_in("bob second"));
 }
 
 TEST_F(UsersAtOneNode, AFileIsReadHoweverItWasSaved) {

@@ -1,0 +1,36 @@
+// The cluster's part of CONFIG.
+#include "base/text.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/members/membership_change.h"
+#include "server/engine/option_changes.h"
+
+namespace kvorum::server {
+
+void set_membership_options(CommandContext& context) {
+  OptionTable wanted = context.node.options();
+  const OptionChanges changes = read_option_changes(wanted, context.arguments, OptionScope::kNode);
+  if (!changes.error.empty()) return context.reply.error(changes.error);
+  set_options(wanted, changes.own);
+  Cluster& cluster = cluster_of(context.node);
+  const auto changed = change_options(cluster.replica(), wanted.values());
+  if (!changed.ok()) {
+    return context.reply.error(config_set_failure(base::lower(context.arguments[2]),
+                                                  base::view(changed.status().message())));
+  }
+  // Also if nothing changes: a new leader may have other values, unless this record is committed.
+  context.keys.made_record(cluster.driver().change_membership(*changed));
+  context.reply.ok();
+}
+
+void depend_on_membership_options(CommandContext& context) {
+  const Cluster& cluster = cluster_of(context.node);
+  if (cluster.leads() &&
+      !cluster.membership().same_options(cluster.replica().committed_membership())) {
+    context.keys.depend_on(cluster.replica().membership_lsn());
+  }
+}
+
+void note_rewritten_options(Node& node) { cluster_of(node).file_edits().options_rewritten(); }
+
+}  // namespace kvorum::server

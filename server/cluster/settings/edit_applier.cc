@@ -1,0 +1,172 @@
+#include "server/cluster/settings/edit_applier.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/cluster/members/membership_change.h"
+#include "server/cluster/settings/file_settings.h"
+#include "server/engine/access/access.h"
+#include "server/engine/node.h"
+#include "server/engine/options/membership_options.h"
+#include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/shared_options.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+namespace {
+
+// A string in the system database: for each setting its last edit, and who has reported that.
+constexpr std::string_view kEditsKey = "edits";
+
+std::optional<std::string_view> setting_in(const SettingValues& settings, std::string_view name) {
+  const auto found = settings.find(name);
+  return found == settings.end() ? std::nullopt : std::optional<std::string_view>(found->second);
+}
+
+class EditApplier {
+ public:
+  EditApplier(Node& node, const ClusterView& cluster, const ProposeMembership& propose,
+              storage::NodeId from, const peer::Edits& edits, SettingValues before,
+              SettingValues values)
+      : node_(node),
+        cluster_(cluster),
+        propose_(propose),
+        from_(from),
+        edits_(edits),
+        before_(std::move(before)),
+        values_(std::move(values)) {}
+
+  std::optional<peer::Edited> run();
+
+ private:
+  bool is_member() const { return node_.cluster_interface().storage().has_peers(); }
+  bool note_report(const std::string& name);
+  // False: not now.
+  bool change_users();
+  bool change_options();
+  bool change_membership(const OptionTable& wanted);
+
+  Node& node_;
+  const ClusterView& cluster_;
+  const ProposeMembership& propose_;
+  const storage::NodeId from_;
+  const peer::Edits& edits_;
+  const SettingValues before_, values_;
+  SettingValues reports_;  // of kEditsKey
+  std::vector<std::string> fresh_, repeated_;
+  std::string refusal_;
+};
+
+std::optional<peer::Edited> EditApplier::run() {
+  const storage::Entry* stored = node_.keyspace().find(storage::kSystemDatabase, kEditsKey);
+  if (stored != nullptr && stored->type() == storage::ValueType::kString) {
+    reports_ = unpack_settings(stored->string()).value_or(SettingValues());
+  }
+  for (std::string& name : edited_names(before_, values_)) {
+    std::vector<std::string>& names = note_report(name) ? fresh_ : repeated_;
+    names.push_back(std::move(name));
+  }
+  if (!(edits_.of_users ? change_users() : change_options())) return std::nullopt;
+  if (cluster_.version() >= peer::Edits::kSince && (node_.log().record_open() || is_member())) {
+    const std::string bytes = pack_settings(reports_);
+    node_.keys().change({.kind = storage::EffectKind::kSet,
+                         .database = storage::kSystemDatabase,
+                         .key = kEditsKey,
+                         .value = bytes});
+  }
+  node_.access().refresh();
+  if (node_.log().record_open()) node_.log().seal();
+  std::string outcome = fresh_.empty() ? "nothing new" : "applied: " + list_of_names(fresh_);
+  if (!repeated_.empty()) outcome += "; applied earlier: " + list_of_names(repeated_);
+  return peer::Edited{edits_.serial, node_.log().last(), outcome + refusal_};
+}
+
+// True if the edit is new. A node that reports the same one after another reading has made it
+// again.
+bool EditApplier::note_report(const std::string& name) {
+  const std::string edit = digest_of_setting(base::concat(
+      setting_in(before_, name).value_or(""), " ", setting_in(values_, name).value_or("\n")));
+  const std::string node = base::concat(" ", from_.value(), ":");
+  const std::string report = base::concat(node, edits_.serial, ";");
+  std::string& row = reports_[base::concat(edits_.of_users ? "user " : "option ", name)];
+  if (row.starts_with(edit) && row.find(report) != std::string::npos) return false;
+  const bool fresh = !row.starts_with(edit) || row.find(node) != std::string::npos;
+  row = (fresh ? edit : row) + report;
+  return fresh;
+}
+
+bool EditApplier::change_users() {
+  Users& users = node_.access().users();
+  const UserRules present = users.all();
+  std::vector<std::string> names = fresh_;
+  // The node's other users have held only there, and would be lost when the log gets its first.
+  if (!users.in_log() && !users.in_files()) names = edited_names({}, values_);
+  std::erase_if(names, [&](const std::string& name) {
+    return setting_in(present, name) == setting_in(values_, name);
+  });
+  if (cluster_.version() < storage::kUsersVersion || !node_.region_status().writes_users) {
+    return names.empty();
+  }
+  for (const std::string& name : names) {
+    if (const auto rules = setting_in(values_, name)) {
+      users.put(name, *rules);
+    } else {
+      users.remove(name);
+    }
+  }
+  return true;
+}
+
+bool EditApplier::change_options() {
+  const bool member = is_member();
+  if (member && cluster_.version() < storage::kMembershipOptionsVersion) return false;
+  OptionTable wanted = node_.options();
+  OptionValues shared;
+  for (const std::string& name : fresh_) {
+    const Option* option = OptionTable::find(name);
+    const auto value = setting_in(values_, name);
+    if (option == nullptr ||
+        !wanted.set(*option, value.value_or(OptionTable::default_value(*option))).ok()) {
+      return false;  // a later build knows it
+    }
+    const bool logged =
+        node_.cluster_status().members > 1 || node_.shared_options().has_clusters_value(name);
+    if (is_shared(*option) && logged) shared[name] = value.value_or(kOwnValue);
+  }
+  if (member && !change_membership(wanted)) return false;
+  if (!shared.empty()) node_.shared_options().change(shared);
+  return true;
+}
+
+// A membership is a record of its own. The rest follows when that is committed.
+bool EditApplier::change_membership(const OptionTable& wanted) {
+  const auto changed = server::change_options(cluster_.replica(), wanted.values());
+  if (!changed.ok()) {
+    std::erase_if(fresh_, is_membership_option);
+    refusal_ = base::concat("; refused: ", changed.status().message());
+    return true;
+  }
+  if (*changed == cluster_.membership()) return true;
+  propose_(*changed);
+  return false;
+}
+
+}  // namespace
+
+std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
+                                        const ProposeMembership& propose, storage::NodeId from,
+                                        const peer::Edits& edits) {
+  if (!node.may_remove_keys() || node.log().record_open() ||
+      node.cluster_status().membership_busy || cluster.membership().find(from) == nullptr) {
+    return std::nullopt;
+  }
+  auto before = unpack_settings(edits.digests_before);
+  auto values = edits.of_users ? unpack_users(edits.values) : unpack_settings(edits.values);
+  if (!before.has_value() || !values.has_value()) return std::nullopt;
+  return EditApplier(node, cluster, propose, from, edits, *std::move(before), *std::move(values))
+      .run();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,223 @@
+#include "server/cluster/settings/file_edits.h"
+
+#include <memory>
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/access/access.h"
+#include "server/engine/node.h"
+#include "server/engine/options/membership_options.h"
+#include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/shared_options.h"
+#include "storage/disk/whole_file.h"
+#include "storage/log/directory_files.h"
+#include "storage/log/segment.h"
+
+namespace kvorum::server {
+namespace {
+
+constexpr int64_t kEditRetryUs = 200'000;
+
+size_t slot_of(SettingKind kind) { return static_cast<size_t>(kind); }
+
+SettingValues named_cluster_options(const OptionTable& table) {
+  SettingValues values;
+  for (const Option& option : OptionTable::options()) {
+    if (!is_shared(option) && !is_membership_option(option.name)) continue;
+    if (table.has_origin(option) || !table.is_default(option)) {
+      values.emplace(option.name, table.get(option));
+    }
+  }
+  return values;
+}
+
+}  // namespace
+
+FileEdits::FileEdits(Node& node, const ClusterView& cluster, ProposeMembership propose)
+    : node_(node),
+      cluster_(cluster),
+      propose_(std::move(propose)),
+      options_(named_cluster_options(node.options())) {}
+
+const SettingValues& FileEdits::of_files(SettingKind kind) const {
+  return kind == SettingKind::kUsers ? node_.access().users().of_files() : options_;
+}
+
+std::string FileEdits::path() const {
+  return storage::join_path(node_.log().directory(), storage::kSettingsReadName);
+}
+
+void FileEdits::start() {
+  const auto bytes = storage::read_whole_file(node_.host().file_system(), path());
+  const auto stored = decode_settings_read(bytes.value_or(""), cluster_.identity().instance);
+  if (stored.has_value()) read_ = *stored;
+  for (const SettingKind kind : kSettingKinds) stored ? find_edits(kind) : note_as_read(kind);
+}
+
+void FileEdits::find_edits(SettingKind kind) {
+  const bool of_users = kind == SettingKind::kUsers;
+  const Options& options = node_.options().values();
+  const SettingValues& values = of_files(kind);
+  SettingValues before = read_[slot_of(kind)].digests;
+  if (!of_users) {
+    // Dropping a line that had the default changes nothing.
+    std::erase_if(before, [&](const auto& each) {
+      const Option* option = OptionTable::find(each.first);
+      return option == nullptr ||
+             (!values.contains(each.first) &&
+              each.second == digest_of_setting(OptionTable::default_value(*option)));
+    });
+  } else if (options.aclfile.empty() && options.user_lines.empty()) {
+    // A forgotten option must not open the default user of the whole cluster.
+    before[std::string(kDefaultUser)] = digest_of_setting(values.find(kDefaultUser)->second);
+  }
+  const std::vector<std::string> names = edited_names(before, values);
+  if (names.empty()) return;
+  pending_[slot_of(kind)] = Pending{
+      {of_users, read_[slot_of(kind)].serial, pack_settings(before), pack_settings(values)}};
+  if (!of_users) return;
+  // For a while clients get -LOADING. They would give up if their new password were called wrong.
+  node_.access().users().set_edited(names);
+  node_.access().users().set_awaits_edit(true);
+  logins_wait_until_us_ = node_.clock().monotonic_us() + 1000 * options.write_timeout_ms;
+}
+
+void FileEdits::serve_others() {
+  for (const auto& [sender, edits] : std::exchange(received_, {})) {
+    const auto answer = apply_edits(node_, cluster_, propose_, sender.first, edits);
+    PeerLink* link = cluster_.ready_link(sender.first);
+    if (answer.has_value() && link != nullptr) link->send(*answer);
+  }
+}
+
+void FileEdits::tick() {
+  if (!received_.empty()) serve_others();
+  const int64_t now_us = node_.clock().monotonic_us();
+  const uint64_t updates = node_.access().users().file_updates();
+  if (std::exchange(user_file_updates_, updates) != updates) note_as_read(SettingKind::kUsers);
+  bool settled = true;
+  for (const SettingKind kind : kSettingKinds) {
+    std::optional<Pending>& pending = pending_[slot_of(kind)];
+    if (pending.has_value()) pursue(kind, *pending);
+    settled &= !pending.has_value();
+  }
+  if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
+  if (unsaved_ && !saving_ && now_us >= retry_save_us_ && !node_.log().disk_full()) save();
+  if (compared_ || !settled || cluster_.leader() == storage::kNobody ||
+      node_.log().applied().term != cluster_.term()) {
+    return;
+  }
+  compared_ = true;
+  if (const std::vector<std::string> names = differences(); !names.empty()) {
+    node_.host().log(
+        LogLevel::kWarning,
+        base::concat("the cluster's settings differ from this node's files, and hold: ",
+                     list_of_names(names)));
+  }
+}
+
+void FileEdits::pursue(SettingKind kind, Pending& pending) {
+  if (pending.answer.has_value()) {
+    const storage::Position record = pending.answer->record;
+    if (node_.log().commit() < record || node_.log().applied() < record) return;
+    if (cluster_.replica().log().ever_contained(record)) {
+      node_.host().log(
+          LogLevel::kInfo,
+          base::concat("the ", pending.edits.of_users ? "users" : "options",
+                       " in this node's files were edited; ", pending.answer->outcome));
+      return note_as_read(kind);
+    }
+    pending.answer.reset();
+  }
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (now_us < pending.ask_us || node_.cluster_status().membership_busy) return;
+  if (cluster_.leads()) {
+    pending.answer =
+        apply_edits(node_, cluster_, propose_, cluster_.identity().node, pending.edits);
+  } else {
+    PeerLink* link = cluster_.link_since(cluster_.leader(), peer::Edits::kSince);
+    if (link == nullptr || link->full()) return;
+    link->send_bulk(pending.edits);
+  }
+  pending.ask_us = now_us + kEditRetryUs;
+}
+
+void FileEdits::receive(const peer::Edited& answer) {
+  for (std::optional<Pending>& pending : pending_) {
+    if (pending && pending->edits.serial == answer.serial && !pending->answer) {
+      pending->answer = answer;
+    }
+  }
+}
+
+void FileEdits::note_as_read(SettingKind kind) {
+  SettingsRead& read = read_[slot_of(kind)];
+  read = {node_.host().random(), of_files(kind)};
+  for (auto& [name, value] : read.digests) value = digest_of_setting(value);
+  pending_[slot_of(kind)].reset();
+  unsaved_ = true;
+  if (kind != SettingKind::kUsers) return;
+  node_.access().users().set_edited({});
+  if (logins_wait_until_us_.has_value()) admit_logins();
+}
+
+void FileEdits::admit_logins() {
+  logins_wait_until_us_.reset();
+  node_.access().users().set_awaits_edit(false);
+  node_.access().logins().review(nullptr);
+}
+
+void FileEdits::save() {
+  unsaved_ = false;
+  saving_ = true;
+  auto status = std::make_shared<absl::Status>();
+  node_.host().run(
+      Lane::kBackground,
+      [&files = node_.host().file_system(), path = path(), status,
+       bytes = encode_settings_read(read_, cluster_.identity().instance)] {
+        *status = storage::replace_file(files, path, bytes);
+      },
+      [this, status] {
+        saving_ = false;
+        if (status->ok()) return;
+        unsaved_ = true;
+        if (std::exchange(retry_save_us_, node_.clock().monotonic_us() + 1'000'000) != 0) return;
+        node_.host().log(
+            LogLevel::kWarning,
+            base::concat("cannot note what the configuration says: ", status->message()));
+      });
+}
+
+void FileEdits::options_rewritten() {
+  const OptionTable& table = node_.options();
+  SettingValues rewritten = named_cluster_options(table);
+  for (const auto& [name, value] : options_) {
+    // At the next start a flag overrides the file again.
+    if (table.origin(*OptionTable::find(name)).starts_with("--")) rewritten[name] = value;
+  }
+  options_ = std::move(rewritten);
+  if (cluster_.started()) note_as_read(SettingKind::kOptions);
+}
+
+std::vector<std::string> FileEdits::differences() const {
+  std::vector<std::string> names;
+  const bool member = node_.cluster_interface().storage().has_peers();
+  for (const auto& [name, value] : options_) {
+    const bool of_cluster =
+        is_membership_option(name) ? member : node_.shared_options().has_clusters_value(name);
+    if (of_cluster && node_.options().get(*OptionTable::find(name)) != value) names.push_back(name);
+  }
+  // An aclfile lists all users. Lines of the configuration speak only of those that they name.
+  const bool lists_all = !node_.options().values().aclfile.empty();
+  UserRules present = node_.access().users().all();
+  for (const auto& [name, rules] : of_files(SettingKind::kUsers)) {
+    const auto user = present.extract(name);
+    const bool named = lists_all || rules != User::unchanged_default().stored_text();
+    if (named && (user.empty() || user.mapped() != rules)) names.push_back("user " + name);
+  }
+  if (!lists_all) return names;
+  for (const auto& [name, rules] : present) names.push_back("user " + name);
+  return names;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,137 @@
+"""Users and options that an operator edits in a node's files. KVORUM_SERVER names the program."""
+
+import shutil
+import unittest
+
+from lost_records_test import Region, Servers, wait_for
+
+USERS = "user admin on >key ~* &* +@all\nuser app on >old ~* +@all\nuser gone on >pw +ping\n"
+EDITED = "user admin on >key ~* &* +@all\nuser app on >new ~* +@all\nuser default off\n"
+
+
+def admin(node, *words):
+    return node.ask_all(("AUTH", "admin", "key"), words)[1]
+
+
+def accepts(node, *login):
+    try:
+        return bool(node.ask("AUTH", *login) if login else node.ask("PING"))
+    except Exception as error:
+        if "WRONGPASS" in str(error) or "NOAUTH" in str(error):
+            return False
+        raise
+
+
+class Files(Servers):
+    def begin(self, count, options=""):
+        self.nodes = [self.node(name) for name in "abc"[:count]]
+        for node in self.nodes:
+            node.command.insert(1, str(self.root / f"{node.name}.conf"))
+            node.command += ["--aclfile", str(self.root / f"{node.name}.acl")]
+            self.edit(node, acl=USERS, conf=options)
+        Region("files", self.nodes).start()
+        wait_for(lambda: admin(self.nodes[0], "ACL", "SETUSER", "admin"), "the log has the users")
+        for node in self.nodes:
+            self.serves(node)
+            wait_for((self.root / node.name / "settings-read").exists, "the files are noted")
+        return self.nodes
+
+    def edit(self, node, **files):
+        for suffix, text in files.items():
+            (self.root / f"{node.name}.{suffix}").write_text(text)
+
+    def serves(self, node):
+        wait_for(lambda: admin(node, "INCR", "starts") and admin(node, "GET", "starts"),
+                 f"{node.name} serves")
+
+    def restart(self, node, **files):
+        node.stop()
+        self.edit(node, **files)
+        settled = node.log().count("files were edited") + len(files)
+        node.start()
+        wait_for(lambda: node.log().count("files were edited") >= settled, "the edit is settled")
+        for each in self.nodes:
+            self.serves(each)
+
+    def expect_edited(self, node):
+        logins = [("app", "new"), ("app", "old"), ("gone", "pw"), ()]
+        self.assertEqual([accepts(node, *each) for each in logins], [True, False, False, False])
+
+    def expect_option(self, name, value):
+        for node in self.nodes:
+            self.assertEqual(admin(node, "CONFIG", "GET", name)[1].decode(), value, node.name)
+
+
+class Users(Files):
+    def test_a_standalone_node_takes_the_edit_and_keeps_other_changes(self):
+        node, = self.begin(1)
+        admin(node, "ACL", "SETUSER", "added", "on", ">pw")
+        self.restart(node, acl=EDITED)
+        self.expect_edited(node)
+        self.assertTrue(accepts(node, "added", "pw"))
+        self.assertIn("applied: app, default, gone", node.log())
+
+    def test_an_edit_holds_everywhere_and_counts_once(self):
+        first, second, third = self.begin(3)
+        self.restart(first, acl=EDITED)
+        self.restart(second)
+        third.stop()
+        shutil.rmtree(self.root / third.name)
+        third.start()
+        for node in self.nodes:
+            self.serves(node)
+            self.expect_edited(node)
+        admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
+        self.restart(second, acl=EDITED)
+        self.assertTrue(accepts(second, "app", "newer"))
+        self.assertIn("files, and hold: user app\n", second.log())
+
+    def test_without_a_leader_the_file_already_excludes(self):
+        first, *others = self.begin(3, "write-timeout-ms 500\n")
+        for node in self.nodes:
+            node.kill()
+        self.edit(first, acl=EDITED)
+        first.start()
+        wait_for(lambda: accepts(first, "admin", "key"), "it takes logins")
+        for login in [("AUTH", "app", "old"), ("AUTH", "gone", "pw"), ("PING",)]:
+            with self.assertRaisesRegex(Exception, "WRONGPASS|NOAUTH|CLUSTERDOWN"):
+                first.ask(*login)
+        others[0].start()
+        wait_for(lambda: accepts(others[0], "app", "new"), "the edit arrives")
+
+    def test_what_was_loaded_or_saved_is_no_edit(self):
+        first, second, _ = self.begin(3)
+        self.edit(first, acl=EDITED)
+        admin(first, "ACL", "LOAD")
+        admin(second, "ACL", "SAVE")
+        admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
+        for node in (first, second):
+            self.restart(node)
+            self.assertTrue(accepts(node, "app", "newer"))
+
+
+class Options(Files):
+    def test_edited_options_hold_and_unchanged_or_rewritten_ones_roll_nothing_back(self):
+        first, second, third = self.begin(3, "write-quorum 1\n")
+        self.restart(first, conf="write-quorum majority\nmaxmemory 50000000\n")
+        self.restart(second)
+        self.expect_option("write-quorum", "majority")
+        self.expect_option("maxmemory", "50000000")
+        admin(third, "CONFIG", "REWRITE")
+        admin(third, "CONFIG", "SET", "write-quorum", "2")
+        self.restart(third)
+        self.restart(first, conf="write-quorum majority\n")
+        self.assertNotIn("were edited", second.log() + third.log())
+        self.expect_option("write-quorum", "2")
+        self.assertEqual(admin(second, "CONFIG", "GET", "maxmemory")[1], b"0")
+
+    def test_an_edit_that_does_not_fit_the_cluster_is_refused(self):
+        first, *_ = self.begin(3)
+        admin(first, "CONFIG", "SET", "election-timeout-ms", 600, "heartbeat-ms", 150)
+        self.restart(first, conf="election-timeout-ms 400\n")
+        self.expect_option("election-timeout-ms", "600")
+        self.assertIn("refused: heartbeat-ms (150) must be less", first.log())
+
+
+if __name__ == "__main__":
+    unittest.main()
