@@ -266,6 +266,13 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
     if (!status.ok())
       return {.error = config_set_failure(named.name, base::view(status.message()))};
   }
+  // The other nodes still have the old secret.
+  const std::string& secret = options.values().cluster_secret;
+  const auto new_secret = changes.own.find("cluster-secret");
+  if (new_secret != changes.own.end() && new_secret->second != secret &&
+      options.values().peers.size() > 1) {
+    changes.own.emplace("cluster-previous-secret", secret);
+  }
   error = check_member_sockets(options, found, changes.own);
   if (!error.empty()) return {.error = std::move(error)};
   return changes;

@@ -90,11 +90,14 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
     const Option& option = *OptionTable::find(name);
     const bool same = wanted->set(option, arguments[i + 1]).ok() &&
                       wanted->get(option) == node.options().get(option);
-    if (!same && !is_standalone(node)) return why_member_cannot_set(node, name);
+    if (same || is_standalone(node)) continue;
+    if (name != "cluster-secret") return why_member_cannot_set(node, name);
+    if (arguments[i + 1].empty()) return config_set_failure(name, "a member cannot remove it");
   }
-  if (!wanted.has_value() || !is_standalone(node)) return {};
-  const auto problem = check_cluster_options(wanted->values());
-  return problem.has_value() ? config_set_failure(problem->option, problem->text) : std::string();
+  const auto problem = wanted.has_value() ? check_cluster_options(wanted->values()) : std::nullopt;
+  // A member's write quorum goes by the voters, not by its `peers`.
+  if (!problem || (problem->option == "write-quorum" && !is_standalone(node))) return {};
+  return config_set_failure(problem->option, problem->text);
 }
 
 }  // namespace

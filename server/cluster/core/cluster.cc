@@ -35,7 +35,8 @@ Cluster::Cluster(Node& node)
                              std::string_view error) { own_membership_.link_refused(peer, error); },
            .lost = [this](NodeId peer) { link_lost(peer); },
            .room = [this] { end_turn(); },
-           .showed_secret = [this](NodeId peer) { return handshake_.showed_secret(peer); }}),
+           .showed_secret = [this](NodeId peer) { return handshake_.showed_secret(peer); },
+           .secrets = [&node] { return cluster_secrets(node.options().values()); }}),
       node_(node),
       sessions_(node.host(), node.sessions()),
       versions_(*this, node.host(), clock_, log_, node.persistence(),
@@ -169,7 +170,20 @@ void Cluster::region_changed() {
   node_.persistence().options_changed();
 }
 
+void Cluster::review_secrets() {
+  const Secrets before = std::exchange(secrets_, cluster_secrets(node_.options().values()));
+  if (secrets_ != before && secrets_.size() > 1) {
+    node_.host().log(LogLevel::kWarning,
+                     "the previous cluster secret is still valid: clear cluster-previous-secret "
+                     "when all nodes have the new one");
+  }
+  if (!any_withdrawn(before, secrets_)) return;
+  sessions_.close_where([](NodeId) { return true; });
+  links_.renew_hello();
+}
+
 void Cluster::options_changed() {
+  options_changed_ = true;
   if (!started()) return;
   update_keep_recent();
   driver_.replica().set_lease_based_reads(node_.options().values().lease_based_reads);
@@ -189,6 +203,7 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
 }
 
 void Cluster::tick() {
+  if (std::exchange(options_changed_, false)) review_secrets();
   links_.tick(clock_.monotonic_us());
   if (birth_ != nullptr) birth_->tick();
   if (!started()) return;

@@ -120,6 +120,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void make_birth(replication::Membership seed, std::optional<peer::Birth> birth,
                   std::function<void(const peer::Birth&, bool learner)> born);
   void update_keep_recent();
+  void review_secrets();
   void region_changed();
   void tick_as_leader();
 
@@ -179,6 +180,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   std::unique_ptr<Birth> birth_;  // null: a standalone node, or one that is loading
   ClusterStart::SaveBirth save_birth_;
   bool keeps_recent_ = false;
+  bool options_changed_ = true;  // since the last tick
+  Secrets secrets_;              // that open connections may have proven
   // Each part may use those before it.
   PeerSessions sessions_;
   VersionKeeper versions_;

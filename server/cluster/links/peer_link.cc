@@ -91,6 +91,8 @@ void PeerLink::connected() {
   CHECK(state_ == State::kDialling);
   state_ = State::kHandshake;
   deadline_us_ = host_.monotonic_us() + kHandshakeTimeoutUs;
+  const Secrets valid = secrets();
+  identity_.hello.secret = valid[refused_secrets_ % valid.size()];
   const bool shows = may_show_secret();
   step_ = shows ? Step::kShowedSecret : Step::kAskedForChallenge;
   host_.send_to_peer(
@@ -133,6 +135,7 @@ void PeerLink::answer(const resp::Reply& reply) {
   if (const absl::Status status = check(reply, theirs); !status.ok()) {
     return fail(base::view(status.message()));
   }
+  refused_secrets_ = 0;
   come_up(theirs);
 }
 
@@ -150,6 +153,12 @@ void PeerLink::refused(std::string_view error) {
     // A build that knows challenges does not say this before it has seen a proof.
     if (step_ == Step::kAskedForChallenge && error.ends_with(peer::kWrongSecret)) {
       return wait_for_older_build();
+    }
+    if (error.ends_with(peer::kWrongSecret) && ++refused_secrets_ % secrets().size() != 0) {
+      host_.hang_up(identity_.peer);
+      state_ = State::kDown;
+      dial_at_us_ = 0;
+      return;
     }
     const auto proven = step_ == Step::kProved ? proof_->proven_refusal(error) : std::nullopt;
     error = proven.value_or(error);

@@ -18,6 +18,7 @@
 #include "server/cluster/links/challenge.h"
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/links/peer_sightings.h"
+#include "server/cluster/links/secrets.h"
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/host/host.h"
 
@@ -52,6 +53,8 @@ class PeerLink {
     std::function<void()> room;
     // Asks whether the peer has a connection to this node on which it has sent the secret itself.
     std::function<bool()> showed_secret = nullptr;
+    // Asks for the valid ones. Null: only that of the HELLO.
+    std::function<Secrets()> secrets = nullptr;
   };
   struct Identity {     // ours, and what we expect
     peer::Hello hello;  // with the secret
@@ -135,6 +138,9 @@ class PeerLink {
   bool may_show_secret() const;
   bool needs_proof() const;
   void answer(const resp::Reply& reply);
+  Secrets secrets() const {
+    return events_.secrets ? events_.secrets() : Secrets{identity_.hello.secret};
+  }
   void prove(std::string_view challenge);
   void refused(std::string_view error);
   void wait_for_older_build();
@@ -156,6 +162,7 @@ class PeerLink {
   Events events_;
   State state_ = State::kDown;
   Step step_ = Step::kAskedForChallenge;
+  size_t refused_secrets_ = 0;        // since the link was last up
   std::optional<peer::Proof> proof_;  // at Step::kProved
   uint32_t version_ = 0;
   std::string last_error_;

@@ -28,6 +28,7 @@ class PeerLinks {
     std::function<void(storage::NodeId peer)> lost;
     std::function<void()> room;
     std::function<bool(storage::NodeId peer)> showed_secret;
+    std::function<Secrets()> secrets = nullptr;
   };
 
   PeerLinks(Host& host, Events events) : host_(host), events_(std::move(events)) {}

@@ -8,6 +8,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/hello_check.h"
+#include "server/cluster/links/secrets.h"
 #include "server/cluster/members/birth.h"
 
 namespace kvorum::server {
@@ -78,8 +79,10 @@ bool Handshake::authenticate(Session& session, resp::Arguments arguments,
   const std::string_view given = peer::secret_field(arguments);
   const auto challenge = challenges_.extract(session.id);  // one try for each
   if (!challenge.empty()) {
-    proof = peer::Proof::check(options_.cluster_secret, challenge.mapped(), arguments);
-    if (proof.has_value()) return true;
+    for (const std::string& secret : cluster_secrets(options_)) {
+      proof = peer::Proof::check(secret, challenge.mapped(), arguments);
+      if (proof.has_value()) return true;
+    }
   } else if (host_.newest_version() < storage::kChallengeVersion ||
              !peer::knows_challenges(arguments)) {
     if (base::same_secret(given, options_.cluster_secret)) return true;

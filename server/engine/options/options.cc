@@ -184,10 +184,12 @@ std::vector<Row> peer_rows() {
         "id"},
        &Options::cluster_id},
       {{"cluster", "cluster-secret", "", kString, true, true, 0, 0, "",
-        "What nodes prove to each other before anything else; the same on every node. Only a "
-        "standalone node can change it while running.",
-        "secret"},
+        "What nodes prove to each other before anything else; the same on every node.", "secret"},
        &Options::cluster_secret},
+      {{"cluster", "cluster-previous-secret", "", kString, true, true, 0, 0, "",
+        "Also valid while the nodes change to a new cluster-secret; empty: none.",
+        "previous-secret"},
+       &Options::cluster_previous_secret},
       {{"cluster", "peers", "", kStringList, true, false, 0, 0, "",
         "All nodes of the cluster, this one included, as id=host:port; empty: this node alone. "
         "Only a standalone node can change it while running."},

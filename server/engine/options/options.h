@@ -89,7 +89,7 @@ struct Options {
   bool aof_load_truncated = true;
   // [cluster]
   std::string cluster_id;
-  std::string cluster_secret;
+  std::string cluster_secret, cluster_previous_secret;
   std::vector<std::string> peers;  // "1=127.0.0.1:7000"; see parse_peers()
   std::string write_quorum = "majority";
   int64_t min_replicas_to_write = 0;
@@ -106,7 +106,7 @@ struct Options {
   bool appear_as_master = false;
   std::string sentinel_name;  // empty: cluster_id
   // [region]
-  std::string region_name, region_secret;
+  std::string region_name, region_secret, region_previous_secret;
   std::vector<std::string> region_sources, region_join;
   bool region_tls = false;
   int64_t region_timeout_ms = 5000;

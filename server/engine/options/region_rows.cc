@@ -19,7 +19,7 @@ Option region_option(std::string_view name, OptionType type, std::string_view do
           .redis_name = "",
           .type = type,
           .changeable = true,
-          .secret = name == "region-secret",
+          .secret = name.ends_with("-secret"),
           .minimum = minimum,
           .maximum = type == OptionType::kBoolean ? 1 : maximum,
           .choices = "",
@@ -70,6 +70,9 @@ std::vector<OptionRow> region_rows() {
       {region_option("region-secret", kString,
                      "What the regions prove to each other; the same in all of them."),
        &Options::region_secret},
+      {region_option("region-previous-secret", kString,
+                     "Also valid while the nodes change to a new region-secret; empty: none."),
+       &Options::region_previous_secret},
       {region_option(
            "region-sources", kStringList,
            "Addresses of all nodes of the regions to link with; a link carries both ways."),

@@ -7,6 +7,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/challenge.h"
+#include "server/cluster/links/secrets.h"
 #include "storage/regions/region_state.h"
 
 namespace kvorum::server {
@@ -118,6 +119,12 @@ void DialledAddress::take(const resp::Reply& reply) {
   for (const resp::Reply& element : reply.elements) unit.emplace_back(element.text);
   if (step_ == Step::kOpen) return channel_->receive(unit);
   if (unit.size() == 2 && unit[0] == link_wire::kRefused) {
+    if (step_ == Step::kProved &&
+        ++refused_secrets_ % region_secrets(setting_.options).size() != 0) {
+      rest();
+      dial_at_us_ = 0;
+      return;
+    }
     return fail(base::concat("it refuses: ", shown_answer(unit[1])));
   }
   if (step_ == Step::kProved && unit.size() == 3) return check_answer(unit);
@@ -131,7 +138,9 @@ void DialledAddress::prove(std::string_view challenge) {
   using namespace link_wire;
   begin(Step::kProved);
   const std::string nonce = peer::draw_nonce(setting_.host);
-  proof_ = proof_of_dialler(setting_.options.region_secret, challenge, nonce, setting_.name);
+  const Secrets valid = region_secrets(setting_.options);
+  proof_ =
+      proof_of_dialler(valid[refused_secrets_ % valid.size()], challenge, nonce, setting_.name);
   std::string unit;
   append_unit(End::kDialler, {kProof, nonce, setting_.name, proof_}, unit);
   setting_.host.region_dialler().send(slot_, std::move(unit));
@@ -139,10 +148,14 @@ void DialledAddress::prove(std::string_view challenge) {
 
 void DialledAddress::check_answer(resp::Arguments unit) {
   using namespace link_wire;
-  const std::string& secret = setting_.options.region_secret;
   const std::string_view role = unit[0], name = unit[1];
-  if (secret.empty() || !base::same_secret(unit[2], proof_of_acceptor(secret, proof_, role, name)))
+  const auto proves = [&](const std::string& secret) {
+    return !secret.empty() &&
+           base::same_secret(unit[2], proof_of_acceptor(secret, proof_, role, name));
+  };
+  if (std::ranges::none_of(region_secrets(setting_.options), proves))
     return fail("its answer does not prove the region-secret");
+  refused_secrets_ = 0;
   region_.clear();
   if (role == kFollower && name.empty()) return rest();  // it is loading
   if (role == kNone || !storage::is_region_name(name)) {

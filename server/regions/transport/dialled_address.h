@@ -54,7 +54,8 @@ class DialledAddress {
   Step step_ = Step::kIdle;
   bool has_socket_ = false;
   resp::ReplyReader reader_;
-  std::string proof_;  // that was sent
+  std::string proof_;           // that was sent
+  size_t refused_secrets_ = 0;  // since the last proven answer
   std::shared_ptr<ProvenChannel> channel_;
   std::string region_;  // of the node that has answered last; empty: not known
   std::string trouble_;

@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/challenge.h"
+#include "server/cluster/links/secrets.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -55,9 +56,12 @@ void LinkAcceptor::challenge(Caller& caller, resp::Arguments unit) {
 void LinkAcceptor::check_proof(Caller& caller, resp::Arguments unit, bool may_be_none) {
   using namespace link_wire;
   if (unit.size() != 4 || unit[0] != kProof) return refuse(caller, kNotALinkHandshake);
-  const std::string& secret = setting_.options.region_secret;
+  const Secrets valid = region_secrets(setting_.options);
   const std::string_view name = unit[2], proof = unit[3];
-  if (!base::same_secret(proof, proof_of_dialler(secret, caller.challenge, unit[1], name))) {
+  const auto secret = std::ranges::find_if(valid, [&](const std::string& each) {
+    return base::same_secret(proof, proof_of_dialler(each, caller.challenge, unit[1], name));
+  });
+  if (secret == valid.end()) {
     return refuse(caller, "the two nodes have different values of region-secret");
   }
   caller.challenge.clear();
@@ -66,7 +70,7 @@ void LinkAcceptor::check_proof(Caller& caller, resp::Arguments unit, bool may_be
                                 : setting_.leads      ? kLeader
                                                       : kFollower;
   answer_caller(*caller.session,
-                {role, setting_.name, proof_of_acceptor(secret, proof, role, setting_.name)});
+                {role, setting_.name, proof_of_acceptor(*secret, proof, role, setting_.name)});
   if (role == kNone) {
     log_refusal(*caller.session, "this cluster is no region");
   } else if (name == setting_.name) {

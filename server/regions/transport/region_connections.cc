@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
+#include "server/cluster/links/secrets.h"
 #include "server/engine/node.h"
 #include "server/regions/transport/dialled_address.h"
 #include "server/regions/transport/link_acceptor.h"
@@ -18,7 +19,8 @@ class BothWayConnections final : public RegionConnections, private Dialler::Even
   BothWayConnections(Node& node, RegionConnections::Events events)
       : setting_{node.host(), node.options().values(), node.clock(), std::move(events)},
         acceptor_(setting_),
-        secret_(setting_.options.region_secret) {}
+        secret_(setting_.options.region_secret),
+        previous_secret_(setting_.options.region_previous_secret) {}
 
   void tick(std::string_view name, bool leads, const std::vector<std::string>& addresses) override {
     leads = leads && !name.empty();
@@ -31,7 +33,10 @@ class BothWayConnections final : public RegionConnections, private Dialler::Even
       setting_.name = name;
       setting_.leads = leads;
     }
-    if (secret_ != setting_.options.region_secret) secret_changed();
+    if (secret_ != setting_.options.region_secret ||
+        previous_secret_ != setting_.options.region_previous_secret) {
+      secret_changed();
+    }
     acceptor_.tick();
     if (!leads) return;
     if (addresses != addresses_) follow(addresses);
@@ -88,10 +93,13 @@ class BothWayConnections final : public RegionConnections, private Dialler::Even
     return all;
   }
 
-  // Whoever has only the old secret must not keep a link.
+  // Whoever has only a withdrawn secret must not keep a link.
   void secret_changed() {
     constexpr std::string_view kReason = "region-secret has changed";
+    const Secrets before = valid_secrets(secret_, previous_secret_);
     secret_ = setting_.options.region_secret;
+    previous_secret_ = setting_.options.region_previous_secret;
+    if (!before.front().empty() && !any_withdrawn(before, region_secrets(setting_.options))) return;
     for (const auto& channel : channels()) channel->fail(kReason);
     for (const auto& [slot, dialled] : dialled_) dialled->give_up(kReason);
   }
@@ -117,8 +125,8 @@ class BothWayConnections final : public RegionConnections, private Dialler::Even
 
   LinkSetting setting_;
   LinkAcceptor acceptor_;
-  std::string secret_;                  // that the open channels have proven
-  std::vector<std::string> addresses_;  // as dialled_ has them, perhaps with repetitions
+  std::string secret_, previous_secret_;  // that the open channels have proven
+  std::vector<std::string> addresses_;    // as dialled_ has them, perhaps with repetitions
   absl::btree_map<Slot, std::unique_ptr<DialledAddress>> dialled_;
 };
 

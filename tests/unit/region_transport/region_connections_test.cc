@@ -408,7 +408,7 @@ TEST(RegionOptionList, AllButTheSecretAndTlsAreTheClusters) {
   for (const Option& option : OptionTable::options()) {
     if (option.section == "region" && !is_shared(option)) own.push_back(option.name);
   }
-  EXPECT_THAT(own, ElementsAre("region-secret", "region-tls"));
+  EXPECT_THAT(own, ElementsAre("region-secret", "region-previous-secret", "region-tls"));
 }
 
 }  // namespace

@@ -1,0 +1,36 @@
+// The secrets by which nodes, or regions, know each other. There are two while a new one is rolled
+// out: a node accepts both, and dials with the other one after a refusal. Pure.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "server/engine/options/options.h"
+
+namespace kvorum::server {
+
+// The current one first.
+using Secrets = std::vector<std::string>;
+
+inline Secrets valid_secrets(const std::string& current, const std::string& previous) {
+  if (current.empty() || previous.empty() || previous == current) return {current};
+  return {current, previous};
+}
+
+inline Secrets cluster_secrets(const Options& options) {
+  return valid_secrets(options.cluster_secret, options.cluster_previous_secret);
+}
+
+inline Secrets region_secrets(const Options& options) {
+  return valid_secrets(options.region_secret, options.region_previous_secret);
+}
+
+// Then all connections have to be proven anew.
+inline bool any_withdrawn(const Secrets& before, const Secrets& now) {
+  return std::ranges::any_of(before, [&](const std::string& each) {
+    return !each.empty() && std::ranges::count(now, each) == 0;
+  });
+}
+
+}  // namespace kvorum::server
