@@ -230,6 +230,11 @@ class Replica {
   // Whether this node may campaign: not while its keyspace differs or it is shutting down. It still
   // votes.
   void set_may_campaign(bool may);
+  // successor() prefers the lowest replica-priority, but 0 least of all.
+  void set_priority(storage::NodeId member, uint32_t priority) { priorities_[member] = priority; }
+  uint32_t priority(storage::NodeId member) const;
+  // Larger for the member that had better lead.
+  int64_t preference(storage::NodeId member) const;
 
   // --- Out.
   bool has_ready() const;
@@ -442,6 +447,7 @@ class Replica {
   bool learner_;
   bool lease_based_reads_;
   bool may_campaign_ = true;
+  std::map<storage::NodeId, uint32_t> priorities_;
   bool has_last_copy_ = false;
   uint64_t random_;
 

@@ -1,6 +1,7 @@
 // What makes it safe to lead: check-quorum, the read lease, leadership transfer.
 #include <algorithm>
 #include <functional>
+#include <tuple>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -80,9 +81,19 @@ Readiness Replica::readiness(NodeId follower) const {
   return has + kFewRecords < commit_.lsn.value() ? Readiness::kBehind : Readiness::kReady;
 }
 
+uint32_t Replica::priority(NodeId member) const {
+  constexpr uint32_t kDefaultPriority = 100;
+  const auto known = priorities_.find(member);
+  return known == priorities_.end() ? kDefaultPriority : known->second;
+}
+
+int64_t Replica::preference(NodeId member) const {
+  return priority(member) == 0 ? INT64_MIN : -int64_t{priority(member)};
+}
+
 NodeId Replica::successor(const std::set<NodeId>& except) const {
   const auto rank = [this](const auto& row) {
-    return std::pair(row.first != transfer_failed_, row.second.match);
+    return std::tuple(row.first != transfer_failed_, preference(row.first), row.second.match);
   };
   const std::pair<const NodeId, Progress>* best = nullptr;
   for (const auto& row : progress_) {

@@ -87,9 +87,8 @@ const Option* option_named(std::string_view name) {
 // Of the directives without meaning: OK would assure the client that this node is never promoted,
 // that it refuses something, or that it hides something.
 bool would_protect(std::string_view name) {
-  return name.ends_with("-priority") || name.ends_with("-no-failover") ||
-         name.ends_with("-serve-stale-data") || name.ends_with("-max-lag") ||
-         name.starts_with("enable-") || name.starts_with("hide-");
+  return name.ends_with("-no-failover") || name.ends_with("-serve-stale-data") ||
+         name.ends_with("-max-lag") || name.starts_with("enable-") || name.starts_with("hide-");
 }
 
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be

@@ -104,7 +104,7 @@ void write_sentinel_replica(Node& node, Session& session, const replication::Mem
   fields.add("master-link-status", up ? "ok" : "err");
   fields.add("master-host", leader.host);
   fields.add("master-port", leader.port);
-  fields.add("slave-priority", member.voter ? 100 : 0);  // 0: never promoted
+  fields.add("slave-priority", member.voter ? cluster_of(node).replica().priority(member.id) : 0);
   fields.add("slave-repl-offset", offset_of_replica(node, member.id).value());
   fields.add("replica-announced", 1);
   fields.write(session);

@@ -26,14 +26,7 @@ NodeId leader_for_clients(const ClusterView& cluster) {
 bool member_is_up(Node& node, NodeId id) {
   const Cluster& cluster = cluster_of(node);
   if (id == cluster.identity().node) return true;
-  if (cluster.ready_link(id) == nullptr) return false;
-  // A leader also knows of members that are connected but silent. Progress::active would not do:
-  // it is false for a moment after each election, for those that have not voted.
-  const auto& followers = cluster.replica().progress();
-  const auto row = followers.find(id);
-  if (!cluster.leads() || row == followers.end()) return true;
-  return node.clock().monotonic_us() - row->second.heard_us <
-         int64_t{1000} * cluster.membership().election_timeout_ms;
+  return cluster.ready_link(id) != nullptr && !cluster.standings().is_silent(id);
 }
 
 HostAndPort address_for_client(Node& node, const Session& session, std::string_view recorded) {

@@ -74,7 +74,8 @@ Cluster::Cluster(Node& node)
       requests_(node, *this, busy_nodes_, handshake_.start_number()),
       pause_(*this, requests_, node.options().values(), clock_, node.client_pause(), node.waits()),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
-      succession_(*this, driver_, snapshots_, node.host(), clock_, log_),
+      standings_(*this, driver_, node.options().values(), clock_),
+      succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
                     clock_, log_),
       keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()),
@@ -225,6 +226,7 @@ void Cluster::tick() {
   }
   driver_.advance_time();
   keyspace_check_.find_own_binding();
+  standings_.tick();
   succession_.tick();
   own_membership_.update();
   member_links_.tick();
@@ -250,6 +252,7 @@ void Cluster::tick_as_leader() {
   member_watch_.disconnect_silent_followers();
   succession_.hand_over_if_disk_is_bad();
   succession_.hand_over_if_log_lacks(node_.region_status().backlog_from);
+  succession_.hand_over_if_another_is_preferred();
   if (replica().settled() && !replica().transferring()) {
     member_watch_.propose_membership();
     orphan_merge_.tick(orphan_offer_.files_left() > 0);
@@ -363,6 +366,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   if (!started()) return;
   member_links_.tell_members(peer);
   versions_.link_ready(peer);
+  standings_.link_ready(peer);
   orphan_offer_.link_ready(peer);
   subscriber_reports_.link_ready(peer);
   message_sender_.link_ready(peer);
@@ -522,6 +526,10 @@ void Cluster::handle(Session& session, const peer::SnapshotWanted& wanted) {
 
 void Cluster::handle(Session&, const peer::Sync& sync) {
   if (started()) driver_.sync_for_leader(sync.through);
+}
+
+void Cluster::handle(Session& session, const peer::Standing& standing) {
+  standings_.receive(session.peer, standing);
 }
 
 void Cluster::handle(Session& session, const peer::Edits& edits) {

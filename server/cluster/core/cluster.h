@@ -66,6 +66,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // nodes, unless it has one. Blocks. kUnavailable: in a moment. REQUIRES: it leads.
   [[nodiscard]] absl::Status found_alone(const replication::Membership& first);
   void options_changed();
+  const Standings& standings() const { return standings_; }
   FileEdits& file_edits() { return file_edits_; }
 
   // --- Time.
@@ -150,6 +151,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void handle(Session& session, const peer::SnapshotAck& ack);
   void handle(Session& session, const peer::SnapshotWanted& wanted);
   void handle(Session& session, const peer::Sync& sync);
+  void handle(Session& session, const peer::Standing& standing);
   void handle(Session& session, const peer::Edits& edits);
   void handle(Session& session, const peer::Edited& answer);
   void handle(Session& session, peer::Commands& commands);
@@ -201,6 +203,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   NodeRequests requests_;
   ClusterPause pause_;
   ReplicaDriver driver_;
+  Standings standings_;
   Succession succession_;
   MemberWatch member_watch_;
   KeyspaceCheck keyspace_check_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
@@ -43,7 +44,10 @@ absl::Status Succession::hand_over(const HandOver::Request& request) {
     return absl::UnavailableError("FAILOVER is not valid when server is a replica.");
   absl::Status begun =
       hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
-  if (begun.ok()) host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
+  if (begun.ok()) {
+    standings_.choose_next_leader();
+    host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
+  }
   driver_.do_ready();
   driver_.update_status();
   return begun;
@@ -51,6 +55,7 @@ absl::Status Succession::hand_over(const HandOver::Request& request) {
 
 void Succession::abort() {
   hand_over_.abort(driver_.replica());
+  standings_.hand_over_ended();
   driver_.update_status();
 }
 
@@ -62,6 +67,7 @@ void Succession::tick() {
   if (!handing_over()) return;
   hand_over_.tick(driver_.replica(), snapshots_.receivers(), clock_.monotonic_us());
   if (handing_over() || !cluster_.leads()) return;
+  standings_.hand_over_ended();
   host_.log(LogLevel::kWarning,
             "leadership could not be handed over in time: this node goes on leading");
 }
@@ -79,6 +85,7 @@ void Succession::hand_over_if_disk_is_bad() {
        .elsewhere = durable_elsewhere(driver_.replica(), cluster_.voters() / 2 + 1)});
   if (!slow && !log_.disk_full()) return;
   if (!hand_over_.begin(driver_.replica(), {}, snapshots_.receivers(), now_us).ok()) return;
+  standings_.choose_next_leader();
   if (slow) disk_watch_.handed_over(now_us);
   host_.log(LogLevel::kWarning,
             slow
@@ -105,6 +112,7 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
     if (!hand_over_.begin(driver_.replica(), {.to = to}, snapshots_.receivers(), now_us).ok()) {
       continue;
     }
+    standings_.choose_next_leader();
     next_try_for_backlog_us_ =
         now_us + (kFirstIntervalUs << std::min(tries_for_backlog_++, kMaxDoublings));
     host_.log(LogLevel::kWarning,
@@ -113,6 +121,32 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
                            ": handing leadership over to node ", to.value()));
     return;
   }
+}
+
+void Succession::hand_over_if_another_is_preferred() {
+  Replica& replica = driver_.replica();
+  const int64_t now_us = clock_.monotonic_us();
+  if (preferred_.term != replica.term()) preferred_ = {.term = replica.term()};
+  if (now_us < preferred_.next_look_us || !replica.settled() || standings_.leader_was_chosen() ||
+      handing_over() || replica.transferring() || hand_over_.pausing(now_us)) {
+    return;
+  }
+  const int64_t interval_us = int64_t{2000} * cluster_.membership().election_timeout_ms;
+  preferred_.next_look_us = now_us + interval_us;
+  const Lsn needed = std::exchange(preferred_.commit, log_.commit().lsn);
+  NodeId best = replica.id();
+  for (const auto& [id, progress] : replica.progress()) {
+    const bool keeps_up =
+        replica.readiness(id) == replication::Readiness::kReady && progress.match.lsn >= needed;
+    if (keeps_up && replica.preference(id) > replica.preference(best)) best = id;
+  }
+  if (std::exchange(preferred_.node, best) != best || best == replica.id()) return;
+  driver_.propose_sealed();
+  if (!hand_over_.begin(replica, {.to = best}, snapshots_.receivers(), now_us).ok()) return;
+  // Writes wait during an attempt, so those that fail become rare.
+  preferred_.next_look_us += interval_us << std::min(++preferred_.tries, 10);
+  host_.log(LogLevel::kInfo, base::concat("handing leadership over to node ", best.value(),
+                                          " for its replica-priority"));
 }
 
 }  // namespace kvorum::server

@@ -1,11 +1,13 @@
 // When and to whom a leader hands its leadership over: for FAILOVER, before a stop, because its
-// disk is full or slow, or because it lacks a region's backlog. Belongs to the loop.
+// disk is full or slow, because it lacks a region's backlog, or for replica-priority. Belongs to
+// the loop.
 #pragma once
 
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "server/cluster/core/replica_driver.h"
+#include "server/cluster/core/standings.h"
 #include "server/cluster/leadership/disk_watch.h"
 #include "server/cluster/leadership/hand_over.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
@@ -18,16 +20,18 @@ namespace kvorum::server {
 
 class Succession {
  public:
-  Succession(const ClusterView& cluster, ReplicaDriver& driver, const SnapshotTransfer& snapshots,
-             Host& host, const TurnClock& clock, const RecordLog& log)
+  Succession(const ClusterView& cluster, ReplicaDriver& driver, Standings& standings,
+             const SnapshotTransfer& snapshots, Host& host, const TurnClock& clock,
+             const RecordLog& log)
       : cluster_(cluster),
         driver_(driver),
+        standings_(standings),
         snapshots_(snapshots),
         host_(host),
         clock_(clock),
         log_(log) {}
 
-  // One attempt. `to` 0: the voter with the most complete log. False: there is no such node.
+  // One attempt. `to` 0: see Replica::successor. False: there is no such node.
   bool transfer(storage::NodeId to);
   // FAILOVER: see HandOver. REQUIRES: this node leads, !handing_over().
   [[nodiscard]] absl::Status hand_over(const HandOver::Request& request);
@@ -46,10 +50,14 @@ class Succession {
   // Nothing tells whether another voter has it, so each is tried in turn, at growing intervals.
   // REQUIRES: this node leads.
   void hand_over_if_log_lacks(storage::Lsn backlog_from);
+  // Hands leadership to a voter with a better replica-priority that has kept up for a while.
+  // REQUIRES: this node leads.
+  void hand_over_if_another_is_preferred();
 
  private:
   const ClusterView& cluster_;
   ReplicaDriver& driver_;
+  Standings& standings_;
   const SnapshotTransfer& snapshots_;
   Host& host_;
   const TurnClock& clock_;
@@ -58,6 +66,13 @@ class Succession {
   DiskWatch disk_watch_;
   size_t tries_for_backlog_ = 0;
   int64_t next_try_for_backlog_us_ = 0;  // monotonic
+  struct Preferred {
+    storage::Term term{0};
+    storage::NodeId node{0};  // at the last look
+    storage::Lsn commit{0};   // then
+    int64_t next_look_us = 0;
+    int tries = 0;
+  } preferred_;
 };
 
 }  // namespace kvorum::server

@@ -116,6 +116,15 @@ Message decode_sync(FieldReader& fields, const storage::Incarnation&) {
   return Sync{fields.named<Lsn>("through")};
 }
 
+Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
+  Standing standing;
+  standing.priority = fields.number<uint32_t>("priority");
+  standing.chosen_term = fields.named<Term>("chosen term");
+  standing.silent.resize(fields.number<uint16_t>("silent nodes"));
+  for (storage::NodeId& id : standing.silent) id = storage::NodeId{fields.number<uint16_t>("node")};
+  return standing;
+}
+
 Message decode_edits(FieldReader& fields, const storage::Incarnation&) {
   Edits edits;
   edits.of_users = fields.flag("of users");
@@ -493,6 +502,7 @@ constexpr Word kWords[] = {
     {kSnapshotAck, decode_snapshot_ack},
     {kSnapshotWanted, decode_snapshot_wanted},
     {kSync, decode_sync},
+    {kStanding, decode_standing},
     {kEdits, decode_edits},
     {kEdited, decode_edited},
     {kDigest, decode_digest},

@@ -91,6 +91,15 @@ struct Sync {
   storage::Lsn through{0};
 };
 
+// Sent to all peers whenever it changes (standings.h).
+struct Standing {
+  static constexpr uint32_t kSince = 13;
+  uint32_t priority = 0;         // the sender's replica-priority
+  storage::Term chosen_term{0};  // its leader was chosen on purpose, whatever the priorities say
+  std::vector<storage::NodeId> silent = {};  // from a leader: connected, but not answering
+  bool operator==(const Standing&) const = default;
+};
+
 // A node's files have changed since it last read them (file_edits.h).
 struct Edits {
   static constexpr uint32_t kSince = 13;
@@ -325,7 +334,7 @@ using Message =
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
                  Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
                  DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
-                 Edits, Edited, Part>;
+                 Standing, Edits, Edited, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

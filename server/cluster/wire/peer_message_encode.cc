@@ -168,6 +168,14 @@ struct Encode {
   std::string operator()(const Sync& sync) const {
     return FieldWriter(kSync, 1).number(sync.through.value()).take();
   }
+  std::string operator()(const Standing& standing) const {
+    FieldWriter out(kStanding, 3 + standing.silent.size());
+    out.number(standing.priority)
+        .number(standing.chosen_term.value())
+        .number(standing.silent.size());
+    for (const storage::NodeId id : standing.silent) out.number(id.value());
+    return out.take();
+  }
   std::string operator()(const Edits& edits) const {
     return FieldWriter(kEdits, 4)
         .flag(edits.of_users)

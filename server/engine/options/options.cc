@@ -227,6 +227,10 @@ std::vector<Row> cluster_rows() {
         "write-quorum below a majority, offer them to the new leader too, which merges those that "
         "are newer than what it has."},
        &Options::divergence},
+      {{"cluster", "replica-priority", "slave-priority", kInteger, true, false, 0, INT32_MAX, "",
+        "Of the voters that are up to date, the one with the lowest number leads; 0: only if no "
+        "other can."},
+       &Options::replica_priority},
       {{"cluster", "follower-writes", "", kChoice, true, false, 0, 0, "forward|readonly|redirect",
         "What a follower does with a write: forward it to the leader, refuse it with -READONLY, or "
         "name the leader with -REDIRECT to clients that know it."},

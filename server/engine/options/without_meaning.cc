@@ -50,10 +50,10 @@ constexpr std::string_view kNamesWithoutMeaning =
     "repl-backlog-ttl repl-disable-tcp-nodelay repl-diskless-load repl-diskless-sync "
     "repl-diskless-sync-delay repl-diskless-sync-max-replicas repl-mptcp "
     "replica-announced replica-full-sync-buffer-limit replica-ignore-disk-write-errors "
-    "replica-ignore-maxmemory replica-lazy-flush replica-priority replica-read-only "
+    "replica-ignore-maxmemory replica-lazy-flush replica-read-only "
     "replica-serve-stale-data req-res-logfile sanitize-dump-payload server-cpulist server_cpulist "
     "set-proc-title shutdown-on-sigint shutdown-on-sigterm shutdown-timeout "
-    "slave-ignore-maxmemory slave-lazy-flush slave-priority slave-read-only "
+    "slave-ignore-maxmemory slave-lazy-flush slave-read-only "
     "slave-serve-stale-data slot-migration-max-failover-repl-bytes slowlog-entry-max-argc "
     "slowlog-entry-max-string-len stop-writes-on-bgsave-error syslog-enabled syslog-facility "
     "syslog-ident use-exit-on-panic vset-force-single-threaded-execution watchdog-period ";

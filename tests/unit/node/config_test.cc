@@ -68,7 +68,8 @@ TEST_F(ConfigCommands, WhatHasNoMeaningHereIsTakenAsInAFileAndLogged) {
   EXPECT_EQ(options.values().timeout_s, 10);
   EXPECT_THAT(host.log_lines.back(), testing::EndsWith("CONFIG SET: no meaning here: rdbchecksum"));
   EXPECT_THAT(run({"CONFIG", "SET", "masterauht", "x"}), StartsWith("-ERR Unknown option"));
-  EXPECT_THAT(run({"CONFIG", "SET", "replica-priority", "0"}), HasSubstr("has no such setting"));
+  EXPECT_THAT(run({"CONFIG", "SET", "cluster-replica-no-failover", "yes"}),
+              HasSubstr("has no such setting"));
 }
 
 TEST_F(ConfigCommands, OutputLimitsAreSetByRedissName) {

@@ -1,0 +1,61 @@
+#include "server/cluster/core/standings.h"
+
+#include <algorithm>
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+void Standings::receive(NodeId from, const peer::Standing& standing) {
+  const auto [known, first] = others_.try_emplace(from);
+  if (!first && known->second.priority != standing.priority) chosen_term_ = storage::Term{0};
+  if (known->second.chosen_term != standing.chosen_term) {
+    if (chosen_term_ == known->second.chosen_term) chosen_term_ = storage::Term{0};
+    chosen_term_ = std::max(chosen_term_, standing.chosen_term);
+  }
+  known->second = standing;
+}
+
+void Standings::link_ready(NodeId peer) const {
+  if (PeerLink* link = cluster_.link_since(peer, peer::Standing::kSince)) link->send(own_);
+}
+
+void Standings::tick() {
+  peer::Standing now{static_cast<uint32_t>(options_.replica_priority), own_.chosen_term};
+  if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
+  replication::Replica& replica = driver_.replica();
+  replica.set_priority(replica.id(), now.priority);
+  for (const auto& [id, standing] : others_) replica.set_priority(id, standing.priority);
+  for (const auto& [id, progress] : replica.progress()) {
+    if (is_silent(id)) now.silent.push_back(id);
+  }
+  if (now != own_) announce(now);
+}
+
+void Standings::choose_next_leader() {
+  announce({own_.priority, cluster_.term().next(), own_.silent});
+}
+
+void Standings::hand_over_ended() {
+  if (cluster_.leads()) announce({own_.priority, storage::Term{0}, own_.silent});
+}
+
+void Standings::announce(const peer::Standing& standing) {
+  own_ = standing;
+  for (const auto& [peer, link] : cluster_.links()) link_ready(peer);
+}
+
+// Progress::active would not do: it is false for a moment after each election, for those that have
+// not voted.
+bool Standings::is_silent(NodeId member) const {
+  if (!cluster_.leads()) {
+    const auto leader = others_.find(cluster_.leader());
+    return leader != others_.end() && std::ranges::count(leader->second.silent, member) != 0;
+  }
+  const auto& followers = cluster_.replica().progress();
+  const auto row = followers.find(member);
+  return row != followers.end() && clock_.monotonic_us() - row->second.heard_us >=
+                                       int64_t{1000} * cluster_.membership().election_timeout_ms;
+}
+
+}  // namespace kvorum::server

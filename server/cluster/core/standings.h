@@ -1,0 +1,46 @@
+// What the members tell each other about who should lead, and who is not answering. It is advice:
+// no vote and no commit rests on it. Belongs to the loop.
+#pragma once
+
+#include <map>
+
+#include "server/cluster/core/replica_driver.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/cluster/wire/peer_message.h"
+#include "server/engine/options/options.h"
+
+namespace kvorum::server {
+
+class Standings {
+ public:
+  Standings(const ClusterView& cluster, ReplicaDriver& driver, const Options& options,
+            const TurnClock& clock)
+      : cluster_(cluster), driver_(driver), options_(options), clock_(clock) {}
+
+  void receive(storage::NodeId from, const peer::Standing& standing);
+  // REQUIRES, for all others: the cluster has started.
+  void link_ready(storage::NodeId peer) const;
+  void tick();
+
+  // Marks the next leader as deliberately chosen, so that replica-priority does not replace it.
+  void choose_next_leader();
+  // Takes that back if this node still leads.
+  void hand_over_ended();
+  // True if this term's leader was so marked, and no priority has changed since.
+  bool leader_was_chosen() const { return chosen_term_ == cluster_.term(); }
+  // The leader has not heard from it for an election timeout.
+  bool is_silent(storage::NodeId member) const;
+
+ private:
+  void announce(const peer::Standing& standing);
+
+  const ClusterView& cluster_;
+  ReplicaDriver& driver_;
+  const Options& options_;
+  const TurnClock& clock_;
+  peer::Standing own_;
+  std::map<storage::NodeId, peer::Standing> others_;
+  storage::Term chosen_term_{0};
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,70 @@
+// replica-priority decides who leads when several can.
+#include "tests/unit/node/three_nodes.h"
+
+namespace kvorum::server {
+namespace {
+
+class ClusterPriorityTest : public ThreeNodes {
+ protected:
+  void set_priority(Member& member, const std::string& priority) {
+    ASSERT_EQ(say(member, {"CONFIG", "SET", "replica-priority", priority}), "+OK\r\n");
+  }
+  void expect_lasting_leader(Member* member) {
+    ASSERT_TRUE(wait_for([&] { return leader() == member; }));
+    const storage::Term term = member->node->log().term();
+    run_ms(3000);
+    EXPECT_EQ(leader(), member);
+    EXPECT_EQ(member->node->log().term(), term);
+  }
+};
+
+TEST_F(ClusterPriorityTest, TheLowestNumberLeadsAndZeroOnlyIfNoOtherCan) {
+  start_three();
+  set_priority(*third, "200");
+  set_priority(*asked, "0");
+  set_priority(*leads, "0");
+  expect_lasting_leader(third);
+  isolate(*third);
+  run_ms(2000);
+  EXPECT_EQ(say(*asked, {"SET", "k", "v"}), "+OK\r\n");
+  heal();
+  expect_lasting_leader(third);
+  set_priority(*asked, "10");
+  expect_lasting_leader(asked);
+}
+
+TEST_F(ClusterPriorityTest, FailoverChoosesByPriorityAndHoldsUntilOneChanges) {
+  start_three();
+  set_priority(*leads, "1");
+  set_priority(*third, "2");
+  run_ms(100);
+  ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
+  expect_lasting_leader(third);
+  set_priority(*third, "3");
+  expect_lasting_leader(leads);
+}
+
+TEST_F(ClusterPriorityTest, AVoterThatLagsIsNotChosen) {
+  start_three();
+  third->disk_stuck = true;
+  ASSERT_EQ(say(*leads, {"SET", "k", "v"}), "+OK\r\n");
+  set_priority(*third, "1");
+  expect_lasting_leader(leads);
+  EXPECT_FALSE(has_logged(*leads, "for its replica-priority"));
+}
+
+TEST_F(ClusterPriorityTest, AFollowerShowsAsDownWhomTheLeaderDoesNotHear) {
+  start_three();
+  const auto any_down = [&] {
+    return say(*asked, {"SENTINEL", "REPLICAS", "test"}).find("s_down") != std::string::npos;
+  };
+  separate(leads->id, third->id);
+  run_ms(1000);
+  EXPECT_TRUE(any_down());
+  heal();
+  run_ms(3000);
+  EXPECT_FALSE(any_down());
+}
+
+}  // namespace
+}  // namespace kvorum::server
