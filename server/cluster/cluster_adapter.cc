@@ -196,8 +196,8 @@ int64_t ClusterAdapter::users_sure_until_us() {
   // The end of its log may withdraw a right, and is applied only when it begins to lead.
   if (cluster_.only_voter() && !node_.log().leading()) return INT64_MIN;
   cluster_.read_index().update_current();
-  const int64_t current_us =
-      cluster_.only_voter() ? node_.clock().monotonic_us() : cluster_.read_index().current_us();
+  const int64_t current_us = cluster_.only_voter() ? node_.clock().monotonic_us()
+                                                   : cluster_.read_index().users_current_us();
   if (current_us == 0 && !cluster_.only_voter()) return INT64_MIN;
   return current_us + int64_t{2000} * cluster_.membership().heartbeat_ms;
 }

@@ -68,6 +68,35 @@ bool tells_of_connection_or_node(const Command& command) {
          command.name == "readonly" || command.name == "readwrite";
 }
 
+// What clients ask of a Sentinel to find the leader, and to hear of a new one.
+bool is_sentinel_query(const Command& command, resp::Arguments arguments) {
+  constexpr std::string_view kQueries[] = {"ping",
+                                           "unsubscribe",
+                                           "sentinel|get-master-addr-by-name",
+                                           "sentinel|get-primary-addr-by-name",
+                                           "sentinel|master",
+                                           "sentinel|masters",
+                                           "sentinel|primary",
+                                           "sentinel|primaries",
+                                           "sentinel|replicas",
+                                           "sentinel|slaves",
+                                           "sentinel|sentinels"};
+  constexpr std::string_view kEvents[] = {"+switch-master",
+                                          "switch-master",
+                                          "+sdown",
+                                          "-sdown",
+                                          "+odown",
+                                          "-odown",
+                                          "+slave",
+                                          "+sentinel",
+                                          "+slave-reconf-done",
+                                          "+replica-reconf-done"};
+  if (command.name != "subscribe") return std::ranges::count(kQueries, command.name) != 0;
+  return std::ranges::all_of(arguments.subspan(1), [&](std::string_view channel) {
+    return std::ranges::count(kEvents, channel) != 0;
+  });
+}
+
 }  // namespace
 
 Denial find_denial(Node& node, const Session& session, const Command& command,
@@ -75,7 +104,12 @@ Denial find_denial(Node& node, const Session& session, const Command& command,
   if (is_from_region(command, arguments)) return {};
   if (session.regions.is_link) return {Reason::kNoLogin};
   if (session.peer != storage::NodeId{0} || is_peer_hello(command, arguments)) return {};
-  if (!session.authenticated) return {command.flags & kNoAuth ? Reason::kNone : Reason::kNoLogin};
+  if (!session.authenticated) {
+    const bool open = (command.flags & kNoAuth) ||
+                      (node.options().values().sentinel_without_password &&
+                       !session.login.revoked && is_sentinel_query(command, arguments));
+    return {open ? Reason::kNone : Reason::kNoLogin};
+  }
   if (!session.login.restricted) return {};
   return find_denial(node, *session.login.account, session, command, arguments);
 }
@@ -164,6 +198,13 @@ std::optional<GivenPassword> password_in(const Command& command, resp::Arguments
     ++i;
   }
   return given;
+}
+
+bool serves_in_outage(const Command& command) {
+  constexpr std::string_view kPrefixes[] = {"acl|log",    "client|list", "commandlog|",
+                                            "config|get", "config|set",  "latency|",
+                                            "shutdown",   "slowlog|"};
+  return std::ranges::any_of(kPrefixes, [&](auto each) { return command.name.starts_with(each); });
 }
 
 bool runs_with_stale_users(const Session& session, const Command& command) {

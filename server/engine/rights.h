@@ -52,6 +52,9 @@ inline bool is_from_region(const Command& command, resp::Arguments arguments) {
   return denial ? deny(node, session, command, denial) : std::string();
 }
 
+// What an administrator needs in an outage. It goes by the last known users once the node has found
+// that it cannot learn newer ones.
+[[nodiscard]] bool serves_in_outage(const Command& command);
 // The error for every command while Users::known() is false.
 [[nodiscard]] std::string why_users_unknown(Node& node);
 

@@ -48,7 +48,7 @@ Cluster::Cluster(Node& node)
                  node.options().values(), clock_),
       leader_watch_(*this, sessions_, node.host(), clock_, log_),
       read_index_(*this, node.options().values(), clock_, log_, node.gates(), node.waits(),
-                  node.tracking(),
+                  node.tracking(), node.access(),
                   [this](int64_t read_us) { return driver_.confirm_leadership(read_us); }),
       shipper_(
           node.host(), log_, [this](NodeId peer) { return member_links_.member_link(peer); },

@@ -9,6 +9,7 @@
 #include "server/cluster/forwarding/forwarded_command.h"
 #include "server/cluster/forwarding/forwarder.h"
 #include "server/cluster/links/peer_link.h"
+#include "server/engine/access/access.h"
 #include "server/engine/node.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/named_keys.h"
@@ -278,8 +279,11 @@ Route route_to_catch_up(Node& node, Session& session) {
                                        : index.ready(session);
   if (indexed && (cluster.leads() || session.reads.seen <= node.log().applied()))
     return Route::kHere;
-  if (!index.started() || node.log().disk_full() || index.behind() || too_long) {
-    return Route::kBehind;
+  if (index.users_current_us() > node.clock().monotonic_us() - waited_us) return Route::kHere;
+  if (!index.started() || too_long) return Route::kBehind;
+  if (node.log().disk_full() || index.behind()) {
+    // The next answer may say that no user has changed in what this node lacks.
+    return node.access().needs_read_index_each_heartbeat() ? Route::kLater : Route::kBehind;
   }
   if (indexed || cluster.leads()) return Route::kLater;
   index.ask(session);

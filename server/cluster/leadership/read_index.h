@@ -5,6 +5,7 @@
 // docs/replication.md, Lease and reads. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -24,6 +25,7 @@
 
 namespace kvorum::server {
 
+class Access;
 class Tracking;
 
 class ReadIndex {
@@ -33,7 +35,7 @@ class ReadIndex {
 
   ReadIndex(const ClusterView& cluster, const Options& options, const TurnClock& clock,
             const RecordLog& log, const ReplyGates& gates, WaitingSessions& waits,
-            const Tracking& tracking, ConfirmLeadership confirm_leadership)
+            const Tracking& tracking, const Access& access, ConfirmLeadership confirm_leadership)
       : cluster_(cluster),
         options_(options),
         clock_(clock),
@@ -41,6 +43,7 @@ class ReadIndex {
         gates_(gates),
         waits_(waits),
         tracking_(tracking),
+        access_(access),
         confirm_leadership_(std::move(confirm_leadership)) {}
 
   // `boot`: the data directory's counter of starts. With it, answers to requests of an earlier
@@ -70,6 +73,8 @@ class ReadIndex {
   // While clients track keys, or after keep_current(true), a follower asks for an index once per
   // heartbeat to learn it.
   int64_t current_us() const { return current_us_; }
+  // The same for the users alone, which a node that lags usually has all the same.
+  int64_t users_current_us() const { return std::max(applied_us_, users_us_); }
   void keep_current(bool keep) { keeps_current_ = keep; }
   // For backups: the keyspace has every write that was answered before this time. If not, a
   // follower asks for an index.
@@ -115,6 +120,7 @@ class ReadIndex {
   const ReplyGates& gates_;
   WaitingSessions& waits_;
   const Tracking& tracking_;
+  const Access& access_;
   const ConfirmLeadership confirm_leadership_;
 
   // Follower.
@@ -128,6 +134,7 @@ class ReadIndex {
   int64_t sent_us_ = 0;
   bool refused_ = false;  // asked again with the next tick, or when somebody else leads
   uint64_t requests_ = 0;
+  int64_t users_us_ = 0;
   storage::Lsn behind_until_{0};
   bool keeps_current_ = false;
   bool probe_due_ = false;  // a request is to be sent though no read waits

@@ -10,7 +10,8 @@ namespace kvorum::server {
 
 void MessageReceiver::receive(const Session& from, const peer::Messages& messages) {
   const std::string_view rest =
-      held_.empty() ? deliver(from.peer, messages.bytes, may_wait()) : messages.bytes;
+      held_.empty() ? deliver(from.peer, messages.bytes, may_wait(), clock_.monotonic_us())
+                    : messages.bytes;
   if (held_.empty() && rest.empty()) {
     received_[from.peer] = {from.id, messages.last, /*confirmed=*/false};
     return confirm();
@@ -22,28 +23,32 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
                    {messages.last, base::copy_of_long(rest)},
                    0,
                    cluster_.term(),
-                   until_us});
+                   until_us,
+                   clock_.monotonic_us()});
 }
 
 // A record that is not applied yet may have withdrawn a subscriber's right long ago.
-bool MessageReceiver::doubts_users() const {
-  return !access_.trusts_users_at(clock_.monotonic_us());
+bool MessageReceiver::doubts_users(int64_t came_us) const {
+  return !access_.trusts_users_at(came_us);
 }
 
 bool MessageReceiver::may_wait() const {
-  const bool observed = publications_.wants_events() || tracking_.anyone() || doubts_users();
+  const bool observed = publications_.wants_events() || tracking_.anyone();
   if (!observed || !cluster_.started()) return false;
   return !log_.leading() && !log_.disk_full() && !read_index_.behind();
 }
 
 std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,
-                                          bool patient) {
+                                          bool patient, int64_t came_us) {
   std::string_view rest = bytes;
   bool dropped = false;
   for (peer::PackedMessage message; peer::take_message(rest, message); bytes = rest) {
     const bool early = message.record.lsn > log_.applied().lsn;
     if (early && patient) break;
-    if (early && doubts_users() && !std::exchange(dropped, true)) access_.drop_subscribers();
+    if (early && doubts_users(came_us)) {
+      if (!cluster_.outage() && !cluster_.removed()) break;
+      if (!std::exchange(dropped, true)) access_.drop_subscribers();
+    }
     if (is_new(sender, message.id)) recorded_.receive(message);
   }
   return bytes;
@@ -55,9 +60,11 @@ void MessageReceiver::deliver_due() {
     const bool patient =
         may_wait() && oldest.term == cluster_.term() && clock_.patience_us() < oldest.until_us;
     const std::string_view all = oldest.messages.bytes;
-    const size_t left = deliver(oldest.sender, all.substr(oldest.delivered_bytes), patient).size();
+    const size_t left =
+        deliver(oldest.sender, all.substr(oldest.delivered_bytes), patient, oldest.came_us).size();
     oldest.delivered_bytes = all.size() - left;
     if (left > 0) return;
+    if (oldest.session == 0) continue;
     received_[oldest.sender] = {oldest.session, oldest.messages.last, /*confirmed=*/false};
   }
 }
@@ -124,6 +131,9 @@ void MessageReceiver::peer_session_closed(const Session& session) {
   if (std::any_of(held_.begin(), held_.end(), came_on_it)) {
     for (Held& held : held_) held.until_us = 0;  // the records may never come
     deliver_due();
+    for (Held& held : held_) {
+      if (came_on_it(held)) held.session = 0;
+    }
   }
   std::erase_if(received_, [&](const auto& row) { return row.second.session == session.id; });
   recorded_.connection_closed();

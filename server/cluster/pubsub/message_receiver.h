@@ -60,11 +60,12 @@ class MessageReceiver {
   };
   struct Held {
     storage::NodeId sender{0};
-    uint64_t session = 0;
+    uint64_t session = 0;  // 0: it has ended
     peer::Messages messages;
     size_t delivered_bytes = 0;
     storage::Term term{0};  // this node's, when they came
     int64_t until_us = 0;   // in TurnClock::patience_us()
+    int64_t came_us = 0;    // monotonic
   };
   // Messages of one publisher that one node has sent without a gap. Those of a former leader may
   // still come after the first ones of the next.
@@ -75,10 +76,12 @@ class MessageReceiver {
   };
   using Runs = absl::flat_hash_map<uint64_t, absl::InlinedVector<Run, 1>>;  // by publisher
 
-  bool doubts_users() const;
+  bool doubts_users(int64_t came_us) const;
   bool may_wait() const;
   // Returns the messages that are left. `patient`: it stops at one whose record is not applied.
-  std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient);
+  // So it does while that record may have withdrawn a right, unless there is no leader to ask.
+  std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient,
+                           int64_t came_us);
   void deliver_due();
   void confirm();
 

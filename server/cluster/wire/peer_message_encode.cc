@@ -241,12 +241,11 @@ struct Encode {
     return FieldWriter(kReadIndex, 2).number(request.term.value()).number(request.sequence).take();
   }
   std::string operator()(const ReadIndexAck& ack) const {
-    return FieldWriter(kReadIndexAck, 4)
-        .number(ack.term.value())
-        .number(ack.sequence)
-        .number(ack.index.value())
-        .flag(ack.refused)
-        .take();
+    const bool tells_users = ack.users != storage::Lsn{0};
+    FieldWriter out(kReadIndexAck, tells_users ? 5 : 4);
+    out.number(ack.term.value()).number(ack.sequence).number(ack.index.value()).flag(ack.refused);
+    if (tells_users) out.number(ack.users.value());
+    return out.take();
   }
   std::string operator()(const Published& published) const {
     FieldWriter out(kPublished, published.number == 0 ? 2 : 5);

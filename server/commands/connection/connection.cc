@@ -9,10 +9,12 @@
 #include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -38,12 +40,25 @@ void note_failed_login(CommandContext& context, std::string_view user) {
                    statistics.denied_authentication, " failures in all"));
 }
 
+// A new or wiped member cannot tell a wrong password from a user that it has yet to get.
+bool may_lack_users(Node& node) {
+  if (node.access().users().in_log() || !node.cluster_interface().storage().has_peers()) {
+    return false;
+  }
+  const ClusterStatus& cluster = node.cluster_status();
+  return !cluster.started || (cluster.version >= storage::kUsersVersion &&
+                              node.access().logins().update_sure_until() <= 0);
+}
+
 // False if it has replied with an error.
 bool authenticate(CommandContext& context, std::string_view user, std::string_view password) {
   Access& access = context.node.access();
   if (!access.users().known()) return fail_with(context, why_users_unknown(context.node));
   const Credential credential{Evidence::kPassword, hash_password(password)};
   if (access.logins().log_in(context.session, user, credential)) return true;
+  if (user != kDefaultUser && may_lack_users(context.node)) {
+    return fail_with(context, why_users_unknown(context.node));
+  }
   note_failed_login(context, user);
   return fail_with(context, kWrongPassword);
 }

@@ -129,6 +129,10 @@ std::vector<Row> users_rows() {
         "right "
         "may have been withdrawn."},
        &Options::trust_stale_users},
+      {{"users", "sentinel-without-password", "", kBoolean, false, false, 0, 1, "",
+        "Clients that have not logged in may send PING and the queries of SENTINEL, and subscribe "
+        "to its events by name."},
+       &Options::sentinel_without_password},
       {{"users", "rescue-access", "", kBoolean, false, false, 0, 1, "",
         "For an operator who is locked out: clients of the Unix socket have every right, without a "
         "password."},

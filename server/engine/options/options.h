@@ -94,6 +94,7 @@ struct Options {
   std::string write_quorum = "majority";
   int64_t min_replicas_to_write = 0;
   int64_t write_timeout_ms = 5000;
+  bool sentinel_without_password = false;
   int64_t replica_priority = 100;
   int64_t heartbeat_ms = 50;
   int64_t election_timeout_ms = 300;

@@ -98,11 +98,11 @@ class ClusterInterface {
   virtual void for_each_remote_session(absl::FunctionRef<void(Session&)> visit) = 0;
 
   // --- Users.
-  // Until when (monotonic) this node may go by its users: two heartbeats after it last had all that
-  // was committed.
+  // Until when (monotonic) this node may go by its users: two heartbeats after it last had every
+  // committed change of them.
   virtual int64_t users_sure_until_us() { return INT64_MAX; }
-  // kHere: this node has all that was answered before the session's command came. kRefused: it
-  // cannot get there in time.
+  // kHere: this node has every change of users that was answered before the session's command came.
+  // kRefused: it cannot get there in time.
   virtual Placement catch_up(Session& /*session*/) { return {}; }
 
   // --- Published messages.

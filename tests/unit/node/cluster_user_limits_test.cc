@@ -113,5 +113,84 @@ TEST_F(UserLimits, AFollowerThatCatchesUpSendsNoEventFromAfterAWithdrawal) {
   EXPECT_EQ(listener.take(), "");
 }
 
+TEST_F(UserLimits, AFollowerWithAStalledDiskServesItsSubscribers) {
+  start_three();
+  TestClient& early = as_new_user(*asked, "app", {"&*", "+@pubsub"});
+  ask(early, {"SUBSCRIBE", "c"});
+  asked->disk_stuck = true;
+  ASSERT_EQ(say(*leads, {"SET", "k", "v"}), "+OK\r\n");
+  run_ms(1000);
+  TestClient& late = subscriber(*asked);
+  EXPECT_EQ(say(*leads, {"PUBLISH", "c", "m"}), ":2\r\n");
+  run_ms(100);
+  EXPECT_EQ(early.take() + late.take(), message("m") + message("m"));
+}
+
+TEST_F(UserLimits, AFollowerThatLacksAWithdrawalDelaysMessagesAndDisconnectsOnlyWhomItConcerns) {
+  start_three();
+  TestClient& withdrawn = as_new_user(*asked, "app", {"&*", "+@pubsub"});
+  ask(withdrawn, {"SUBSCRIBE", "c"});
+  TestClient& other = subscriber(*asked);
+  asked->disk_stuck = true;
+  ASSERT_EQ(say(*leads, {"ACL", "SETUSER", "app", "resetchannels"}), "+OK\r\n");
+  run_ms(200);
+  send(*leads, {{"PUBLISH", "c", "m"}});
+  run_ms(3000);
+  asked->disk_stuck = false;
+  run_ms(1000);
+  EXPECT_EQ(withdrawn.take(), "");
+  EXPECT_TRUE(withdrawn.closed());
+  EXPECT_EQ(other.take(), message("m"));
+  EXPECT_FALSE(other.closed());
+}
+
+TEST_F(UserLimits, WithoutAMajorityAnAdministratorGoesByTheLastKnownRights) {
+  start_three({{"read-consistency", "prefix"}});
+  TestClient& admin = as_new_user(*asked, "admin", {"~*", "&*", "+@all"});
+  TestClient& app = as_new_user(*asked, "app", {"~*", "+get"});
+  isolate(*asked);
+  run_ms(3000);
+  EXPECT_THAT(ask(app, {"GET", "k"}), testing::StartsWith("-CLUSTERDOWN"));
+  for (const Words& words : std::vector<Words>{{"CONFIG", "GET", "port"},
+                                               {"CLIENT", "LIST"},
+                                               {"SLOWLOG", "LEN"},
+                                               {"LATENCY", "LATEST"},
+                                               {"ACL", "LOG"},
+                                               {"CONFIG", "SET", "trust-stale-users", "yes"}}) {
+    EXPECT_THAT(ask(app, words), testing::StartsWith("-CLUSTERDOWN")) << words[0];
+    EXPECT_NE(ask(admin, words).at(0), '-') << words[0];
+  }
+  EXPECT_EQ(ask(app, {"GET", "k"}), "$-1\r\n");
+}
+
+TEST_F(UserLimits, ANodeWithoutTheLogCallsNoUsersPasswordWrong) {
+  start(3, {{"requirepass", "pw"}});
+  Member& member = *alive()[0];
+  EXPECT_THAT(send(member, {{"AUTH", "app", "pw"}}).take(), testing::StartsWith("-CLUSTERDOWN"));
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  for (Member* each : alive()) {
+    EXPECT_THAT(say(*each, {"AUTH", "app", "pw"}), testing::StartsWith("-WRONGPASS"));
+  }
+}
+
+TEST_F(UserLimits, AnOptionOpensOnlyTheQueriesAndEventsOfSentinels) {
+  start_three({{"requirepass", "pw"}, {"sentinel-without-password", "yes"}});
+  EXPECT_THAT(say(*asked, {"SENTINEL", "GET-MASTER-ADDR-BY-NAME", "test"}),
+              testing::StartsWith("*2"));
+  for (const Words& words : std::vector<Words>{{"GET", "k"},
+                                               {"INFO"},
+                                               {"SENTINEL", "FAILOVER", "test"},
+                                               {"SUBSCRIBE", "+sdown", "c"},
+                                               {"PSUBSCRIBE", "*"},
+                                               {"PUBLISH", "+sdown", "m"}}) {
+    EXPECT_THAT(say(*asked, words), testing::StartsWith("-NOAUTH")) << words[0];
+  }
+  TestClient& listener = connect(*asked);
+  ask(listener, {"SUBSCRIBE", "+switch-master"});
+  kill(*leads);
+  ASSERT_TRUE(wait_for([&] { return !listener.output().empty(); }));
+  EXPECT_THAT(listener.take(), testing::HasSubstr("+switch-master"));
+}
+
 }  // namespace
 }  // namespace kvorum::server
