@@ -96,7 +96,8 @@ foreach(test IN ITEMS compare.Findings compare.UnderLoad compare.Mistakes change
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members dump.Standalone dump.Members edited_files.Users
-                      edited_files.Options ${source_tests})
+                      edited_files.Options live_changes.UnderLoad live_changes.ByRestarts
+                      ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
                                 ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})

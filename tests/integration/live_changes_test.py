@@ -1,0 +1,116 @@
+"""An operator changes everything under load, and no client sees an error. KVORUM_SERVER names the
+program."""
+
+import contextlib
+import dataclasses
+import ssl
+import subprocess
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lost_records_test import SERVER, Servers, wait_for
+
+from harness.regions import SECRET, Regions, value_of  # isort: skip
+
+CERTIFICATES = Path(__file__).resolve().parents[2] / "scripts/certificates"
+
+
+class UnderLoad(Servers):
+    def issue_certificates(self):
+        subprocess.run([CERTIFICATES, "--dir", self.root / "tls", "127.0.0.1"], check=True,
+                       capture_output=True)
+
+    def setUp(self):
+        super().setUp()
+        self.issue_certificates()
+        tls = self.root / "tls"
+        context = ssl.create_default_context(cafile=tls / "ca.crt")
+        context.load_cert_chain(tls / "client.crt", tls / "client.key")
+        (self.root / "users").write_text(
+            "user default on >old ~* &* +@all\nuser app on >old ~* +@all\n")
+        self.regions = self.enterContext(Regions(
+            SERVER.replace("--port {port}", "--port 0 --tls-port {port}")
+            + f" --tls-cert-file {tls}/node.crt --tls-key-file {tls}/node.key"
+            f" --tls-ca-cert-file {tls}/ca.crt --tls-replication yes --region-tls yes"))
+        self.home, self.far = self.regions.add("home", 3), self.regions.add("far")
+        self.home.add_flags("--cluster-secret", "old", "--aclfile", str(self.root / "users"))
+        self.far.add_flags("--requirepass", "old")
+        for node in self.regions.nodes():
+            node.endpoint = dataclasses.replace(node.endpoint, tls=context, password="old")
+        self.regions.form()
+        self.counts = {node.name: 0 for node in self.regions.nodes()}
+        self.done = threading.Event()
+
+    def load(self, node):
+        with contextlib.closing(node.endpoint.connect()) as connection:
+            value_of(connection.command("AUTH", "app", "old"))
+            while not self.done.is_set():
+                count = self.counts[node.name] + 1
+                self.assertEqual(value_of(connection.command("INCR", node.name)), count)
+                self.assertEqual(int(value_of(connection.command("GET", node.name))), count)
+                self.counts[node.name] = count
+
+    def change(self, nodes, *words):
+        """Node by node. After each, all clients go on, and their writes reach the other region."""
+        for node in nodes:
+            node.ask(*words)
+            before = dict(self.counts)
+
+            def went_on(before=before):
+                for client in self.clients:
+                    self.assertFalse(client.done() and client.exception(), words)
+                return all(int(self.far.ask("GET", name) or 0) > count + 2
+                           for name, count in before.items())
+            wait_for(went_on, f"clients go on after {words}")
+
+    def test_quorum_timeouts_passwords_secrets_and_certificates(self):
+        everywhere, members = self.regions.nodes(), self.home.nodes
+        pool = self.enterContext(ThreadPoolExecutor(len(everywhere)))
+        self.addCleanup(self.done.set)
+        self.clients = [pool.submit(self.load, node) for node in everywhere]
+        self.change(members[:1], "CONFIG", "SET", "election-timeout-ms", 3000, "heartbeat-ms", 300)
+        for node, quorum in zip(members, ("all", 1, "majority")):
+            self.change([node], "CONFIG", "SET", "write-quorum", quorum)
+        self.change(members[1:2], "CONFIG", "SET", "election-timeout-ms", 1000, "heartbeat-ms", 50,
+                    "max-clock-drift-ms", 900)
+        for rule in (">new", "<old"):
+            for user in ("default", "app"):
+                self.change(members[2:], "ACL", "SETUSER", user, rule)
+            for node in everywhere:
+                node.endpoint = dataclasses.replace(node.endpoint, password="new")
+        self.issue_certificates()
+        self.change(everywhere, "CONFIG", "SET", "tls-cert-file", str(self.root / "tls/node.crt"))
+        self.change(members, "CONFIG", "SET", "cluster-secret", "new")
+        self.change(members, "CONFIG", "SET", "cluster-previous-secret", "")
+        self.change(everywhere, "CONFIG", "SET", "region-secret", "new",
+                    "region-previous-secret", SECRET)
+        self.change(everywhere, "CONFIG", "SET", "region-previous-secret", "")
+        self.done.set()
+        for client in self.clients:
+            client.result()
+        members[0].stop()
+        members[0].start()
+        wait_for(lambda: "wrong cluster secret" in members[0].log(), "the old one is refused")
+
+
+class ByRestarts(unittest.TestCase):
+    def test_both_secrets(self):
+        with Regions(SERVER) as regions:
+            home, far = regions.add("home", 3), regions.add("far")
+            home.add_flags("--cluster-secret", SECRET)
+            regions.form()
+            for previous in (SECRET, ""):
+                for node in [*far.nodes, *home.nodes]:
+                    node.stop()
+                    for kind in ("cluster", "region"):
+                        node.command += [f"--{kind}-secret", "new",
+                                         f"--{kind}-previous-secret", previous]
+                    node.start()
+                    wait_for(lambda node=node: node.ask("INCR", "n"), f"{node.name} serves")
+                    regions.settle()
+
+
+if __name__ == "__main__":
+    unittest.main()
