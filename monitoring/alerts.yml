@@ -47,6 +47,43 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
 
+      - alert: KvorumSyncHung
+        expr: kvorum_alarm{alarm="sync_hung"} == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "A write or sync of the log hangs at {{ $labels.instance }}"
+
+      - alert: KvorumSourceLost
+        expr: kvorum_alarm{alarm="source_lost"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot follow its source; see source_trouble in INFO"
+
+      # A short wait: a reader that has stopped is forgotten after a minute, and its alarm ends.
+      - alert: KvorumReaderLags
+        expr: kvorum_alarm{alarm=~"replica_lags|consumer_lags"} == 1
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
+
+      - alert: KvorumMemoryNearCgroupLimit
+        expr: kvorum_alarm{alarm="memory_low"} == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is near its cgroup's memory limit, and may be killed"
+
+      # A long wait: files differ while a change is rolled out.
+      - alert: KvorumSettingsDiffer
+        expr: kvorum_alarm{alarm="settings_differ"} == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The files of {{ $labels.instance }} differ from the users or options in force"
+
       # Not by the counter of lines: a line at the start comes before the first scrape.
       - alert: KvorumAlarmLogged
         expr: kvorum_alarm{alarm="alarm_logged"} == 1

@@ -5,9 +5,8 @@
 
 #include <algorithm>
 #include <fstream>
-#include <string_view>
 
-#include "base/text.h"
+#include "server/shell/control_groups.h"
 
 namespace kvorum::server {
 
@@ -31,21 +30,9 @@ std::optional<int64_t> cores_of_group(const std::string& directory) {
 
 std::optional<int64_t> cores_of_quota(const std::string& root) {
   std::optional<int64_t> least;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  // "0::/path", or "3:cpu,cpuacct:/path" in version 1.
-  for (std::string line; std::getline(groups, line);) {
-    const size_t first = line.find(':'), second = line.find(':', first + 1);
-    if (second == std::string::npos) continue;
-    const std::string controllers = line.substr(first + 1, second - first - 1);
-    const auto names = base::split(controllers, ",");
-    if (!names.empty() && std::ranges::find(names, "cpu") == names.end()) continue;
-    const std::string mount = base::concat(root, "/sys/fs/cgroup/", controllers);
-    // In a container the path may be the host's, with the container's own group at the top.
-    for (std::string path = line.substr(second + 1);; path.resize(path.rfind('/'))) {
-      const std::optional<int64_t> cores = cores_of_group(mount + path);
-      if (cores && (!least || *cores < *least)) least = cores;
-      if (path.find('/') == std::string::npos) break;
-    }
+  for (const std::string& directory : cgroup_directories(root, "cpu")) {
+    const std::optional<int64_t> cores = cores_of_group(directory);
+    if (cores && (!least || *cores < *least)) least = cores;
   }
   return least;
 }

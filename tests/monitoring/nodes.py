@@ -76,7 +76,8 @@ class Node:
         with open(self.directory / "log", "ab") as log:
             self.process = spawn(
                 command, cwd=self.directory, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**os.environ, "KVORUM_FAIL_POINTS": fail_points})
+                env={**os.environ, "KVORUM_FAIL_POINTS": fail_points,
+                     "KVORUM_CGROUP_ROOT": str(self.directory)})
         self._test.addCleanup(end, self.process)
         return self
 

@@ -89,7 +89,8 @@ ARROWS = {
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],
     "server/shell/config/": ENGINE + ["server/shell/config/"],
-    "server/shell/http/": NODE + ["server/shell/http/", "server/shell/net/"],
+    "server/shell/http/": NODE
+    + ["server/shell/control_groups.h", "server/shell/http/", "server/shell/net/"],
     "server/shell/": NODE + ["server/import/", "server/shell/"],
     "tools/": ["base/", "storage/", "server/import/", "tools/"],
     "tools/compare/": ["base/", "resp/", "tools/compare/"],

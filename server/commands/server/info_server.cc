@@ -232,7 +232,7 @@ void write_persistence_section(Node& node, InfoLines& lines) {
   lines.add("aof_pending_rewrite", 0);
   lines.add("aof_buffer_length", figures.wal_pending_bytes);
   lines.add("aof_pending_bio_fsync", 0);
-  lines.add("aof_delayed_fsync", 0);
+  lines.add("aof_delayed_fsync", node.statistics().delayed_syncs);
   write_wal(figures, lines);
   lines.add("disk_free_bytes", figures.disk_free_bytes);
   lines.add("wal_room_bytes", figures.wal_room_bytes);

@@ -120,6 +120,7 @@ void Backup::finish(absl::Status status) {
   if (status.ok()) {
     ++figures_.taken;
     figures_.last_bytes = bytes_;
+    figures_.last_unix_s = host_.wall_us() / 1'000'000;
     host_.log(LogLevel::kInfo, base::concat("backup ", directory_, ": ", bytes_, " bytes, ",
                                             figures_.last_seconds, " s"));
   } else {

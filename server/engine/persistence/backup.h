@@ -27,6 +27,7 @@ struct BackupFigures {
   uint64_t taken = 0;
   uint64_t last_bytes = 0;
   int64_t last_seconds = -1;  // how long the last one took; -1: there was none
+  int64_t last_unix_s = 0;    // when the last good one ended; 0: there was none
 };
 
 class Backup {

@@ -87,6 +87,7 @@ struct Statistics {
   uint64_t denied_commands = 0, denied_keys = 0, denied_channels = 0;
   int64_t denial_logged_us = 0;  // monotonic; a denied AUTH is logged once a second at most
   uint64_t output_limit_disconnections = 0, query_limit_disconnections = 0;
+  uint64_t delayed_syncs = 0;  // writes of the log that have taken two seconds or more
   uint64_t loop_turns = 0;
   uint64_t loop_us = 0;  // of these turns, without the wait for events
   RateMeter commands_rate, turns_rate, loop_us_rate, input_rate, output_rate;

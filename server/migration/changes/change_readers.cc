@@ -94,4 +94,12 @@ storage::Lsn ChangeReaders::needs_after() const {
   return lsn;
 }
 
+storage::Lsn ChangeReaders::slowest_position() const {
+  storage::Lsn lsn = storage::Lsn::max();
+  for (const auto& each : cursors_) {
+    if (each.cursor->error().empty()) lsn = std::min(lsn, each.cursor->position().passed());
+  }
+  return lsn;
+}
+
 }  // namespace kvorum::server

@@ -33,6 +33,8 @@ class ChangeReaders {
   [[nodiscard]] bool any() const { return !cursors_.empty() || !snapshots_.empty(); }
   // See RecordLog::set_oldest_reader.
   [[nodiscard]] storage::Lsn needs_after() const;
+  // The last record that all cursors in the log have passed; Lsn::max() without any.
+  [[nodiscard]] storage::Lsn slowest_position() const;
 
  private:
   template <typename Cursor>

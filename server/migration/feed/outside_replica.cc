@@ -146,6 +146,11 @@ storage::Lsn OutsideReplica::needs_after() const {
   return uses_psync_ ? feed_->needs_after() : feed_->position();
 }
 
+storage::Lsn OutsideReplica::position() const {
+  if (feed_ == nullptr || awaits_acknowledgement_ || options_.only_copy) return storage::Lsn::max();
+  return uses_psync_ ? feed_->acknowledged_lsn() : feed_->position();
+}
+
 FollowerView OutsideReplica::view() const {
   FollowerView view;
   view.address = {

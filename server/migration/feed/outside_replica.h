@@ -49,6 +49,8 @@ class OutsideReplica {
   }
   // See RecordLog::set_oldest_reader.
   [[nodiscard]] storage::Lsn needs_after() const;
+  // The last record that it is known to have; Lsn::max() until it has loaded its copy.
+  [[nodiscard]] storage::Lsn position() const;
   [[nodiscard]] FollowerView view() const;
 
  private:

@@ -73,6 +73,12 @@ storage::Lsn OutsideReplicas::needs_after() const {
   return lsn;
 }
 
+storage::Lsn OutsideReplicas::slowest_position() const {
+  storage::Lsn lsn = storage::Lsn::max();
+  for (const auto& [id, replica] : replicas_) lsn = std::min(lsn, replica.position());
+  return lsn;
+}
+
 std::vector<FollowerView> OutsideReplicas::views() const {
   std::vector<FollowerView> views;
   views.reserve(replicas_.size());

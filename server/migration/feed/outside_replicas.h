@@ -35,6 +35,8 @@ class OutsideReplicas {
   void tick();
   // See RecordLog::set_oldest_reader.
   [[nodiscard]] storage::Lsn needs_after() const;
+  // The lowest OutsideReplica::position(); Lsn::max() without replicas.
+  [[nodiscard]] storage::Lsn slowest_position() const;
   [[nodiscard]] std::vector<FollowerView> views() const;
 
  private:

@@ -9,7 +9,7 @@
 
 namespace kvorum::server {
 
-MetricsPort::MetricsPort(uv_loop_t* loop, Node& node) : loop_(loop), node_(node) {}
+MetricsPort::MetricsPort(uv_loop_t* loop, Node& node) : loop_(loop), node_(node), failures_(node) {}
 
 MetricsPort::~MetricsPort() = default;
 
@@ -36,7 +36,8 @@ absl::Status MetricsPort::open() {
 }
 
 void MetricsPort::tick() {
-  if (site_ != nullptr) site_->report(why_not_ready(node_));
+  failures_.tick();
+  if (site_ != nullptr) site_->report(why_not_ready(node_, failures_.findings()));
 }
 
 void MetricsPort::end_turn() {
@@ -50,8 +51,8 @@ void MetricsPort::close() {
 }
 
 void MetricsPort::publish_sample() {
-  tick();
-  site_->publish(take_sample(node_, *watch_));
+  site_->report(why_not_ready(node_, failures_.findings()));
+  site_->publish(take_sample(node_, *watch_, failures_.findings()));
 }
 
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
 // The HTTP port of metrics, health checks and the status page: the side of it that belongs to the
-// node's loop. Without the option metrics-port it does nothing.
+// node's loop. Without the option metrics-port it only logs what FailureWatch finds.
 #pragma once
 
 #include <uv.h>
@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "server/engine/node.h"
+#include "server/shell/http/failure_watch.h"
 
 namespace kvorum::server {
 
@@ -38,6 +39,7 @@ class MetricsPort {
 
   uv_loop_t* loop_;
   Node& node_;
+  FailureWatch failures_;
   uv_async_t sample_wanted_;
   std::unique_ptr<NodeWatch> watch_;
   std::unique_ptr<MetricsSite> site_;  // null: not open

@@ -9,6 +9,7 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/migration/core/migration.h"
 #include "server/regions/commands/figures.h"
 #include "server/shell/http/node_watch.h"
 
@@ -55,9 +56,7 @@ std::string_view why_region_is_not_ready(Node& node) {
   return "its region has lost records";
 }
 
-}  // namespace
-
-std::string_view why_not_ready(Node& node) {
+std::string_view why_state_is_not_ready(Node& node) {
   const Cluster& cluster = cluster_of(node);
   if (node.shut_down().in_progress()) return "stopping";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
@@ -75,6 +74,28 @@ std::string_view why_not_ready(Node& node) {
   return {};
 }
 
+// A first connection that is still being made is no failure.
+bool has_lost_source(Node& node) {
+  return !source_link_is_up(node).value_or(true) && !migration_of(node).source().trouble().empty();
+}
+
+}  // namespace
+
+std::string_view why_not_ready(Node& node, const FailureWatch::Findings& found) {
+  if (const std::string_view why = why_state_is_not_ready(node); !why.empty()) return why;
+  return found.sync_hung ? "the disk hangs" : "";
+}
+
+std::optional<bool> source_link_is_up(Node& node) {
+  if (!node.loaded() || !node.log().leading() || !node.migration_status().follows_source()) {
+    return std::nullopt;
+  }
+  const SourceLink* const link = migration_of(node).source().link();
+  if (link == nullptr || !link->trouble().empty()) return false;
+  const SourceLink::Figures figures = link->figures();
+  return figures.follows || figures.copies;
+}
+
 std::optional<int64_t> staleness_us(Node& node) {
   const int64_t current_us = cluster_of(node).read_index().current_us();
   if (current_us <= 0) return std::nullopt;
@@ -82,6 +103,7 @@ std::optional<int64_t> staleness_us(Node& node) {
 }
 
 std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
+                                   const FailureWatch::Findings& found,
                                    const std::vector<MemberSample>& members) {
   const Cluster& cluster = cluster_of(node);
   const PersistenceFigures disk = node.persistence().figures();
@@ -104,7 +126,15 @@ std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
       {"disk_full", "The disk is full: this node cannot write its log.", !disk.wal_last_write_ok},
       {"disk_low", "The disk is nearly full: writes wait for a snapshot.", disk.wal_waits},
       {"snapshot_failed", "The last snapshot has failed.", !disk.snapshot_last_ok},
-      {"backup_failed", "The last backup has failed.", !disk.backup.last_ok},
+      {"backup_failed", "The last backup or dump has failed.",
+       !disk.backup.last_ok || !disk.save.last_ok},
+      {"sync_hung", "A write or sync of the log hangs.", found.sync_hung},
+      {"source_lost", "The source is not being followed: source_trouble in INFO says why.",
+       has_lost_source(node)},
+      {"replica_lags", "A replica outside the cluster is behind.", found.replica_lags},
+      {"consumer_lags", "A consumer of CHANGES is behind.", found.consumer_lags},
+      {"memory_low", "Memory is near the cgroup's limit: the kernel may kill this node.",
+       found.memory_low},
       {"out_of_memory", "Memory is above maxmemory and no key can be evicted: writes are refused.",
        member && node.options().values().maxmemory != 0 && node.eviction().out_of_memory()},
       {"settings_differ", "This node's files differ from the users or options in force.",

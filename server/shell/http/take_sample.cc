@@ -239,6 +239,31 @@ void sample_disk(Node& node, Sample& out) {
             "How long the last snapshot took.");
   }
   out.add("kvorum_backups_total", disk.backup.taken, "Backups that were written.");
+  out.add("kvorum_backup_failed", !disk.backup.last_ok, "1 if the last BACKUP has failed.");
+  out.add("kvorum_save_failed", !disk.save.last_ok, "1 if the last dump or snapshot has failed.");
+  if (disk.backup.taken > 0) {
+    out.add("kvorum_backup_timestamp_seconds", disk.backup.last_unix_s,
+            "When the newest backup was finished.");
+    out.add("kvorum_backup_size_bytes", disk.backup.last_bytes, "The newest backup's size.");
+  }
+}
+
+void sample_failures(Node& node, const FailureWatch::Findings& found, Sample& out) {
+  out.add("kvorum_wal_current_write_seconds", from_us(found.write_us),
+          "For how long the log's current write and sync have been running.");
+  out.add("kvorum_wal_delayed_fsyncs_total", node.statistics().delayed_syncs,
+          "Writes of the log that have taken two seconds or more.");
+  out.add("kvorum_replica_lag_seconds", from_us(found.replica_lag_us),
+          "The age of the oldest record that a replica outside the cluster lacks.");
+  out.add("kvorum_consumer_lag_seconds", from_us(found.consumer_lag_us),
+          "The age of the oldest record that a consumer of CHANGES has not read.");
+  if (const std::optional<bool> up = source_link_is_up(node); up.has_value()) {
+    out.add("kvorum_source_link_up", *up, "1 while the source's copy or commands arrive.");
+  }
+  if (!found.memory.has_value()) return;
+  out.add("kvorum_cgroup_memory_used_bytes", found.memory->used_bytes,
+          "Memory of the cgroup, without the kernel's caches.");
+  out.add("kvorum_cgroup_memory_limit_bytes", found.memory->limit_bytes, "The cgroup's limit.");
 }
 
 void sample_process(Node& node, const ProcessFigures& process, Sample& out) {
@@ -271,7 +296,7 @@ void sample_process(Node& node, const ProcessFigures& process, Sample& out) {
 
 }  // namespace
 
-Sample take_sample(Node& node, const NodeWatch& watch) {
+Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findings& found) {
   const ProcessFigures process = node.host().process_figures();
   Sample out;
   out.taken_us = node.host().monotonic_us();
@@ -281,11 +306,11 @@ Sample take_sample(Node& node, const NodeWatch& watch) {
   out.version = kVersion;
   out.commit = process.commit;
   out.role = sampled_role(cluster_of(node));
-  out.not_ready = why_not_ready(node);
+  out.not_ready = why_not_ready(node, found);
   out.commits = watch.commits();
   out.fsyncs = watch.fsyncs();
   out.members = sampled_members(node);
-  out.alarms = alarms_of(node, watch, out.members);
+  out.alarms = alarms_of(node, watch, found, out.members);
   for (const AlarmSample& alarm : out.alarms) {
     out.add("kvorum_alarm", alarm.raised, "1 while the alarm is raised.",
             {{"alarm", std::string(alarm.name)}});
@@ -300,6 +325,7 @@ Sample take_sample(Node& node, const NodeWatch& watch) {
   sample_clients(node, process, out);
   if (node.loaded()) sample_keyspace(node, out);
   sample_disk(node, out);
+  sample_failures(node, found, out);
   sample_process(node, process, out);
   return out;
 }

@@ -1,6 +1,7 @@
 // The list of the node's metrics; docs/monitoring.md has them too. Belongs to the loop.
 #pragma once
 
+#include "server/shell/http/failure_watch.h"
 #include "server/shell/http/sample.h"
 
 namespace kvorum::server {
@@ -9,6 +10,6 @@ class Node;
 class NodeWatch;
 
 // At any time between two commands, also while the node loads. Costs about as much as INFO.
-Sample take_sample(Node& node, const NodeWatch& watch);
+Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findings& found);
 
 }  // namespace kvorum::server
