@@ -84,6 +84,15 @@ class Page(InBrowser):
         self.assertTrue(self.browser.texts("#disk dd")[-1].endswith(r"<i>\xff"))
         self.assertEqual(self.browser.texts("i, u, h1 img"), [])
         self.assertNotIn(SECRET, self.browser.evaluate("document.documentElement.outerHTML"))
+        self.assertRegex(self.browser.texts("#summary")[0], r"loop load \d+ %")
+        self.assertIn("always", self.browser.texts("#log dd"))
+        self.assertIn("none since the start", self.browser.texts("#disk dd"))
+        self.assertEqual(old.command("BACKUP", f"{old.directory}/backup").body, b"OK")
+        eventually(lambda: self.browser.texts("#disk dd")[-2].endswith(" ago"), "the backup")
+        links = self.browser.evaluate(
+            "[...document.querySelectorAll('#members a')].map((a) => a.getAttribute('href'))")
+        self.assertEqual(links, [f"http://127.0.0.1:{old.http_port + node.port - old.port}/"
+                                 for node in others])
         self.check_layouts()
 
         end(old.process)

@@ -39,6 +39,7 @@ History::Point point_between(const Sample& before, const Sample& now) {
   point.errors = rate("kvorum_error_replies_total");
   point.received = rate("kvorum_network_received_bytes_total");
   point.sent = rate("kvorum_network_sent_bytes_total");
+  point.loop_load = rate("kvorum_loop_cpu_seconds_total");
   point.memory = now.sum("kvorum_memory_used_bytes");
   point.clients = now.sum("kvorum_connected_clients");
   point.leader = now.sum("kvorum_leader_id");

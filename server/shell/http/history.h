@@ -21,6 +21,7 @@ class History {
     int64_t unix_ms = 0;
     double commands = 0, forwarded = 0, errors = 0, received = 0, sent = 0;  // per second
     double memory = 0, clients = 0, leader = 0;
+    double loop_load = 0;  // 1: a whole core
     std::optional<double> command_p50, command_p99, commit_p99, fsync_p99;
     std::optional<double> lag_records, staleness;
   };

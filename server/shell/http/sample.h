@@ -65,6 +65,8 @@ struct Sample {
   std::string cluster_id, data_dir;
   std::string_view version, role;
   std::string commit;
+  std::string fsync_policy;
+  int64_t metrics_port = 0;
   std::string_view not_ready;  // why; empty: it is ready
   std::vector<Figure> figures;
   std::vector<CommandSample> commands;

@@ -64,6 +64,7 @@ nlohmann::json point_json(const History::Point& point) {
   out["memory"] = point.memory;
   out["clients"] = point.clients;
   out["leader"] = point.leader;
+  out["loop_load"] = point.loop_load;
   out["command_p50"] = number_or_null(point.command_p50);
   out["command_p99"] = number_or_null(point.command_p99);
   out["commit_p99"] = number_or_null(point.commit_p99);
@@ -84,6 +85,8 @@ std::string status_json(const Sample& sample, const History& history, std::strin
   out["data_dir"] = readable_name(sample.data_dir);
   out["version"] = std::string(sample.version);
   out["commit"] = sample.commit;
+  out["fsync"] = sample.fsync_policy;
+  out["metrics_port"] = sample.metrics_port;
   out["role"] = std::string(sample.role);
   out["figures"] = out["errors"] = nlohmann::json::object();
   out["members"] = out["alarms"] = out["history"] = nlohmann::json::array();

@@ -215,6 +215,7 @@ void sample_keyspace(Node& node, Sample& out) {
 
 void sample_disk(Node& node, Sample& out) {
   const PersistenceFigures disk = node.persistence().figures();
+  out.fsync_policy = disk.fsync_policy;
   if (disk.loading.loading) {
     out.add("kvorum_loading_ratio",
             static_cast<double>(disk.loading.loaded_bytes) /
@@ -305,6 +306,7 @@ Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findi
   out.data_dir = node.options().values().data_dir;
   out.version = kVersion;
   out.commit = process.commit;
+  out.metrics_port = node.options().values().metrics_port;
   out.role = sampled_role(cluster_of(node));
   out.not_ready = why_not_ready(node, found);
   out.commits = watch.commits();

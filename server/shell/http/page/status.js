@@ -41,7 +41,7 @@ function showState(text, kind) {
   document.title = `${nodeId === undefined ? "kvorum" : `node ${nodeId}`}: ${text}`;
 }
 
-function showHeader({ figures, cluster_id, role, version, commit, not_ready, time }) {
+function showHeader({ figures, cluster_id, role, version, commit, not_ready, time, history }) {
   if (nodeId !== undefined) {
     setText("name", `${cluster_id || "kvorum"} · node ${nodeId}`);
     const facts = [
@@ -49,6 +49,7 @@ function showHeader({ figures, cluster_id, role, version, commit, not_ready, tim
       figures.kvorum_term !== undefined && `term ${figures.kvorum_term}`,
       `kvorum ${version} (${commit})`,
       `up ${age(time / 1000 - figures.process_start_time_seconds)}`,
+      history.length > 0 && `loop load ${whole(100 * history.at(-1).loop_load)} %`,
     ];
     setText("summary", facts.filter(Boolean).join(" · "));
   }
@@ -57,7 +58,20 @@ function showHeader({ figures, cluster_id, role, version, commit, not_ready, tim
   showState(not_ready ? `not ready: ${not_ready}${progress}` : "ready", not_ready ? "warn" : "good");
 }
 
-function memberRow(member, { figures }) {
+// Nodes do not tell each other their metrics ports. Another host is taken to use this node's. On
+// one host, they are taken to be as far apart as the ports of clients.
+function linkTo({ address }, { members, metrics_port }) {
+  const split = (text) => /^([\w.-]+|\[[\da-f:.]+\]):(\d+)$/i.exec(text ?? "")?.slice(1) ?? [];
+  const [host, port] = split(address);
+  const [ownHost, ownPort] = split(members.find(({ id }) => id === nodeId)?.address);
+  if (host === undefined) return address;
+  const link = element("a", "", address);
+  link.href = `http://${host}:${metrics_port + (host === ownHost ? port - ownPort : 0)}/`;
+  return link;
+}
+
+function memberRow(member, status) {
+  const { figures } = status;
   const self = member.id === nodeId;
   const [state, kind] =
     self ? ["this node", ""]
@@ -70,7 +84,7 @@ function memberRow(member, { figures }) {
   else if (self && member.role !== "leader") lag = latency(figures.kvorum_staleness_seconds);
   return element("tr", "",
     element("td", "", member.id),
-    element("td", "", member.address || "standalone"),
+    element("td", "", self ? member.address || "standalone" : linkTo(member, status)),
     element("td", member.role === "leader" ? "leader" : "", member.role),
     element("td", kind, state),
     element("td", "", lag));
@@ -134,7 +148,7 @@ function showRegions({ region, figures, role }) {
   ]);
 }
 
-function showFigures({ figures, data_dir, errors, time }) {
+function showFigures({ figures, data_dir, fsync, errors, time }) {
   const limit = figures.kvorum_memory_max_bytes;
   showList("memory", [
     ["Keys", whole(figures.kvorum_keys)],
@@ -149,17 +163,24 @@ function showFigures({ figures, data_dir, errors, time }) {
     : !figures.kvorum_snapshot_size_bytes ? "none"
     : `${bytes(figures.kvorum_snapshot_size_bytes)}, ` +
       `${age(time / 1000 - figures.kvorum_snapshot_timestamp_seconds)} ago`;
+  const backup =
+    figures.kvorum_backup_failed ? "failed"
+    : !figures.kvorum_backups_total ? "none since the start"
+    : `${bytes(figures.kvorum_backup_size_bytes)}, ` +
+      `${age(time / 1000 - figures.kvorum_backup_timestamp_seconds)} ago`;
   showList("disk", [
     ["Free", bytes(figures.kvorum_disk_free_bytes)],
     ["Room for the log", bytes(figures.kvorum_wal_room_bytes)],
     ["Log", bytes(figures.kvorum_wal_size_bytes)],
     ["Snapshot", snapshot],
+    ["Last backup", backup],
     ["Directory", data_dir],
   ]);
   showList("log", [
     ["Last record", whole(figures.kvorum_last_lsn)],
     ["Committed", whole(figures.kvorum_commit_lsn)],
     ["Applied", whole(figures.kvorum_applied_lsn)],
+    ["Sync policy", fsync || "–"],
     ["Write quorum", `${whole(figures.kvorum_write_quorum_voters)} of ${whole(figures.kvorum_voters)}`],
     ["Cluster's version", whole(figures.kvorum_cluster_version)],
     ["This build's version", whole(figures.kvorum_newest_version)],
