@@ -13,6 +13,7 @@ monitoring_tests(http Requests Start SlowClients)
 monitoring_tests(metrics Standalone)
 monitoring_tests(health Standalone Failover Members Behind Busy Hung)
 monitoring_tests(failures HungSync Source Readers Backups Memory Settings)
+monitoring_tests(renewal Certificates)
 monitoring_tests(regions Regions)
 # These need the packages of `scripts/install-dependencies long`.
 monitoring_tests(prometheus Rules RealCluster RealRegions)
