@@ -41,9 +41,6 @@ constexpr std::string_view kExpiredUnlogged =
 constexpr uint64_t kMayNeedNewestUsers =
     command_flag::kShowsUsers | command_flag::kSetsUsers | command_flag::kNoAuth;
 
-constexpr uint64_t kWaitsForMajority =
-    command_flag::kSetsOptions | command_flag::kSetsUsers | command_flag::kOfRegions;
-
 // A key whose waiter could not be served stays among the unserved ones.
 bool may_write_at_timeout(Node& node, const Blocked& wait) {
   if (wait.command->flags & command_flag::kGivesRequestId) return true;  // nil is stored, too
@@ -125,15 +122,6 @@ std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string
   return Gate{.lsn = node.log().last().lsn, .deadline_us = node.gates().deadline_us()};
 }
 
-// Its options or its session ask for regions, so it may have to refuse keys while it is none.
-bool expects_regions(Node& node, const Session& session) {
-  const Options& options = node.options().values();
-  return (!options.region_join.empty() || options.region_read_quorum != std::string_view("1") ||
-          options.region_write_quorum != std::string_view("1") ||
-          session.regions.write_quorum.has_value()) &&
-         node.keys().changes().regions().implementation != nullptr;
-}
-
 void reply_discarded(Session& session, std::string_view error) {
   if (error.starts_with("ERR ")) error.remove_prefix(4);
   session.writer().error(base::concat("EXECABORT Transaction discarded because of: ", error));
@@ -145,31 +133,6 @@ void take_back(CommandContext& context, size_t reply_begin) {
   context.session.output.buffer().resize(reply_begin);
   if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
   context.reply.error(error);
-}
-
-// Also notes what the session has seen. `written`: the record that the command answers for, if any.
-// `recorded`: it has just sealed a record of effects.
-[[gnu::always_inline]] inline std::optional<Gate> choose_gate(Node& node, Session& session,
-                                                              const Command& command,
-                                                              Position written, bool recorded,
-                                                              int64_t begin_us) {
-  const ReplyBasis& basis = node.keys().basis();
-  std::optional<Gate> gate;
-  if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
-    session.last_write = std::max(session.last_write, written);
-    session.reads.see(written);
-    gate = retry_gate(node, session, written);
-  } else if (written.lsn != Lsn{0}) {
-    session.last_write = written;
-    session.reads.see(written);
-    gate =
-        Gate{.lsn = written.lsn, .term = written.term, .deadline_us = node.gates().deadline_us()};
-    if (recorded && !(command.flags & kWaitsForMajority)) wait_for_voters(node, session, *gate);
-  } else {
-    if (node.log().leading()) gate = read_gate(node, session, begin_us);
-    if (basis.reads) session.reads.see(position_shown(node));
-  }
-  return gate;
 }
 
 // What the messages and events of a command wait for, if it has made no record: what it has read,
@@ -204,6 +167,17 @@ void take_back(CommandContext& context, size_t reply_begin) {
 }
 
 }  // namespace
+
+void Dispatch::options_changed() {
+  const Options& options = node_.options().values();
+  options_ask_for_regions_ = !options.region_join.empty() || options.region_read_quorum != "1" ||
+                             options.region_write_quorum != "1";
+}
+
+inline bool Dispatch::expects_regions(const Session& session) const {
+  return (options_ask_for_regions_ || session.regions.write_quorum.has_value()) &&
+         node_.keys().changes().regions().implementation != nullptr;
+}
 
 Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   const Execution execution = node_.options().values().command_names.empty()
@@ -274,7 +248,7 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
     if (const auto waits = wait_until_users_are_trusted(session, *command)) return *waits;
   }
-  if (node_.region_status().active || expects_regions(node_, session)) [[unlikely]] {
+  if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
     if (const auto waits = place_in_region(session, *command, arguments)) return *waits;
   }
   if ((command->flags & ExpiryPiles::kMayMeetPile) &&

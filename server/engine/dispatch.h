@@ -28,6 +28,8 @@ class Dispatch {
  public:
   explicit Dispatch(Node& node) : node_(node) {}
 
+  void options_changed();
+
   // Executes one command; the arguments need only live through the call. REQUIRES: session.open().
   Execution execute(Session& session, resp::Arguments arguments);
   // The client broke the protocol ("Protocol error: …"): answers and closes. kComeAgain: what came
@@ -64,6 +66,8 @@ class Dispatch {
   // nullopt: it may go on.
   std::optional<Execution> follow(const Placement& placement, Session& session,
                                   const Command& command);
+  // The options or the session ask for regions, so keys may be refused while this cluster is none.
+  bool expects_regions(const Session& session) const;
   std::optional<Execution> place_in_region(Session& session, const Command& command,
                                            resp::Arguments arguments);
   std::optional<Execution> deny_without_right(Session& session, const Command& command,
@@ -77,6 +81,7 @@ class Dispatch {
 
   Node& node_;
   bool serving_ = false;
+  bool options_ask_for_regions_ = false;
 };
 
 }  // namespace kvorum::server

@@ -12,6 +12,12 @@ replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Ses
   return session.settings.write_quorum.value_or(cluster.write_quorum);
 }
 
+namespace {
+
+constexpr uint64_t kWaitsForMajority =
+    command_flag::kSetsOptions | command_flag::kSetsUsers | command_flag::kOfRegions;
+
+// Makes the gate of a write wait for the session's write quorum, not only for the commit.
 // The members may change before the gate opens. So "majority" and "all" are counted when it opens.
 void wait_for_voters(Node& node, const Session& session, Gate& gate) {
   const uint16_t setting = write_quorum_of(node.cluster_status(), session).setting();
@@ -24,6 +30,8 @@ void wait_for_voters(Node& node, const Session& session, Gate& gate) {
   if (gate.may_open_before_commit()) node.gates().early_write(gate.lsn);
 }
 
+// The reply to a retry waits for the commit of `record`, and for the write quorum of the retry's
+// connection if that is more than half of the voters.
 std::optional<Gate> retry_gate(Node& node, const Session& session, Position record) {
   Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node.gates().deadline_us()};
   const size_t voters = node.cluster_status().voters;
@@ -33,6 +41,8 @@ std::optional<Gate> retry_gate(Node& node, const Session& session, Position reco
   return gate;
 }
 
+// What a read's reply waits for at the leader: that the records it shows are committed, and that
+// this node was certainly the leader when it read. A follower only shows what is committed.
 std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_us) {
   ClusterInterface& cluster = node.cluster_interface();
   const ReplyBasis& basis = node.keys().basis();
@@ -48,6 +58,29 @@ std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_
   }
   if (gate.lsn == Lsn{0} && gate.read_us == INT64_MIN) return std::nullopt;
   gate.deadline_us = node.gates().deadline_us();
+  return gate;
+}
+
+}  // namespace
+
+std::optional<Gate> choose_gate(Node& node, Session& session, const Command& command,
+                                Position written, bool recorded, int64_t begin_us) {
+  const ReplyBasis& basis = node.keys().basis();
+  std::optional<Gate> gate;
+  if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
+    session.last_write = std::max(session.last_write, written);
+    session.reads.see(written);
+    gate = retry_gate(node, session, written);
+  } else if (written.lsn != Lsn{0}) {
+    session.last_write = written;
+    session.reads.see(written);
+    gate =
+        Gate{.lsn = written.lsn, .term = written.term, .deadline_us = node.gates().deadline_us()};
+    if (recorded && !(command.flags & kWaitsForMajority)) wait_for_voters(node, session, *gate);
+  } else {
+    if (node.log().leading()) gate = read_gate(node, session, begin_us);
+    if (basis.reads) session.reads.see(position_shown(node));
+  }
   return gate;
 }
 

@@ -14,20 +14,15 @@ namespace kvorum::server {
 class Node;
 class Session;
 struct ClusterStatus;
+struct Command;
 
 // The session's own, or the cluster's.
 replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Session& session);
 
-// Makes the gate of a write wait for the session's write quorum, not only for the commit.
-void wait_for_voters(Node& node, const Session& session, Gate& gate);
-
-// The reply to a retry waits for the commit of `record`, and for the write quorum of the retry's
-// connection if that is more than half of the voters.
-std::optional<Gate> retry_gate(Node& node, const Session& session, storage::Position record);
-
-// What a read's reply waits for at the leader: that the records it shows are committed, and that
-// this node was certainly the leader when it read. A follower only shows what is committed.
-std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_us);
+// Also notes what the session has seen. `written`: the record that the command answers for, if any.
+// `recorded`: it has just sealed a record of effects.
+std::optional<Gate> choose_gate(Node& node, Session& session, const Command& command,
+                                storage::Position written, bool recorded, int64_t begin_us);
 
 // The earliest position that has everything that the last command has shown.
 storage::Position position_shown(Node& node);

@@ -177,6 +177,7 @@ void Node::apply_options() {
   keys_.changes().set_max_record_bytes(options.max_record_bytes);
   eviction_->options_changed();
   gates_.options_changed();
+  dispatch_.options_changed();
   keys_.set_looks_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
   publications_.set_wanted_events(events);
   log_.tell_effects(events != 0);

@@ -62,14 +62,12 @@ void TransactionUndo::undo(Session& session) const {
 void TransactionUndo::follow_reply(Node& node, Session& session, bool failed) const {
   if (failed) return undo(session);
   if (!session.open() || !session.output.gated() || !has_changed(session)) return;
-  // An empty push is revoked if the reply before it becomes an error.
-  session.output.seal(std::nullopt, OutputKind::kPush);
-  session.output.make_revocable();
+  session.output.watch_last_reply();
   auto wait = std::make_unique<Blocked>();
   wait->unblockable = false;
   wait->try_finish = [before = *this](Session& held) {
-    if (held.output.has_revocable()) return false;
-    if (!held.output.take_revoked()) return true;
+    const OutputQueue::Fate fate = held.output.fate_of_watched();
+    if (fate != OutputQueue::Fate::kReplaced) return fate == OutputQueue::Fate::kKept;
     before.undo(held);
     if (before.irreversible_) held.close_when_sent();
     return true;

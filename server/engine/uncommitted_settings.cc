@@ -24,7 +24,7 @@ bool is_uncommitted(Node& node, std::string_view system_key) {
 
 bool waits_for_settings(Node& node, const Session& session) {
   const std::optional<ReadWait>& wait = session.reads.wait;
-  return wait.has_value() && wait->answered_lsn != storage::Lsn{0} &&
+  return wait.has_value() && wait->for_settings &&
          node.clock().patience_us() - wait->since_us <
              1000 * node.options().values().write_timeout_ms;
 }
@@ -55,7 +55,7 @@ void repeat_first_login(Node& node, Session& session) {
 Placement wait_for_settings(Node& node, Session& session) {
   const int64_t now_us = node.clock().patience_us();
   if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};
-  session.reads.wait->answered_lsn = node.log().last().lsn;
+  session.reads.wait->for_settings = true;
   if (waits_for_settings(node, session)) return {Placement::Kind::kRetryLater};
   return {Placement::Kind::kRefused,
           "TRYAGAIN A change of users or options was not committed in time. Ask again."};
@@ -86,7 +86,7 @@ Placement place_by_committed_settings(Node& node, Session& session, const Comman
     return wait_for_settings(node, session);
   }
   const bool has_waited = waits_for_settings(node, session);
-  if (has_waited) session.reads.wait->answered_lsn = storage::Lsn{0};
+  if (has_waited) session.reads.wait->for_settings = false;
   if (!has_flag(session, command, kSetsUsers)) return {Kind::kHere};
   // Those who wait go first, or a steady flow of changes would keep them waiting.
   if (!has_waited && anyone_waits_for_settings(node)) return {Kind::kRetryLater};

@@ -92,9 +92,8 @@ bool names_due_key(Node& node, int database, const Command& command, const Argum
   };
   // KEYS, SCAN, RANDOMKEY and the patterns of SORT_RO may meet any key. They must not leave out one
   // whose expiry the leader has renewed meanwhile.
-  const bool meets_any_key = command.group == "generic";
-  if ((command.flags & kKeyspaceWide) && (meets_any_key || !knows_time(cluster_of(node))))
-    return true;
+  if (command.flags & kMeetsAnyKey) return true;
+  if ((command.flags & kKeyspaceWide) && !knows_time(cluster_of(node))) return true;
   bool found = false;
   for_each_key(command, arguments,
                [&](std::string_view key) { found = found || due(keyspace.find(database, key)); });

@@ -82,6 +82,7 @@ inline constexpr uint64_t kShowsUsers = 1ul << 46;    // a follower catches up f
 inline constexpr uint64_t kLoadsUsers = 1ul << 47;    // ACL LOAD (users_to_load.h)
 inline constexpr uint64_t kOfRegions = 1ul << 48;     // REGION: needs version 11
 inline constexpr uint64_t kSharable = 1ul << 49;      // may write a shared database
+inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;   // shows keys that it does not name
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

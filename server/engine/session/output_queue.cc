@@ -66,14 +66,11 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
   CHECK(sealed_ == buffer_.size());
   std::string rebuilt = buffer_.substr(0, open_);
   size_t begin = open_;
-  bool replaced = false;  // the mark before this one
   for (size_t i = 0; i < marks_.size(); ++i) {
     Mark& mark = marks_[i];
     const std::string_view bytes = std::string_view(buffer_).substr(begin, mark.end - begin);
     begin = mark.end;
-    revoked_ |= replaced && mark.revocable && mark.kind == OutputKind::kPush;
-    replaced = mark.gate && hopeless(*mark.gate, mark.kind);
-    if (!replaced) {
+    if (!mark.gate || !hopeless(*mark.gate, mark.kind)) {
       rebuilt.append(bytes);
     } else {
       if (revokes && mark.revocable) {
@@ -83,6 +80,7 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
       } else if (mark.kind != OutputKind::kPush) {
         rebuilt.append(mark.kind == OutputKind::kWrite ? errors.write : errors.read);
       }
+      watched_replaced_ |= mark.watched;
       mark.gate.reset();
     }
     mark.end = rebuilt.size();
@@ -132,6 +130,18 @@ bool OutputQueue::has_revocable() const {
     if (marks_[i].revocable) return true;
   }
   return false;
+}
+
+void OutputQueue::watch_last_reply() {
+  marks_.back().watched = true;
+  watched_replaced_ = false;
+}
+
+OutputQueue::Fate OutputQueue::fate_of_watched() const {
+  for (size_t i = 0; i < marks_.size(); ++i) {
+    if (marks_[i].watched) return Fate::kUnknown;
+  }
+  return watched_replaced_ ? Fate::kReplaced : Fate::kKept;
 }
 
 void OutputQueue::sent(size_t bytes) {

@@ -97,13 +97,18 @@ class OutputQueue {
 
   // The reply that was sealed last vanishes, instead of becoming an error, if a change of leader
   // undoes it or leaves it unconfirmed: its command can be executed again. For one reply at a time.
-  // REQUIRES: it was sealed with a gate. Or it is an empty push behind gated output: that counts as
-  // revoked if the reply before it becomes any error.
+  // REQUIRES: it was sealed with a gate.
   void make_revocable() { marks_.back().revocable = true; }
   // Such a reply is waiting for its gate.
   bool has_revocable() const;
   // True, once, if it has vanished.
   bool take_revoked() { return std::exchange(revoked_, false); }
+
+  // Follows the reply that was sealed last, until its gate opens or an error replaces it. For one
+  // reply at a time. REQUIRES: gated().
+  void watch_last_reply();
+  enum class Fate : uint8_t { kUnknown, kKept, kReplaced };
+  Fate fate_of_watched() const;
 
   bool gated() const { return !marks_.empty(); }
   // When the oldest gate gives up; INT64_MAX: none does.
@@ -124,6 +129,7 @@ class OutputQueue {
     size_t end;  // offset in buffer_
     OutputKind kind;
     bool revocable = false;
+    bool watched = false;
   };
   template <class Predicate>
   void replace_if(const Errors& errors, bool revokes, const Predicate& hopeless);
@@ -134,6 +140,7 @@ class OutputQueue {
   size_t sealed_ = 0;
   base::Ring<Mark> marks_;
   bool revoked_ = false;
+  bool watched_replaced_ = false;
 };
 
 }  // namespace kvorum::server

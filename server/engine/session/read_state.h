@@ -15,9 +15,10 @@ struct ReadWait {
   enum class Index : uint8_t { kNotAsked, kAsked, kConfirmed };
 
   int64_t since_us = 0;  // TurnClock::patience_us()
-  // For INFO and the like: the newest write that was answered when the wait began. At a leader:
-  // not 0 while it waits for the commit of users or options (uncommitted_settings.h).
+  // For INFO and the like: the newest write that was answered when the wait began.
   storage::Lsn answered_lsn{0};
+  // At a leader: it waits for the commit of users or options (uncommitted_settings.h).
+  bool for_settings = false;
   // For a linearizable read at a follower (read_index.h). `round`: the round of requests that it
   // waits for. `inputs`: ConnectionFacts::inputs when it began to wait. `index_lsn`: the leader's
   // answer, once it is confirmed.
