@@ -6,12 +6,14 @@
 
 #include "server/engine/arguments.h"
 #include "server/engine/call_accounting.h"
+#include "server/engine/gate_choice.h"
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
+#include "server/engine/uncommitted_settings.h"
 
 namespace kvorum::server {
 
@@ -40,8 +42,12 @@ Execution execute_while_busy(Node& node, Session& session, resp::Arguments argum
       use_table_names(node.commands(), node.options().values(), session, arguments, copy);
   const Command* command =
       error.empty() ? node.commands().resolve(session, arguments, error) : nullptr;
+  if (error.empty() && !admit_while_busy(node, session, *command))
+    error = node.scripts().busy_error();
   if (error.empty()) error = check_rights(node, session, *command, arguments);
   if (error.empty()) find_refusal(node, session, *command, arguments, error);
+  // No gate opens before the script ends.
+  if (!error.empty() && refusal_gate(node, command, error)) error = node.scripts().busy_error();
   if (error.empty()) {
     if (command->flags & (kFromPeers | kWatches)) return Execution::kComeAgain;
     const bool shuts_down = (command->flags & kShutsDown) != 0;

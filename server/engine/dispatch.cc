@@ -101,25 +101,12 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
 }
 
-// Cheap tests that spare most commands the look-ups of uncommitted_settings.h.
-bool users_may_be_uncommitted(Node& node) {
-  return node.access().changed_at() > node.log().commit().lsn;
-}
-
+// A cheap test that spares most commands the look-ups of uncommitted_settings.h.
 bool may_meet_uncommitted_settings(Node& node, const Session& session, const Command& command) {
   using namespace command_flag;
-  return users_may_be_uncommitted(node) || session.login.awaits_users ||
+  return node.log().settings_may_be_uncommitted() || session.login.awaits_users ||
          (command.flags & (kShowsOptions | kSetsUsers | kExec)) ||
          (session.reads.wait.has_value() && node.log().leading());
-}
-
-// -NOPERM, -OOM and others may come from a right or a limit that is not committed. A refusal that
-// only says to ask again shows neither.
-std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error) {
-  if (command == nullptr || (command->flags & command_flag::kFromPeers)) return std::nullopt;
-  if (error.starts_with("TRYAGAIN") || error.starts_with("BUSY")) return std::nullopt;
-  if (!has_uncommitted_users(node) && !has_uncommitted_options(node)) return std::nullopt;
-  return Gate{.lsn = node.log().last().lsn, .deadline_us = node.gates().deadline_us()};
 }
 
 void reply_discarded(Session& session, std::string_view error) {
@@ -130,6 +117,7 @@ void reply_discarded(Session& session, std::string_view error) {
 // The command has met a limit while it ran: nothing of it remains but an error.
 void take_back(CommandContext& context, size_t reply_begin) {
   const std::string_view error = context.keys.take_back();
+  if (has_uncommitted_options(context.node)) context.keys.depend_on(context.node.log().last().lsn);
   context.session.output.buffer().resize(reply_begin);
   if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
   context.reply.error(error);
@@ -271,14 +259,14 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   }
   const int64_t begin_us = node_.clock().monotonic_us();
   const bool writing = writes(session, command);  // EXEC forgets what it carried
-  const auto undo =
-      command.flags & command_flag::kExec ? TransactionUndo::prepare(session) : nullptr;
+  const auto undo = command.flags & (command_flag::kExec | command_flag::kSetsOptions)
+                        ? TransactionUndo::prepare(node_, session, command)
+                        : nullptr;
 
   // The handler looks keys up, and changes them with KeyAccess::change: each effect is added to the
   // open record and applied at once.
   keys.command_begins(session);
-  if (users_may_be_uncommitted(node_) && has_uncommitted_users(node_) &&
-      is_covered_by_gate(session, command)) {
+  if (log.settings_may_be_uncommitted() && shows_uncommitted_settings(node_, session, command)) {
     keys.depend_on(log.last().lsn);
   }
   gates.reply_begins(session);
@@ -543,7 +531,9 @@ Execution Dispatch::protocol_error(Session& session, std::string_view message) {
   session.writer().error(base::concat("ERR ", message));
   node_.statistics().count_error(session.output.unsealed());
   session.close_when_sent();
-  node_.gates().seal_now(session);
+  std::optional<Gate> gate;
+  if (has_uncommitted_options(node_)) gate = last_record_gate(node_);  // for max-bulk-bytes
+  node_.gates().seal(session, gate, OutputKind::kRead);
   return Execution::kDone;
 }
 

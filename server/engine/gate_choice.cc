@@ -2,6 +2,8 @@
 
 #include "server/engine/access/access.h"
 #include "server/engine/node.h"
+#include "server/engine/refusals.h"
+#include "server/engine/uncommitted_settings.h"
 
 namespace kvorum::server {
 
@@ -82,6 +84,21 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
     if (basis.reads) session.reads.see(position_shown(node));
   }
   return gate;
+}
+
+std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error) {
+  if (command == nullptr || (command->flags & command_flag::kFromPeers)) return std::nullopt;
+  if (error.starts_with("TRYAGAIN") || error.starts_with("BUSY")) return std::nullopt;
+  const RecordLog& log = node.log();
+  const bool by_keys = error == kOutOfMemory && log.leading() &&
+                       (log.last().lsn > log.commit().lsn || log.record_open());
+  if (!by_keys && !has_uncommitted_users(node) && !has_uncommitted_options(node))
+    return std::nullopt;
+  return last_record_gate(node);
+}
+
+Gate last_record_gate(Node& node) {
+  return {.lsn = node.log().last().lsn, .deadline_us = node.gates().deadline_us()};
 }
 
 Position position_shown(Node& node) {

@@ -100,6 +100,22 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
   return config_set_failure(problem->option, problem->text);
 }
 
+// Returns the error. Except for a port, an option counts also if it keeps its value: that is how
+// Redis is told to read its certificates again.
+std::string apply_to_sockets(Node& node, const OptionValues& changes) {
+  std::string_view first;
+  for (const auto& [name, value] : changes) {
+    const Option& option = *OptionTable::find(name);
+    if (name.ends_with("port") && value == node.options().get(option)) continue;
+    if (first.empty() && concerns_sockets(option)) first = name;
+  }
+  if (first.empty()) return {};
+  OptionTable wanted = node.options();
+  set_options(wanted, changes);
+  const absl::Status status = node.host().change_sockets(wanted.values());
+  return status.ok() ? "" : config_set_failure(first, base::view(status.message()));
+}
+
 }  // namespace
 
 const Command& SharedOptions::row_for(const Session& session, resp::Arguments arguments) {
@@ -184,6 +200,23 @@ void SharedOptions::change(const OptionValues& changes) {
   refresh();
 }
 
+std::string SharedOptions::set_own(const OptionValues& changes) {
+  if (std::string error = apply_to_sockets(node_, changes); !error.empty()) return error;
+  set_options(node_.options(), changes);
+  node_.options_changed();
+  return {};
+}
+
+OptionValues SharedOptions::own_values() const {
+  OptionValues values;
+  for (const Option& option : OptionTable::options()) {
+    if (is_membership_option(option.name) && !is_standalone(node_)) continue;
+    if (option.changeable && !has_clusters_value(option.name))
+      values.emplace(option.name, node_.options().get(option));
+  }
+  return values;
+}
+
 void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> commands,
                                   storage::Position record) {
   for (const std::vector<std::string>& command : commands) {
@@ -211,6 +244,8 @@ void SharedOptions::refresh() {
   const std::string_view stored = present ? entry->string() : std::string_view();
   if (stored == stored_) return;
   stored_ = stored;
+  RecordLog& log = node_.log();
+  log.note_settings_change(log.record_open() ? log.next().lsn : log.last().lsn);
   const OptionValues before = std::exchange(overridden_, {});
   OptionValues wanted = before;  // for the options that the key no longer has
   for (const auto& [name, value] : decode_options(stored_)) {

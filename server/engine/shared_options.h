@@ -37,6 +37,11 @@ class SharedOptions {
   [[nodiscard]] std::optional<std::string_view> logged_password(resp::Arguments arguments) const;
   // For the handler. REQUIRES: it runs with the row that writes.
   void change(const OptionValues& changes);
+  // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
+  // cannot be used; then nothing has changed.
+  [[nodiscard]] std::string set_own(const OptionValues& changes);
+  // The changeable options that do not have the cluster's value.
+  [[nodiscard]] OptionValues own_values() const;
   // The leader has executed these commands for a client of this node, at `record` or before. Sets
   // this node's own options that a CONFIG SET among them names beside shared ones.
   void set_at_leader(std::span<const std::vector<std::string>> commands, storage::Position record);

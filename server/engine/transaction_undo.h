@@ -1,37 +1,45 @@
-// A transaction may change its connection, as with SELECT, and be answered with an error much
-// later, when its record is lost. The client then sends it again, so the connection has to be as it
-// was. Belongs to the loop.
+// A transaction may change its connection, as with SELECT, or options of its node, and be answered
+// with an error much later, when its record is lost. So may a CONFIG SET that names options of both
+// the node and the cluster. "Not executed" must leave no trace. Belongs to the loop.
 #pragma once
 
 #include <memory>
 #include <string>
 
+#include "server/engine/option_changes.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
+// A login, a subscription or the like. If its transaction fails, the connection is closed.
+[[nodiscard]] bool cannot_be_undone(const QueuedCommand& queued);
+
 class TransactionUndo {
  public:
-  // Call it before EXEC runs. Null: no queued command is about the connection.
-  [[nodiscard]] static std::unique_ptr<TransactionUndo> prepare(const Session& session);
-  explicit TransactionUndo(const Session& session);
+  // Call it before EXEC or CONFIG SET runs. Null: there will be nothing to undo.
+  [[nodiscard]] static std::unique_ptr<TransactionUndo> prepare(Node& node, const Session& session,
+                                                                const Command& command);
+  TransactionUndo(const Session& session, OptionValues options);
 
   // Call it just after the reply was sealed. `failed`: that is an error already. If it may still
-  // become one and the connection has changed, later commands wait until that is known.
-  void follow_reply(Node& node, Session& session, bool failed) const;
+  // become one and there is something to undo, later commands wait until that is known.
+  void follow_reply(Node& node, Session& session, bool failed);
 
  private:
   [[nodiscard]] bool has_changed(const Session& session) const;
-  void undo(Session& session) const;
+  void undo(Node& node, Session& session) const;
+  void undo_options(Node& node) const;
 
   int database_;
   resp::Protocol protocol_;
   std::string name_, library_name_, library_version_;
   ClientSettings settings_;
   RegionSession regions_;
+  OptionValues options_before_;  // the node's own; empty without CONFIG SET
+  OptionValues options_after_;   // those that have changed
   bool changes_client_ = false;  // with CLIENT or HELLO
-  bool irreversible_ = false;    // a login, a subscription or the like: the connection is closed
+  bool irreversible_ = false;    // see cannot_be_undone()
 };
 
 }  // namespace kvorum::server

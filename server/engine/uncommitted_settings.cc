@@ -37,10 +37,22 @@ bool anyone_waits_for_settings(Node& node) {
   return found;
 }
 
+constexpr uint64_t kCoveredByGate = kWrite | kReadOnly | kScript | kWatches;
+
+// All that the command does is in its record or its reply. For EXEC: all that was queued.
+bool is_covered_by_gate(const Session& session, const Command& command) {
+  if (!(command.flags & kExec)) return (command.flags & kCoveredByGate) != 0;
+  return std::ranges::all_of(session.multi.queued, [](const QueuedCommand& each) {
+    return (each.command->flags & kCoveredByGate) != 0;
+  });
+}
+
 bool needs_committed_users(const Session& session, const Command& command) {
   if (command.name == "quit") return false;
   if (has_flag(session, command, kNoAuth | kShowsUsers)) return true;
   if (session.multi.open && !runs_inside_multi(command)) return false;  // only queued
+  // Nothing is committed while a script runs, and an operator may have to log in to kill it.
+  if (has_flag(session, command, kScript)) return true;
   return !is_covered_by_gate(session, command) && !runs_with_stale_users(session, command) &&
          !waits_for_followers(command);
 }
@@ -67,12 +79,16 @@ bool has_uncommitted_users(Node& node) { return is_uncommitted(node, storage::kU
 
 bool has_uncommitted_options(Node& node) { return is_uncommitted(node, kOptionsKey); }
 
-bool is_covered_by_gate(const Session& session, const Command& command) {
-  constexpr uint64_t kCovered = kWrite | kReadOnly | kScript | kWatches;
-  if (!(command.flags & kExec)) return (command.flags & kCovered) != 0;
-  return std::ranges::all_of(session.multi.queued, [](const QueuedCommand& each) {
-    return (each.command->flags & kCovered) != 0;
-  });
+bool shows_uncommitted_settings(Node& node, const Session& session, const Command& command) {
+  return (is_covered_by_gate(session, command) && has_uncommitted_users(node)) ||
+         (has_flag(session, command, kCoveredByGate) && has_uncommitted_options(node));
+}
+
+bool admit_while_busy(Node& node, Session& session, const Command& command) {
+  if ((command.flags & kFromPeers) || command.name == "quit") return true;
+  if (has_uncommitted_users(node)) return !(command.flags & kNoAuth) && !session.login.awaits_users;
+  repeat_first_login(node, session);
+  return true;
 }
 
 Placement place_by_committed_settings(Node& node, Session& session, const Command& command) {

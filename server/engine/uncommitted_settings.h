@@ -11,8 +11,13 @@ namespace kvorum::server {
 [[nodiscard]] bool has_uncommitted_users(Node& node);
 [[nodiscard]] bool has_uncommitted_options(Node& node);
 
-// All that the command does is in its record or its reply. For EXEC: all that was queued.
-[[nodiscard]] bool is_covered_by_gate(const Session& session, const Command& command);
+// Whether the reply has to wait for the last record. Call it before the command runs.
+[[nodiscard]] bool shows_uncommitted_settings(Node& node, const Session& session,
+                                              const Command& command);
+
+// While a script is busy, nothing can wait for a commit. False: uncommitted users would decide a
+// login, or have decided that of the session.
+[[nodiscard]] bool admit_while_busy(Node& node, Session& session, const Command& command);
 
 // Whether the command may run now. It is refused when it has waited for write-timeout-ms.
 [[nodiscard]] Placement place_by_committed_settings(Node& node, Session& session,

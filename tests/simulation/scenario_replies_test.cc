@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/engine/keys/eviction.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {
@@ -168,6 +169,65 @@ TEST_F(ScenarioRepliesTest, LostOptionIsNotShown) {
   replace_leader();
   EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
   EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+}
+
+TEST_F(ScenarioRepliesTest, LostOptionShapesNoReply) {
+  ScenarioClient client = story.client(leader);
+  EXPECT_EQ(client.ask({"HSET", "h", "f", "v"}), "1");
+  write_in_vain({"CONFIG", "SET", "maxmemory-policy", "allkeys-lfu"});
+  client.send({"OBJECT", "FREQ", "h"});
+  client.send({"OBJECT", "IDLETIME", "h"});
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+}
+
+TEST_F(ScenarioRepliesTest, LostKeysCauseNoOutOfMemory) {
+  const size_t used = story.node(leader).node()->eviction().used_bytes();
+  commit({"CONFIG", "SET", "maxmemory", std::to_string(used + 200'000)});
+  ScenarioClient client = story.client(leader), script = story.client(leader);
+  write_in_vain({"SETRANGE", "big", "400000", "x"});
+  client.send({"SET", "k", "v"});
+  script.send({"EVAL", "return redis.call('set', 'k', 'v')", "0"});
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(script.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(client.ask({"CONFIG", "SET", "maxmemory", "0"}), "OK");
+}
+
+TEST_F(ScenarioRepliesTest, LostCommandsLeaveTheOptionsOfTheNodeAsTheyWere) {
+  commit({"CONFIG", "SET", "slowlog-max-len", "1", "acllog-max-len", "1", "timeout", "100"});
+  ScenarioClient client = story.client(leader), mixed = story.client(leader);
+  client.ask({"MULTI"});
+  client.ask({"INCR", "a"});
+  client.ask({"CONFIG", "SET", "slowlog-max-len", "2", "timeout", "200"});
+  story.cut_off(leader);
+  client.send({"EXEC"});
+  mixed.send({"CONFIG", "SET", "acllog-max-len", "2", "maxmemory-samples", "9"});
+  EXPECT_EQ(story.client(leader).ask({"CONFIG", "SET", "timeout", "300"}), "OK");
+  replace_leader();
+  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(mixed.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(client.ask({"CONFIG", "GET", "slowlog-max-len", "acllog-max-len", "timeout"}),
+            "[acllog-max-len 1 slowlog-max-len 1 timeout 300]");
+}
+
+TEST_F(ScenarioRepliesTest, TransactionThatMeetsALimitLeavesNoLoginSubscriptionOrOption) {
+  commit({"ACL", "SETUSER", "bob", "on", ">pw", "~*", "+@all"});
+  commit({"CONFIG", "SET", "max-record-bytes", "1mb", "timeout", "100"});
+  const auto after_abort = [&](std::initializer_list<std::string_view> words) {
+    ScenarioClient client = story.client(leader);
+    client.ask({"MULTI"});
+    client.ask(words);
+    client.ask({"EVAL", "redis.call('set', 'k', ('x'):rep(2e6))", "0"});
+    client.ask({"SUBSCRIBE", "not reached"});
+    EXPECT_THAT(client.ask({"EXEC"}), StartsWith("-EXECABORT"));
+    return client.ask({"CONFIG", "GET", "timeout"});
+  };
+  EXPECT_EQ(after_abort({"AUTH", "bob", "pw"}), "closed");
+  EXPECT_EQ(after_abort({"SUBSCRIBE", "c"}), "closed");
+  EXPECT_EQ(after_abort({"AUTH", "bob", "wrong"}), "[timeout 100]");
+  EXPECT_EQ(after_abort({"CONFIG", "SET", "timeout", "200"}), "[timeout 100]");
 }
 
 TEST_F(ScenarioRepliesTest, FollowerListsAKeyWhoseRenewalIsUnderWay) {

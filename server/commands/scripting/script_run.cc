@@ -24,6 +24,16 @@ namespace kvorum::server {
 
 using namespace command_flag;
 
+namespace {
+
+// The keys that fill the memory may not be committed.
+std::string_view memory_refusal(CommandContext& context) {
+  context.keys.depend_on(context.node.log().last().lsn);
+  return kOutOfMemory;
+}
+
+}  // namespace
+
 ScriptRun::ScriptRun(CommandContext& context, std::string_view name, ScriptFlags flags)
     : context_(context),
       name_(name),
@@ -42,7 +52,7 @@ ScriptRun::~ScriptRun() {
 std::string_view ScriptRun::refusal() const {
   if (!flags_.declared || flags_.no_writes()) return {};
   if (read_only_) return "ERR Can not execute a script with write flag using *_ro command.";
-  return lacks_memory_ ? kOutOfMemory : write_refusal(context_.node, context_.session);
+  return lacks_memory_ ? memory_refusal(context_) : write_refusal(context_.node, context_.session);
 }
 
 void ScriptRun::begin() {
@@ -91,7 +101,7 @@ std::string ScriptRun::refusal_of(const Command* command, resp::Arguments argume
 
 std::string_view ScriptRun::refusal_of_write(const Command& command) const {
   if (read_only_) return "ERR Write commands are not allowed from read-only scripts.";
-  if (lacks_memory_ && (command.flags & kDenyOom)) return kOutOfMemory;
+  if (lacks_memory_ && (command.flags & kDenyOom)) return memory_refusal(context_);
   return write_refusal(context_.node, context_.session);
 }
 

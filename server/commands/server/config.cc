@@ -29,22 +29,6 @@ OptionValues all_values(const OptionTable& table) {
   return values;
 }
 
-// Returns the error. Except for a port, an option counts also if it keeps its value: that is how
-// Redis is told to read its certificates again.
-std::string apply_to_sockets(Node& node, const OptionValues& changes) {
-  std::string_view first;
-  for (const auto& [name, value] : changes) {
-    const Option& option = *OptionTable::find(name);
-    if (name.ends_with("port") && value == node.options().get(option)) continue;
-    if (first.empty() && concerns_sockets(option)) first = name;
-  }
-  if (first.empty()) return {};
-  OptionTable wanted = node.options();
-  set_options(wanted, changes);
-  const absl::Status status = node.host().change_sockets(wanted.values());
-  return status.ok() ? "" : config_set_failure(first, base::view(status.message()));
-}
-
 }  // namespace
 
 // CONFIG GET pattern [pattern ...]
@@ -116,11 +100,8 @@ void config_set_command(CommandContext& context) {
                                                     : logged  ? OptionScope::kBoth
                                                               : OptionScope::kNode);
   if (!changes.error.empty()) return context.reply.error(changes.error);
-  if (const std::string error = apply_to_sockets(node, changes.own); !error.empty()) {
-    return context.reply.error(error);
-  }
-  set_options(node.options(), changes.own);
-  node.options_changed();
+  const std::string error = node.shared_options().set_own(changes.own);
+  if (!error.empty()) return context.reply.error(error);
   warn_without_meaning(node.host(), changes);
   if (logged) {
     node.shared_options().change(changes.shared);

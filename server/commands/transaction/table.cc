@@ -15,6 +15,7 @@
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/session.h"
+#include "server/engine/transaction_undo.h"
 #include "server/migration/commands/handlers.h"
 
 namespace kvorum::server {
@@ -63,14 +64,15 @@ void reply_rolled_back(CommandContext& context, size_t number, const Command& co
   context.reply.error(text);
 }
 
-void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queued) {
+// True if a command has done what cannot be undone.
+bool run_queued(CommandContext& context, const std::vector<QueuedCommand>& queued) {
   const int database = context.session.database;
   const resp::Protocol protocol = context.session.protocol;
   context.reply.array(queued.size());
   context.session.inside.transaction = true;
   std::vector<std::string_view> arguments;
   LongReply reply(context);
-  bool failed = false;
+  bool failed = false, irreversible = false;
   for (size_t i = 0; i < queued.size() && !failed; ++i) {
     if (context.keys.refused() || !reply.make_room()) break;
     const QueuedCommand& each = queued[i];
@@ -82,6 +84,7 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     context.node.dispatch().call_if_allowed(inner);
     base::keep_alive();  // many commands add up, even if none is long enough to call it
     const std::string_view answer = context.session.output.unsealed().substr(reply_begin);
+    irreversible |= cannot_be_undone(each) && !answer.starts_with('-');
     failed = context.session.settings.rolls_back && answer.starts_with('-');
     if (failed) reply_rolled_back(context, i + 1, *each.command, answer);
   }
@@ -90,6 +93,7 @@ void run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     context.session.database = database;
     context.session.protocol = protocol;
   }
+  return irreversible;
 }
 
 // A key that was there when it was watched and has expired since has changed too, and so has a hash
@@ -125,7 +129,10 @@ void exec(CommandContext& context) {
   if (!identify_transaction(context, queued, request)) return;
   // Check for a retry before WATCH: the first attempt itself may have changed the watched key.
   if (request.has_value() && request->answer_retry()) return;
-  const auto run = [&] { run_or_roll_back(context, [&] { run_queued(context, queued); }); };
+  bool irreversible = false;
+  const auto run = [&] {
+    run_or_roll_back(context, [&] { irreversible = run_queued(context, queued); });
+  };
   if (touched) {
     context.reply.null_array();
   } else if (session.settings.rolls_back &&
@@ -146,6 +153,8 @@ void exec(CommandContext& context) {
   } else {
     run();
   }
+  if (irreversible && (context.keys.refused() || session.output.unsealed().starts_with('-')))
+    session.close_when_sent();
 }
 
 // WATCH key [key ...]

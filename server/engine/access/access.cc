@@ -25,6 +25,7 @@ Access::Access(const Parts& parts)
 void Access::refresh(Session* running) {
   if (!users_.refresh()) return;
   changed_at_ = running != nullptr || log_.record_open() ? log_.next().lsn : log_.last().lsn;
+  log_.note_settings_change(changed_at_);
   logins_.review(running);
   trusted_until_us_ = std::min(trusted_until_us_, logins_.sure_until_us());  // until update_trust()
 }

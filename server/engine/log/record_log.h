@@ -180,6 +180,9 @@ class RecordLog {
   storage::Position applied() const { return leading_ ? std::max(last_, commit_) : applied_; }
   storage::Hlc applied_hlc() const { return leading_ ? last_hlc_ : applied_hlc_; }
   storage::Hlc commit_hlc() const { return commit_hlc_; }
+  // The users or shared options in force have changed, by this record or an earlier one.
+  void note_settings_change(storage::Lsn lsn) { settings_changed_at_ = lsn; }
+  bool settings_may_be_uncommitted() const { return settings_changed_at_ > commit_.lsn; }
   // Time of day of the newest record that was made or applied here; 0: not known.
   uint64_t time_ms() const { return time_ms_; }
   // Of the record `last()`; the clock may be ahead of it, after an undo.
@@ -284,6 +287,7 @@ class RecordLog {
   storage::Term term_{0};  // of the records made here
   storage::Position last_, commit_, applied_;
   storage::Hlc commit_hlc_{0}, last_hlc_{0}, applied_hlc_{0};
+  storage::Lsn settings_changed_at_{0};
   storage::Lsn told_commit_{0};  // newest commit the WAL was told
   storage::Lsn newest_removal_{0}, newest_swap_{0};
   storage::Lsn oldest_reader_ = storage::Lsn::max();

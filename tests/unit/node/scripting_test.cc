@@ -197,6 +197,28 @@ TEST_F(Scripting, TableThatContainsItselfMeetsTheReplyLimit) {
                     "max-reply-bytes");
 }
 
+TEST_F(Scripting, ScriptBeginsAfterTheCommitOfUsers) {
+  execute(connect(), {"ACL", "SETUSER", "bob", "on", ">pw"});
+  const std::vector<std::string_view> words = {"EVAL", "return 1", "0"};
+  EXPECT_EQ(node->dispatch().execute(connect(), words), Execution::kComeAgain);
+}
+
+TEST_F(Scripting, UncommittedUsersDecideNoLoginWhileBusy) {
+  set_option("busy-reply-threshold", "1");
+  Session& other = connect();
+  host.while_busy = [&] {
+    EXPECT_THAT(while_busy(other, {"AUTH", "bob", "pw"}), StartsWith("-BUSY"));
+    EXPECT_THAT(while_busy(other, {"AUTH", "bob", "wrong"}), StartsWith("-BUSY"));
+    EXPECT_THAT(while_busy(connect(), {"SCRIPT", "KILL"}), StartsWith("-BUSY"));
+    EXPECT_EQ(while_busy(other, {"SCRIPT", "KILL"}), kOk);
+  };
+  Session& session = connect();
+  run(session, {"MULTI"});
+  run(session, {"ACL", "SETUSER", "bob", "on", ">pw", "+@all"});
+  run(session, {"EVAL", "while true do end", "0"});
+  EXPECT_THAT(run(session, {"EXEC"}), HasSubstr("killed by user"));
+}
+
 TEST_F(Scripting, BusyScriptIsKilledAndTakenBack) {
   set_option("busy-reply-threshold", "1");
   host.while_busy = [&] {
