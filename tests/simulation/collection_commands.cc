@@ -22,11 +22,37 @@ constexpr CommandModel kDeleteModel = {
       return counts_key(execution) && execution.after[0].empty() &&
              execution.before[1] == execution.after[1];
     }};
-constexpr CommandModel kExistsModel = {"EXISTS key", 0, Access::kReads, counts_key};
+
+// A hash whose last field is due may be left out only after a record has deleted it.
+bool lists_key(const Execution& run) {
+  const bool scans = run.words[0] == "SCAN";
+  std::string answer = scans ? "0" : "";
+  const std::string& key = run.words[scans ? 3 : 1];
+  const bool may_hide = run.cannot_log && key.find(kExpiringHashModel.name) != std::string::npos;
+  if (may_hide && run.answered(answer)) return true;
+  if (!run.before[0].empty()) append_word(answer, key);
+  return run.answered(answer);
+}
+
+constexpr CommandModel kListingModels[] = {
+    {"KEYS key", 0, Access::kReads, lists_key},
+    {"SCAN 0 MATCH key COUNT 1000000", 0, Access::kReads, lists_key},
+};
+
+// For the kinds of keys in which nothing expires.
+constexpr CommandModel kPresenceModels[] = {
+    {"EXISTS key", 0, Access::kReads, counts_key},
+    {"TOUCH key", 0, Access::kReads, counts_key},
+    {"EVAL_RO exists-script 1 key", 0, Access::kReads, counts_key},
+    {"PTTL key", 0, Access::kReads,
+     [](const Execution& run) { return run.answered(run.before[0].empty() ? "-2" : "-1"); }},
+};
 
 const CommandModel& draw_model(Random& random, const KindModel& kind) {
   if (random.one_in(60)) return kDeleteModel;
-  if (random.one_in(30) && &kind != &kExpiringHashModel) return kExistsModel;  // that has its own
+  if (random.one_in(20)) return kListingModels[random.below(std::size(kListingModels))];
+  if (random.one_in(15) && &kind != &kExpiringHashModel)
+    return kPresenceModels[random.below(std::size(kPresenceModels))];
   int total = 0;
   for (const CommandModel& model : kind.commands) total += model.weight;
   int64_t left = random.between(0, total - 1);
@@ -57,6 +83,7 @@ class PatternDraw {
     if (word == "end") return add(random_.one_in(2) ? "LEFT" : "RIGHT");
     if (word == "letter") return add(std::string(1, random_.pick(kModelLetters)));
     if (word == "digest") return add(random_.pick(kModelDigests));
+    if (word == "exists-script") return add("return redis.call('exists', KEYS[1])");
     if (word == "five-bits") return add("u5");
     if (word == "triangle") return triangle();
     if (word == "place") return place();
@@ -228,7 +255,7 @@ std::string text_of_answer(const CollectionCommand& command, const Reply& reply)
       append_word(parts.back(), flat_text(element));
     }
   }
-  if (name == "HGETALL" || name == "SMEMBERS" || name == "GEOSEARCH") {
+  if (name == "HGETALL" || name == "SMEMBERS" || name == "SDIFF" || name == "GEOSEARCH") {
     std::sort(parts.begin(), parts.end());
   }
   std::string text;

@@ -5,18 +5,18 @@
 
 namespace kvorum::simulation {
 
-DataLoss::DataLoss(SimulatedNode& machine, Kind kind, std::string_view fsync)
-    : machine_(machine), kind_(kind), copy_(read_files()) {
-  if (kind >= Kind::kPowerCut) machine.set_option("fsync", fsync);
+Files copy_directory(SimulatedNode& machine, const std::string& directory) {
+  const auto names = machine.disk().list(directory);
+  CHECK(names.ok());
+  Files files;
+  for (const std::string& name : *names)
+    files[name] = machine.disk().contents(directory + "/" + name);
+  return files;
 }
 
-std::map<std::string, std::string> DataLoss::read_files() const {
-  const auto names = machine_.disk().list("data");
-  CHECK(names.ok());
-  std::map<std::string, std::string> files;
-  for (const std::string& name : *names)
-    files["data/" + name] = machine_.disk().contents("data/" + name);
-  return files;
+DataLoss::DataLoss(SimulatedNode& machine, Kind kind, std::string_view fsync)
+    : machine_(machine), kind_(kind), copy_(copy_directory(machine)) {
+  if (kind >= Kind::kPowerCut) machine.set_option("fsync", fsync);
 }
 
 void DataLoss::remove(const std::string& path) {
@@ -24,12 +24,13 @@ void DataLoss::remove(const std::string& path) {
 }
 
 void DataLoss::put_copy_back() {
-  for (const auto& [path, contents] : read_files()) {
-    const bool changed = !copy_.contains(path) || copy_.at(path) != contents;
+  for (const auto& [name, contents] : copy_directory(machine_)) {
+    const bool changed = !copy_.contains(name) || copy_.at(name) != contents;
     if (kind_ == Kind::kCopyInNewDirectory || (kind_ == Kind::kCopyOfChangedFiles && changed))
-      remove(path);
+      remove("data/" + name);
   }
-  for (const auto& [path, contents] : copy_) {
+  for (const auto& [name, contents] : copy_) {
+    const std::string path = "data/" + name;
     if (kind_ == Kind::kCopyOverDirectory || !machine_.disk().exists(path))
       machine_.disk().overwrite(path, contents);
   }
@@ -40,9 +41,9 @@ void DataLoss::strike() {
   machine_.crash();
   storage::SimulatedDisk& disk = machine_.disk();
   std::string segment, mark;
-  for (const auto& [path, contents] : read_files()) {
-    if (path.starts_with("data/segment-")) segment = path;
-    if (path.starts_with("data/end-")) mark = path;
+  for (const auto& [name, contents] : copy_directory(machine_)) {
+    if (name.starts_with("segment-")) segment = "data/" + name;
+    if (name.starts_with("end-")) mark = "data/" + name;
   }
   switch (kind_) {
     case Kind::kCopyInNewDirectory:

@@ -2,7 +2,7 @@
 // Scenarios and the nemesis share them.
 #pragma once
 
-#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -11,6 +11,9 @@
 #include "tests/simulation/simulated_node.h"
 
 namespace kvorum::simulation {
+
+using Files = std::map<std::string, std::string>;  // contents by name
+Files copy_directory(SimulatedNode& machine, const std::string& directory = "data");
 
 class DataLoss {
  public:
@@ -27,10 +30,8 @@ class DataLoss {
     kNewMount,
     kFailedWriteBack,
   };
-  static constexpr std::array<std::string_view, 10> kNames = {
-      "CopyInNewDirectory", "CopyOverDirectory", "CopyOfChangedFiles",    "SegmentMissing",
-      "SegmentEmpty",       "SegmentShortened",  "SegmentAndMarkMissing", "PowerCut",
-      "NewMount",           "FailedWriteBack"};
+  static constexpr size_t kKinds = static_cast<size_t>(Kind::kFailedWriteBack) + 1;
+  static_assert(static_cast<size_t>(Fault::kFirstLoss) + kKinds == kFaultCount);
 
   // What the machine acknowledges from now on will be lost. REQUIRES: it is loaded.
   DataLoss(SimulatedNode& machine, Kind kind, std::string_view fsync = "never");
@@ -39,13 +40,12 @@ class DataLoss {
   void strike();
 
  private:
-  std::map<std::string, std::string> read_files() const;
   void put_copy_back();
   void remove(const std::string& path);
 
   SimulatedNode& machine_;
   const Kind kind_;
-  const std::map<std::string, std::string> copy_;  // by path
+  const Files copy_;
 };
 
 }  // namespace kvorum::simulation

@@ -42,6 +42,7 @@ enum class Fault : uint8_t {
   kOutage,
   kFaultsInARow,
   kBackup,
+  kFsyncPolicy,
   // Not drawn: consequences of the drawn faults, and upgrades.
   kElection,
   kEarlyCampaign,              // after the leader's connection has ended
@@ -85,7 +86,10 @@ enum class Fault : uint8_t {
   kChangesSnapshot,  // read to its end
   kChangesGone,      // NOPOSITION
   kBackupChecked,
-  kCount,
+  kListingAtFollower,  // KEYS or SCAN, checked by the model
+  kScriptReadAtFollower,
+  kFirstLoss,  // one for each DataLoss::Kind, in that order
+  kCount = kFirstLoss + 10,
 };
 inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kCount);
 inline constexpr size_t kDrawnFaultCount = static_cast<size_t>(Fault::kElection);
@@ -123,6 +127,7 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "majority away",
     "faults in a row",
     "backup",
+    "fsync policy changed",
     "election",
     "early campaign",
     "early campaign beside a leader",
@@ -165,6 +170,18 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "snapshot of changes read",
     "position of changes gone",
     "backup checked",
+    "keys listed at a follower",
+    "reading script at a follower",
+    "old copy in a new directory",
+    "old copy over the directory",
+    "old copy of the changed files",
+    "missing segment",
+    "empty segment",
+    "shortened segment",
+    "missing segment and end mark",
+    "power cut without fsync",
+    "new mount without fsync",
+    "failed write-back",
 };
 
 struct FaultCounters {

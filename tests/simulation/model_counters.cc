@@ -81,6 +81,8 @@ constexpr CommandModel kCounterCommands[] = {
     {"INCREX key BYINT number LBOUND 1 UBOUND 3 SATURATE", 2, Access::kWrites,
      counts_within_bounds},
     {"DIGEST key", 6, Access::kReads, answers_digest},
+    {"GETRANGE key 0 -1", 2, Access::kReads,
+     [](const Execution& run) { return run.answered(run.before[0]); }},
 };
 
 }  // namespace

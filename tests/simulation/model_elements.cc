@@ -98,6 +98,12 @@ std::string is_member(Call& call) {
   return call.find(call.arguments[0]) == call.elements.end() ? "0" : "1";
 }
 
+std::string not_in_other(Call& call) {
+  for (const ModelElement& other : call.other())
+    std::erase_if(call.elements, [&](const ModelElement& each) { return each.name == other.name; });
+  return everything(call);
+}
+
 // --- Hashes.
 
 std::string set_fields(Call& call) {
@@ -293,6 +299,7 @@ constexpr CommandModel kSetCommands[] = {
     reading<kSet, is_member>("SISMEMBER key name", 3),
     reading<kSet, everything>("SMEMBERS key", 4),
     reading<kSet, count>("SCARD key", 1),
+    reading<kSet, not_in_other>("SDIFF key other", 1),
 };
 
 constexpr CommandModel kListCommands[] = {
@@ -306,6 +313,7 @@ constexpr CommandModel kListCommands[] = {
     reading<kList, at_index>("LINDEX key number", 3),
     reading<kList, everything>("LRANGE key 0 -1", 4),
     reading<kList, count>("LLEN key", 1),
+    reading<kList, everything>("SORT_RO key BY NOSORT", 1),
 };
 
 constexpr CommandModel kSortedSetCommands[] = {

@@ -73,7 +73,7 @@ int64_t Nemesis::fault_time_us() {
 }
 
 bool Nemesis::disks_are_well() const {
-  return std::all_of(nodes_.begin(), nodes_.end(), [this](const auto& node) {
+  return !fsync_relaxed_ && std::all_of(nodes_.begin(), nodes_.end(), [this](const auto& node) {
     if (!world_.members.all.contains(node->id())) return true;
     return node->loaded() && !node->needs_repair &&
            (cluster_of(*node->node()).voters() == 1 ||
@@ -82,8 +82,8 @@ bool Nemesis::disks_are_well() const {
 }
 
 bool Nemesis::repairs_are_due() const {
-  return std::any_of(nodes_.begin(), nodes_.end(),
-                     [](const auto& node) { return node->needs_repair; });
+  return fsync_relaxed_ || std::any_of(nodes_.begin(), nodes_.end(),
+                                       [](const auto& node) { return node->needs_repair; });
 }
 
 // One disk is about to lose data that the others must have: until they have replaced it, their
@@ -114,6 +114,8 @@ void Nemesis::strike(Fault fault) {
     struck = begin_faults_in_a_row();
   } else if (fault == Fault::kBackup) {
     struck = back_up();
+  } else if (fault == Fault::kFsyncPolicy) {
+    struck = relax_fsync();
   } else {
     struck = !repairs_are_due() && changer_.begin();
   }
@@ -387,21 +389,23 @@ bool Nemesis::begin_faults_in_a_row() {
     node->crash();
     --to_crash;
   }
-  const uint64_t kind = random_.below(DataLoss::kNames.size());
+  const uint64_t kind = random_.below(DataLoss::kKinds);
   const auto loss = std::make_shared<DataLoss>(victim, static_cast<DataLoss::Kind>(kind),
                                                random_.one_in(2) ? "everysec" : "never");
   in_a_row_ = true;
-  world_.queue.after(
-      random_.between(50'000, 1'500'000), [=, this, &victim, process = victim.generation()] {
-        if (!active_) return;
-        // A copy from before a later start is refused, which takes an operator.
-        if (victim.generation() == process) {
-          world_.print("node ", victim.id(), " loses records: ", DataLoss::kNames[kind]);
-          loss->strike();
-          events_.disk_damaged(victim);
-        }
-        end_faults_in_a_row(victim, voters);
-      });
+  world_.queue.after(random_.between(50'000, 1'500'000),
+                     [=, this, &victim, process = victim.generation()] {
+                       if (!active_) return;
+                       // A copy from before a later start is refused, which takes an operator.
+                       if (victim.generation() == process) {
+                         const size_t fault = static_cast<size_t>(Fault::kFirstLoss) + kind;
+                         world_.print("node ", victim.id(), " loses records: ", kFaultNames[fault]);
+                         world_.faults.count(static_cast<Fault>(fault));
+                         loss->strike();
+                         events_.disk_damaged(victim);
+                       }
+                       end_faults_in_a_row(victim, voters);
+                     });
   return true;
 }
 
@@ -417,6 +421,35 @@ void Nemesis::end_faults_in_a_row(SimulatedNode& victim,
       node->restart_after(down_time_us());
     }
   });
+}
+
+// Other faults go on meanwhile, except those that take unsynced records.
+bool Nemesis::relax_fsync() {
+  SimulatedNode& node = leader_or_any();
+  if (!may_lose_data(node)) return false;
+  spare_the_other_disks();
+  fsync_relaxed_ = true;
+  node.set_option("fsync", random_.one_in(2) ? "everysec" : "never");
+  world_.queue.after(fault_time_us(), [this, &node] {
+    if (node.loaded()) node.set_option("fsync", "always");
+    wait_until_synced(node);
+  });
+  return true;
+}
+
+// Back under `always`, also through a restart, a power cut must take nothing that was acknowledged.
+void Nemesis::wait_until_synced(SimulatedNode& node) {
+  if (!active_) return;
+  if (!node.loaded() || node.paused() ||
+      node.node()->options().values().fsync != storage::FsyncPolicy::kAlways ||
+      node.node()->log().wal().synced() != node.node()->log().wal().written()) {
+    world_.queue.after(5000, [this, &node] { wait_until_synced(node); });
+    return;
+  }
+  fsync_relaxed_ = false;
+  if (random_.one_in(2)) return;
+  node.power_cut();
+  node.restart_after(down_time_us());
 }
 
 bool Nemesis::back_up() {

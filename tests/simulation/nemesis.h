@@ -63,6 +63,8 @@ class Nemesis {
   bool flip_bits();
   bool begin_faults_in_a_row();
   void end_faults_in_a_row(SimulatedNode& victim, const std::vector<SimulatedNode*>& voters);
+  bool relax_fsync();
+  void wait_until_synced(SimulatedNode& node);
   bool back_up();
 
   bool may_lose_data(const SimulatedNode& node) const;
@@ -74,8 +76,9 @@ class Nemesis {
   const Events events_;
   Random random_;
   bool active_ = false;
-  bool in_a_row_ = false;    // no other fault strikes meanwhile
-  uint64_t partitions_ = 0;  // so that the end of one does not heal the next
+  bool in_a_row_ = false;       // no other fault strikes meanwhile
+  bool fsync_relaxed_ = false;  // a node may have acknowledged what it has not synced
+  uint64_t partitions_ = 0;     // so that the end of one does not heal the next
   std::vector<SimulatedNode*> wrong_clocks_;
   int64_t mended_us_ = 0;  // when a clock was last corrected
 };

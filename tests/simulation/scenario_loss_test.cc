@@ -1,7 +1,9 @@
 // One node is down, and a second one comes back with less than it has acknowledged.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "tests/simulation/data_loss.h"
 #include "tests/simulation/scenario_damage.h"
@@ -100,6 +102,44 @@ TEST_F(ScenarioLossTest, ACrashAloneCausesNoDoubtUnderAnyPolicy) {
   story_.wait_for_leader();
   EXPECT_EQ(story_.client(absent_).ask({"GET", "n"}), "5");
   story_.expect_recovery();
+}
+
+// Takes the place of the checkers, which end a run as soon as a committed record is lost.
+class NoCheckers final : public Observer {
+  void process_started(SimulatedNode&) override {}
+  void process_ends(SimulatedNode&) override {}
+  void disk_wiped(SimulatedNode&) override {}
+  void input_handled(SimulatedNode&) override {}
+  void turn_ended(SimulatedNode&) override {}
+  void reply_leaves(SimulatedNetwork::ConnectionId, const resp::Reply&,
+                    const ReplyFacts&) override {}
+};
+
+TEST_F(ScenarioLossTest, AfterAnUnnoticedRollbackTheLastCopyIsKept) {
+  static NoCheckers no_checkers;
+  World& world = story_.simulation().world();
+  world.observer = &no_checkers;
+  const Files old = copy_directory(story_.node(victim_));
+  write();
+  ASSERT_EQ(story_.client(leader_).ask({"SET", "k", "only here"}), "OK");
+  story_.crash(leader_);
+  story_.crash(victim_);
+  for (const auto& [name, contents] : old) {
+    if (name.starts_with("segment-") || name.starts_with("end-"))
+      story_.node(victim_).disk().overwrite("data/" + name, contents);
+  }
+  story_.start(victim_);
+  story_.start(absent_);
+  story_.wait_for_leader();
+  ASSERT_EQ(story_.client(absent_).ask({"GET", "n"}), "nil");
+
+  story_.start(leader_);
+  story_.run_ms(3000);
+  ASSERT_THAT(std::exchange(world.verdict, {}).text(),
+              testing::HasSubstr(base::concat("node ", leader_, " gave up")));
+  story_.start(leader_);
+  EXPECT_THAT(world.verdict.text(), testing::HasSubstr("refuses to start: data/last-copy"));
+  EXPECT_NE(place_in_log(story_.node(leader_), "only here").first, "");
 }
 
 }  // namespace

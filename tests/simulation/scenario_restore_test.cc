@@ -2,26 +2,19 @@
 // acknowledged since.
 #include <gtest/gtest.h>
 
-#include <map>
 #include <string>
 
+#include "tests/simulation/data_loss.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {
 namespace {
 
-using Files = std::map<std::string, std::string>;
-
 // The files that BACKUP writes on that machine.
 Files take_backup(Scenario& story, Endpoint id) {
   const std::string directory = "/backup-" + std::to_string(story.simulation().world().now_us());
   EXPECT_EQ(story.client(id).ask({"BACKUP", directory}), "OK");
-  Files files;
-  storage::SimulatedDisk& disk = story.node(id).disk();
-  const auto names = disk.list(directory);
-  EXPECT_TRUE(names.ok());
-  for (const std::string& name : *names) files[name] = disk.contents(directory + "/" + name);
-  return files;
+  return copy_directory(story.node(id), directory);
 }
 
 // Replaces everything that the machine had.
@@ -78,16 +71,6 @@ TEST(ScenarioRestoreTest, OneBackupRestoresAnyNodeAsOftenAsItIsNeeded) {
   story.expect_recovery();
 }
 
-// Copies all files of a directory, without BACKUP.
-Files copy_directory(Scenario& story, Endpoint id) {
-  Files files;
-  storage::SimulatedDisk& disk = story.node(id).disk();
-  const auto names = disk.list("data");
-  EXPECT_TRUE(names.ok());
-  for (const std::string& name : *names) files[name] = disk.contents("data/" + name);
-  return files;
-}
-
 // Two nodes had an acknowledged record. One starts on an old copy of its directory: the same
 // instance, whose vote counts, without that record. Nodes that have seen a later start of it refuse
 // it.
@@ -97,7 +80,7 @@ TEST(ScenarioRestoreTest, AnOldCopyOfADirectoryIsRefusedByNodesThatSawALaterStar
   story.run_ms(300);
   const Endpoint copied = story.follower(0), behind = story.follower(1), leader = story.leader();
   story.crash(copied);
-  const Files old_copy = copy_directory(story, copied);
+  const Files old_copy = copy_directory(story.node(copied));
   for (int i = 0; i < 2; ++i) {
     story.start(copied);
     story.run_ms(2000);
@@ -132,7 +115,7 @@ TEST(ScenarioRestoreTest, AnOldCopyOfADirectoryVotesForNobodyBeforeItHasCaughtUp
   story.elect();
   story.run_ms(300);
   const Endpoint copied = story.follower(0), behind = story.follower(1), leader = story.leader();
-  const Files old_copy = copy_directory(story, copied);
+  const Files old_copy = copy_directory(story.node(copied));
   story.cut_off(behind);
   EXPECT_EQ(story.client(leader).ask({"SET", "key", "value"}), "OK");
   story.run_ms(200);
@@ -155,7 +138,7 @@ TEST(ScenarioRestoreTest, AClusterOfCopiedDirectoriesServesWhenAllNodesAreUp) {
   story.elect();
   EXPECT_EQ(story.client(story.leader()).ask({"SET", "key", "value"}), "OK");
   for (const Endpoint id : {1, 2, 3}) story.crash(id);
-  for (const Endpoint id : {1, 2, 3}) restore(story, id, copy_directory(story, id));
+  for (const Endpoint id : {1, 2, 3}) restore(story, id, copy_directory(story.node(id)));
   story.start(1);
   story.start(2);
   story.run_ms(5000);

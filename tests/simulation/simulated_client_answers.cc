@@ -255,6 +255,10 @@ void SimulatedClient::finish_collection(AskedCollection& asked, const Reply& rep
     return;
   }
   floor_ = std::max(floor_, *found);
+  if (facts.leading) return;
+  const std::string& name = asked.command.words.front();
+  if (name == "KEYS" || name == "SCAN") world_.faults.count(Fault::kListingAtFollower);
+  if (name == "EVAL_RO") world_.faults.count(Fault::kScriptReadAtFollower);
 }
 
 void SimulatedClient::check_read(const Operation& operation, const ReplyFacts& facts) {
