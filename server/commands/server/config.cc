@@ -29,6 +29,14 @@ OptionValues all_values(const OptionTable& table) {
   return values;
 }
 
+// A secret would give a restricted user more rights than it has. Those of regions give access to
+// other clusters, so nobody is shown them.
+bool is_hidden_option(CommandContext& context, const Option& option) {
+  if (!option.secret) return false;
+  return context.session.login.restricted ||
+         (option.section == "region" && !context.node.options().get(option).empty());
+}
+
 }  // namespace
 
 // CONFIG GET pattern [pattern ...]
@@ -36,12 +44,11 @@ void config_get_command(CommandContext& context) {
   depend_on_membership_options(context);
   OptionValues matching;
   OptionValues values = all_values(context.node.options());
-  // With the cluster's secret or the default user's password it would get more rights than it has.
   for (const Option& option : OptionTable::options()) {
-    if (option.secret && context.session.login.restricted) values.erase(std::string(option.name));
+    if (!is_hidden_option(context, option)) continue;
+    values.erase(std::string(option.name));
+    values.erase(std::string(option.redis_name));
   }
-  // Nobody is shown this one: it gives access to all regions.
-  if (!context.node.options().values().region_secret.empty()) values.erase("region-secret");
   for (const std::string_view pattern : context.arguments.subspan(2)) {
     if (pattern.find_first_of("*?[") == std::string_view::npos) {
       // Redis answers a plain name as the client wrote it.

@@ -11,13 +11,14 @@ namespace {
 
 constexpr std::string_view kRedacted = "(redacted)";
 
+// Any "auth" may be the keyword, also after SETNAME if the name was forgotten. Goes backwards, so
+// that a client named "auth" does not hide the keyword that follows.
 void redact_hello(std::span<std::string_view> shown) {
-  for (size_t i = 2; i < shown.size(); ++i) {
+  for (size_t i = shown.size() - 1; i > 0; --i) {
     if (!base::equal_ignoring_case(shown[i], "auth")) continue;
     for (size_t secret = i + 1; secret < shown.size() && secret <= i + 2; ++secret) {
       shown[secret] = kRedacted;
     }
-    i += 2;
   }
 }
 

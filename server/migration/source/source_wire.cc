@@ -22,6 +22,28 @@ bool is_replication_id(std::string_view text) {
          text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+// A reply to AUTH may repeat the password, also cut or escaped. So only known words are shown.
+std::string_view known_part_of_login_reply(std::string_view line) {
+  constexpr std::string_view kKnownReplies[] = {
+      "WRONGPASS invalid username-password pair or user is disabled.",
+      "WRONGPASS",
+      "ERR AUTH <password> called without any password configured",
+      "ERR Client sent AUTH, but no password is set",
+      "ERR invalid password",
+      "ERR max number of clients reached",
+      "ERR unknown command",
+      "ERR wrong number of arguments",
+      "CLUSTERDOWN",
+      "DENIED",
+      "LOADING",
+      "NOAUTH",
+      "TRYAGAIN"};
+  for (const std::string_view known : kKnownReplies) {
+    if (line.starts_with(known)) return known;
+  }
+  return "its reply is not shown, as it may repeat the password";
+}
+
 }  // namespace
 
 bool write_login(std::string_view user, std::string_view password, std::string& out) {
@@ -50,6 +72,7 @@ std::string SourceWire::take_output() { return std::exchange(output_, {}); }
 
 void SourceWire::fail(std::string_view what, std::string_view line) {
   stage_ = Stage::kFailed;
+  if (awaits_login_) line = known_part_of_login_reply(line);
   failure_ = base::concat(what, ": ", shown_text(line));
 }
 
@@ -81,13 +104,13 @@ std::string_view SourceWire::take(std::string_view& bytes) {
 
 void SourceWire::take_greeting_reply(std::string_view line) {
   if (!line.starts_with('+') && !line.starts_with('-')) return fail(kNotARedis, line);
-  const bool of_login = std::exchange(awaits_login_, false);
-  if ((of_login && line.starts_with('-')) || line.starts_with("-NOAUTH")) {
+  if ((awaits_login_ && line.starts_with('-')) || line.starts_with("-NOAUTH")) {
     return fail("it refuses masteruser and masterauth", line.substr(1));
   }
   if (line.starts_with('-') && !line.starts_with("-ERR Unrecognized")) {
     return fail("it refuses REPLCONF", line.substr(1));
   }
+  const bool of_login = std::exchange(awaits_login_, false);
   if (!of_login && --replconfs_due_ == 0 && !greeting_.asks_for_info) ask();
 }
 
