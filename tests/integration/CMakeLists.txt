@@ -88,7 +88,9 @@ if(NOT KVORUM_SANITIZE)
   list(APPEND source_tests source.WrongClock)
 endif()
 list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE source_classes)
-foreach(test IN ITEMS compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
+set(operating_tests operating.Withdrawal)
+foreach(test IN ITEMS ${operating_tests}
+                      compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer
                       equal_copy.In equal_copy.Out copy_cases.FromSource copy_cases.ToReplica
                       copy_cases.ForServer

@@ -17,7 +17,7 @@ Access::Access(const Parts& parts)
       cluster_(parts.cluster),
       users_(parts.host, parts.options, parts.keys, parts.find_command),
       logins_(parts.options, parts.clock, users_, parts.sessions, parts.pubsub, parts.monitors,
-              parts.cluster),
+              parts.tracking, parts.cluster),
       denials_(parts.options) {}
 
 // The logins are reviewed before the cluster is asked anew: they are to be judged by what the node

@@ -22,6 +22,7 @@ class Access {
     const Sessions& sessions;
     PubSub& pubsub;
     Monitors& monitors;
+    const Tracking& tracking;
     const ClusterHandle& cluster;
     CommandLookup::Find find_command;
   };

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/replies/tracking.h"
+
 namespace kvorum::server {
 
 namespace {
@@ -28,6 +30,14 @@ std::shared_ptr<Account> placeholder_account(std::string_view user, uint64_t id)
   return std::make_shared<Account>(std::string(user), id, User::unchanged_default().stored_text());
 }
 
+bool may_keep_feed(Account& account, const Session& session) {
+  if (session.feed_command == nullptr) return true;
+  if (!session.is_replica && session.waits_for == nullptr) return true;  // it was refused
+  const Command& command = *session.feed_command;
+  const std::array<std::string_view, 3> words = {command.name, "?", "-1"};
+  return !account.check(command, resp::Arguments(words).first(command.name == "sync" ? 1u : 3u));
+}
+
 }  // namespace
 
 std::string_view user_name_of(const Session& session) {
@@ -36,13 +46,14 @@ std::string_view user_name_of(const Session& session) {
 
 Logins::Logins(const Options& options, const TurnClock& clock, Users& users,
                const Sessions& sessions, PubSub& pubsub, Monitors& monitors,
-               const ClusterHandle& cluster)
+               const Tracking& tracking, const ClusterHandle& cluster)
     : options_(options),
       clock_(clock),
       users_(users),
       sessions_(sessions),
       pubsub_(pubsub),
       monitors_(monitors),
+      tracking_(tracking),
       cluster_(cluster) {}
 
 // --- Logging in.
@@ -127,6 +138,7 @@ void Logins::review(Session* running) {
     if (session->login.credential.evidence == Evidence::kRescue) continue;
     if (!session->authenticated) {
       if (session->login.awaits_users) begin_late(*session);
+      if (session->is_replica) revoke(*session, /*is_running=*/false);  // it has sent RESET
     } else if (!keeps_login(*session) || !may_go_on_listening(*session)) {
       revoke(*session, session.get() == running);
     }
@@ -164,6 +176,12 @@ bool Logins::may_go_on_listening(const Session& session) const {
     return !account.check(*users_.rule_context().find_command(words[0]), words);
   };
   if (session.is_monitor() && !allows(std::array<std::string_view, 1>{"monitor"})) return false;
+  if (!may_keep_feed(account, session)) return false;
+  if (tracking_.settings_of(session) != nullptr) {
+    const std::array<std::string_view, 3> call = {"client", "tracking", "on"};
+    const Command& client = *users_.rule_context().find_command(call[0]);
+    if (account.check(*find_subcommand(client, call[1]), call)) return false;
+  }
   return std::ranges::all_of(kSubscriptionKinds, [&](Subscription kind) {
     const std::string_view command = kind == Subscription::kChannel   ? "subscribe"
                                      : kind == Subscription::kPattern ? "psubscribe"
@@ -202,7 +220,7 @@ void Logins::revoke(Session& session, bool is_running) {
 
 // While forwarded commands are under way, those behind them wait.
 void Logins::close_when_answered(Session& session) {
-  if (session.blocked_anywhere()) {
+  if (session.blocked_anywhere() || session.is_replica) {
     session.close_now();
   } else if (session.forwarding.commands != 0) {
     any_revoked_ = true;

@@ -15,12 +15,15 @@
 
 namespace kvorum::server {
 
+class Tracking;
+
 [[nodiscard]] std::string_view user_name_of(const Session& session);
 
 class Logins {
  public:
   Logins(const Options& options, const TurnClock& clock, Users& users, const Sessions& sessions,
-         PubSub& pubsub, Monitors& monitors, const ClusterHandle& cluster);
+         PubSub& pubsub, Monitors& monitors, const Tracking& tracking,
+         const ClusterHandle& cluster);
 
   // True if anybody who can connect is the default user.
   [[nodiscard]] bool default_is_open();
@@ -74,6 +77,7 @@ class Logins {
   const Sessions& sessions_;
   PubSub& pubsub_;
   Monitors& monitors_;
+  const Tracking& tracking_;
   const ClusterHandle& cluster_;
   int64_t sure_until_us_ = INT64_MIN;
   int64_t newest_unverified_us_ = INT64_MIN;

@@ -109,7 +109,8 @@ class Session {
   // A node of the cluster that has proven who it is (REPLCONF HELLO); 0: a client.
   storage::NodeId peer{0};
   storage::InstanceId peer_instance{};
-  bool is_replica = false;  // it has said SYNC or PSYNC
+  bool is_replica = false;                // it has said SYNC or PSYNC
+  const Command* feed_command = nullptr;  // which of the two; set also while that waits
   bool is_monitor() const { return monitor_; }
 
   // --- Replies.

@@ -197,7 +197,9 @@ void note_replconf(CommandContext& context) {
 
 // SYNC
 void sync_command(CommandContext& context) {
-  if (may_feed(context)) send_current_copy(context, /*uses_psync=*/false);
+  if (!may_feed(context)) return;
+  context.session.feed_command = &context.command;
+  send_current_copy(context, /*uses_psync=*/false);
 }
 
 // PSYNC replicationid offset [FAILOVER]
@@ -206,6 +208,7 @@ void psync_command(CommandContext& context) {
   const std::string_view id = context.arguments[1];
   int64_t next = 0;
   if (!read_integer(context, context.arguments[2], next) || context.session.is_replica) return;
+  context.session.feed_command = &context.command;
   const int64_t offset = std::max<int64_t>(next, 0) - 1;
   const bool fails_over = context.arguments.size() > 3 && is_word(context.arguments[3], "FAILOVER");
   const std::optional<SourceState>& state = migration.source().state();

@@ -1,0 +1,32 @@
+"""What an operator sets or sends has its effect. See migration_fixture.py for the programs."""
+
+import contextlib
+import unittest
+
+from migration_fixture import MigrationTest, wait_for
+
+
+class Withdrawal(MigrationTest):
+    def test_what_a_command_has_begun_ends_with_its_right(self):
+        node = self.node()
+        for call in (b"SYNC", b"PSYNC ? -1", b"MONITOR", b"CLIENT TRACKING ON BCAST",
+                     b"SUBSCRIBE c", b"PSUBSCRIBE c", b"SSUBSCRIBE c"):
+            name = call.split()[0].lower()
+            with self.subTest(call), contextlib.closing(node.endpoint.connect()) as connection:
+                node.ask("ACL", "SETUSER", name, "on", "nopass", "&*", "+@all")
+                connection.command("AUTH", name, "any")
+                connection.send_raw(call + b"\r\n")
+
+                def listed():
+                    return any(b" user=" + name in line and b" cmd=" + name in line
+                               for line in node.ask("CLIENT", "LIST").splitlines())
+
+                wait_for(listed, "the command has run")
+                node.ask("ACL", "SETUSER", name, "-@all", b"+" + name)
+                self.assertTrue(listed())
+                node.ask("ACL", "SETUSER", name, "+@all", b"-" + name)
+                wait_for(lambda: not listed(), "the connection is closed")
+
+
+if __name__ == "__main__":
+    unittest.main(buffer=True)
