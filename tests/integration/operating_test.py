@@ -28,5 +28,19 @@ class Withdrawal(MigrationTest):
                 wait_for(lambda: not listed(), "the connection is closed")
 
 
+class LogFlood(MigrationTest):
+    def test_clients_without_a_login_get_one_line(self):
+        node = self.node()
+        node.ask("CONFIG", "SET", "requirepass", "pw")
+        for count in range(1, 6):
+            with contextlib.closing(node.endpoint.connect()) as connection:
+                connection.send_raw(b"PING\r\n" * 2000)
+                closed = b"client_output_buffer_limit_disconnections:%d" % count
+                wait_for(lambda: closed in node.ask_all(["AUTH", "pw"], ["INFO"])[1],
+                         "the connection is closed")
+        node.stop()
+        self.assertEqual(node.log().count("its unsent output passed"), 1)
+
+
 if __name__ == "__main__":
     unittest.main(buffer=True)

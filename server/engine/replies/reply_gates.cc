@@ -14,6 +14,7 @@ namespace {
 // Clients that have not authenticated only get short replies. One with more of them unsent does not
 // read, and is disconnected.
 constexpr uint64_t kMaxUnauthenticatedOutputBytes = 64 << 10;
+constexpr int64_t kUnauthenticatedOutputLogIntervalUs = 60'000'000;
 
 constexpr OutputQueue::Errors kDiskFullErrors = {
     "-MISCONF Errors writing to the WAL: No space left on device. The command was not "
@@ -111,6 +112,10 @@ void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
     return;
   session.close_now();
   ++statistics_.output_limit_disconnections;
+  if (!session.authenticated) {
+    if (clock_.monotonic_us() < next_unauthenticated_log_us_) return;
+    next_unauthenticated_log_us_ = clock_.monotonic_us() + kUnauthenticatedOutputLogIntervalUs;
+  }
   host_.log(LogLevel::kWarning,
             base::concat("client id=", session.id, " addr=", session.connection.address,
                          " closed: its unsent output passed the limit of ", limit, " bytes"));

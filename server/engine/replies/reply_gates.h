@@ -103,6 +103,7 @@ class ReplyGates {
   bool any_cut_ = false;           // some of it for records that were cut off the log
   storage::Lsn newest_early_write_{0};
   Session* replying_ = nullptr;
+  int64_t next_unauthenticated_log_us_ = 0;                                 // monotonic
   std::vector<std::pair<std::string, storage::Position>> deferred_pushes_;  // to replying_
 };
 
