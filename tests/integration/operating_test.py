@@ -3,7 +3,7 @@
 import contextlib
 import unittest
 
-from migration_fixture import MigrationTest, wait_for
+from migration_fixture import MigrationTest, Refused, wait_for
 
 
 class Withdrawal(MigrationTest):
@@ -40,6 +40,14 @@ class LogFlood(MigrationTest):
                          "the connection is closed")
         node.stop()
         self.assertEqual(node.log().count("its unsent output passed"), 1)
+
+
+class ErrorCodes(MigrationTest):
+    def test_a_colon_in_a_code_does_not_break_info(self):
+        node = self.node()
+        with self.assertRaises(Refused):
+            node.ask("EVAL", "return redis.error_reply('failed: no stock')", 0)
+        self.assertEqual(node.info("errorstats")["errorstat_failed_"], "count=1")
 
 
 if __name__ == "__main__":

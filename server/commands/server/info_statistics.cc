@@ -1,5 +1,6 @@
 // INFO's sections about what was done: stats, commands, errors, keyspace.
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -153,7 +154,11 @@ void write_errorstats_section(Node& node, InfoLines& lines) {
   std::vector<std::pair<std::string_view, uint64_t>> rows(errors.begin(), errors.end());
   std::sort(rows.begin(), rows.end());
   for (const auto& [code, count] : rows) {
-    lines.add(base::concat("errorstat_", code), std::string_view(base::concat("count=", count)));
+    // A script chooses its own code. As in Redis, it must not break the syntax of INFO.
+    std::string name = base::concat("errorstat_", code);
+    std::ranges::replace_if(
+        name, [](char c) { return c == ':' || c == '#' || c == '\n'; }, '_');
+    lines.add(name, std::string_view(base::concat("count=", count)));
   }
 }
 
