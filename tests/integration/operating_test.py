@@ -50,5 +50,17 @@ class ErrorCodes(MigrationTest):
         self.assertEqual(node.info("errorstats")["errorstat_failed_"], "count=1")
 
 
+class Rules(MigrationTest):
+    def test_names_of_other_servers_are_accepted_and_typos_are_not(self):
+        node = self.node()
+        for name in [*self.peer().ask("COMMAND", "LIST"), b"arcount", b"clusterscan", b"@array"]:
+            node.ask("ACL", "SETUSER", "u", "reset", b"+" + name, b"-" + name)
+        node.ask("ACL", "SETUSER", "u", "reset", "+module|load")
+        self.assertIn(b"no permissions", node.ask("ACL", "DRYRUN", "u", "MODULE", "LIST"))
+        for rule in ("+arcont", "-module|lod", "-cluster|", "+@arrays", "+"):
+            with self.assertRaisesRegex(Refused, "Unknown command"):
+                node.ask("ACL", "SETUSER", "u", rule)
+
+
 if __name__ == "__main__":
     unittest.main(buffer=True)

@@ -24,8 +24,27 @@ bool is_below(std::string_view name, std::string_view command) {
   return name.size() > command.size() && name.starts_with(command) && name[command.size()] == '|';
 }
 
+// Commands and categories of Redis 8.8 and Valkey 9.1 that kvorum lacks. Rules may name them, so
+// that the users of those servers can be taken over.
+bool is_name_of_other_servers(std::string_view name) {
+  constexpr std::string_view kAbsentNames =
+      "@array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen "
+      "armget armset arnext arop arring arscan arseek arset clusterscan cluster|addslots "
+      "cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations "
+      "cluster|count-failure-reports cluster|countkeysinslot cluster|delslots "
+      "cluster|delslotsrange cluster|failover cluster|flushslot cluster|flushslots cluster|forget "
+      "cluster|getkeysinslot cluster|getslotmigrations cluster|links cluster|meet "
+      "cluster|migrateslots cluster|migration cluster|myshardid cluster|replicas "
+      "cluster|replicate cluster|saveconfig cluster|set-config-epoch cluster|setslot "
+      "cluster|slaves cluster|slot-stats cluster|syncslots module|load module|loadex "
+      "module|unload trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember "
+      "vrange vrem vsetattr vsim";
+  return std::ranges::count(base::split(kAbsentNames, " "), name) != 0;
+}
+
 // The error, if the name of a rule with + or - stands for nothing.
 std::string_view check_rule_name(std::string_view name, bool allows, CommandLookup::Find find) {
+  if (is_name_of_other_servers(name)) return {};
   if (name.starts_with('@')) {
     return std::ranges::count(all_categories(), name.substr(1)) == 0 ? kUnknownInRule : "";
   }
