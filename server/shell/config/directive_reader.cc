@@ -25,6 +25,7 @@ constexpr size_t kMaxWarnings = 100;
 constexpr std::string_view kClampedOptions[] = {"backlog-size",
                                                 "commandlog-large-reply-max-len",
                                                 "commandlog-large-request-max-len",
+                                                "databases",
                                                 "max-bulk-bytes",
                                                 "maxclients",
                                                 "slowlog-max-len",
@@ -233,10 +234,6 @@ absl::Status DirectiveReader::apply_option(const Directive& directive, const Opt
     return status;
   const std::string& value = directive.values[0];
   if (option.name == "data-dir") last_dir_.reset();
-  if (option.name == "databases" && base::parse_integer<int64_t>(value) > option.maximum) {
-    return directive.error(base::concat("kvorum has ", option.maximum,
-                                        " databases; say so if no client selects a higher one"));
-  }
   const std::optional<std::string> clamped = clamped_value(option, value);
   if (clamped && notes_.warnings.size() < kMaxWarnings) {
     notes_.warnings.push_back(

@@ -135,13 +135,20 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
 TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   for (const std::string line :
        {"tls-auth-clients-user URI", "replicaof 10.0.0.1", "slaveof a b", "loadmodule json.so",
-        "cluster-enabled yes", "databases 17", "sentinel monitor m a 1 2", "import-mode yes",
+        "cluster-enabled yes", "sentinel monitor m a 1 2", "import-mode yes",
         "rename-command FLUSHAL \"\""}) {
     const std::string name = line.substr(0, line.find(' '));
     EXPECT_THAT(start_with("port 1\n" + line), StartsWith("r.conf:2: " + name + ": "));
   }
   EXPECT_THAT(start({"--sentinel"}), StartsWith("--sentinel: kvorum is no Sentinel"));
   EXPECT_EQ(start_with("cluster-enabled yes\nemulate-redis-cluster yes\n"), "");
+}
+
+TEST_F(RedisConf, TooManyDatabasesStartWithAWarningThatNamesTheLimit) {
+  ASSERT_EQ(start_with("databases 1025\n"), "");
+  EXPECT_EQ(value("databases"), "16");
+  EXPECT_THAT(command_line.notes.warnings,
+              ElementsAre("r.conf:1: databases: beyond the range of this option, using 16"));
 }
 
 TEST_F(RedisConf, UserLinesAreKeptWithTheirOrigin) {
