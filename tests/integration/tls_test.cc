@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "base/text.h"
@@ -94,6 +95,20 @@ TEST_F(Tls, WrongCertificatesGetNothingAndEachReasonIsLoggedOnce) {
   const std::string log = server_.log();
   EXPECT_NE(log.find("certificate has expired"), std::string::npos);
   EXPECT_EQ(log.find("certificate has expired"), log.rfind("certificate has expired"));
+}
+
+TEST_F(Tls, MinProtocolOfTheSystemHoldsWithoutTlsProtocols) {
+  const std::string path = files_.file("openssl.cnf");
+  std::ofstream(path) << "openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=all\n"
+                         "[all]\nMinProtocol=TLSv1.3\n";
+  Surroundings surroundings;
+  surroundings.environment.emplace_back("OPENSSL_CONF", path);
+  server_.place(surroundings);
+  ASSERT_NO_FATAL_FAILURE(start());
+  EXPECT_TRUE(is_served("client", TLS1_3_VERSION));
+  EXPECT_FALSE(is_served("client", TLS1_2_VERSION));
+  ASSERT_EQ(server_.ask({"CONFIG", "SET", "tls-protocols", "TLSv1.2 TLSv1.3"}), "OK");
+  EXPECT_TRUE(is_served("client", TLS1_2_VERSION));
 }
 
 TEST_F(Tls, PlainTextAndRenegotiationEndTheConnection) {

@@ -52,6 +52,8 @@ absl::Status set_tls_versions(SSL_CTX* context, const std::string& protocols) {
     }
     (is_v12 ? v12 : v13) = true;
   }
+  // Without tls-protocols, a stricter MinProtocol of openssl.cnf holds.
+  if (!v12 && SSL_CTX_get_min_proto_version(context) == TLS1_3_VERSION) v13 = true;
   SSL_CTX_set_min_proto_version(context, v13 && !v12 ? TLS1_3_VERSION : TLS1_2_VERSION);
   SSL_CTX_set_max_proto_version(context, v12 && !v13 ? TLS1_2_VERSION : TLS1_3_VERSION);
   return absl::OkStatus();
