@@ -29,7 +29,9 @@ class DialledSockets final : public Dialler, private PeerEvents {
         options_(options),
         certificates_(certificates),
         of_regions_(purpose == Purpose::kRegions),
-        connections_(loop, *this) {}
+        connections_(loop, *this) {
+    if (!of_regions_) connections_.offer_no_protocol();
+  }
 
   PeerConnections& connections() { return connections_; }
   const PeerConnections& connections() const { return connections_; }

@@ -88,7 +88,8 @@ if(NOT KVORUM_SANITIZE)
   list(APPEND source_tests source.WrongClock)
 endif()
 list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE source_classes)
-set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules)
+set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules
+                    operating.Alpn)
 foreach(test IN ITEMS ${operating_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer

@@ -1,9 +1,12 @@
 """What an operator sets or sends has its effect. See migration_fixture.py for the programs."""
 
 import contextlib
+import socket
+import ssl
+import subprocess
 import unittest
 
-from migration_fixture import MigrationTest, Refused, wait_for
+from migration_fixture import ROOT, MigrationTest, Refused, free_port, wait_for
 
 
 class Withdrawal(MigrationTest):
@@ -60,6 +63,23 @@ class Rules(MigrationTest):
         for rule in ("+arcont", "-module|lod", "-cluster|", "+@arrays", "+"):
             with self.assertRaisesRegex(Refused, "Unknown command"):
                 node.ask("ACL", "SETUSER", "u", rule)
+
+
+class Alpn(MigrationTest):
+    def test_a_source_is_offered_no_protocol(self):
+        files = self.directory / "tls"
+        subprocess.run([ROOT / "scripts/certificates", "--dir", files], check=True,
+                       stdout=subprocess.DEVNULL)
+        node = self.node("--tls-port", str(free_port()), "--source-tls", "yes",
+                         "--tls-cert-file", f"{files}/node.crt", "--tls-key-file",
+                         f"{files}/node.key", "--tls-ca-cert-file", f"{files}/ca.crt")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(files / "node.crt", files / "node.key")
+        context.set_alpn_protocols(["kvorum-node"])
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            node.ask("REPLICAOF", *listener.getsockname())
+            with context.wrap_socket(listener.accept()[0], server_side=True) as link:
+                self.assertIsNone(link.selected_alpn_protocol())
 
 
 if __name__ == "__main__":

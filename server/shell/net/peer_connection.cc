@@ -143,7 +143,9 @@ void PeerConnections::dial(NodeId id, const std::string& address) {
 
 Transport& PeerConnections::make_transport(const Peer& peer, TransportEvents& events) {
   if (tls_ == nullptr) return make_socket_transport(loop_, SocketKind::kTcp, events);
-  return make_tls_transport(loop_, std::make_unique<TlsStream>(tls_, hosts_[peer.id]), events);
+  auto stream = std::make_unique<TlsStream>(tls_, hosts_[peer.id]);
+  if (!offers_protocol_) stream->offer_no_protocol();
+  return make_tls_transport(loop_, std::move(stream), events);
 }
 
 void PeerConnections::use_tls(std::shared_ptr<const TlsContexts> contexts,

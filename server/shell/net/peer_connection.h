@@ -55,6 +55,8 @@ class PeerConnections {
   // for this reason.
   void use_tls(std::shared_ptr<const TlsContexts> contexts,
                std::string_view reason = "tls-replication has changed");
+  // For servers that are not nodes: a TLS proxy refuses an ALPN protocol that it does not know.
+  void offer_no_protocol() { offers_protocol_ = false; }
   // For each peer that was ever dialled, the host of the last attempt.
   std::vector<std::string> dialled_hosts() const;
 
@@ -99,6 +101,7 @@ class PeerConnections {
   absl::btree_map<storage::NodeId, NameLookups::Addresses> silent_;
   absl::btree_map<storage::NodeId, std::string> hosts_;
   std::shared_ptr<const TlsContexts> tls_;
+  bool offers_protocol_ = true;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes
   uint64_t sent_bytes_ = 0, received_bytes_ = 0;

@@ -27,6 +27,10 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContexts> contexts, std::string ho
   }
 }
 
+void TlsStream::offer_no_protocol() {
+  CHECK_EQ(SSL_set_alpn_protos(connection_.get(), nullptr, 0), 0);
+}
+
 // OpenSSL reads a record's header and its body apart. With this BIO both come from one recv(), and
 // all records of a reply leave with one send().
 const BIO_METHOD* TlsStream::bio_method() {

@@ -33,6 +33,9 @@ class TlsStream {
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
 
+  // Does not ask for kNodeProtocol. REQUIRES: the handshake has not begun.
+  void offer_no_protocol();
+
   // The bytes have to stay until the next handshake(), read() or peek() has returned, which copies
   // what it has not used. REQUIRES: !has_input().
   void feed(std::string_view ciphertext);
