@@ -1,5 +1,6 @@
 // kvorum-server: reads its options, opens the log, serves.
 #include <fcntl.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -125,6 +126,8 @@ int main(int count, char** values) {
     failing_files = *std::move(made);
   }
 
+  // Also covers long values, which ask for huge pages, and systems that give them unasked.
+  if (!options.values().huge_pages) prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
   const kvorum::server::HugePages huge_pages(options.values().huge_pages);
   settings.service = &service;
   Server server(options, failing_files ? *failing_files : *files, std::move(settings));

@@ -82,5 +82,18 @@ class Alpn(MigrationTest):
                 self.assertIsNone(link.selected_alpn_protocol())
 
 
+class HugePages(MigrationTest):
+    def test_a_long_value_gets_none_if_they_are_off(self):
+        node = self.node("--huge-pages", "no")
+
+        def huge_kb():
+            with open(f"/proc/{node.process.pid}/smaps", encoding="utf-8") as lines:
+                return sum(int(line.split()[1]) for line in lines if "AnonHugePages" in line)
+
+        before = huge_kb()
+        node.ask("SET", "k", b"v" * 20_000_000)
+        self.assertLessEqual(huge_kb(), before)
+
+
 if __name__ == "__main__":
     unittest.main(buffer=True)
