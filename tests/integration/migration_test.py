@@ -189,8 +189,22 @@ class Obstacles(MigrationTest):
 
     def test_a_member_is_no_source(self):
         cluster = self.cluster(3)
-        with self.assertRaisesRegex(Refused, "a node of this cluster"):
-            cluster.ask("REPLICAOF", "127.0.0.1", cluster.nodes[0].port)
+        leader = cluster.leader()
+        follower = next(node for node in cluster.nodes if node is not leader)
+        for node in cluster.nodes:
+            for host in ("127.0.0.1", "localhost"):
+                self.assertEqual(node.ask("REPLICAOF", host, leader.port), b"OK")
+                with self.assertRaisesRegex(Refused, "a node of this cluster"):
+                    node.ask("REPLICAOF", host, follower.port)
+                node.ask("SET", "k", "v")
+
+    def test_a_member_under_another_name_is_not_followed(self):
+        for size in (1, 3):
+            cluster = self.cluster(size, "--bind", "127.0.0.1,127.0.0.2")
+            for node in cluster.nodes:
+                self.assertEqual(cluster.ask("REPLICAOF", "127.0.0.2", node.port), b"OK")
+                self.wait_for_line(cluster.leader(), f"no longer follows 127.0.0.2:{node.port}")
+                cluster.leader().ask_all(["SET", "k", "v"], ["DEL", "k"])
 
     def test_a_cluster_is_no_region_and_a_replica_at_once(self):
         source, node = self.peer(), self.node("--region-name", "eu", "--region-secret", "s" * 32)

@@ -79,6 +79,11 @@ void replicaof_command(CommandContext& context) {
   if (!address.has_value()) return context.reply.error("ERR Invalid master host or port");
   if (!may_change_source(context)) return;
   Source& source = migration_of(context.node).source();
+  // A switchover by hand tells the other nodes to follow the new leader, which they do already.
+  if (source.member_at(*address) == cluster_of(context.node).replica().leader()) {
+    context.keys.depend_on(context.node.log().last().lsn);
+    return context.reply.ok();
+  }
   if (const std::string why = source.obstacle(*address); !why.empty()) {
     return context.reply.error(base::concat("ERR ", why));
   }

@@ -192,6 +192,9 @@ void note_replconf(CommandContext& context) {
   if (!context.session.authenticated || arguments.size() % 2 == 0) return;
   for (size_t i = 1; i < arguments.size(); i += 2) {
     note_option(arguments[i], arguments[i + 1], replicas.options_of(context.session));
+    if (is_word(arguments[i], "capa") && arguments[i + 1] == own_cluster_mark(context.node)) {
+      replicas.options_of(context.session).of_own_cluster = true;
+    }
   }
 }
 
@@ -209,6 +212,9 @@ void psync_command(CommandContext& context) {
   int64_t next = 0;
   if (!read_integer(context, context.arguments[2], next) || context.session.is_replica) return;
   context.session.feed_command = &context.command;
+  if (migration.replicas().options_of(context.session).of_own_cluster) {
+    return context.reply.error(base::concat("ERR ", kSourceIsMember));
+  }
   const int64_t offset = std::max<int64_t>(next, 0) - 1;
   const bool fails_over = context.arguments.size() > 3 && is_word(context.arguments[3], "FAILOVER");
   const std::optional<SourceState>& state = migration.source().state();

@@ -2,6 +2,8 @@
 
 #include "absl/strings/str_format.h"
 #include "base/text.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/host/random_hex.h"
 #include "server/engine/options/tls_options.h"
 #include "storage/disk/crc32c.h"
@@ -34,6 +36,12 @@ bool is_own_feed_id(Node& node, std::string_view id) {
 bool is_predecessors_feed_id(Node& node, std::string_view id) {
   return id.size() > kClusterDigits && !is_own_feed_id(node, id) &&
          id.substr(kClusterDigits).starts_with(digits_of_place(node));
+}
+
+// Standalone nodes that began with copies of one directory have the same replication id.
+std::string own_cluster_mark(Node& node) {
+  const bool standalone = cluster_of(node).replica().membership().members.size() <= 1;
+  return base::concat("kvorum-", standalone ? node.run_id() : node.replication_id());
 }
 
 }  // namespace kvorum::server

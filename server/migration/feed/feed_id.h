@@ -17,4 +17,8 @@ namespace kvorum::server {
 // most likely lost the data that the replica has.
 [[nodiscard]] bool is_predecessors_feed_id(Node& node, std::string_view id);
 
+// Sent to a source as a capability, which Redis ignores. A node that gets its own mark knows that
+// its cluster is about to follow itself.
+[[nodiscard]] std::string own_cluster_mark(Node& node);
+
 }  // namespace kvorum::server

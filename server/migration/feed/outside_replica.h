@@ -23,6 +23,7 @@ struct ReplconfOptions {
   bool takes_end_mark = false;
   bool only_copy = false;
   CopyContents contents = CopyContents::kAll;
+  bool of_own_cluster = false;  // it has sent own_cluster_mark()
 };
 
 class OutsideReplica {

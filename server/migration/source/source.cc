@@ -20,6 +20,12 @@ namespace {
 constexpr std::string_view kMoveWaitsForRoom =
     "the disk is full: the move waits until there is room";
 
+std::string comparable_address(std::string_view address) {
+  std::string text = base::lower(address);
+  if (!text.starts_with("localhost:")) return text;
+  return base::concat("127.0.0.1", address.substr(address.find(':')));
+}
+
 }  // namespace
 
 void Source::keyspace_changed() {
@@ -43,11 +49,15 @@ SourceLink* Source::link() {
 
 // --- Beginning and ending.
 
-std::string Source::obstacle(std::string_view address) const {
+std::optional<storage::NodeId> Source::member_at(std::string_view address) const {
   for (const replication::Member& member : cluster_of(node_).replica().membership().members) {
-    if (member.address == address)
-      return "that is a node of this cluster: MEMBER says who replicates";
+    if (comparable_address(member.address) == comparable_address(address)) return member.id;
   }
+  return std::nullopt;
+}
+
+std::string Source::obstacle(std::string_view address) const {
+  if (member_at(address).has_value()) return std::string(kSourceIsMember);
   if (node_.migration_status().follows_source()) return {};
   if (node_.cluster_status().version < storage::kMigrationVersion) {
     return needs_version(node_, "following a source", storage::kMigrationVersion);
@@ -154,6 +164,13 @@ void Source::take_failure() {
   drop_link();
   // The leader that it has switched to could not log that any more.
   if (failure.kind == SourceFailure::Kind::kSwitched) return became_replica(state_->offset);
+  if (failure.text.ends_with(kSourceIsMember) && state_->phase == SourcePhase::kLoading &&
+      node_.may_make_records()) {
+    note_lost_link(kSourceIsMember);
+    end();
+    node_.log().seal();
+    return;
+  }
   if (failure.kind == SourceFailure::Kind::kFinal) {
     stopped_in_ = node_.log().term();
     return note_trouble(

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "server/migration/source/room_search.h"
 #include "server/migration/source/source_link.h"
@@ -12,6 +13,9 @@
 #include "server/migration/source/visiting_sentinels.h"
 
 namespace kvorum::server {
+
+inline constexpr std::string_view kSourceIsMember =
+    "that is a node of this cluster: MEMBER says who replicates";
 
 class Source {
  public:
@@ -27,6 +31,8 @@ class Source {
   // Why the leader does not follow, or not now; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
+  // Looks up no names. A member under another name refuses PSYNC, see own_cluster_mark().
+  [[nodiscard]] std::optional<storage::NodeId> member_at(std::string_view address) const;
   // Why it cannot follow that server; empty: it can.
   [[nodiscard]] std::string obstacle(std::string_view address) const;
   // Both add to the open record, or open one. REQUIRES: this node leads.

@@ -17,8 +17,8 @@ constexpr std::string_view kIsOurReplica =
 constexpr std::string_view kHowToBeginAnew =
     ". The data here is kept. To begin anew: REPLICAOF NO ONE, FLUSHALL, FUNCTION FLUSH, REPLICAOF";
 
-SourceWire::Greeting greeting_for_source(const Options& options, const std::string& id,
-                                         int64_t offset) {
+SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int64_t offset) {
+  const Options& options = node.options().values();
   const bool by_tls = dials_source_with_tls(options) && options.tls_port != 0;
   const int64_t own_port = by_tls ? options.tls_port : main_port(options);
   return {.user = options.master_user,
@@ -27,7 +27,8 @@ SourceWire::Greeting greeting_for_source(const Options& options, const std::stri
           .id = id,
           .offset = offset,
           .host = options.replica_announce_ip,
-          .asks_for_info = id != "?"};
+          .asks_for_info = id != "?",
+          .mark = own_cluster_mark(node)};
 }
 
 }  // namespace
@@ -38,7 +39,7 @@ SourceConnection::SourceConnection(Node& node, const std::string& address, const
       dialler_(node.host().migration_dialler()),
       asked_id_(id),
       takes_heirs_copy_(takes_heirs_copy),
-      wire_(greeting_for_source(node.options().values(), id, offset)),
+      wire_(greeting_for_source(node, id, offset)),
       takes_copy_(id == "?"),
       heard_us_(node.clock().patience_us()) {
   dialler_.dial(kSourceSlot, address);

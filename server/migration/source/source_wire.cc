@@ -63,7 +63,11 @@ SourceWire::SourceWire(Greeting greeting) : greeting_(std::move(greeting)) {
   awaits_login_ = write_login(greeting_.user, greeting_.password, output_);
   replconf({"REPLCONF", "listening-port", std::to_string(greeting_.port)});
   if (!greeting_.host.empty()) replconf({"REPLCONF", "ip-address", greeting_.host});
-  replconf({"REPLCONF", "capa", "eof", "capa", "psync2"});
+  if (greeting_.mark.empty()) {
+    replconf({"REPLCONF", "capa", "eof", "capa", "psync2"});
+  } else {
+    replconf({"REPLCONF", "capa", "eof", "capa", "psync2", "capa", greeting_.mark});
+  }
   replconf({"REPLCONF", "version", "9.0.0"});
   if (greeting_.asks_for_info) resp::write_command({"INFO"}, output_);
 }

@@ -22,6 +22,7 @@ class SourceWire {
     int64_t offset = 0;
     std::string host = {};  // at which this node is reached; empty: that of the connection
     bool asks_for_info = false;
+    std::string mark = {};  // own_cluster_mark(); empty: none is sent
   };
   enum class Stage : uint8_t { kGreeting, kAsking, kBeforeCopy, kCopy, kCommands, kFailed };
 
