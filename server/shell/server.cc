@@ -19,6 +19,7 @@
 #include "server/shell/logging.h"
 #include "server/shell/open_files.h"
 #include "server/shell/process_figures.h"
+#include "server/shell/signals.h"
 #include "server/shell/start_import.h"
 
 namespace kvorum::server {
@@ -86,6 +87,7 @@ int Server::run(absl::Status& status) {
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
   std::signal(SIGUSR2, SIG_IGN);
+  ignore_reload_signals();
   status = thread_choice_.find_default();
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
   wal_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-wal");
@@ -200,6 +202,7 @@ void Server::start_loop_handles() {
   uv_signal_start(&interrupt_, on_signal, SIGINT);
   uv_signal_start(&hang_up_, on_signal, SIGHUP);
   uv_signal_start(&user_signal_, on_signal, SIGUSR1);
+  force_exit_at_second_signal();
 }
 
 std::array<uv_handle_t*, 9> Server::own_handles() {
@@ -344,11 +347,12 @@ void Server::handle_signal(int number) {
 }
 
 void Server::stop_for(int number) {
-  if (std::exchange(signalled_, true) && node_->shut_down().in_progress()) {
+  if (signalled_ && node_->shut_down().in_progress()) {
     log(LogLevel::kWarning, "asked twice to stop: leaving at once");
     stopped(1);
     return;
   }
+  if (std::exchange(signalled_, true)) cancel_forced_exit();
   log(LogLevel::kInfo, base::concat("got signal ", number, ", stopping"));
   node_->shut_down().begin(/*snapshot=*/false, /*force=*/true);
 }

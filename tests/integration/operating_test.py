@@ -1,6 +1,7 @@
 """What an operator sets or sends has its effect. See migration_fixture.py for the programs."""
 
 import contextlib
+import signal
 import socket
 import ssl
 import subprocess
@@ -93,6 +94,30 @@ class HugePages(MigrationTest):
         before = huge_kb()
         node.ask("SET", "k", b"v" * 20_000_000)
         self.assertLessEqual(huge_kb(), before)
+
+
+class Signals(MigrationTest):
+    def test_an_import_outlasts_the_signals_of_log_rotation(self):
+        peer = self.peer("--enable-debug-command", "yes")
+        peer.ask_all(["DEBUG", "POPULATE", 500_000], ["SAVE"])
+        peer.kill()
+        (node,) = self.world.add_cluster("import").nodes
+        node.command[-2:] = ["--dir", str(self.directory / "peer0")]
+        node.start()
+        self.wait_for_line(node, "importing")
+        node.process.send_signal(signal.SIGHUP)
+        node.process.send_signal(signal.SIGUSR1)
+        wait_for(lambda: node.ask("DBSIZE") == 500_000, "it serves")
+
+    def test_a_second_signal_ends_a_script(self):
+        node = self.node()
+        with contextlib.closing(node.endpoint.connect()) as connection:
+            connection.send_raw(b"""EVAL "redis.log(3, 'spins') while true do end" 0\r\n""")
+            self.wait_for_line(node, "spins")
+            node.process.send_signal(signal.SIGTERM)
+            node.process.send_signal(signal.SIGINT)  # two of one kind may arrive as one
+            self.assertEqual(node.process.wait(10), 1)
+        node.kill()
 
 
 if __name__ == "__main__":

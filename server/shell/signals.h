@@ -1,0 +1,15 @@
+// Signals that arrive while the loop cannot handle them. Call these on the loop's thread.
+#pragma once
+
+namespace kvorum::server {
+
+// Until the loop takes them over, SIGUSR1 is ignored, and SIGHUP unless the terminal was closed.
+void ignore_reload_signals();
+
+// A second SIGTERM or SIGINT ends the process within a second, even if a script or a sync holds up
+// the loop. REQUIRES: libuv handles both signals. It still gets them.
+void force_exit_at_second_signal();
+// The earlier stop was aborted, so the last signal counts as the first.
+void cancel_forced_exit();
+
+}  // namespace kvorum::server
