@@ -68,7 +68,7 @@ add_test(NAME configure_test
                  ${CMAKE_SOURCE_DIR})
 set_tests_properties(configure_test PROPERTIES LABELS integration TIMEOUT 300)
 
-foreach(class IN ITEMS Tls ClusterInUse Join Garbage Misconfiguration)
+foreach(class IN ITEMS Tls Rights ClusterInUse Join Garbage Misconfiguration)
   add_test(NAME regions.${class} COMMAND ${Python3_EXECUTABLE} -B
                                          ${CMAKE_CURRENT_SOURCE_DIR}/regions_test.py ${class})
   set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server>

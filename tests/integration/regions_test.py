@@ -65,6 +65,22 @@ class Tls(RegionsTest):
                 plain.ask("GET", "visits")
 
 
+class Rights(RegionsTest):
+    def test_conflicts_show_only_keys_that_the_user_may_read(self):
+        with new_regions() as regions:
+            eu, us = regions.add("eu"), regions.add("us")
+            regions.form()
+            eu.ask("ACL", "SETUSER", "u", "on", "nopass", "~shop:*", "%W~*", "+@all")
+            regions.links["us", "eu"].cut()
+            for region in (eu, us):
+                for key in ("billing:1", "shop:1"):
+                    region.ask("SET", key, region.name)
+            regions.links["us", "eu"].heal()
+            wait_for(lambda: len(eu.ask("REGION", "CONFLICTS")) == 2, "both are listed")
+            _, shown = eu.leader().ask_all(["AUTH", "u", "any"], ["REGION", "CONFLICTS"])
+            self.assertEqual([each[each.index(b"key") + 1] for each in shown], [b"shop:1"])
+
+
 class ClusterInUse(RegionsTest):
     def test_it_becomes_the_first_region_without_an_error_or_a_lost_write(self):
         def count(node):

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "server/engine/access/account.h"
 #include "server/engine/arguments.h"
 #include "server/engine/replies/map_fields.h"
 #include "server/regions/commands/figures.h"
@@ -118,6 +119,18 @@ void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table,
   reply_field(reply, "truncated", int64_t{conflict.truncated ? 1 : 0});
 }
 
+// A key that may have been cut cannot be matched against patterns.
+bool may_read_conflict(const CommandContext& context, const storage::Conflict& conflict) {
+  const Login& login = context.session.login;
+  if (!login.restricted) return true;
+  const bool cut = conflict.truncated && conflict.key.size() >= kReportedNameBytes;
+  return std::ranges::any_of(login.account->user().selectors(), [&](const Selector& selector) {
+    return selector.verdict_on(context.command).allowed &&
+           (cut ? selector.allows_all_keys(kReadsKey)
+                : selector.allows_key(conflict.key, kReadsKey));
+  });
+}
+
 }  // namespace
 
 // REGION LIST
@@ -153,7 +166,7 @@ void region_conflicts_command(CommandContext& context) {
          place.next()) {
       ++id;
       if (const auto conflict = storage::decode_conflict(place.row().name)) {
-        found.emplace_back(id, *conflict);
+        if (may_read_conflict(context, *conflict)) found.emplace_back(id, *conflict);
       }
     }
   }

@@ -19,7 +19,6 @@ namespace {
 
 constexpr size_t kListedConflictBytes = size_t{16} << 20;
 constexpr size_t kReportedValueBytes = size_t{1} << 20;
-constexpr size_t kReportedNameBytes = size_t{64} << 10;
 // One arriving record can overwrite millions of keys. Beyond the first of these its reports have no
 // values, beyond the second there are none.
 constexpr size_t kReportsWithValuesBytes = size_t{8} << 20, kReportsBytes = size_t{64} << 20;

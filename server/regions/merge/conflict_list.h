@@ -13,6 +13,9 @@
 
 namespace kvorum::server {
 
+// A report has at most so much of a key or an element.
+inline constexpr size_t kReportedNameBytes = size_t{64} << 10;
+
 class ConflictList {
  public:
   ConflictList(Node& node, OwnNote& note) : node_(node), note_(note) {}
