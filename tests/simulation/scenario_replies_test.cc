@@ -301,5 +301,14 @@ TEST_F(ScenarioRepliesTest, NoReplicaIsShownAheadOfItsMaster) {
               testing::Not(testing::HasSubstr(base::concat(",offset=", next, ","))));
 }
 
+TEST_F(ScenarioRepliesTest, LostWriteHasNoCopies) {
+  ScenarioClient client = story.client(leader);
+  ASSERT_EQ(client.ask({"CLIENT", "QUORUM", "1"}), "OK");
+  story.cut_off(leader);
+  ASSERT_EQ(client.ask({"SET", "k", "lost"}), "OK");
+  replace_leader();
+  EXPECT_EQ(client.ask({"WAIT", "2", "1000"}), "0");
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
