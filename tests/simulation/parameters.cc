@@ -98,7 +98,7 @@ void draw_losses_and_backups(Parameters& p) {
   Random random(p.seed ^ 0x6c6f73736573u);
   // Copies and backups need room, and older builds notice fewer losses.
   if (p.nodes == 1 || p.disk_bytes != UINT64_MAX || p.begins_old()) return;
-  if (random.one_in(2)) p.weight(Fault::kFaultsInARow) = 40;  // few strikes find all nodes well
+  if (!random.one_in(4)) p.weight(Fault::kFaultsInARow) = 40;  // few strikes find all nodes well
   if (random.one_in(2)) p.weight(Fault::kBackup) = 20;
   if (random.one_in(2)) p.weight(Fault::kFsyncPolicy) = 20;
 }
