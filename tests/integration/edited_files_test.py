@@ -84,7 +84,28 @@ class Users(Files):
         admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
         self.restart(second, acl=EDITED)
         self.assertTrue(accepts(second, "app", "newer"))
-        self.assertIn("files, and hold: user app\n", second.log())
+        self.assertIn("settings in force: user app\n", second.log())
+
+    def test_a_late_restart_brings_no_withdrawn_password_back(self):
+        first, second, _ = self.begin(3)
+        self.restart(first, acl=EDITED)
+        self.restart(first, acl=EDITED.replace(">new", ">newer"))
+        self.restart(second, acl=EDITED)
+        self.assertFalse(accepts(second, "app", "new"))
+        self.restart(first, acl=EDITED)
+        self.assertTrue(accepts(second, "app", "new"))
+
+    def test_users_that_nobody_has_rewritten_stay(self):
+        node, = self.begin(1)
+        admin(node, "ACL", "SETUSER", "app", "resetpass", ">newer")
+        self.restart(node, conf="acl-pubsub-default allchannels\n")
+        del node.command[-2:]
+        self.restart(node)
+        self.assertTrue(accepts(node, "app", "newer"))
+        self.restart(node, conf=EDITED)
+        self.edit(node, conf=EDITED.replace("user default off\n", ""))
+        self.restart(node)
+        self.expect_edited(node)
 
     def test_without_a_leader_the_file_already_excludes(self):
         first, *others = self.begin(3, "write-timeout-ms 500\n")
@@ -126,11 +147,14 @@ class Options(Files):
         self.assertEqual(admin(second, "CONFIG", "GET", "maxmemory")[1], b"0")
 
     def test_an_edit_that_does_not_fit_the_cluster_is_refused(self):
-        first, *_ = self.begin(3)
+        first, second, _ = self.begin(3)
         admin(first, "CONFIG", "SET", "election-timeout-ms", 600, "heartbeat-ms", 150)
         self.restart(first, conf="election-timeout-ms 400\n")
         self.expect_option("election-timeout-ms", "600")
         self.assertIn("refused: heartbeat-ms (150) must be less", first.log())
+        admin(first, "CONFIG", "SET", "heartbeat-ms", 50)
+        self.restart(second, conf="election-timeout-ms 400\n")
+        self.expect_option("election-timeout-ms", "400")
 
 
 if __name__ == "__main__":

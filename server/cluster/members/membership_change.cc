@@ -153,7 +153,7 @@ absl::StatusOr<Membership> remove_member(const Replica& replica, NodeId id) {
   return changed;
 }
 
-absl::StatusOr<Membership> change_options(const Replica& replica, const Options& wanted) {
+absl::StatusOr<Membership> with_options(const Replica& replica, const Options& wanted) {
   if (absl::Status status = may_change_membership(replica); !status.ok()) return status;
   const Membership& present = replica.membership();
   Membership changed = present;

@@ -37,7 +37,7 @@ namespace kvorum::server {
     const replication::Replica& replica, storage::NodeId id);
 
 // Takes the membership's options from `wanted`. Refused if the cluster could not work with them.
-[[nodiscard]] absl::StatusOr<replication::Membership> change_options(
+[[nodiscard]] absl::StatusOr<replication::Membership> with_options(
     const replication::Replica& replica, const Options& wanted);
 
 // Close enough to the log's end that as a voter it will not hold up commits.

@@ -17,7 +17,8 @@
 namespace kvorum::server {
 namespace {
 
-// A string in the system database: for each setting its last edit, and who has reported that.
+// A string in the system database: for each setting its last edits, newest first, and who has
+// reported them.
 constexpr std::string_view kEditsKey = "edits";
 
 std::optional<std::string_view> setting_in(const SettingValues& settings, std::string_view name) {
@@ -42,6 +43,9 @@ class EditApplier {
 
  private:
   bool is_member() const { return node_.cluster_interface().storage().has_peers(); }
+  std::string row_name(std::string_view name) const {
+    return base::concat(edits_.of_users ? "user " : "option ", name);
+  }
   bool note_report(const std::string& name);
   // False: not now.
   bool change_users();
@@ -54,7 +58,7 @@ class EditApplier {
   const storage::NodeId from_;
   const peer::Edits& edits_;
   const SettingValues before_, values_;
-  SettingValues reports_;  // of kEditsKey
+  SettingValues stored_reports_, reports_;  // of kEditsKey
   std::vector<std::string> fresh_, repeated_;
   std::string refusal_;
 };
@@ -62,7 +66,7 @@ class EditApplier {
 std::optional<peer::Edited> EditApplier::run() {
   const storage::Entry* stored = node_.keyspace().find(storage::kSystemDatabase, kEditsKey);
   if (stored != nullptr && stored->type() == storage::ValueType::kString) {
-    reports_ = unpack_settings(stored->string()).value_or(SettingValues());
+    reports_ = stored_reports_ = unpack_settings(stored->string()).value_or(SettingValues());
   }
   for (std::string& name : edited_names(before_, values_)) {
     std::vector<std::string>& names = note_report(name) ? fresh_ : repeated_;
@@ -83,18 +87,32 @@ std::optional<peer::Edited> EditApplier::run() {
   return peer::Edited{edits_.serial, node_.log().last(), outcome + refusal_};
 }
 
-// True if the edit is new. A node that reports the same one after another reading has made it
-// again.
+// True if the edit is new. It is not if another node has brought the same value, later than any
+// value that this node is known to have read.
 bool EditApplier::note_report(const std::string& name) {
-  const std::string edit = digest_of_setting(base::concat(
-      setting_in(before_, name).value_or(""), " ", setting_in(values_, name).value_or("\n")));
+  constexpr size_t kKeptEdits = 8;
+  constexpr std::string_view kAbsent = "-";
+  const auto value = setting_in(values_, name);
+  const std::string target = value.has_value() ? digest_of_setting(*value) : std::string(kAbsent);
   const std::string node = base::concat(" ", from_.value(), ":");
   const std::string report = base::concat(node, edits_.serial, ";");
-  std::string& row = reports_[base::concat(edits_.of_users ? "user " : "option ", name)];
-  if (row.starts_with(edit) && row.find(report) != std::string::npos) return false;
-  const bool fresh = !row.starts_with(edit) || row.find(node) != std::string::npos;
-  row = (fresh ? edit : row) + report;
-  return fresh;
+  std::string& row = reports_[row_name(name)];
+  size_t at = 0;
+  for (const std::string_view line : base::split(row, "\n")) {
+    if (line.starts_with(target) && line.find(report) != std::string_view::npos) return false;
+    if (line.find(node) != std::string_view::npos ||
+        line.starts_with(setting_in(before_, name).value_or(kAbsent))) {
+      break;
+    }
+    if (line.starts_with(target)) {
+      row.insert(at + line.size(), report);
+      return false;
+    }
+    at += line.size() + 1;
+  }
+  row.insert(0, base::concat(target, report, row.empty() ? "" : "\n"));
+  if (base::split(row, "\n").size() > kKeptEdits) row.resize(row.rfind('\n'));
+  return true;
 }
 
 bool EditApplier::change_users() {
@@ -142,8 +160,11 @@ bool EditApplier::change_options() {
 
 // A membership is a record of its own. The rest follows when that is committed.
 bool EditApplier::change_membership(const OptionTable& wanted) {
-  const auto changed = server::change_options(cluster_.replica(), wanted.values());
+  const auto changed = with_options(cluster_.replica(), wanted.values());
   if (!changed.ok()) {
+    for (const std::string& name : fresh_) {
+      if (is_membership_option(name)) reports_[row_name(name)] = stored_reports_[row_name(name)];
+    }
     std::erase_if(fresh_, is_membership_option);
     refusal_ = base::concat("; refused: ", changed.status().message());
     return true;

@@ -1,5 +1,6 @@
 #include "server/cluster/settings/file_edits.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -31,6 +32,44 @@ SettingValues named_cluster_options(const OptionTable& table) {
   return values;
 }
 
+// Dropping a line that had the default changes nothing.
+void ignore_dropped_defaults(const SettingValues& values, SettingValues& before) {
+  std::erase_if(before, [&](const auto& each) {
+    const Option* option = OptionTable::find(each.first);
+    return option == nullptr ||
+           (!values.contains(each.first) &&
+            each.second == digest_of_setting(OptionTable::default_value(*option)));
+  });
+}
+
+// Users whose rules differ from the last reading, though nobody has written new ones for them.
+void ignore_unedited_users(Node& node, const SettingValues& options_before,
+                           const SettingValues& options_now, SettingValues& before) {
+  const Options& options = node.options().values();
+  const Users& users = node.access().users();
+  const auto ignore = [&](const std::string& name) {
+    const auto rules = users.of_files().find(name);
+    if (rules != users.of_files().end()) before[name] = digest_of_setting(rules->second);
+  };
+  // Without its line, the default user would be open at every node that has no requirepass.
+  const auto names_default = [](const UserLine& line) {
+    return !line.words.empty() && line.words[0] == kDefaultUser;
+  };
+  if (options.aclfile.empty() && std::ranges::none_of(options.user_lines, names_default)) {
+    ignore(std::string(kDefaultUser));
+  }
+  // The same line gives other channels under another acl-pubsub-default.
+  const std::string option = "acl-pubsub-default";
+  if (std::ranges::count(edited_names(options_before, options_now), option) == 0) return;
+  RuleContext earlier = users.rule_context();
+  earlier.all_channels = options_before.contains(option) &&
+                         options_before.at(option) == digest_of_setting("allchannels");
+  for (const auto& [name, rules] :
+       configured_users(node.host().file_system(), options, earlier).value_or(UserRules())) {
+    if (before.contains(name) && before.at(name) == digest_of_setting(rules)) ignore(name);
+  }
+}
+
 }  // namespace
 
 FileEdits::FileEdits(Node& node, const ClusterView& cluster, ProposeMembership propose)
@@ -60,19 +99,21 @@ void FileEdits::find_edits(SettingKind kind) {
   const SettingValues& values = of_files(kind);
   SettingValues before = read_[slot_of(kind)].digests;
   if (!of_users) {
-    // Dropping a line that had the default changes nothing.
-    std::erase_if(before, [&](const auto& each) {
-      const Option* option = OptionTable::find(each.first);
-      return option == nullptr ||
-             (!values.contains(each.first) &&
-              each.second == digest_of_setting(OptionTable::default_value(*option)));
-    });
+    ignore_dropped_defaults(values, before);
   } else if (options.aclfile.empty() && options.user_lines.empty()) {
-    // A forgotten option must not open the default user of the whole cluster.
-    before[std::string(kDefaultUser)] = digest_of_setting(values.find(kDefaultUser)->second);
+    // A forgotten flag must not delete all users of the cluster.
+    if (edited_names(before, values).empty()) return;
+    return node_.host().log(LogLevel::kWarning,
+                            "the configuration has no users any more, and those of the cluster "
+                            "stay: delete them with ACL DELUSER");
+  } else {
+    ignore_unedited_users(node_, read_[slot_of(SettingKind::kOptions)].digests, options_, before);
   }
   const std::vector<std::string> names = edited_names(before, values);
-  if (names.empty()) return;
+  if (names.empty()) {
+    if (before != read_[slot_of(kind)].digests) note_as_read(kind);
+    return;
+  }
   pending_[slot_of(kind)] = Pending{
       {of_users, read_[slot_of(kind)].serial, pack_settings(before), pack_settings(values)}};
   if (!of_users) return;
@@ -109,10 +150,9 @@ void FileEdits::tick() {
   }
   compared_ = true;
   if (const std::vector<std::string> names = differences(); !names.empty()) {
-    node_.host().log(
-        LogLevel::kWarning,
-        base::concat("the cluster's settings differ from this node's files, and hold: ",
-                     list_of_names(names)));
+    node_.host().log(LogLevel::kWarning,
+                     base::concat("this node's files differ from the settings in force: ",
+                                  list_of_names(names)));
   }
 }
 
@@ -182,9 +222,8 @@ void FileEdits::save() {
         if (status->ok()) return;
         unsaved_ = true;
         if (std::exchange(retry_save_us_, node_.clock().monotonic_us() + 1'000'000) != 0) return;
-        node_.host().log(
-            LogLevel::kWarning,
-            base::concat("cannot note what the configuration says: ", status->message()));
+        node_.host().log(LogLevel::kWarning,
+                         base::concat("cannot write the file settings-read: ", status->message()));
       });
 }
 

@@ -115,8 +115,7 @@ std::vector<Row> users_rows() {
   using enum OptionType;
   return {
       {{"users", "aclfile", "", kString, false, false, 0, 0, "",
-        "File of users: it gives a first start its users, and is what ACL LOAD reads and ACL SAVE "
-        "writes."},
+        "File of users. Edits take effect at the next start or with ACL LOAD; ACL SAVE writes it."},
        &Options::aclfile},
       {{"users", "acl-pubsub-default", "", kChoice, true, false, 0, 0, "allchannels|resetchannels",
         "Whether a new user may use all channels, or none."},

@@ -150,7 +150,7 @@ TEST_F(UsersAtOneNode, TheFileSeedsTheLogAndAnUnchangedOneRollsNothingBack) {
   tick();
   EXPECT_FALSE(may_log_in("bob first"));
   EXPECT_TRUE(may_log_in("bob second"));
-  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("files, and hold: user bob")));
+  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("settings in force: user bob")));
   ASSERT_EQ(say("ACL LOAD"), kOk);
   EXPECT_TRUE(may_log_in("bob first"));
   EXPECT_FALSE(may_log_in("bob second"));
