@@ -502,7 +502,8 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
   if (node_.access().trusts_users_at(node_.clock().monotonic_us())) return std::nullopt;
   if (session.forwarding.commands != 0) return come_again(session);
   const Placement placement = node_.cluster_interface().catch_up(session);
-  if (placement.kind == Placement::Kind::kRefused && (may_run || serves_in_outage(command))) {
+  if (placement.kind == Placement::Kind::kRefused &&
+      (may_run || (placement.error.starts_with("CLUSTERDOWN") && serves_in_outage(command)))) {
     return std::nullopt;
   }
   return follow(placement, session, command);

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/key_usage.h"
 #include "server/engine/node.h"
@@ -48,7 +49,7 @@ Cluster::Cluster(Node& node)
                  node.options().values(), clock_),
       leader_watch_(*this, sessions_, node.host(), clock_, log_),
       read_index_(*this, node.options().values(), clock_, log_, node.gates(), node.waits(),
-                  node.tracking(), node.access(),
+                  node.tracking(), node.access().users(),
                   [this](int64_t read_us) { return driver_.confirm_leadership(read_us); }),
       shipper_(
           node.host(), log_, [this](NodeId peer) { return member_links_.member_link(peer); },

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/engine/access/access.h"
+#include "server/engine/access/users.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
@@ -62,7 +62,7 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
     return;
   }
   if (!answer_.has_value()) answer_ = Answer{sent_us_, ack.index};
-  if (ack.users != Lsn{0} && ack.users <= log_.applied().lsn) users_us_ = sent_us_;
+  if (ack.users == users_.revision()) users_us_ = sent_us_;
   std::erase_if(asking_, [&](Session* session) {
     std::optional<ReadWait>& wait = session->reads.wait;
     // It does not wait for this any more.
@@ -216,10 +216,7 @@ void ReadIndex::answer(NodeId follower, const Request& request, bool refused) {
   if (PeerLink* link = cluster_.ready_link(follower)) {
     peer::ReadIndexAck ack{request.term, request.sequence, request.index, refused};
     if (!refused && keeps_current_ && link->version() >= peer::ReadIndexAck::kUsersSince) {
-      // Of the time before its own term, a leader knows only what a snapshot has left.
-      const replication::TermIndex& terms = cluster_.replica().log();
-      const Lsn term_begin = terms.first_after(cluster_.term().previous()).lsn;
-      ack.users = std::min(request.index, std::max(access_.changed_at(), term_begin));
+      ack.users = users_.revision();
     }
     link->send(ack);
     cluster_.tell_commit();

@@ -25,8 +25,8 @@
 
 namespace kvorum::server {
 
-class Access;
 class Tracking;
+class Users;
 
 class ReadIndex {
  public:
@@ -35,7 +35,7 @@ class ReadIndex {
 
   ReadIndex(const ClusterView& cluster, const Options& options, const TurnClock& clock,
             const RecordLog& log, const ReplyGates& gates, WaitingSessions& waits,
-            const Tracking& tracking, const Access& access, ConfirmLeadership confirm_leadership)
+            const Tracking& tracking, const Users& users, ConfirmLeadership confirm_leadership)
       : cluster_(cluster),
         options_(options),
         clock_(clock),
@@ -43,7 +43,7 @@ class ReadIndex {
         gates_(gates),
         waits_(waits),
         tracking_(tracking),
-        access_(access),
+        users_(users),
         confirm_leadership_(std::move(confirm_leadership)) {}
 
   // `boot`: the data directory's counter of starts. With it, answers to requests of an earlier
@@ -73,7 +73,7 @@ class ReadIndex {
   // While clients track keys, or after keep_current(true), a follower asks for an index once per
   // heartbeat to learn it.
   int64_t current_us() const { return current_us_; }
-  // The same for the users alone, which a node that lags usually has all the same.
+  // This node has every change of users that was answered before this time, even if it lags.
   int64_t users_current_us() const { return std::max(applied_us_, users_us_); }
   void keep_current(bool keep) { keeps_current_ = keep; }
   // For backups: the keyspace has every write that was answered before this time. If not, a
@@ -120,7 +120,7 @@ class ReadIndex {
   const ReplyGates& gates_;
   WaitingSessions& waits_;
   const Tracking& tracking_;
-  const Access& access_;
+  const Users& users_;
   const ConfirmLeadership confirm_leadership_;
 
   // Follower.

@@ -343,7 +343,7 @@ Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) 
   ack.sequence = fields.number<uint64_t>("sequence");
   ack.index = fields.named<Lsn>("index");
   ack.refused = fields.flag("refused");
-  if (fields.left() > 0) ack.users = fields.named<Lsn>("users");
+  if (fields.left() > 0) ack.users = fields.number<uint64_t>("users");
   return ack;
 }
 

@@ -196,7 +196,7 @@ struct ReadIndexAck {
   storage::Lsn index{0};  // everything answered before the request came is at or before it
   bool refused = false;   // not the leader, or not any more: ask the current one
   static constexpr uint32_t kUsersSince = 13;
-  storage::Lsn users{0};  // no record after it, up to `index`, changes users; 0: not told
+  uint64_t users = 0;  // the leader's Users::revision(); 0: not told
 };
 
 // The follower's client is gone: forget its session.

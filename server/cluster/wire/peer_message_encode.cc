@@ -241,10 +241,10 @@ struct Encode {
     return FieldWriter(kReadIndex, 2).number(request.term.value()).number(request.sequence).take();
   }
   std::string operator()(const ReadIndexAck& ack) const {
-    const bool tells_users = ack.users != storage::Lsn{0};
+    const bool tells_users = ack.users != 0;
     FieldWriter out(kReadIndexAck, tells_users ? 5 : 4);
     out.number(ack.term.value()).number(ack.sequence).number(ack.index.value()).flag(ack.refused);
-    if (tells_users) out.number(ack.users.value());
+    if (tells_users) out.number(ack.users);
     return out.take();
   }
   std::string operator()(const Published& published) const {

@@ -45,7 +45,7 @@ void Access::drop_subscribers() {
   const size_t dropped = logins_.drop_subscribers();
   if (dropped == 0) return;
   host_.log(LogLevel::kWarning,
-            base::concat("this node is behind, and cannot tell whether rights still hold: ",
+            base::concat("this node has no leader, and cannot tell whether rights still hold: ",
                          dropped, " subscribers are disconnected"));
 }
 

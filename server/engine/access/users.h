@@ -32,6 +32,10 @@ class Users {
   [[nodiscard]] RuleContext rule_context() const;
 
   [[nodiscard]] bool in_log() const { return stamp_.has_value(); }
+  // Equal at two nodes only if they have the same users in their keyspaces. Never 0.
+  [[nodiscard]] uint64_t revision() const {
+    return stamp_.has_value() ? stamp_->hlc.value() + 2 : 1;
+  }
   // The files have more to say than the option requirepass.
   [[nodiscard]] bool in_files() const { return in_files_; }
   // False: the log has users, but they are not loaded, or an edit of the files is about to change

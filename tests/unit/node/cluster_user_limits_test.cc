@@ -119,6 +119,7 @@ TEST_F(UserLimits, AFollowerWithAStalledDiskServesItsSubscribers) {
   ask(early, {"SUBSCRIBE", "c"});
   asked->disk_stuck = true;
   ASSERT_EQ(say(*leads, {"SET", "k", "v"}), "+OK\r\n");
+  ASSERT_EQ(say(*third, {"REPLICAOF", "NO", "ONE"}), "+OK\r\n");
   run_ms(1000);
   TestClient& late = subscriber(*asked);
   EXPECT_EQ(say(*leads, {"PUBLISH", "c", "m"}), ":2\r\n");
