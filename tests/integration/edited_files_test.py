@@ -115,7 +115,7 @@ class Users(Files):
         first.start()
         wait_for(lambda: accepts(first, "admin", "key"), "it takes logins")
         for login in [("AUTH", "app", "old"), ("AUTH", "gone", "pw"), ("PING",)]:
-            with self.assertRaisesRegex(Exception, "WRONGPASS|NOAUTH|CLUSTERDOWN"):
+            with self.assertRaisesRegex(Exception, "WRONGPASS|NOAUTH|cannot tell whether"):
                 first.ask(*login)
         others[0].start()
         wait_for(lambda: accepts(others[0], "app", "new"), "the edit arrives")

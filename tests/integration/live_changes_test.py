@@ -27,6 +27,7 @@ class UnderLoad(Servers):
         self.issue_certificates()
         tls = self.root / "tls"
         context = ssl.create_default_context(cafile=tls / "ca.crt")
+        context.check_hostname = False
         context.load_cert_chain(tls / "client.crt", tls / "client.key")
         (self.root / "users").write_text(
             "user default on >old ~* &* +@all\nuser app on >old ~* +@all\n")

@@ -62,7 +62,7 @@ TEST_F(ScenarioMembershipOptionsTest, AllIsLoweredAtAFollowerWhileANodeIsDown) {
 }
 
 TEST_F(ScenarioMembershipOptionsTest, AForwardedWriteGoesByTheLeadersQuorumUnlessItHasItsOwn) {
-  stick_disk(other, 200);
+  stick_disk(other, 1000);
   ScenarioClient client = story.client(follower), own = story.client(follower);
   client.send({"CONFIG", "SET", "write-quorum", "all"});
   EXPECT_EQ(client.ask({"SET", "k", "v"}), "OK");

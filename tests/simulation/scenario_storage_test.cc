@@ -329,7 +329,7 @@ TEST(ScenarioStorageTest, ANodeThatBelievesToBeTheOnlyVoterInstallsASnapshot) {
 // what the majority had was not committed.
 TEST(ScenarioStorageTest, ARecordOfAnOldTermIsNotCommittedByAMajorityAlone) {
   Scenario story(3, [](Parameters& parameters) {
-    parameters.seed = 3;  // the leader fails before its own record has left
+    parameters.seed = 4;  // the leader fails before its own record has left
     parameters.segment_bytes = 1 << 20;
     parameters.snapshot_wal_bytes = 64 << 20;
   });

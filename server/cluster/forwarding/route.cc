@@ -268,10 +268,13 @@ Route route_to_catch_up(Node& node, Session& session) {
   if (cluster.busy_nodes().leader_is_busy()) return Route::kHere;
   if (cluster.only_voter() && cluster.leads()) return Route::kHere;
   if (cluster.outage() || cluster.removed()) return Route::kLeaderless;
-  if (cluster.keyspace_check().reads_refused()) return Route::kBehind;
   ReadIndex& index = cluster.read_index();
   const int64_t waited_us = read_waited_us(node, session);
   const bool too_long = waited_us >= int64_t{1000} * node.options().values().write_timeout_ms;
+  // With users the node asks at each heartbeat, and may soon hear that it has them all.
+  const Route lagging =
+      !too_long && node.access().needs_read_index_each_heartbeat() ? Route::kLater : Route::kBehind;
+  if (cluster.keyspace_check().reads_refused()) return lagging;
   if (cluster.only_voter()) return too_long ? Route::kLeaderless : Route::kLater;
   const bool indexed = cluster.leads() ? cluster.replica().reads_until_us() >=
                                              node.clock().monotonic_us() - waited_us
@@ -279,11 +282,8 @@ Route route_to_catch_up(Node& node, Session& session) {
   if (indexed && (cluster.leads() || session.reads.seen <= node.log().applied()))
     return Route::kHere;
   if (index.users_current_us() > node.clock().monotonic_us() - waited_us) return Route::kHere;
-  if (!index.started() || too_long) return Route::kBehind;
-  if (node.log().disk_full() || index.behind()) {
-    // The next answer may say that no user has changed in what this node lacks.
-    return node.access().needs_read_index_each_heartbeat() ? Route::kLater : Route::kBehind;
-  }
+  if (!index.started()) return Route::kBehind;
+  if (node.log().disk_full() || index.behind() || too_long) return lagging;
   if (indexed || cluster.leads()) return Route::kLater;
   index.ask(session);
   return Route::kIndexed;

@@ -120,12 +120,17 @@ bool EditApplier::change_users() {
   const UserRules present = users.all();
   std::vector<std::string> names = fresh_;
   // The node's other users have held only there, and would be lost when the log gets its first.
-  if (!users.in_log() && !users.in_files()) names = edited_names({}, values_);
+  const bool seeds = !users.in_log() && !users.in_files();
+  if (seeds) names = edited_names({}, values_);
   std::erase_if(names, [&](const std::string& name) {
     return setting_in(present, name) == setting_in(values_, name);
   });
   if (cluster_.version() < storage::kUsersVersion || !node_.region_status().writes_users) {
     return names.empty();
+  }
+  if (seeds && !names.empty()) {
+    users.seed(values_);
+    return true;
   }
   for (const std::string& name : names) {
     if (const auto rules = setting_in(values_, name)) {

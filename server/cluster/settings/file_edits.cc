@@ -17,8 +17,6 @@
 namespace kvorum::server {
 namespace {
 
-constexpr int64_t kEditRetryUs = 200'000;
-
 size_t slot_of(SettingKind kind) { return static_cast<size_t>(kind); }
 
 SettingValues named_cluster_options(const OptionTable& table) {
@@ -117,9 +115,11 @@ void FileEdits::find_edits(SettingKind kind) {
   pending_[slot_of(kind)] = Pending{
       {of_users, read_[slot_of(kind)].serial, pack_settings(before), pack_settings(values)}};
   if (!of_users) return;
+  Users& users = node_.access().users();
+  users.set_edited(names);
+  if (users.known() && !users.in_log()) return;  // the files hold already
   // For a while clients get -LOADING. They would give up if their new password were called wrong.
-  node_.access().users().set_edited(names);
-  node_.access().users().set_awaits_edit(true);
+  users.set_awaits_edit(true);
   logins_wait_until_us_ = node_.clock().monotonic_us() + 1000 * options.write_timeout_ms;
 }
 
@@ -179,7 +179,8 @@ void FileEdits::pursue(SettingKind kind, Pending& pending) {
     if (link == nullptr || link->full()) return;
     link->send_bulk(pending.edits);
   }
-  pending.ask_us = now_us + kEditRetryUs;
+  pending.ask_us = now_us + pending.pause_us;
+  pending.pause_us = std::min<int64_t>(2 * pending.pause_us, 1'000'000);
 }
 
 void FileEdits::receive(const peer::Edited& answer) {

@@ -41,7 +41,8 @@ class FileEdits {
  private:
   struct Pending {
     peer::Edits edits;
-    int64_t ask_us = 0;  // monotonic
+    int64_t ask_us = 0;         // monotonic
+    int64_t pause_us = 20'000;  // after the next question
     std::optional<peer::Edited> answer = {};
   };
 

@@ -168,9 +168,9 @@ void Users::put_row(std::string_view name, Row row) {
   change(rows);
 }
 
-void Users::seed() {
+void Users::seed(const UserRules& users) {
   if (entry() != nullptr) return;
-  for (const auto& [name, rules] : of_files_) put_row(name, {0, rules});
+  for (const auto& [name, rules] : users) put_row(name, {0, rules});
 }
 
 void Users::put(std::string_view name, std::string_view stored_rules) {

@@ -68,7 +68,8 @@ class Users {
 
   // --- Changes, into the open record. The first one copies the users of the files into the log.
   // REQUIRES: this node leads.
-  void seed();
+  void seed() { seed(of_files_); }
+  void seed(const UserRules& users);
   void put(std::string_view name, std::string_view stored_rules);
   bool remove(std::string_view name);  // false: there is no such user
   void replace_all(const UserRules& users);

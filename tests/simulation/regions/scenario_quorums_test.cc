@@ -273,7 +273,7 @@ TEST(RegionTurnoverTest, ANodeThatCannotWriteAtAllDeliversItsBacklog) {
   RegionScenario story({1, 1});
   leave_backlog(story);
   for (const auto& [name, bytes] : story.copy_files(kA, "data")) {
-    if (!name.starts_with("spare")) continue;
+    if (!name.starts_with("spare") && !name.ends_with(".tmp")) continue;  // reserved room
     ASSERT_TRUE(story.node(kA).disk().remove("data/" + name).ok());
   }
   story.node(kA).fill_disk(0);

@@ -71,10 +71,12 @@ TEST_F(GrowthTest, TheOptionsHaveToFitAndAreFixedOnceItHasGrown) {
   EXPECT_EQ(configure(), kOk);
   EXPECT_EQ(add(), kOk);
   EXPECT_EQ(configure(), kOk) << "nothing changes";
-  for (const char* name : {"cluster-id", "cluster-secret", "peers"}) {
+  for (const char* name : {"cluster-id", "peers"}) {
     EXPECT_THAT(say(first, {"CONFIG", "SET", "maxmemory", "1gb", name, ""}),
                 HasSubstr("can't set immutable config"));
   }
+  EXPECT_THAT(say(first, {"CONFIG", "SET", "maxmemory", "1gb", "cluster-secret", ""}),
+              HasSubstr("a member cannot remove it"));
   EXPECT_EQ(first.options.values().maxmemory, 0u);
 }
 

@@ -96,14 +96,21 @@ TEST_F(SharedOptionsTest, BothKindsCountAsOneCommand) {
   EXPECT_THAT(say(follower(), {"INFO", "commandstats"}), HasSubstr("cmdstat_config|set:calls=2,"));
 }
 
-TEST_F(SharedOptionsTest, TheLogWinsAtARestartUntilNodesAreGivenTheirOwnValuesBack) {
+TEST_F(SharedOptionsTest, TheLogWinsOverAnUnchangedFileUntilNodesAreGivenTheirOwnValuesBack) {
   begin();
   Member& member = follower();
   EXPECT_EQ(say(member, {"CONFIG", "SET", "maxmemory", "7000000"}), kOk);
   EXPECT_THAT(member.host.log_lines, Not(Contains(HasSubstr("overrides"))));
   EXPECT_EQ(say(member, {"SAVE"}), kOk);
   restart_with(member, "5000000");
-  EXPECT_TRUE(wait_for([&] { return member.node->loaded(); }));
+  ASSERT_TRUE(wait_for([&] {
+    return std::ranges::any_of(member.host.log_lines,
+                               testing::Matches(HasSubstr("applied: maxmemory")));
+  }));
+  EXPECT_THAT(values("maxmemory"), testing::Each("5000000"));
+  EXPECT_EQ(say(member, {"CONFIG", "SET", "maxmemory", "7000000"}), kOk);
+  restart_with(member, "5000000");
+  run_ms(1000);
   EXPECT_EQ(value_at(member, "maxmemory"), "7000000");
   EXPECT_THAT(
       member.host.log_lines,

@@ -49,6 +49,7 @@ TEST_F(UserLimits, SecretsAreShownOnlyToUsersWithEveryRight) {
 TEST_F(UserLimits, AFollowersConfiguredUsersAreNotLostToALeaderWithoutAny) {
   start_three();
   kill(*asked);
+  ASSERT_TRUE(asked->host.disk.remove(asked->options.values().data_dir + "/settings-read").ok());
   asked->options.add_user_line({{"app", "on", "nopass", "+get"}, "node.toml:1"});
   open(*asked);
   ASSERT_TRUE(wait_for([&] { return settled(); }));

@@ -44,8 +44,10 @@ class ClusterUsersTest : public ThreeNodes {
     }));
     return found != nullptr ? *found : member;
   }
+  // As at the first start after an upgrade, so the file is no edit.
   void restart_with_file(Member& member, const std::string& text) {
     kill(member);
+    ASSERT_TRUE(member.host.disk.remove(member.options.values().data_dir + "/settings-read").ok());
     member.host.disk.set_contents("users.acl", text);
     set(member, "aclfile", "users.acl");
     open(member);
@@ -155,7 +157,7 @@ TEST_F(ClusterUsersTest, WhoDeletesHisOwnUserGetsTheReply) {
 TEST_F(ClusterUsersTest, LoadReadsTheFileOfTheNodeThatIsAsked) {
   start_with_bob();
   restart_with_file(*asked, "user eve on >x ~* +@all\n");
-  EXPECT_TRUE(has_logged(*asked, "the users in the log differ"));
+  EXPECT_TRUE(wait_for([&] { return has_logged(*asked, "in force: user eve, user bob"); }));
   EXPECT_THAT(say(*asked, {"AUTH", "eve", "x"}), StartsWith("-WRONGPASS"));
   EXPECT_THAT(say(*third, {"ACL", "LOAD"}), HasSubstr("not configured to use an ACL file"));
   EXPECT_EQ(say(*asked, {"ACL", "LOAD"}), kDone);

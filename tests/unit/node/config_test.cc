@@ -88,15 +88,15 @@ TEST_F(ConfigCommands, AnErrorStaysOneLine) {
   EXPECT_EQ(reply.find('\n'), reply.size() - 1);
 }
 
-TEST_F(ConfigCommands, ClusterOptionsThatTheLogHoldsCannotBeSet) {
+TEST_F(ConfigCommands, AStandaloneNodeTakesClusterOptionsThatFit) {
   EXPECT_EQ(run({"CONFIG", "SET", "write-timeout-ms", "250", "follower-writes", "readonly"}),
             "+OK\r\n");
   EXPECT_EQ(options.values().write_timeout_ms, 250);
   EXPECT_EQ(options.values().follower_writes, "readonly");
-  for (const char* name :
-       {"write-quorum", "heartbeat-ms", "election-timeout-ms", "max-clock-drift-ms"}) {
-    EXPECT_THAT(run({"CONFIG", "SET", name, "1"}), HasSubstr("can't set immutable config"));
-  }
+  EXPECT_THAT(run({"CONFIG", "SET", "write-quorum", "2"}), HasSubstr("can never be reached"));
+  EXPECT_THAT(run({"CONFIG", "SET", "heartbeat-ms", "200"}), HasSubstr("less than a third"));
+  EXPECT_EQ(run({"CONFIG", "SET", "heartbeat-ms", "200", "election-timeout-ms", "900"}), "+OK\r\n");
+  EXPECT_EQ(options.values().heartbeat_ms, 200);
   EXPECT_EQ(run({"CONFIG", "GET", "write-quorum"}),
             "*2\r\n$12\r\nwrite-quorum\r\n$8\r\nmajority\r\n");
 }

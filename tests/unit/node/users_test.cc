@@ -145,6 +145,7 @@ TEST_F(UsersAtOneNode, TheFileSeedsTheLogAndAnUnchangedOneRollsNothingBack) {
   tick();
   settle();
   EXPECT_TRUE(may_log_in("bob first"));
+  tick();
   ASSERT_EQ(say("ACL SETUSER bob resetpass >second"), kOk);
   restart();
   tick();

@@ -210,6 +210,8 @@ TEST(ReplicaLeaderTest, TheLeaseCountsFromTheSendTimeOfTheHeartbeat) {
   leader.step(3, LoneReplica::ack(1, {}, leader.now_us() + 1));
   EXPECT_EQ(leader->reads_until_us(), sent_us + 240'000) << "was never sent";
   leader.step(3, LoneReplica::ack(1, {}, sent_us + 90'000));
+  EXPECT_EQ(leader->reads_until_us(), sent_us + 240'000) << "it may have a shorter timeout";
+  leader.step(3, LoneReplica::ack(1, at(1, 1), sent_us + 90'000));
   EXPECT_EQ(leader->reads_until_us(), sent_us + 330'000);
 }
 
