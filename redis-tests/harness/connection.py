@@ -28,7 +28,11 @@ class Connection:
             self._socket = tls.wrap_socket(self._socket)
         self._parser = Parser()
         self.address = "{}:{}".format(*self._socket.getsockname()[:2])
-        self.server_address = "{}:{}".format(*self._socket.getpeername()[:2])
+        try:
+            self.server_address = "{}:{}".format(*self._socket.getpeername()[:2])
+        except OSError as error:  # a server that stops resets those that it has not accepted
+            self._socket.close()
+            raise ConnectionResetError(f"{host}:{port} has reset the connection") from error
 
     def close(self) -> None:
         self._socket.close()
