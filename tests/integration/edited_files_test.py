@@ -3,7 +3,7 @@
 import shutil
 import unittest
 
-from lost_records_test import Region, Servers, wait_for
+from lost_records_test import Region, Servers, wait_for, wal_tool
 
 USERS = "user admin on >key ~* &* +@all\nuser app on >old ~* +@all\nuser gone on >pw +ping\n"
 EDITED = "user admin on >key ~* &* +@all\nuser app on >new ~* +@all\nuser default off\n"
@@ -108,27 +108,39 @@ class Users(Files):
         self.expect_edited(node)
 
     def test_without_a_leader_the_file_already_excludes(self):
-        first, *others = self.begin(3, "write-timeout-ms 500\n")
+        first, *others = self.begin(3, "write-timeout-ms 500\ntrust-stale-users yes\n")
         for node in self.nodes:
             node.kill()
         self.edit(first, acl=EDITED)
         first.start()
         wait_for(lambda: accepts(first, "admin", "key"), "it takes logins")
-        for login in [("AUTH", "app", "old"), ("AUTH", "gone", "pw"), ("PING",)]:
-            with self.assertRaisesRegex(Exception, "WRONGPASS|NOAUTH|cannot tell whether"):
-                first.ask(*login)
+        for login in [("app", "old"), ("gone", "pw"), ()]:
+            self.assertFalse(accepts(first, *login))
+        with self.assertRaisesRegex(Exception, "has an edit that the cluster has not taken"):
+            admin(first, "ACL", "SAVE")
         others[0].start()
         wait_for(lambda: accepts(others[0], "app", "new"), "the edit arrives")
 
     def test_what_was_loaded_or_saved_is_no_edit(self):
-        first, second, _ = self.begin(3)
+        first, second, third = self.begin(3)
         self.edit(first, acl=EDITED)
         admin(first, "ACL", "LOAD")
+        wait_for(lambda: '"edits"' in wal_tool("dump", self.root / first.name).stdout, "noted")
         admin(second, "ACL", "SAVE")
         admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
         for node in (first, second):
             self.restart(node)
             self.assertTrue(accepts(node, "app", "newer"))
+        self.restart(third, acl=EDITED)
+        self.assertTrue(accepts(third, "app", "newer"))
+
+    def test_an_empty_file_opens_nothing_and_an_ignored_requirepass_is_reported(self):
+        node, = self.begin(1)
+        self.restart(node, acl=EDITED)
+        self.edit(node, acl="", conf="requirepass ignored\n")
+        self.restart(node)
+        self.expect_edited(node)
+        wait_for(lambda: "settings in force: requirepass, user" in node.log(), "it is reported")
 
 
 class Options(Files):

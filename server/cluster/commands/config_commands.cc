@@ -1,8 +1,9 @@
-// The cluster's part of CONFIG.
+// The cluster's part of CONFIG and ACL SAVE.
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/members/membership_change.h"
+#include "server/engine/access/access.h"
 #include "server/engine/option_changes.h"
 
 namespace kvorum::server {
@@ -32,5 +33,18 @@ void depend_on_membership_options(CommandContext& context) {
 }
 
 void note_rewritten_options(Node& node) { cluster_of(node).file_edits().options_rewritten(); }
+
+void note_saved_users(Node& node) {
+  node.access().users().file_saved();
+  cluster_of(node).file_edits().look_at_user_file();
+}
+
+bool may_overwrite_file(CommandContext& context, bool of_users) {
+  const SettingKind kind = of_users ? SettingKind::kUsers : SettingKind::kOptions;
+  if (!cluster_of(context.node).file_edits().has_pending(kind)) return true;
+  context.reply.error(
+      "TRYAGAIN The file has an edit that the cluster has not taken yet, and that would be lost");
+  return false;
+}
 
 }  // namespace kvorum::server

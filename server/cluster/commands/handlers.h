@@ -34,6 +34,10 @@ void set_membership_options(CommandContext& context);
 void depend_on_membership_options(CommandContext& context);
 // After CONFIG REWRITE, whose changes are no edit of the file.
 void note_rewritten_options(Node& node);
+// The same after ACL SAVE.
+void note_saved_users(Node& node);
+// False, after the reply, if the file has an edit that is not in force yet.
+bool may_overwrite_file(CommandContext& context, bool of_users);
 
 // operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
 // returns false if this node has to answer; else it sees to the reply.

@@ -72,7 +72,9 @@ std::optional<peer::Edited> EditApplier::run() {
     std::vector<std::string>& names = note_report(name) ? fresh_ : repeated_;
     names.push_back(std::move(name));
   }
-  if (!(edits_.of_users ? change_users() : change_options())) return std::nullopt;
+  if (!edits_.only_note && !(edits_.of_users ? change_users() : change_options())) {
+    return std::nullopt;
+  }
   if (cluster_.version() >= peer::Edits::kSince && (node_.log().record_open() || is_member())) {
     const std::string bytes = pack_settings(reports_);
     node_.keys().change({.kind = storage::EffectKind::kSet,

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
@@ -38,6 +39,16 @@ void ignore_dropped_defaults(const SettingValues& values, SettingValues& before)
            (!values.contains(each.first) &&
             each.second == digest_of_setting(OptionTable::default_value(*option)));
   });
+}
+
+// A forgotten flag must not delete all users of the cluster, nor an empty file open its default
+// user.
+bool has_lost_its_users(Node& node, const SettingValues& before) {
+  const Options& options = node.options().values();
+  if (options.aclfile.empty()) return options.user_lines.empty();
+  const Users& users = node.access().users();
+  return !users.in_files() &&
+         std::ranges::count(edited_names(before, users.of_files()), kDefaultUser) != 0;
 }
 
 // Users whose rules differ from the last reading, though nobody has written new ones for them.
@@ -98,8 +109,7 @@ void FileEdits::find_edits(SettingKind kind) {
   SettingValues before = read_[slot_of(kind)].digests;
   if (!of_users) {
     ignore_dropped_defaults(values, before);
-  } else if (options.aclfile.empty() && options.user_lines.empty()) {
-    // A forgotten flag must not delete all users of the cluster.
+  } else if (has_lost_its_users(node_, before)) {
     if (edited_names(before, values).empty()) return;
     return node_.host().log(LogLevel::kWarning,
                             "the configuration has no users any more, and those of the cluster "
@@ -131,11 +141,31 @@ void FileEdits::serve_others() {
   }
 }
 
+bool FileEdits::has_pending(SettingKind kind) const {
+  const std::optional<Pending>& pending = pending_[slot_of(kind)];
+  return pending.has_value() && !pending->edits.only_note;
+}
+
+// The other nodes usually get the same file, and must not apply it again at their next start.
+void FileEdits::look_at_user_file() {
+  const uint64_t updates = node_.access().users().file_updates();
+  if (std::exchange(user_file_updates_, updates) == updates) return;
+  constexpr SettingKind kKind = SettingKind::kUsers;
+  const SettingsRead before = read_[slot_of(kKind)];
+  note_as_read(kKind);
+  save();
+  if (node_.cluster_status().members == 1 || before.digests == read_[slot_of(kKind)].digests) {
+    return;
+  }
+  pending_[slot_of(kKind)] =
+      Pending{{/*of_users=*/true, before.serial, pack_settings(before.digests),
+               pack_settings(of_files(kKind)), /*only_note=*/true}};
+}
+
 void FileEdits::tick() {
   if (!received_.empty()) serve_others();
   const int64_t now_us = node_.clock().monotonic_us();
-  const uint64_t updates = node_.access().users().file_updates();
-  if (std::exchange(user_file_updates_, updates) != updates) note_as_read(SettingKind::kUsers);
+  look_at_user_file();
   bool settled = true;
   for (const SettingKind kind : kSettingKinds) {
     std::optional<Pending>& pending = pending_[slot_of(kind)];
@@ -143,7 +173,7 @@ void FileEdits::tick() {
     settled &= !pending.has_value();
   }
   if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
-  if (unsaved_ && !saving_ && now_us >= retry_save_us_ && !node_.log().disk_full()) save();
+  if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk_full()) save();
   if (compared_ || !settled || cluster_.leader() == storage::kNobody ||
       node_.log().applied().term != cluster_.term()) {
     return;
@@ -161,6 +191,7 @@ void FileEdits::pursue(SettingKind kind, Pending& pending) {
     const storage::Position record = pending.answer->record;
     if (node_.log().commit() < record || node_.log().applied() < record) return;
     if (cluster_.replica().log().ever_contained(record)) {
+      if (pending.edits.only_note) return pending_[slot_of(kind)].reset();
       node_.host().log(
           LogLevel::kInfo,
           base::concat("the ", pending.edits.of_users ? "users" : "options",
@@ -210,7 +241,6 @@ void FileEdits::admit_logins() {
 
 void FileEdits::save() {
   unsaved_ = false;
-  saving_ = true;
   auto status = std::make_shared<absl::Status>();
   node_.host().run(
       Lane::kBackground,
@@ -219,7 +249,6 @@ void FileEdits::save() {
         *status = storage::replace_file(files, path, bytes);
       },
       [this, status] {
-        saving_ = false;
         if (status->ok()) return;
         unsaved_ = true;
         if (std::exchange(retry_save_us_, node_.clock().monotonic_us() + 1'000'000) != 0) return;
@@ -236,7 +265,9 @@ void FileEdits::options_rewritten() {
     if (table.origin(*OptionTable::find(name)).starts_with("--")) rewritten[name] = value;
   }
   options_ = std::move(rewritten);
-  if (cluster_.started()) note_as_read(SettingKind::kOptions);
+  if (!cluster_.started()) return;
+  note_as_read(SettingKind::kOptions);
+  save();  // the node may stop before its next tick
 }
 
 std::vector<std::string> FileEdits::differences() const {
@@ -246,6 +277,13 @@ std::vector<std::string> FileEdits::differences() const {
     const bool of_cluster =
         is_membership_option(name) ? member : node_.shared_options().has_clusters_value(name);
     if (of_cluster && node_.options().get(*OptionTable::find(name)) != value) names.push_back(name);
+  }
+  const std::string& password = node_.options().values().requirepass;
+  const std::shared_ptr<Account> account = node_.access().users().find(kDefaultUser);
+  if (!password.empty() && account != nullptr &&
+      account->stored_rules() != of_files(SettingKind::kUsers).at(account->name()) &&
+      !account->user().accepts({Evidence::kPassword, hash_password(password)}, password)) {
+    names.emplace_back("requirepass");
   }
   // An aclfile lists all users. Lines of the configuration speak only of those that they name.
   const bool lists_all = !node_.options().values().aclfile.empty();

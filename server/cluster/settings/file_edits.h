@@ -33,6 +33,10 @@ class FileEdits {
     received_[{from, edits.of_users}] = edits;
   }
   void receive(const peer::Edited& answer);
+  // An edit is not in force yet, and writing the file would destroy it.
+  [[nodiscard]] bool has_pending(SettingKind kind) const;
+  // Notes what ACL LOAD has read or ACL SAVE has written, if anything.
+  void look_at_user_file();
   // CONFIG REWRITE has put the values in force into the file, which is no edit.
   void options_rewritten();
   // The users and options of which the files say something else than the cluster.
@@ -64,7 +68,7 @@ class FileEdits {
   std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
   uint64_t user_file_updates_ = 0;
   std::optional<int64_t> logins_wait_until_us_;
-  bool unsaved_ = false, saving_ = false, compared_ = false;
+  bool unsaved_ = false, compared_ = false;
   int64_t retry_save_us_ = 0;  // 0: no attempt has failed
 };
 

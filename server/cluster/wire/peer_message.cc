@@ -131,6 +131,7 @@ Message decode_edits(FieldReader& fields, const storage::Incarnation&) {
   edits.serial = fields.number<uint64_t>("serial");
   edits.digests_before = fields.bytes("digests before");
   edits.values = fields.bytes("values");
+  edits.only_note = fields.flag("only note");
   return edits;
 }
 

@@ -177,11 +177,12 @@ struct Encode {
     return out.take();
   }
   std::string operator()(const Edits& edits) const {
-    return FieldWriter(kEdits, 4)
+    return FieldWriter(kEdits, 5)
         .flag(edits.of_users)
         .number(edits.serial)
         .bytes(edits.digests_before)
         .bytes(edits.values)
+        .flag(edits.only_note)
         .take();
   }
   std::string operator()(const Edited& edited) const {

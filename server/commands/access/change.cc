@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/access/user_lines.h"
 #include "server/engine/access/access.h"
@@ -127,12 +128,13 @@ void acl_save_command(CommandContext& context) {
   if (!context.node.loaded()) {
     return context.reply.error(context.node.cluster_interface().why_not_started());
   }
+  if (!may_overwrite_file(context, /*of_users=*/true)) return;
   std::string text;
   for (const std::string& line : user_lines(context)) text += base::concat(line, "\n");
   absl::Status status = check_file_reads_back(context.node, text);
   if (status.ok()) status = storage::replace_file(context.node.host().file_system(), path, text);
   if (status.ok()) {
-    context.node.access().users().file_saved();
+    note_saved_users(context.node);
     return context.reply.ok();
   }
   context.reply.error(

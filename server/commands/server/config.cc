@@ -77,6 +77,7 @@ void config_resetstat_command(CommandContext& context) {
 
 // CONFIG REWRITE
 void config_rewrite_command(CommandContext& context) {
+  if (!may_overwrite_file(context, /*of_users=*/false)) return;
   // The write quorum of a cluster that has grown may not fit the peers in this node's file.
   if (const auto problem = check_cluster_options(context.node.options().values())) {
     return context.reply.error(base::concat(
