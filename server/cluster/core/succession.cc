@@ -45,7 +45,12 @@ absl::Status Succession::hand_over(const HandOver::Request& request) {
   absl::Status begun =
       hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
   if (begun.ok()) {
-    standings_.choose_next_leader();
+    // A voter with priority 0 that nobody has named is only a stopgap.
+    const Replica& replica = cluster_.replica();
+    if (request.to != NodeId{0} ||
+        replica.priority(replica.successor(snapshots_.receivers())) != 0) {
+      standings_.choose_next_leader();
+    }
     host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
   }
   driver_.do_ready();

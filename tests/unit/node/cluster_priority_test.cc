@@ -66,5 +66,15 @@ TEST_F(ClusterPriorityTest, AFollowerShowsAsDownWhomTheLeaderDoesNotHear) {
   EXPECT_FALSE(any_down());
 }
 
+TEST_F(ClusterPriorityTest, FailoverWithoutATargetKeepsNoVoterOfPriorityZero) {
+  start_three();
+  set_priority(*asked, "0");
+  set_priority(*third, "0");
+  run_ms(100);
+  ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  expect_lasting_leader(leads);
+}
+
 }  // namespace
 }  // namespace kvorum::server
