@@ -67,6 +67,8 @@ absl::Status FirstStart::run(base::Progress& progress) {
   if (identity.ok()) {
     if (!found_.dump.empty() &&
         find_dump_owner({files_, directory_, options_.dbfilename}) == DumpOwner::kThisServer) {
+      host_.log(LogLevel::kInfo, base::concat("the data comes from the log; to restore ",
+                                              found_.dump, ", use kvorum-wal import"));
       found_.dump.clear();
     }
     for (const std::string& path : {found_.dump, found_.append_only}) {
