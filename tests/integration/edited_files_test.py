@@ -1,5 +1,6 @@
 """Users and options that an operator edits in a node's files. KVORUM_SERVER names the program."""
 
+import re
 import shutil
 import unittest
 
@@ -78,6 +79,10 @@ class Users(Files):
         third.stop()
         shutil.rmtree(self.root / third.name)
         third.start()
+        # Until then it goes by its own file, and closes those logins when the log's users arrive.
+        written = int(re.search(rb"commit_lsn:(\d+)", admin(first, "INFO", "quorum"))[1])
+        wait_for(lambda: int(re.search(rb"applied_lsn:(\d+)", admin(third, "INFO", "quorum"))[1])
+                 >= written, "the wiped node has caught up")
         for node in self.nodes:
             self.serves(node)
             self.expect_edited(node)
