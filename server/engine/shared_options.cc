@@ -122,6 +122,7 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
   using namespace command_flag;
   const Command& row = *find_subcommand(*node_.commands().find("config"), "set");
   // Without kAdmin, as its record tells whether it was executed: it may be sent to the next leader.
+  // A membership record does not tell that, and kOfMembers prevents a second attempt.
   constexpr uint64_t kWriting = kWrite | kSetsOptions | kNoScript | kSkipMonitor;
   if (sets_membership(node_, session, arguments)) {
     membership_row_ = row;

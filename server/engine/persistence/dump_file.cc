@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "server/engine/persistence/rdb_copy.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
@@ -34,11 +35,8 @@ absl::StatusOr<std::string> read_dump_checksum(const DumpPlace& place, std::stri
 absl::Status note_own_dump(const DumpPlace& place) {
   const auto checksum = read_dump_checksum(place, place.name);
   if (!checksum.ok()) return checksum.status();
-  const auto file =
-      storage::create_anew(place.files, path_beside_dump(place, storage::kDumpChecksumName));
-  if (!file.ok()) return file.status();
-  const absl::Status status = (*file)->write_at(0, std::array<std::string_view, 1>{*checksum});
-  return status.ok() ? (*file)->sync() : status;
+  return storage::replace_file(place.files, path_beside_dump(place, storage::kDumpChecksumName),
+                               *checksum);
 }
 
 absl::Status keep_foreign_dump(const DumpPlace& place) {
@@ -96,8 +94,8 @@ class DumpWriter final : public PartMaker {
       status = place_.files.rename(path_beside_dump(place_, storage::kUnfinishedDumpName),
                                    path_beside_dump(place_, place_.name));
     }
-    if (status.ok()) status = note_own_dump(place_);
-    return status.ok() ? place_.files.sync_directory(place_.directory) : status;
+    if (status.ok()) status = place_.files.sync_directory(place_.directory);
+    return status.ok() ? note_own_dump(place_) : status;
   }
 
   const DumpPlace place_;
