@@ -26,6 +26,8 @@ namespace kvorum::server {
 
 namespace {
 
+constexpr std::array<const char*, kLanes> kLaneNames = {"kvorum-wal", "kvorum-snapshot",
+                                                        "kvorum-sync"};
 constexpr uint64_t kTickMs = 10;
 constexpr uint64_t kSoonMs = 1;
 constexpr int64_t kIdleCheckIntervalUs = 1'000'000;
@@ -90,8 +92,7 @@ int Server::run(absl::Status& status) {
   ignore_reload_signals();
   status = thread_choice_.find_default();
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
-  wal_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-wal");
-  background_lane_ = std::make_unique<LaneThread>(&loop_, "kvorum-snapshot");
+  for (const char* name : kLaneNames) lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
   node_ = std::make_unique<Node>(options_, *this, whole_node());
   input_queue_ = std::make_unique<InputQueue>(&loop_, *node_, io_threads_);
   metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_);
@@ -386,8 +387,7 @@ void Server::close_everything() {
   io_threads_.close();
   input_queue_->close();
   metrics_port_->close();
-  wal_lane_->close();
-  background_lane_->close();
+  for (const auto& lane : lanes_) lane->close();
   for (uv_handle_t* handle : own_handles()) uv_close(handle, nullptr);
   uv_run(&loop_, UV_RUN_DEFAULT);
 }
@@ -516,8 +516,7 @@ void Server::show_loading(const LoadingProgress& progress) {
 }
 
 void Server::run(Lane lane, std::function<void()> work, std::function<void()> done) {
-  LaneThread& thread = lane == Lane::kWal ? *wal_lane_ : *background_lane_;
-  thread.run(std::move(work), std::move(done));
+  lanes_[static_cast<size_t>(lane)]->run(std::move(work), std::move(done));
 }
 
 void Server::dial(storage::NodeId peer, const std::string& address) {

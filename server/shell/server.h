@@ -141,7 +141,7 @@ class Server : public SystemHost {
   uv_timer_t soon_;  // one tick, if the node wants it soon
   uv_idle_t busy_;   // active while the node has more to do: the loop does not block
   uv_signal_t terminate_, interrupt_, hang_up_, user_signal_;
-  std::unique_ptr<LaneThread> wal_lane_, background_lane_;
+  std::vector<std::unique_ptr<LaneThread>> lanes_;  // by Lane
   std::unique_ptr<Node> node_;
   std::unique_ptr<InputQueue> input_queue_;
   std::unique_ptr<MetricsPort> metrics_port_;

@@ -28,7 +28,8 @@ class File {
   // Reads up to `size` bytes; fewer only at the end of the file.
   virtual absl::StatusOr<size_t> read_at(uint64_t offset, char* buffer, size_t size) const = 0;
   // fdatasync: everything written before is durable when it returns OK. After an error nobody knows
-  // what reached the disk, and a second sync may wrongly succeed: never retry it.
+  // what reached the disk, and a second sync may wrongly succeed: never retry it. One thread may
+  // sync while another writes.
   virtual absl::Status sync() = 0;
   // Lets writes bypass the page cache, which suits those that are synced at once and not read soon.
   // Such a write may overwrite the rest of its last 4 KiB page with zeros.

@@ -17,6 +17,8 @@ namespace {
 constexpr size_t kMaxBatchBytes = size_t{1} << 20;
 constexpr size_t kMaxFreeBuffers = 4;
 constexpr uint64_t kSyncIntervalMs = 1000;  // everysec
+// Writes wait for a SyncJob that takes longer, as in Redis. That bounds what a power cut loses.
+constexpr uint64_t kSyncPatienceMs = 2000;
 
 }  // namespace
 
@@ -64,6 +66,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
                                                 const Identity& identity,
                                                 const RecoveredLog& recovered) {
   const std::string directory = options.directory;
+  Lsn synced = recovered.last.lsn;
   if (!recovered.segments.empty() && !recovered.end_is_synced) {
     const RecoveredLog::Segment& last = recovered.segments.back();
     auto deferred =
@@ -71,6 +74,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
                                last.end, options.starts_unsynced);
     if (!deferred.ok()) return deferred.status();
     if (*deferred != nullptr) {
+      synced = Lsn{last.first_lsn.value() - 1};
       options.prepare = [sync = *std::move(deferred), prepare = std::move(options.prepare)] {
         const absl::Status status = sync();
         return status.ok() && prepare != nullptr ? prepare() : status;
@@ -81,6 +85,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
   if (!spares.ok()) return spares.status();
   std::unique_ptr<Wal> wal(
       new Wal(files, std::move(options), identity, recovered, *std::move(spares)));
+  wal->synced_at_start_ = synced;
   std::unique_ptr<WriteJob> job = wal->make_job(0, false);
   job->run();
   const absl::Status status = wal->finish(std::move(job)).status;
@@ -198,7 +203,7 @@ std::optional<uint64_t> Wal::sync_due_ms() const {
     case FsyncPolicy::kAlways:
       return *unsynced_since_ms_;  // the policy was changed under an unsynced tail
     case FsyncPolicy::kEverySecond:
-      return *unsynced_since_ms_ + kSyncIntervalMs;
+      return *unsynced_since_ms_ + (sync_is_out_ ? kSyncPatienceMs : kSyncIntervalMs);
     case FsyncPolicy::kNever:
       break;
   }
@@ -206,9 +211,27 @@ std::optional<uint64_t> Wal::sync_due_ms() const {
 }
 
 bool Wal::sync_is_due(uint64_t now_ms) const {
-  if (options_.fsync == FsyncPolicy::kAlways || sync_requested_) return true;
+  if (options_.fsync == FsyncPolicy::kAlways || membership_unnamed_) return true;
+  if (sync_requested_ && !sync_is_out_) return true;
   const std::optional<uint64_t> due = sync_due_ms();
   return due.has_value() && now_ms >= *due;
+}
+
+void Wal::plan_sync(WriteJob& job, uint64_t now_ms) {
+  const bool awaited = job.clean_stop_ || job.hard_state_.has_value() || job.ends_segment_;
+  const bool due = awaited || sync_is_due(now_ms);
+  job.sync_follows_ =
+      due && !awaited && !sync_is_out_ && options_.fsync == FsyncPolicy::kEverySecond;
+  job.sync_ = due && !job.sync_follows_;
+  job.finished_sync_ = std::move(finished_sync_);
+  if (due) sync_requested_ = false;
+  if (job.sync_follows_ || (!due && !unsynced_since_ms_.has_value())) unsynced_since_ms_ = now_ms;
+}
+
+void Wal::finish(std::unique_ptr<SyncJob> job) {
+  CHECK(sync_is_out_ && finished_sync_ == nullptr);
+  sync_is_out_ = false;
+  finished_sync_ = std::move(job);
 }
 
 void Wal::set_sizes(uint64_t segment_bytes, uint64_t grow_bytes) {
@@ -218,7 +241,8 @@ void Wal::set_sizes(uint64_t segment_bytes, uint64_t grow_bytes) {
 
 std::unique_ptr<WriteJob> Wal::take_job(uint64_t now_ms) {
   if (job_is_out_) return nullptr;
-  if (queue_.empty() && !pending_hard_state_.has_value() && !cut_.has_value()) {
+  if (queue_.empty() && !pending_hard_state_.has_value() && !cut_.has_value() &&
+      finished_sync_ == nullptr) {
     const bool unsynced = unsynced_since_ms_.has_value();
     if (!unsynced) sync_requested_ = false;
     const bool mark_is_old = options_.fsync == FsyncPolicy::kAlways && writer_.marked_unsynced();
@@ -308,8 +332,7 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   job->record_bytes_ = job_bytes_;
   job->commit_ = std::min(commit_, job->last_.lsn);
   job->clean_stop_ = stop;
-  job->sync_ = stop || job->hard_state_.has_value() || job->ends_segment_ || sync_is_due(now_ms);
-  if (job->sync_) sync_requested_ = false;
+  plan_sync(*job, now_ms);
   job->written_bytes_ = 0;
   job->began_segment_ = false;
   job->left_empty_.reset();
@@ -325,7 +348,6 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   const bool needs_spare = job->begin_segment_ && !writer_.next_segment_exists();
   job->spare_ = needs_spare ? lend_spare(options_.held_spares) : std::nullopt;
   job->last_resort_ = lend_spare(0);
-  if (!job->sync_ && !unsynced_since_ms_.has_value()) unsynced_since_ms_ = now_ms;
   job_is_out_ = true;
   return job;
 }
@@ -354,6 +376,7 @@ WriteResult Wal::finish(std::unique_ptr<WriteJob> job) {
   if (!job->records_.empty()) give_back_buffer(std::move(job->records_));
   job->records_ = std::string();
   job->long_record_.reset();
+  job->finished_sync_.reset();
   job_bytes_ = 0;
   free_job_ = std::move(job);
   return WriteResult{written_, durable(), status};
@@ -394,9 +417,16 @@ void Wal::note_success(const WriteJob& job) {
   written_ = job.last_;
   written_hlc_ = job.last_hlc_;
   segments_.back().last_hlc = written_hlc_;
+  // A truncation begins a segment, so records that were synced in this one are still in the log.
+  if (job.finished_sync_ != nullptr && job.finished_sync_->segment == writer_.segment()) {
+    synced_ = std::max(synced_, job.finished_sync_->last);
+  }
   if (writer_.synced() == writer_.end()) {
     synced_ = written_;
     unsynced_since_ms_.reset();
+  } else if (job.sync_follows_) {
+    ready_sync_ = writer_.make_sync_job(written_);
+    sync_is_out_ = true;
   }
   if (job.ends_segment_) {
     // A membership counts as synced only when the next segment's start names it. That segment is

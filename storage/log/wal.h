@@ -1,10 +1,11 @@
 // The write-ahead log as the node drives it: queue records, take one write job at a time, run it on
 // the WAL thread (write + sync, blocking), hand it back. Group commit falls out: everything queued
 // while one job runs goes out with the next. docs/wal-format.md has the bytes.
-// All methods belong to the node's loop except WriteJob::run() and RetireJob::run(), which one
-// other thread each may run.
+// All methods belong to the node's loop except run() of a WriteJob, SyncJob or RetireJob, which
+// one other thread each may call.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -122,7 +123,7 @@ class Wal {
   // stays unknown.
   void set_membership(Lsn lsn);
   void set_commit(Lsn commit);  // travels in the next frame
-  // The next job syncs everything written so far, whatever the policy (a snapshot's cut, WAITAOF).
+  // Has everything written so far synced soon, whatever the policy (a snapshot's cut, WAITAOF).
   void request_sync();
 
   // Null if a job is out, or nothing is queued and no sync is due. `now_ms` is any clock that never
@@ -133,6 +134,11 @@ class Wal {
   std::unique_ptr<WriteJob> take_stop_job(uint64_t now_ms);
   // REQUIRES: `job` is the one that is out, and was run.
   WriteResult finish(std::unique_ptr<WriteJob> job);
+
+  // With everysec a finished write job may leave a sync to run beside the next ones; or null.
+  std::unique_ptr<SyncJob> take_sync_job() { return std::move(ready_sync_); }
+  // Its outcome, also an error, comes with the next write job, which is due at once.
+  void finish(std::unique_ptr<SyncJob> job);
 
   // When take_job must be called for a sync though nothing is queued, on its clock; none: no need.
   std::optional<uint64_t> sync_due_ms() const;
@@ -161,6 +167,10 @@ class Wal {
   Position last() const { return last_; }        // newest queued or written record
   Position written() const { return written_; }  // newest record in the file
   Position synced() const { return synced_; }  // newest record that is synced, whatever the policy
+  // What clients and the leader may be told: less than synced() while starts_unsynced applies.
+  Lsn surely_synced() const {
+    return begun() ? synced_.lsn : std::min(synced_.lsn, synced_at_start_);
+  }
   Position durable() const { return options_.fsync == FsyncPolicy::kAlways ? synced_ : written_; }
   Lsn oldest_lsn() const;  // first lsn that the segments on disk can still give
   // What a LogReader may read of the log as it is now, from the record `first` on. Its segments are
@@ -218,6 +228,7 @@ class Wal {
   std::string take_buffer();
   void give_back_buffer(std::string buffer);
   bool sync_is_due(uint64_t now_ms) const;
+  void plan_sync(WriteJob& job, uint64_t now_ms);
   std::unique_ptr<WriteJob> make_job(uint64_t now_ms, bool stop);
   bool needs_segment(uint64_t job_bytes) const;
   static absl::StatusOr<std::vector<Spare>> measure_spares(FileSystem& files,
@@ -244,6 +255,8 @@ class Wal {
   std::vector<std::string> free_buffers_;
   std::unique_ptr<WriteJob> free_job_;
   std::optional<HardState> pending_hard_state_;
+  std::unique_ptr<SyncJob> ready_sync_, finished_sync_;
+  bool sync_is_out_ = false;  // a SyncJob was made, and has not finished
   bool sync_requested_ = false;
   bool job_is_out_ = false;
   size_t queued_bytes_ = 0;
@@ -256,6 +269,7 @@ class Wal {
   Position last_;
   Position written_;
   Position synced_;
+  Lsn synced_at_start_{0};
   Hlc written_hlc_{0};
   Position claim_;
   bool claim_unknown_ = false;
@@ -266,7 +280,7 @@ class Wal {
   bool job_has_cut_ = false;         // one is in the job that is out
   Lsn job_last_{0};                  // newest record of the job that is out
   Lsn floor_{0};                     // what segments hold below it is void
-  std::optional<uint64_t> unsynced_since_ms_;
+  std::optional<uint64_t> unsynced_since_ms_;  // a SyncJob starts it anew
 
   std::vector<Segment> segments_;  // oldest first; the last is the one being written
   std::vector<Spare> spares_;

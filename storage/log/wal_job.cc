@@ -12,7 +12,8 @@ void WriteJob::run() {
   writer_->set_always_syncs(always_syncs_);
   if (opening_ != nullptr) status_ = opening_->before();
   if (!status_.ok()) return;
-  status_ = begin_and_write();
+  if (finished_sync_ != nullptr) status_ = writer_->note_sync(*finished_sync_);
+  if (status_.ok()) status_ = begin_and_write();
   if (!status_.ok() && !absl::IsResourceExhausted(status_)) writer_->mark_failure();
   if (opening_ == nullptr || !began_segment_) return;
   if (absl::Status after = opening_->after(); !after.ok()) status_ = after;
@@ -65,7 +66,7 @@ absl::Status WriteJob::write_frames() {
   if (clean_stop_) {
     stop_frame_.assign(kFrameHeaderBytes, '\0');
     add_small_frame(FrameKind::kCleanStop, last_, stop_frame_, at);
-  } else if (sync_) {  // the marker has to be the last frame, and nothing is written behind it
+  } else if (sync_ || sync_follows_) {  // the marker has to be the last frame
     add_padding(at);
   }
   return write_pieces();

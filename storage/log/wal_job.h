@@ -66,7 +66,9 @@ class WriteJob {
   bool clean_stop_ = false;
   bool ends_segment_ = false;  // a membership is in `records_`
   bool sync_ = false;
-  bool always_syncs_ = false;  // the policy
+  bool sync_follows_ = false;               // as a SyncJob: this job only pads for it
+  std::unique_ptr<SyncJob> finished_sync_;  // since the last job; for the writer to note
+  bool always_syncs_ = false;               // the policy
 
   std::string hard_state_frame_;
   std::string stop_frame_;

@@ -35,13 +35,37 @@ absl::Status WalWriter::sync_failure(const absl::Status& status) const {
   return syncs_ == 0 ? status : fatal(status);
 }
 
-absl::Status WalWriter::sync() {
-  const uint64_t begin_us = options_.monotonic_us != nullptr ? options_.monotonic_us() : 0;
-  if (absl::Status status = file_->sync(); !status.ok()) return sync_failure(status);
-  if (options_.monotonic_us != nullptr) last_sync_us_ = options_.monotonic_us() - begin_us;
+absl::Status WalWriter::count_sync(const SegmentSyncer::Outcome& outcome) {
+  if (!outcome.status.ok()) return sync_failure(outcome.status);
+  last_sync_us_ = outcome.duration_us;
   ++syncs_;
-  synced_ = written_back_ = end_;
   return absl::OkStatus();
+}
+
+absl::Status WalWriter::sync() {
+  absl::Status status = count_sync(syncer_->sync());
+  if (status.ok()) synced_ = written_back_ = end_;
+  return status;
+}
+
+std::unique_ptr<SyncJob> WalWriter::make_sync_job(Position last) const {
+  CHECK(open() && end_ % options_.sector_bytes == 0);
+  return std::make_unique<SyncJob>(SyncJob{syncer_, segment_, end_, last});
+}
+
+absl::Status WalWriter::note_sync(const SyncJob& job) {
+  absl::Status status = count_sync(job.outcome);
+  if (status.ok() && job.segment == segment_ && job.end > synced_) {
+    synced_ = job.end;
+    synced_last_ = job.last;
+    written_back_ = std::max(written_back_, synced_);
+  }
+  return status;
+}
+
+void WalWriter::close_file() {
+  file_.reset();
+  syncer_.reset();
 }
 
 // Only full MiBs: the next write would have to wait if its page were being written back.
@@ -69,7 +93,7 @@ absl::Status WalWriter::begin_segment(const LogState& state, std::optional<uint6
     if (synced_ < end_) {
       if (absl::Status status = sync(); !status.ok()) return status;
     }
-    file_.reset();
+    close_file();
     options_.previous_segment = segment_;
     options_.previous_end = end_;
   }
@@ -104,6 +128,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
     return sync_failure(status);
   }
   file_ = *std::move(file);
+  syncer_ = std::make_shared<SegmentSyncer>(file_, options_.monotonic_us);
   file_->allow_direct_writes(always_syncs_);
   file_bytes_ = *size;
   may_grow_ = true;
@@ -143,7 +168,7 @@ absl::Status WalWriter::write_start(const LogState& state) {
   if (status.ok()) status = sync();
   if (!status.ok()) {
     // Without its start nothing in the file counts: the next try writes it again.
-    file_.reset();
+    close_file();
     return status;
   }
   synced_last_ = required_ = state.last;

@@ -23,6 +23,7 @@
 #include "storage/log/end_mark.h"
 #include "storage/log/frame.h"
 #include "storage/log/identity.h"
+#include "storage/log/sync_job.h"
 
 namespace kvorum::storage {
 
@@ -84,6 +85,11 @@ class WalWriter {
   // synced; the file keeps the blocks that it had. REQUIRES: takes_frames().
   absl::Status write(std::span<const std::string_view> frames);
   absl::Status sync();
+  // A sync of all frames so far, whose newest record is `last`, to run beside later writes.
+  // REQUIRES: the last sector is padded.
+  std::unique_ptr<SyncJob> make_sync_job(Position last) const;
+  // Takes note of that sync when it has run, and returns its error.
+  absl::Status note_sync(const SyncJob& job);
   // Begins to write unsynced frames to the disk, a full MiB at a time. Under every policy replies
   // wait for the sync at the end of a segment, and this keeps that sync short.
   void write_back();
@@ -116,6 +122,8 @@ class WalWriter {
   absl::Status write_zeros(uint64_t begin, uint64_t end);
   absl::Status take_back(uint64_t size);
   absl::Status sync_failure(const absl::Status& status) const;
+  absl::Status count_sync(const SegmentSyncer::Outcome& outcome);
+  void close_file();
   void note_full();
   // The end has moved by `written` bytes: where that grew the file, grows it further at once.
   absl::Status grow_ahead(uint64_t written);
@@ -124,7 +132,8 @@ class WalWriter {
   Options options_;
   EndMarkWriter mark_;
   Position synced_last_, required_;  // the newest synced record; EndMark::Progress::required
-  std::unique_ptr<File> file_;
+  std::shared_ptr<File> file_;
+  std::shared_ptr<SegmentSyncer> syncer_;  // of file_
   std::string padding_;
   uint64_t segment_ = 0;
   uint64_t end_ = 0;           // of the frames written

@@ -284,6 +284,16 @@ class Campaign {
     return guaranteed_ <= cut_.lsn.value() ? cut_ : log_.position_of(Lsn{guaranteed_});
   }
 
+  // A sync of everysec never covers later writes: it takes effect at once, or hangs until the
+  // process ends. The log hears of it at a drawn time.
+  void step_sync() {
+    if (std::unique_ptr<SyncJob> job = log_.wal().take_sync_job(); job != nullptr && !one_in(4)) {
+      sync_ = std::move(job);
+      sync_->run();
+    }
+    if (sync_ != nullptr && one_in(3)) log_.wal().finish(std::move(sync_));
+  }
+
   void write() {
     while (true) {
       const bool had_state = asked_state_ != synced_state_;
@@ -311,6 +321,8 @@ class Campaign {
         ASSERT_EQ(result.durable, result.written);
       }
       if (absl::IsResourceExhausted(result.status)) return;
+      step_sync();
+      if (power_lost_) return;
       if (log_.wal().queued_bytes() == 0 && !log_.wal().truncation_pending()) return;
     }
   }
@@ -348,6 +360,7 @@ class Campaign {
       if (power_lost_) return die_inside();
     }
     disk_.set_fault(nullptr);
+    sync_.reset();
     log_.drop();
     if (one_in(3)) {
       ++coverage_.crashes;
@@ -367,6 +380,7 @@ class Campaign {
   void abandon() {
     disk_.set_fault(nullptr);
     power_lost_ = false;
+    sync_.reset();
     log_.drop();
     disk_.power_cut(random_);
   }
@@ -376,6 +390,7 @@ class Campaign {
   const uint64_t sector_bytes_;
   SimulatedDisk disk_;
   FsyncPolicy fsync_ = FsyncPolicy::kAlways;
+  std::unique_ptr<SyncJob> sync_;  // has run, and the log does not know yet
   uint64_t max_record_ = 0;
   bool retire_often_ = false;
   bool fills_up_ = false;

@@ -43,7 +43,9 @@ void SimulatedHost::run(server::Lane lane, std::function<void()> work, std::func
 
 void SimulatedHost::start_job(server::Lane lane) {
   lanes_[static_cast<size_t>(lane)].busy = true;
-  machine_.after(machine_.disk_delay_us(lane == server::Lane::kWal),
+  // A sync promises nothing for writes that come after its start, so its delay follows its effect.
+  const bool sync = lane == server::Lane::kSync;
+  machine_.after(sync ? 0 : machine_.disk_delay_us(lane == server::Lane::kWal),
                  [this, lane] { perform(lane); });
 }
 
@@ -51,7 +53,8 @@ void SimulatedHost::perform(server::Lane lane) {
   lanes_[static_cast<size_t>(lane)].jobs.front().work();
   // The machine may have lost its power in this job, and this host with it.
   if (machine_.lose_power_if_due()) return;
-  machine_.after(machine_.disk_delay_us(/*wal=*/false) / 4,
+  const bool sync = lane == server::Lane::kSync;
+  machine_.after(machine_.disk_delay_us(/*wal=*/sync) / (sync ? 1 : 4),
                  [this, lane] { machine_.post([this, lane] { finish(lane); }); });
 }
 

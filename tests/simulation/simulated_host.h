@@ -73,7 +73,7 @@ class SimulatedHost final : public server::TestHost {
   SimulatedNode& machine_;
   Random random_;
   server::Node* node_ = nullptr;
-  std::array<LaneState, 2> lanes_;
+  std::array<LaneState, server::kLanes> lanes_;
   std::map<storage::NodeId, SimulatedNetwork::ConnectionId> links_;
   SimulatedRegionDialler region_dialler_;
 };

@@ -135,7 +135,12 @@ absl::Status LogDriver::run_job(uint64_t now_ms) {
   std::unique_ptr<WriteJob> job = wal_->take_job(now_ms);
   if (job == nullptr) return absl::OkStatus();
   job->run();
-  return wal_->finish(std::move(job)).status;
+  absl::Status status = wal_->finish(std::move(job)).status;
+  std::unique_ptr<SyncJob> sync = wal_->take_sync_job();
+  if (sync == nullptr) return status;
+  sync->run();
+  wal_->finish(std::move(sync));
+  return run_job(now_ms);
 }
 
 absl::Status LogDriver::flush(uint64_t now_ms) {

@@ -58,7 +58,7 @@ class LogDriver {
   // Of a record in the log, or of the cut.
   Position position_of(Lsn lsn) const { return marks_.at(lsn).first; }
   Hlc hlc_of(Lsn lsn) const { return marks_.at(lsn).second; }
-  // Takes and runs one job, if there is one. The status of the result; OK if there was none.
+  // Takes and runs one job, and the sync that it leaves. The result's status; OK if there was none.
   absl::Status run_job(uint64_t now_ms = 0);
   // Runs jobs until nothing is queued.
   absl::Status flush(uint64_t now_ms = 0);

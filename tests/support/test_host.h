@@ -111,7 +111,7 @@ class TestHost : public Host {
   struct Job {
     std::function<void()> work, done;
   };
-  std::deque<Job> lanes_[2];
+  std::deque<Job> lanes_[kLanes];
 };
 
 }  // namespace kvorum::server

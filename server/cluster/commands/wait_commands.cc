@@ -33,7 +33,7 @@ int64_t followers_that_synced(Node& node, Lsn lsn) {
 
 bool durable_here(Node& node, Lsn lsn) {
   // Not the commit: under everysec and never a record is committed before it is synced.
-  return node.log().wal().synced().lsn >= lsn;
+  return node.log().wal().surely_synced() >= lsn;
 }
 
 }  // namespace

@@ -278,7 +278,7 @@ void ReplicaDriver::send(const Message& message) {
   } else if (message.kind == replication::MessageKind::kAck &&
              link->version() >= peer::Sync::kSince) {
     Message ack = message;
-    ack.synced = log_.wal().synced().lsn;
+    ack.synced = log_.wal().surely_synced();
     link->send(ack);
   } else {
     link->send(message);
@@ -301,12 +301,12 @@ void ReplicaDriver::ask_followers_to_sync(storage::Lsn lsn) {
 
 void ReplicaDriver::sync_for_leader(storage::Lsn through) {
   sync_to_report_ = through;
-  if (log_.wal().synced().lsn < through) log_.wal().request_sync();
+  if (log_.wal().surely_synced() < through) log_.wal().request_sync();
   report_sync();
 }
 
 void ReplicaDriver::report_sync() {
-  if (!sync_to_report_.has_value() || log_.wal().synced().lsn < *sync_to_report_) return;
+  if (!sync_to_report_.has_value() || log_.wal().surely_synced() < *sync_to_report_) return;
   sync_to_report_.reset();
   replica_->repeat_ack();
 }

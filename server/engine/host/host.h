@@ -23,8 +23,9 @@ struct Options;
 
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 
-// The two background threads. Each runs its jobs one at a time, in order.
-enum class Lane : uint8_t { kWal, kBackground };
+// The background threads. Each runs its jobs one at a time, in order.
+enum class Lane : uint8_t { kWal, kBackground, kSync };
+inline constexpr size_t kLanes = 3;
 
 // Since the start, of clients and peers.
 struct NetworkBytes {

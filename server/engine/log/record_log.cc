@@ -479,6 +479,18 @@ void RecordLog::run_job(std::unique_ptr<storage::WriteJob> job) {
       Lane::kWal, [job = job_.get()] { job->run(); }, [this] { write_finished(); });
 }
 
+void RecordLog::run_sync(std::unique_ptr<storage::SyncJob> job) {
+  if (job == nullptr) return;
+  sync_job_ = std::move(job);
+  sync_started_us_ = host_.monotonic_us();
+  host_.run(
+      Lane::kSync, [job = sync_job_.get()] { job->run(); },
+      [this] {
+        wal_->finish(std::move(sync_job_));
+        start_write();
+      });
+}
+
 void RecordLog::write_finished() {
   const storage::WriteResult result = wal_->finish(std::move(job_));
   if (!result.status.ok() && !absl::IsResourceExhausted(result.status)) {
@@ -487,6 +499,7 @@ void RecordLog::write_finished() {
     events_.fatal(result.status);
     return;
   }
+  run_sync(wal_->take_sync_job());
   disk_full_ = !result.status.ok();
   if (!disk_full_) saved_hard_state_ = job_hard_state_;
   if (disk_full_ && last_.lsn > result.written.lsn) lose_tail(result.written, result.status);

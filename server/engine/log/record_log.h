@@ -219,6 +219,10 @@ class RecordLog {
   bool idle() const;
   // When the write that is out was started, monotonic; 0: none is out.
   int64_t write_started_us() const { return job_ == nullptr ? 0 : job_started_us_; }
+  // The same, but a sync that runs beside the writes counts too.
+  int64_t disk_busy_since_us() const {
+    return sync_job_ == nullptr ? write_started_us() : sync_started_us_;
+  }
   // The last write found no room: no new records may be made until probe() has succeeded.
   bool disk_full() const { return disk_full_; }
   // probe() is worth a try.
@@ -271,6 +275,7 @@ class RecordLog {
   void orphans_written(const Orphans& orphans, const absl::StatusOr<std::string>& path);
   void run_job(std::unique_ptr<storage::WriteJob> job);
   void write_finished();
+  void run_sync(std::unique_ptr<storage::SyncJob> job);
   void lose_tail(storage::Position kept, const absl::Status& reason);
   void continue_closing();
   uint64_t monotonic_ms() const;
@@ -312,7 +317,8 @@ class RecordLog {
   size_t uncommitted_bytes_ = 0, uncommitted_record_bytes_ = 0;
   uint64_t undone_records_ = 0, orphaned_records_ = 0;
   std::unique_ptr<storage::WriteJob> job_;  // the one that is out
-  int64_t job_started_us_ = 0;
+  std::unique_ptr<storage::SyncJob> sync_job_;
+  int64_t job_started_us_ = 0, sync_started_us_ = 0;
   int saving_ = 0;                // orphan files that are not written yet: the log waits
   std::vector<Orphans> unsaved_;  // of these, those that found no room
   std::function<void(const absl::Status&)> closed_;  // set: closing

@@ -30,7 +30,7 @@ void FailureWatch::tick() {
 void FailureWatch::watch_write(int64_t now_us) {
   constexpr int64_t kDelayedUs = 2'000'000;  // as for Redis's aof_delayed_fsync
   constexpr int64_t kHungUs = 5'000'000;
-  const int64_t id = node_.log().write_started_us();
+  const int64_t id = node_.log().disk_busy_since_us();
   if (std::exchange(write_id_, id) != id || id == 0) write_seen_us_ = now_us;
   const int64_t before_us = std::exchange(findings_.write_us, now_us - write_seen_us_);
   if (before_us < kDelayedUs && findings_.write_us >= kDelayedUs) {

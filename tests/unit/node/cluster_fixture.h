@@ -282,6 +282,7 @@ class ClusterFixture : public testing::Test {
       member->node->end_turn();
       if (!member->background_stuck) moved |= member->host.run_one(Lane::kBackground);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kWal);
+      if (!member->disk_stuck) moved |= member->host.run_one(Lane::kSync);
     }
     return moved;
   }

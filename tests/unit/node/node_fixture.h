@@ -72,7 +72,7 @@ class NodeFixture : public testing::Test {
   // Runs one job of each background thread; false if there was none.
   bool pump() {
     node->end_turn();
-    const bool wal = host.run_one(Lane::kWal);
+    const bool wal = host.run_one(Lane::kSync) || host.run_one(Lane::kWal);
     const bool background = host.run_one(Lane::kBackground);
     return wal || background;
   }

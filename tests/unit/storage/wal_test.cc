@@ -173,6 +173,114 @@ TEST_F(WalTest, EverySecondSyncsAnIdleTail) {
   EXPECT_EQ(wal().sync_due_ms(), std::nullopt);
 }
 
+// The sync of record 1 has been out since 6000 ms.
+class WalDuringSync : public WalTest {
+ protected:
+  void SetUp() override {
+    start(FsyncPolicy::kEverySecond);
+    ASSERT_TRUE(write(5000).ok());
+    std::unique_ptr<WriteJob> job = wal().take_job(6000);
+    job->run();
+    ASSERT_TRUE(wal().finish(std::move(job)).status.ok());
+    sync_ = wal().take_sync_job();
+    ASSERT_NE(sync_, nullptr);
+  }
+  absl::Status write(uint64_t now_ms) {
+    log_->append("x");
+    return log_->run_job(now_ms);
+  }
+  absl::Status finish_sync() {
+    wal().finish(std::move(sync_));
+    return log_->run_job(6900);
+  }
+  void run_failing_sync() {
+    disk_.set_fault([](DiskOperation, const std::string&) { return absl::DataLossError("EIO"); });
+    sync_->run();
+    disk_.set_fault(nullptr);
+  }
+
+  std::unique_ptr<SyncJob> sync_;
+};
+
+TEST_F(WalDuringSync, WritesGoOnAndDoNotCountAsSynced) {
+  ASSERT_TRUE(write(6800).ok());
+  EXPECT_EQ(wal().durable().lsn, Lsn{2});
+  EXPECT_EQ(wal().synced().lsn, Lsn{0});
+  sync_->run();
+  ASSERT_TRUE(finish_sync().ok());
+  EXPECT_EQ(wal().synced().lsn, Lsn{1});
+  EXPECT_EQ(wal().sync_due_ms(), 7000u);
+}
+
+TEST_F(WalDuringSync, WritesWaitAfterTwoSeconds) {
+  ASSERT_TRUE(write(7999).ok());
+  EXPECT_EQ(wal().synced().lsn, Lsn{0});
+  ASSERT_TRUE(write(8000).ok());
+  EXPECT_EQ(wal().synced().lsn, Lsn{3});
+}
+
+TEST_F(WalDuringSync, ARequestedSyncFollowsIt) {
+  wal().request_sync();
+  ASSERT_TRUE(write(6100).ok());
+  EXPECT_EQ(wal().synced().lsn, Lsn{0});
+  sync_->run();
+  ASSERT_TRUE(finish_sync().ok());
+  EXPECT_EQ(wal().synced().lsn, Lsn{2});
+}
+
+TEST_F(WalDuringSync, ItDoesNotCoverARecordThatReplacesItsOwn) {
+  log_->truncate(Lsn{0});
+  ASSERT_TRUE(write(6100).ok());
+  sync_->run();
+  ASSERT_TRUE(finish_sync().ok());
+  EXPECT_EQ(wal().synced().lsn, Lsn{0});
+}
+
+TEST_F(WalDuringSync, ItsFailureEndsTheLog) {
+  run_failing_sync();
+  EXPECT_TRUE(absl::IsDataLoss(finish_sync()));
+}
+
+TEST_F(WalDuringSync, NoLaterSyncHidesItsFailure) {
+  run_failing_sync();
+  EXPECT_TRUE(absl::IsDataLoss(log_->clean_stop(6100)));
+}
+
+// A start with one unsynced record, on a disk whose syncs say that it is full.
+class WalUnsyncedStart : public WalTest {
+ protected:
+  void SetUp() override {
+    start(FsyncPolicy::kNever);
+    log_->append("x");
+    ASSERT_TRUE(log_->flush().ok());
+    log_.reset();
+    disk_.crash();
+    disk_.set_fault([this](DiskOperation operation, const std::string& path) {
+      if (operation != DiskOperation::kSync || !path.ends_with(".wal")) return absl::OkStatus();
+      segment_ = path;
+      return absl::ResourceExhaustedError("full");
+    });
+    WalOptions settings = options(FsyncPolicy::kNever);
+    settings.starts_unsynced = true;
+    log_ = std::make_unique<LogDriver>(disk_, settings);
+    ASSERT_TRUE(log_->start().ok());
+    disk_.set_fault(nullptr);
+  }
+
+  std::string segment_;
+};
+
+TEST_F(WalUnsyncedStart, TheRecordIsNotReportedAsSynced) {
+  EXPECT_EQ(wal().written().lsn, Lsn{1});
+  EXPECT_EQ(wal().surely_synced(), Lsn{0});
+}
+
+TEST_F(WalUnsyncedStart, NothingIsWrittenIfTheRecordWasLostMeanwhile) {
+  disk_.flip_bit(segment_, 600, 0);
+  log_->append("y");
+  EXPECT_TRUE(absl::IsDataLoss(log_->flush()));
+}
+
 TEST_F(WalTest, NeverSyncsOnlyWhenASegmentEnds) {
   start(FsyncPolicy::kNever);
   const uint64_t before = syncs();

@@ -1,0 +1,18 @@
+#include "storage/log/sync_job.h"
+
+#include <utility>
+
+namespace kvorum::storage {
+
+SegmentSyncer::SegmentSyncer(std::shared_ptr<File> file, uint64_t (*monotonic_us)())
+    : file_(std::move(file)), monotonic_us_(monotonic_us) {}
+
+SegmentSyncer::Outcome SegmentSyncer::sync() {
+  const auto now_us = [this] { return monotonic_us_ != nullptr ? monotonic_us_() : 0; };
+  const std::lock_guard lock(mutex_);
+  const uint64_t begin_us = now_us();
+  if (status_.ok()) status_ = file_->sync();
+  return {status_, now_us() - begin_us};
+}
+
+}  // namespace kvorum::storage
