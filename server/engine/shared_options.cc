@@ -116,6 +116,20 @@ std::string apply_to_sockets(Node& node, const OptionValues& changes) {
   return status.ok() ? "" : config_set_failure(first, base::view(status.message()));
 }
 
+// Returns the error; then nothing has changed.
+std::string apply_to_host(Node& node, const OptionValues& changes) {
+  if (!changes.contains("oom-score-adj") && !changes.contains("oom-score-adj-values")) {
+    return apply_to_sockets(node, changes);
+  }
+  OptionTable wanted = node.options();
+  set_options(wanted, changes);
+  const absl::Status status = node.host().change_oom_score(wanted.values());
+  if (!status.ok()) return config_set_failure("oom-score-adj", base::view(status.message()));
+  std::string error = apply_to_sockets(node, changes);
+  if (!error.empty()) node.host().change_oom_score(node.options().values()).IgnoreError();
+  return error;
+}
+
 }  // namespace
 
 const Command& SharedOptions::row_for(const Session& session, resp::Arguments arguments) {
@@ -202,7 +216,7 @@ void SharedOptions::change(const OptionValues& changes) {
 }
 
 std::string SharedOptions::set_own(const OptionValues& changes) {
-  if (std::string error = apply_to_sockets(node_, changes); !error.empty()) return error;
+  if (std::string error = apply_to_host(node_, changes); !error.empty()) return error;
   set_options(node_.options(), changes);
   node_.options_changed();
   return {};

@@ -99,8 +99,8 @@ void Connection::change_limits(bool peer, bool trusted) {
     transport_->end_when_machine_is_silent();
   }
   trusted_limits_ = trusted;
-  parser_.set_limits(peer      ? server_.peer_limits()
-                     : trusted ? server_.client_limits()
+  parser_.set_limits(peer      ? peer_limits()
+                     : trusted ? client_limits(server_.options())
                                : resp::kUnauthenticatedLimits);
 }
 
@@ -344,7 +344,7 @@ bool Connection::execute_checked() {
   if (!may_execute(parser_.arguments()) || !execute_command()) return false;
   if (session_->regions.is_link && standing_ != Standing::kPeer) {
     set_standing(Standing::kPeer);
-    parser_.set_limits(server_.peer_limits());
+    parser_.set_limits(peer_limits());
   }
   return true;
 }
@@ -437,8 +437,8 @@ void Connection::look_while_busy(Readiness readiness) {
   if (held_input_ == nullptr) {
     stop_reading();
     session_->make_ready();
-    held_input_ = std::make_unique<HeldInput>(
-        parser_, server_.peer_limits(), [this](resp::Arguments message) {
+    held_input_ =
+        std::make_unique<HeldInput>(parser_, peer_limits(), [this](resp::Arguments message) {
           cluster_of(server_.node()).requests().look_while_busy(*session_, message);
         });
   }

@@ -44,6 +44,7 @@ class DialledSockets final : public Dialler, private PeerEvents {
 
   void dial(Slot slot, const std::string& address) override {
     follow_options();  // the certificates may have been read again
+    connections_.dial_from(options_.bind_source_addr);
     connections_.dial(storage::NodeId{slot}, address);
   }
   void send(Slot slot, std::string bytes) override {

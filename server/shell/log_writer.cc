@@ -6,6 +6,7 @@
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/details/thread_pool.h>
 #include <spdlog/sinks/base_sink.h>
+#include <spdlog/sinks/syslog_sink.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -52,7 +53,44 @@ std::string_view color_of(spdlog::level::level_enum level) {
   return level == spdlog::level::warn ? "\033[33m\033[1m" : "\033[31m\033[1m";
 }
 
+int syslog_facility(const std::string& name) {
+  return name == "user" ? LOG_USER : LOG_LOCAL0 + (name.back() - '0') * (LOG_LOCAL1 - LOG_LOCAL0);
+}
+
 }  // namespace
+
+// Passes the lines on to syslog, if that is wanted.
+class SyslogCopy {
+ public:
+  // Any thread; never waits for syslog.
+  void configure(std::optional<SyslogName> name);
+  // The log's thread.
+  void write(const spdlog::details::log_msg& message);
+
+ private:
+  std::mutex mutex_;
+  std::optional<SyslogName> wanted_;  // guarded by mutex_
+  std::optional<SyslogName> opened_;
+  std::unique_ptr<spdlog::sinks::sink> sink_;
+};
+
+void SyslogCopy::configure(std::optional<SyslogName> name) {
+  const std::lock_guard lock(mutex_);
+  wanted_ = std::move(name);
+}
+
+void SyslogCopy::write(const spdlog::details::log_msg& message) {
+  std::unique_lock lock(mutex_);
+  const bool changed = std::exchange(opened_, wanted_) != wanted_;
+  lock.unlock();
+  if (changed) sink_.reset();  // first, as it closes the process's one connection to syslog
+  if (!opened_.has_value()) return;
+  if (sink_ == nullptr) {
+    sink_ = std::make_unique<spdlog::sinks::syslog_sink_st>(
+        opened_->ident, LOG_PID, syslog_facility(opened_->facility), /*enable_formatting=*/false);
+  }
+  sink_->log(message);
+}
 
 // Writes to a LogFile on spdlog's thread. spdlog's own sinks do not serve here: they lose the lines
 // that a full disk refuses, close the old file before the new one is open, and write through stdio,
@@ -74,6 +112,7 @@ class LogWriter::Sink final : public spdlog::sinks::base_sink<spdlog::details::n
   uint64_t dropped() const { return pool_->overrun_counter(); }
   // Any thread. True if the thread sleeps, and needs a message to notice the request.
   bool request_reopen();
+  SyslogCopy& syslog_copy() { return syslog_; }
 
  private:
   void sink_it_(const spdlog::details::log_msg& message) override;
@@ -85,6 +124,7 @@ class LogWriter::Sink final : public spdlog::sinks::base_sink<spdlog::details::n
   void write_lines();
 
   const bool colored_;
+  SyslogCopy syslog_;
   std::shared_ptr<spdlog::details::thread_pool> pool_;
 
   // Used by spdlog's thread only.
@@ -149,6 +189,7 @@ void LogWriter::Sink::begin_message(spdlog::log_clock::time_point time) {
 }
 
 void LogWriter::Sink::add(const spdlog::details::log_msg& message) {
+  syslog_.write(message);
   spdlog::memory_buf_t line;
   formatter_->format(message, line);
   const size_t begin = lines_.size();
@@ -227,6 +268,10 @@ void LogWriter::reopen() {
   if (!sink_->request_reopen()) return;
   sink_->expect_message();
   logger_->flush();
+}
+
+void LogWriter::copy_to_syslog(std::optional<SyslogName> name) {
+  sink_->syslog_copy().configure(std::move(name));
 }
 
 bool LogWriter::drain(int timeout_ms) const {

@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -18,6 +20,11 @@ class logger;
 }  // namespace spdlog
 
 namespace kvorum::server {
+
+struct SyslogName {
+  std::string ident, facility;  // as the options have them
+  bool operator==(const SyslogName&) const = default;
+};
 
 class LogWriter {
  public:
@@ -32,6 +39,8 @@ class LogWriter {
   void write(LogLevel level, std::string_view text);
   // Any thread: reopens the file before the next line is written, and logs that.
   void reopen();
+  // Any thread: lines go to syslog too, or with nullopt no longer.
+  void copy_to_syslog(std::optional<SyslogName> name);
   // Waits until everything is written. False if that takes longer than `timeout_ms`, or if writing
   // fails. Async-signal-safe.
   bool drain(int timeout_ms) const;

@@ -31,14 +31,18 @@ void write_before_abort() {
 }  // namespace
 
 absl::Status open_log(const Options& options) {
-  set_log_level(options.log_level);
   absl::Status status = LogWriter::start(
       {options.log_file, options.log_rotate_size, options.log_rotate_files}, writer);
-  if (status.ok()) write_before_abort();
+  if (!status.ok()) return status;
+  write_before_abort();
+  follow_log_options(options);
   return status;
 }
 
-void set_log_level(std::string_view level) {
+void follow_log_options(const Options& options) {
+  const SyslogName name{options.syslog_ident, options.syslog_facility};
+  writer->copy_to_syslog(options.syslog_enabled ? std::optional(name) : std::nullopt);
+  const std::string_view level = options.log_level;
   // "verbose", "notice" and "nothing" are Redis' names.
   least_level = level == "debug" || level == "verbose" ? LogLevel::kDebug
                 : level == "info" || level == "notice" ? LogLevel::kInfo

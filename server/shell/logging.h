@@ -15,7 +15,8 @@ namespace kvorum::server {
 
 // The error says which file cannot be opened.
 absl::Status open_log(const Options& options);
-void set_log_level(std::string_view level);
+// Applies the level and the options of syslog. REQUIRES: the log is open.
+void follow_log_options(const Options& options);
 
 // Escapes control bytes and shortens very long messages: a message may contain what a client sent.
 void write_log(LogLevel level, std::string_view message);

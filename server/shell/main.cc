@@ -42,7 +42,6 @@ using kvorum::base::concat;
 using kvorum::base::view;
 using kvorum::server::CommandLine;
 using kvorum::server::LogLevel;
-using kvorum::server::Options;
 using kvorum::server::OptionTable;
 using kvorum::server::Server;
 
@@ -72,9 +71,7 @@ Server::Settings settings_for(const CommandLine& command_line,
   Server::Settings settings;
   settings.commit = kvorum::base::built_commit();
   settings.executable = absolute_path("/proc/self/exe");
-  settings.options_changed = [](const Options& changed) {
-    kvorum::server::set_log_level(changed.log_level);
-  };
+  settings.options_changed = kvorum::server::follow_log_options;
   if (command_line.config_file.empty()) return settings;
   settings.config_file = absolute_path(command_line.config_file.c_str());
   settings.rewrite_configuration = [path = settings.config_file, syntax = command_line.syntax,

@@ -43,4 +43,20 @@ std::string_view peer_refusal(const Options& options, const TlsStream* tls,
   return "the cluster has no secret, and this certificate names none of its nodes";
 }
 
+resp::Limits peer_limits() {
+  // The limit for one message from a peer. Longer ones are sent in parts of 64 KiB.
+  constexpr size_t kPeerMessageBytes = 1 << 20;
+  resp::Limits limits;
+  limits.max_arguments = kPeerMessageBytes / 16;
+  limits.max_bulk_bytes = limits.max_query_bytes = kPeerMessageBytes;
+  return limits;
+}
+
+resp::Limits client_limits(const Options& options) {
+  resp::Limits limits;
+  limits.max_bulk_bytes = options.max_bulk_bytes;
+  limits.max_query_bytes = options.max_query_bytes;
+  return limits;
+}
+
 }  // namespace kvorum::server

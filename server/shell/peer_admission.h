@@ -22,6 +22,10 @@ inline bool is_between_servers(resp::Arguments arguments) {
 enum class Speaker : uint8_t { kClient, kGreetingNode, kNode, kRegion };
 Speaker speaker_of(resp::Arguments arguments);
 
+// How much one message may hold.
+resp::Limits peer_limits();
+resp::Limits client_limits(const Options& options);
+
 // A connection may be another node's or another region's.
 inline bool expects_other_servers(const Options& options) {
   return options.peers.size() > 1 || !options.region_secret.empty();

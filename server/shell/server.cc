@@ -39,8 +39,6 @@ constexpr int64_t kDrainUs = 1'000'000, kLongestDrainUs = 10'000'000;
 constexpr int64_t kHttpLogIntervalUs = 60'000'000;
 // How long a connection beyond maxclients may take to say HELLO before it is refused.
 constexpr int64_t kUnprovenUs = 1'000'000;
-// The limit for one message from a peer. Longer ones are sent in parts of 64 KiB.
-constexpr size_t kPeerMessageBytes = 1 << 20;
 
 constexpr std::string_view kProtectedModeError =
     "-DENIED kvorum is running in protected mode because protected mode is enabled and no password "
@@ -90,6 +88,7 @@ int Server::run(absl::Status& status) {
   std::signal(SIGXFSZ, SIG_IGN);
   std::signal(SIGUSR2, SIG_IGN);
   ignore_reload_signals();
+  follow_oom_options();
   status = thread_choice_.find_default();
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
   for (const char* name : kLaneNames) lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
@@ -354,8 +353,7 @@ void Server::stop_for(int number) {
     return;
   }
   if (std::exchange(signalled_, true)) cancel_forced_exit();
-  log(LogLevel::kInfo, base::concat("got signal ", number, ", stopping"));
-  node_->shut_down().begin(/*snapshot=*/false, /*force=*/true);
+  stop_for_signal(*node_, number);
 }
 
 int64_t Server::soon_us() const { return int64_t{kSoonMs} * 1000; }
@@ -471,20 +469,6 @@ bool Server::make_room_for_peer() {
   return true;
 }
 
-resp::Limits Server::peer_limits() const {
-  resp::Limits limits;
-  limits.max_arguments = kPeerMessageBytes / 16;
-  limits.max_bulk_bytes = limits.max_query_bytes = kPeerMessageBytes;
-  return limits;
-}
-
-resp::Limits Server::client_limits() const {
-  resp::Limits limits;
-  limits.max_bulk_bytes = options().max_bulk_bytes;
-  limits.max_query_bytes = options().max_query_bytes;
-  return limits;
-}
-
 void Server::count_input(Session& session, size_t bytes) {
   input_bytes_ += bytes;
   session.connection.received_bytes += bytes;
@@ -521,6 +505,7 @@ void Server::run(Lane lane, std::function<void()> work, std::function<void()> do
 
 void Server::dial(storage::NodeId peer, const std::string& address) {
   peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
+  peers_.dial_from(options().bind_source_addr);
   peers_.dial(peer, address);
 }
 
@@ -555,7 +540,13 @@ ProcessFigures Server::process_figures() {
   return figures;
 }
 
+void Server::follow_oom_options() {
+  const absl::Status status = oom_score_.follow(options());
+  if (!status.ok()) log(LogLevel::kWarning, base::concat("oom-score-adj: ", status.message()));
+}
+
 void Server::options_changed() {
+  follow_oom_options();
   look_at_open_files();
   peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
   for (DialledSockets* sockets : {&regions_, &migration_}) sockets->follow_options();

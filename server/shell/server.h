@@ -33,6 +33,7 @@
 #include "server/shell/net/tls/certificate_watch.h"
 #include "server/shell/net/tls/handshakes.h"
 #include "server/shell/node_peer_events.h"
+#include "server/shell/oom_score.h"
 #include "server/shell/peer_admission.h"
 #include "server/shell/service.h"
 #include "server/shell/system_host.h"
@@ -65,8 +66,6 @@ class Server : public SystemHost {
   IoThreads& io_threads() { return io_threads_; }
   const ThreadChoice& thread_choice() const { return thread_choice_; }
   const Options& options() const { return options_.values(); }
-  resp::Limits client_limits() const;
-  resp::Limits peer_limits() const;
   // The error for a client that connects now and cannot be served; empty: it can.
   std::string_view refusal(bool loopback);
   // A connection that would be refused as a client may still be another node: true if it may stay
@@ -109,6 +108,9 @@ class Server : public SystemHost {
   void reset_io_thread_figures() override { io_threads_.reset_figures(); }
   void options_changed() override;
   absl::Status change_sockets(const Options& wanted) override;
+  absl::Status change_oom_score(const Options& wanted) override {
+    return oom_score_.follow(wanted);
+  }
   absl::Status rewrite_configuration() override;
   void stopped(int exit_code) override;
   int64_t soon_us() const override;
@@ -128,6 +130,7 @@ class Server : public SystemHost {
   void drain_output();
   void handle_signal(int number);
   void stop_for(int signal);
+  void follow_oom_options();
   void close_everything();
   std::vector<std::pair<uint64_t, Session*>> all_sessions() const;
 
@@ -141,6 +144,7 @@ class Server : public SystemHost {
   uv_timer_t soon_;  // one tick, if the node wants it soon
   uv_idle_t busy_;   // active while the node has more to do: the loop does not block
   uv_signal_t terminate_, interrupt_, hang_up_, user_signal_;
+  OomScore oom_score_;
   std::vector<std::unique_ptr<LaneThread>> lanes_;  // by Lane
   std::unique_ptr<Node> node_;
   std::unique_ptr<InputQueue> input_queue_;

@@ -2,11 +2,16 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <initializer_list>
 
+#include "base/text.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/engine/node.h"
+#include "server/engine/persistence/shut_down.h"
 #include "server/shell/system_host.h"
 
 namespace kvorum::server {
@@ -30,6 +35,22 @@ void on_stop_signal(int number) {
 void on_stop_overdue(int /*number*/) { ::_exit(1); }
 
 }  // namespace
+
+void stop_for_signal(Node& node, int number) {
+  const Options& options = node.options().values();
+  const std::string words =
+      base::lower(number == SIGINT ? options.shutdown_on_sigint : options.shutdown_on_sigterm);
+  const auto has = [&words](std::string_view word) {
+    return std::ranges::count(base::split(words, " "), word) != 0;
+  };
+  if (has("safe") && !has("force") && majority_needs_node(node)) {
+    return node.host().log(
+        LogLevel::kError,
+        "not stopping: without this node, too few voters are left for a majority");
+  }
+  node.host().log(LogLevel::kInfo, base::concat("got signal ", number, ", stopping"));
+  node.shut_down().begin(has("save") && node.loaded(), has("force"));
+}
 
 void ignore_reload_signals() {
   std::signal(SIGUSR1, SIG_IGN);

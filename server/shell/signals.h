@@ -3,6 +3,11 @@
 
 namespace kvorum::server {
 
+class Node;
+
+// Begins a clean stop, as shutdown-on-sigterm or shutdown-on-sigint wants it. On the loop.
+void stop_for_signal(Node& node, int number);
+
 // Until the loop takes them over, SIGUSR1 is ignored, and SIGHUP unless the terminal was closed.
 void ignore_reload_signals();
 

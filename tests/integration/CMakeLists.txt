@@ -31,7 +31,7 @@ foreach(program IN ITEMS kvorum-server kvorum_server_later kvorum-wal)
 endforeach()
 
 # Preloaded into servers; each file says what for.
-foreach(name IN ITEMS host_names odd_file_system quota)
+foreach(name IN ITEMS host_names odd_file_system quota syslog)
   add_library(kvorum_${name} MODULE preload/${name}.cc)
   target_include_directories(kvorum_${name} PRIVATE ${CMAKE_SOURCE_DIR}) # for the linter
   target_link_libraries(kvorum_${name} PRIVATE ${CMAKE_DL_LIBS})
@@ -80,6 +80,7 @@ endforeach()
 set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>
              KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare>
              KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>
+             KVORUM_SYSLOG_LIBRARY=$<TARGET_FILE:kvorum_syslog>
              KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)
 set(source_tests source.Sentinels source.Orders source.Switch source.Overwrites source.Burden
                  source.Settings)
@@ -89,7 +90,7 @@ if(NOT KVORUM_SANITIZE)
 endif()
 list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE source_classes)
 set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules
-                    operating.Alpn operating.HugePages operating.Signals)
+                    operating.Alpn operating.HugePages operating.Signals directives.Honoured)
 foreach(test IN ITEMS ${operating_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer

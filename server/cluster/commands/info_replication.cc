@@ -58,7 +58,7 @@ void write_leader_link(Node& node, InfoLines& lines) {
   const bool promotable = cluster.started() && !node.migration_status().follows_source();
   lines.add("slave_priority", promotable ? node.options().values().replica_priority : 0);
   lines.add("slave_read_only", node.options().values().follower_writes == "readonly" ? 1 : 0);
-  lines.add("replica_announced", 1);
+  lines.add("replica_announced", node.options().values().replica_announced ? 1 : 0);
 }
 
 void write_recent(Node& node, InfoLines& lines) {

@@ -79,13 +79,12 @@ void answer_no_leader(Node& node, Session& session) {
   session.writer().error(cluster.removed() ? kNoMember : why_not_sent(cluster));
 }
 
-void write_members_but(Node& node, Session& session, NodeId left_out,
+void write_members_but(Node& node, Session& session, const std::function<bool(NodeId)>& left_out,
                        void (*write)(Node&, Session&, const replication::Member&)) {
-  const replication::Membership& membership = cluster_of(node).membership();
-  session.writer().array(membership.members.size() - (membership.find(left_out) ? 1 : 0));
-  for (const replication::Member& member : membership.members) {
-    if (member.id != left_out) write(node, session, member);
-  }
+  std::vector<replication::Member> members = cluster_of(node).membership().members;
+  std::erase_if(members, [&](const replication::Member& member) { return left_out(member.id); });
+  session.writer().array(members.size());
+  for (const replication::Member& member : members) write(node, session, member);
 }
 
 void fail_over_as_leader(CommandContext& context) {
@@ -214,15 +213,18 @@ void sentinel_replicas_command(CommandContext& context) {
   if (!may_speak_of_master(context)) return;
   answer_after_election(context, [](Node& node, Session& session) {
     if (!names_leader(node)) return answer_no_leader(node, session);
-    write_members_but(node, session, cluster_of(node).leader(), write_sentinel_replica);
+    const auto left_out = [&cluster = cluster_of(node)](NodeId id) {
+      return id == cluster.leader() || !cluster.standings().is_announced(id);
+    };
+    write_members_but(node, session, left_out, write_sentinel_replica);
   });
 }
 
 // SENTINEL SENTINELS name
 void sentinel_sentinels_command(CommandContext& context) {
   if (!may_speak_of_master(context)) return;
-  write_members_but(context.node, context.session, cluster_of(context.node).identity().node,
-                    write_sentinel_peer);
+  const auto is_own = [&](NodeId id) { return id == cluster_of(context.node).identity().node; };
+  write_members_but(context.node, context.session, is_own, write_sentinel_peer);
 }
 
 }  // namespace kvorum::server

@@ -22,6 +22,7 @@ void Standings::link_ready(NodeId peer) const {
 
 void Standings::tick() {
   peer::Standing now{static_cast<uint32_t>(options_.replica_priority), own_.chosen_term};
+  now.announced = options_.replica_announced;
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
   replication::Replica& replica = driver_.replica();
   replica.set_priority(replica.id(), now.priority);
@@ -33,16 +34,22 @@ void Standings::tick() {
 }
 
 void Standings::choose_next_leader() {
-  announce({own_.priority, cluster_.term().next(), own_.silent});
+  announce({own_.priority, cluster_.term().next(), own_.silent, own_.announced});
 }
 
 void Standings::hand_over_ended() {
-  if (cluster_.leads()) announce({own_.priority, storage::Term{0}, own_.silent});
+  if (cluster_.leads()) announce({own_.priority, storage::Term{0}, own_.silent, own_.announced});
 }
 
 void Standings::announce(const peer::Standing& standing) {
   own_ = standing;
   for (const auto& [peer, link] : cluster_.links()) link_ready(peer);
+}
+
+bool Standings::is_announced(NodeId member) const {
+  if (member == cluster_.identity().node) return options_.replica_announced;
+  const auto other = others_.find(member);
+  return other == others_.end() || other->second.announced;
 }
 
 // Progress::active would not do: it is false for a moment after each election, for those that have

@@ -30,6 +30,8 @@ class Standings {
   bool leader_was_chosen() const { return chosen_term_ == cluster_.term(); }
   // The leader has not heard from it for an election timeout.
   bool is_silent(storage::NodeId member) const;
+  // Its replica-announced, as last heard.
+  bool is_announced(storage::NodeId member) const;
 
  private:
   void announce(const peer::Standing& standing);

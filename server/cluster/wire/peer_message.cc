@@ -122,6 +122,7 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
   standing.chosen_term = fields.named<Term>("chosen term");
   standing.silent.resize(fields.number<uint16_t>("silent nodes"));
   for (storage::NodeId& id : standing.silent) id = storage::NodeId{fields.number<uint16_t>("node")};
+  standing.announced = fields.flag("announced");
   return standing;
 }
 

@@ -97,6 +97,7 @@ struct Standing {
   uint32_t priority = 0;         // the sender's replica-priority
   storage::Term chosen_term{0};  // its leader was chosen on purpose, whatever the priorities say
   std::vector<storage::NodeId> silent = {};  // from a leader: connected, but not answering
+  bool announced = true;                     // the sender's replica-announced
   bool operator==(const Standing&) const = default;
 };
 

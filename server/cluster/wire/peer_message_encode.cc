@@ -169,12 +169,12 @@ struct Encode {
     return FieldWriter(kSync, 1).number(sync.through.value()).take();
   }
   std::string operator()(const Standing& standing) const {
-    FieldWriter out(kStanding, 3 + standing.silent.size());
+    FieldWriter out(kStanding, 4 + standing.silent.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
     for (const storage::NodeId id : standing.silent) out.number(id.value());
-    return out.take();
+    return out.flag(standing.announced).take();
   }
   std::string operator()(const Edits& edits) const {
     return FieldWriter(kEdits, 5)

@@ -154,7 +154,8 @@ void hello_command(CommandContext& context) {
     session.protocol = *request.protocol == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2;
   }
   resp::ReplyWriter reply = session.writer();  // in the protocol just chosen
-  reply.map(7);
+  const std::string& zone = context.node.options().values().availability_zone;
+  reply.map(zone.empty() ? 7 : 8);
   reply.bulk("server");
   reply.bulk("redis");
   reply.bulk("version");
@@ -169,6 +170,9 @@ void hello_command(CommandContext& context) {
   reply.bulk(context.node.appears_as_replica() ? "replica" : "master");
   reply.bulk("modules");
   reply.array(0);
+  if (zone.empty()) return;
+  reply.bulk("availability_zone");
+  reply.bulk(zone);
 }
 
 // PING [message]

@@ -107,6 +107,8 @@ void write_server_section(Node& node, InfoLines& lines) {
   lines.add("executable", process.executable);
   lines.add("config_file", process.config_file);
   lines.add("io_threads_active", node.host().io_thread_figures().active ? 1 : 0);
+  const std::string_view zone = node.options().values().availability_zone;
+  if (!zone.empty()) lines.add("availability_zone", zone);
   write_listeners(node.options().values(), lines);
   lines.add("kvorum_version", kVersion);
 }

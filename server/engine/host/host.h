@@ -138,6 +138,8 @@ class Host : public SessionOwner {
   virtual absl::Status change_sockets(const Options&) {
     return absl::UnimplementedError("this host has no sockets");
   }
+  // Gives the process the OOM score of these options. After an error nothing has changed.
+  virtual absl::Status change_oom_score(const Options&) { return absl::OkStatus(); }
   // Writes the options in force to the configuration file (CONFIG REWRITE).
   virtual absl::Status rewrite_configuration() = 0;
   // The node has stopped, cleanly (SHUTDOWN, SIGTERM) or because it cannot go on: ends the process

@@ -32,6 +32,9 @@ std::vector<OptionRow> region_rows();
 std::vector<OptionRow> migration_rows();
 // The same for replicaof.
 [[nodiscard]] absl::Status check_migration_value(const Option& option, std::string_view text);
+std::vector<OptionRow> process_rows();
+// The same for the options of [process] that take several words.
+[[nodiscard]] absl::Status check_process_value(const Option& option, std::string_view text);
 // All of them, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 

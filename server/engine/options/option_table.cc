@@ -137,6 +137,10 @@ struct Setter {
     if (option.type == OptionType::kThreeNumbers && !version_number(text)) {
       return absl::InvalidArgumentError("argument must be three numbers up to 255, such as 7.4.0");
     }
+    if (option.name == "availability-zone" &&
+        text.find_first_of("\r\n") != std::string_view::npos) {
+      return absl::InvalidArgumentError("argument must be one line");  // of INFO
+    }
     if (option.type == OptionType::kQuorum && !replication::WriteQuorum::parse(base::lower(text))) {
       return absl::InvalidArgumentError(
           base::concat("argument must be majority, all or a number of ",
@@ -254,6 +258,7 @@ std::string OptionTable::default_value(const Option& option) {
 absl::Status OptionTable::set(const Option& option, std::string_view text) {
   if (absl::Status status = check_region_value(option, text); !status.ok()) return status;
   if (absl::Status status = check_migration_value(option, text); !status.ok()) return status;
+  if (absl::Status status = check_process_value(option, text); !status.ok()) return status;
   return std::visit(Setter{option, text, values_}, row_of(option).field);
 }
 

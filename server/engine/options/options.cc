@@ -84,30 +84,19 @@ std::vector<Row> connection_rows() {
       {{"node", "tcp-backlog", "", kInteger, false, false, 1, 65535, "",
         "Connections the system queues before they are accepted."},
        &Options::tcp_backlog},
+      {{"node", "bind-source-addr", "", kString, true, false, 0, 0, "",
+        "IP address from which this node opens connections; if it is empty or cannot be bound, the "
+        "system chooses."},
+       &Options::bind_source_addr},
+      {{"node", "availability-zone", "", kString, true, false, 0, 0, "",
+        "Shown by INFO and HELLO, for clients that prefer a node in their own zone."},
+       &Options::availability_zone},
       {{"node", "io-threads", "", kInteger, true, false, 0, 256, "",
         "Threads that serve clients, counting the one that runs commands; 0 follows the cores."},
        &Options::io_threads},
       {{"node", "redis-version", "", kThreeNumbers, false, false, 0, 0, "",
         "Version of Redis that INFO, HELLO and scripts announce; it changes no command."},
        &Options::redis_version},
-  };
-}
-
-std::vector<Row> process_rows() {
-  using enum OptionType;
-  return {
-      {{"process", "daemonize", "", kBoolean, false, false, 0, 1, "",
-        "Go into the background, unless supervised; without a log-file there is then no log."},
-       &Options::daemonize},
-      {{"process", "huge-pages", "", kBoolean, false, false, 0, 1, "",
-        "Move data into huge pages in the background, unless the system has set them to never."},
-       &Options::huge_pages},
-      {{"process", "pidfile", "", kString, false, false, 0, 0, "",
-        "File that holds the process id while the server runs; empty: none."},
-       &Options::pidfile},
-      {{"process", "supervised", "", kChoice, false, false, 0, 0, "no|systemd|upstart|auto",
-        "The service manager to tell when the server is ready; auto asks the environment."},
-       &Options::supervised},
   };
 }
 
@@ -197,6 +186,9 @@ std::vector<Row> peer_rows() {
         "All nodes of the cluster, this one included, as id=host:port; empty: this node alone. "
         "Only a standalone node can change it while running."},
        &Options::peers},
+      {{"cluster", "replica-announced", "", kBoolean, true, false, 0, 1, "",
+        "Whether SENTINEL REPLICAS lists this node."},
+       &Options::replica_announced},
   };
 }
 
@@ -368,6 +360,15 @@ std::vector<Row> log_rows() {
       {{"log", "log-rotate-files", "", kInteger, false, false, 1, 1000, "",
         "Rotated log files to keep."},
        &Options::log_rotate_files},
+      {{"log", "syslog-enabled", "", kBoolean, true, false, 0, 1, "",
+        "Send the log to syslog too."},
+       &Options::syslog_enabled},
+      {{"log", "syslog-ident", "", kString, true, false, 0, 0, "",
+        "Name of the program in syslog."},
+       &Options::syslog_ident},
+      {{"log", "syslog-facility", "", kChoice, true, false, 0, 0,
+        "user|local0|local1|local2|local3|local4|local5|local6|local7", "Facility in syslog."},
+       &Options::syslog_facility},
   };
 }
 

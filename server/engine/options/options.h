@@ -48,6 +48,7 @@ struct Options {
   int64_t timeout_s = 0;
   int64_t tcp_keepalive_s = 300;
   int64_t tcp_backlog = 511;
+  std::string bind_source_addr, availability_zone;
   int64_t io_threads = 0;  // 0: default_io_threads
   std::string redis_version = std::string(kRedisVersion);
   // [process]
@@ -55,6 +56,8 @@ struct Options {
   bool huge_pages = true;
   std::string pidfile;
   std::string supervised = "no";  // no, systemd, upstart, auto
+  std::string shutdown_on_sigterm = "default", shutdown_on_sigint = "default";
+  std::string oom_score_adj = "no", oom_score_adj_values = "0 200 800";
   // [users]
   std::string aclfile;
   std::string acl_pubsub_default = "resetchannels";  // or allchannels
@@ -96,6 +99,7 @@ struct Options {
   int64_t write_timeout_ms = 5000;
   bool sentinel_without_password = false;
   int64_t replica_priority = 100;
+  bool replica_announced = true;
   int64_t heartbeat_ms = 50;
   int64_t election_timeout_ms = 300;
   int64_t max_clock_drift_ms = 500;
@@ -157,6 +161,8 @@ struct Options {
   std::string log_file;          // empty: standard output
   uint64_t log_rotate_size = 0;  // 0: no rotation
   int64_t log_rotate_files = 5;
+  bool syslog_enabled = false;
+  std::string syslog_ident = "redis", syslog_facility = "local0";  // what existing filters match
   // [encoding]
   int64_t hash_max_listpack_entries = 512;
   int64_t hash_max_listpack_value = 64;

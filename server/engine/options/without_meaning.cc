@@ -16,8 +16,8 @@ constexpr std::string_view kNamesWithoutMeaning =
     "activedefrag activerehashing always-show-logo aof-disable-auto-gc "
     "aof-load-corrupt-tail-max-size aof-rewrite-cpulist aof-rewrite-incremental-fsync "
     "aof-timestamp-enabled aof-use-rdb-preamble aof_rewrite_cpulist array-slice-size "
-    "array-sparse-kmax array-sparse-kmin availability-zone bgsave-cpulist bgsave_cpulist "
-    "bind-source-addr bio-cpulist bio_cpulist cluster-allow-pubsubshard-when-down "
+    "array-sparse-kmax array-sparse-kmin bgsave-cpulist bgsave_cpulist "
+    "bio-cpulist bio_cpulist cluster-allow-pubsubshard-when-down "
     "cluster-allow-reads-when-down cluster-allow-replica-migration cluster-announce-bus-port "
     "cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port "
     "cluster-announce-client-tls-port cluster-announce-hostname cluster-announce-human-nodename "
@@ -43,20 +43,20 @@ constexpr std::string_view kNamesWithoutMeaning =
     "max-new-connections-per-cycle max-new-tls-connections-per-cycle maxmemory-eviction-tenacity "
     "min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply "
     "min-string-size-avoid-copy-reply-threaded "
-    "min-replicas-max-lag min-slaves-max-lag mptcp no-appendfsync-on-rewrite oom-score-adj "
-    "oom-score-adj-values prefetch-batch-max-size proc-title-template "
+    "min-replicas-max-lag min-slaves-max-lag mptcp no-appendfsync-on-rewrite "
+    "prefetch-batch-max-size proc-title-template "
     "propagation-error-behavior rdb-del-sync-files rdb-key-save-delay rdb-save-incremental-fsync "
     "rdb-version-check rdbchecksum rdbcompression rdma-bind rdma-completion-vector rdma-rx-size "
     "repl-backlog-ttl repl-disable-tcp-nodelay repl-diskless-load repl-diskless-sync "
     "repl-diskless-sync-delay repl-diskless-sync-max-replicas repl-mptcp "
-    "replica-announced replica-full-sync-buffer-limit replica-ignore-disk-write-errors "
+    "replica-full-sync-buffer-limit replica-ignore-disk-write-errors "
     "replica-ignore-maxmemory replica-lazy-flush replica-read-only "
     "replica-serve-stale-data req-res-logfile sanitize-dump-payload server-cpulist server_cpulist "
-    "set-proc-title shutdown-on-sigint shutdown-on-sigterm shutdown-timeout "
+    "set-proc-title shutdown-timeout "
     "slave-ignore-maxmemory slave-lazy-flush slave-read-only "
     "slave-serve-stale-data slot-migration-max-failover-repl-bytes slowlog-entry-max-argc "
-    "slowlog-entry-max-string-len stop-writes-on-bgsave-error syslog-enabled syslog-facility "
-    "syslog-ident use-exit-on-panic vset-force-single-threaded-execution watchdog-period ";
+    "slowlog-entry-max-string-len stop-writes-on-bgsave-error "
+    "use-exit-on-panic vset-force-single-threaded-execution watchdog-period ";
 
 }  // namespace
 

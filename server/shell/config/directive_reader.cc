@@ -181,6 +181,7 @@ absl::Status DirectiveReader::apply(const Directive& directive) {
   saw_name_of_redis_ |= option == nullptr || option->name != directive.name ||
                         option->section == "process" || option->section == "tls" ||
                         option->section == "migration" || option->name == "aclfile" ||
+                        was_ignored_by_releases(option->name) ||
                         (option->section == "import" && option->name != "import-dir");
   if (method != nullptr) return (this->*method)(directive);
   if (option != nullptr) return apply_option(directive, *option);
@@ -225,10 +226,12 @@ absl::Status DirectiveReader::finish(bool as_redis) {
 
 absl::Status DirectiveReader::apply_option(const Directive& directive, const Option& option) {
   if (option.type == OptionType::kStringList) return apply_list(directive, option);
-  if (option.type == OptionType::kRules) {
-    std::string rules;
-    for (const std::string_view word : words_of_values(directive)) rules += base::concat(word, " ");
-    return set(directive, option.name, rules);
+  if (option.type == OptionType::kRules || takes_several_values(option.name)) {
+    std::string text;
+    for (const std::string_view word : words_of_values(directive)) {
+      text += base::concat(text.empty() ? "" : " ", word);
+    }
+    return set(directive, option.name, text);
   }
   if (absl::Status status = check_value_count(directive, 1, option.secret); !status.ok())
     return status;
@@ -273,7 +276,11 @@ absl::Status DirectiveReader::set(const Directive& directive, std::string_view o
                                   std::string_view text) {
   const Option& row = *OptionTable::find(option);
   if (absl::Status status = options_.set(row, text); !status.ok()) {
-    return directive.error(base::view(status.message()));
+    if (!was_ignored_by_releases(row.name)) return directive.error(base::view(status.message()));
+    if (notes_.warnings.size() < kMaxWarnings) {
+      notes_.warnings.push_back(directive.about(base::concat("ignored: ", status.message())));
+    }
+    return absl::OkStatus();
   }
   options_.set_origin(row, {directive.origin});
   return absl::OkStatus();

@@ -32,6 +32,14 @@ constexpr UnsupportedRow kUnsupportedRows[] = {
 
 }  // namespace
 
+bool was_ignored_by_releases(std::string_view name) {
+  constexpr std::string_view kNames[] = {
+      "availability-zone", "bind-source-addr", "oom-score-adj",      "oom-score-adj-values",
+      "replica-announced", "replica-priority", "shutdown-on-sigint", "shutdown-on-sigterm",
+      "syslog-enabled",    "syslog-facility",  "syslog-ident"};
+  return std::ranges::count(kNames, name) != 0;
+}
+
 bool takes_several_values(std::string_view name) {
   constexpr std::string_view kNames[] = {"latency-tracking-info-percentiles",
                                          "oom-score-adj-values", "rdma-bind", "shutdown-on-sigint",

@@ -1,4 +1,4 @@
-// The directives of Redis and Valkey that stop the start. Pure functions, any thread.
+// The directives of Redis and Valkey that need special treatment. Pure functions, any thread.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,10 @@
 
 namespace kvorum::server {
 
-// Of these, and of those without meaning (options/without_meaning.h).
+// Released builds ignored this option, whatever its value. So a bad value must not stop the start.
+[[nodiscard]] bool was_ignored_by_releases(std::string_view name);
+
+// Not asked of options whose type is a list.
 [[nodiscard]] bool takes_several_values(std::string_view name);
 
 struct Unsupported {

@@ -8,6 +8,7 @@
 #include "server/engine/option_changes.h"
 #include "server/shell/config/directive.h"
 #include "server/shell/config/directive_reader.h"
+#include "server/shell/config/redis_directives.h"
 
 namespace kvorum::server {
 
@@ -134,7 +135,8 @@ class RedisRewriter {
     if (name == "cluster-enabled") name = option.name;
     if (option.name == "data-dir") name = options_.values().data_dir_is_shared ? "dir" : "data-dir";
     if (name == "appendfsync" && value == "never") value = "no";
-    if (option.type != OptionType::kStringList || value.empty()) {
+    const bool words = option.type == OptionType::kStringList || takes_several_values(name);
+    if (!words || value.empty()) {
       return base::concat(name, " ", as_word(value), line_end_);
     }
     std::string line(name);

@@ -196,7 +196,7 @@ void PeerConnections::connect_next(Peer& peer) {
   const sockaddr_storage address = peer.trying = peer.addresses.back();
   peer.addresses.pop_back();
   peer.socket = new Socket(*this, peer);
-  const absl::Status status = peer.socket->transport.connect(address);
+  const absl::Status status = peer.socket->transport.connect(address, source_);
   if (!status.ok()) not_connected(peer, status);
 }
 

@@ -55,6 +55,8 @@ class PeerConnections {
   // for this reason.
   void use_tls(std::shared_ptr<const TlsContexts> contexts,
                std::string_view reason = "tls-replication has changed");
+  // The local address of later connections; see Transport::connect().
+  void dial_from(const std::string& address) { source_ = address; }
   // For servers that are not nodes: a TLS proxy refuses an ALPN protocol that it does not know.
   void offer_no_protocol() { offers_protocol_ = false; }
   // For each peer that was ever dialled, the host of the last attempt.
@@ -101,6 +103,7 @@ class PeerConnections {
   absl::btree_map<storage::NodeId, NameLookups::Addresses> silent_;
   absl::btree_map<storage::NodeId, std::string> hosts_;
   std::shared_ptr<const TlsContexts> tls_;
+  std::string source_;
   bool offers_protocol_ = true;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes

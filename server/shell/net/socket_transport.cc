@@ -50,7 +50,7 @@ class SocketTransport final : public Transport {
   SocketTransport(uv_loop_t* loop, SocketKind kind, TransportEvents& events);
 
   absl::Status accept(int socket) override;
-  absl::Status connect(const sockaddr_storage& address) override;
+  absl::Status connect(const sockaddr_storage& address, const std::string& source) override;
   void shut_down() override { ::shutdown(descriptor_, SHUT_RDWR); }
   void close() override;
   int release() override;
@@ -132,8 +132,14 @@ absl::Status SocketTransport::accept(int socket) {
   return absl::OkStatus();
 }
 
-absl::Status SocketTransport::connect(const sockaddr_storage& address) {
+absl::Status SocketTransport::connect(const sockaddr_storage& address, const std::string& source) {
   CHECK(kind_ == SocketKind::kTcp);
+  sockaddr_storage local{};
+  const int unusable =
+      address.ss_family == AF_INET
+          ? uv_ip4_addr(source.c_str(), 0, reinterpret_cast<sockaddr_in*>(&local))
+          : uv_ip6_addr(source.c_str(), 0, reinterpret_cast<sockaddr_in6*>(&local));
+  if (unusable == 0) uv_tcp_bind(&socket_.tcp, reinterpret_cast<const sockaddr*>(&local), 0);
   dialled_ = std::make_unique<Dialled>();
   dialled_->request.data = this;
   return as_status(

@@ -81,8 +81,9 @@ class Transport {
 
   // Takes over a socket that a listener has accepted; closes it if that fails.
   virtual absl::Status accept(int socket) = 0;
-  // Unless this fails at once, connected() follows.
-  virtual absl::Status connect(const sockaddr_storage& address) = 0;
+  // Unless this fails at once, connected() follows. `source` is the local IP address; if it
+  // cannot be bound the system chooses one, as for Redis's replicas.
+  virtual absl::Status connect(const sockaddr_storage& address, const std::string& source) = 0;
   // Ends the connection for the other side now, even if the loop does not turn.
   virtual void shut_down() = 0;
   // Drops what is not written yet. The transport deletes itself in a later turn of the loop.

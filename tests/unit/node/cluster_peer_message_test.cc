@@ -168,7 +168,7 @@ std::vector<Golden> other_messages() {
        "REPLCONF SNAPSHOT 7 6 41 100 64 1 chunk"},
       {SnapshotAck{Term{7}, {Term{6}, Lsn{41}}, 69, true}, "REPLCONF SNAPSHOT-ACK 7 6 41 69 1"},
       {Sync{Lsn{41}}, "REPLCONF SYNC 41"},
-      {Standing{10, Term{7}, {storage::NodeId{3}}}, "REPLCONF STANDING 10 7 1 3"},
+      {Standing{10, Term{7}, {storage::NodeId{3}}}, "REPLCONF STANDING 10 7 1 3 1"},
       {Edits{true, 9, "old", "new"}, "REPLCONF EDITS 1 9 old new 0"},
       {Edited{9, {Term{7}, Lsn{43}}, "done"}, "REPLCONF EDITED 9 7 43 done"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},

@@ -84,6 +84,15 @@ TEST_F(RedisConf, APasswordThatIsJoinedToItsNameIsNotShown) {
               StartsWith("r.conf:1: unknown directive 'tls-key-file-pass...'"));
 }
 
+TEST_F(RedisConf, ABadValueThatAReleaseIgnoredOnlyWarns) {
+  for (const char* line :
+       {"syslog-facility daemon", "oom-score-adj-values 1 2", "slave-priority -1",
+        "shutdown-on-sigterm save nosave", "shutdown-on-sigint later"}) {
+    ASSERT_EQ(start_with(line), "") << line;
+    EXPECT_THAT(command_line.notes.warnings, ElementsAre(HasSubstr("ignored: "))) << line;
+  }
+}
+
 TEST_F(RedisConf, NoOptionIsListedAsWithoutMeaning) {
   for (const std::string_view name : directives_without_meaning()) {
     EXPECT_EQ(OptionTable::find(name), nullptr) << name;
@@ -124,10 +133,9 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
   EXPECT_EQ(value("tcp-backlog"), "65535");
   EXPECT_THAT(command_line.notes.warnings,
               ElementsAre("r.conf:6: tcp-backlog: beyond the range of this option, using 65535"));
-  EXPECT_THAT(
-      command_line.notes.without_meaning,
-      ElementsAre("hz", "client-output-buffer-limit (soft limits)",
-                  "client-output-buffer-limit (of replicas)", "rdma-port", "oom-score-adj-values"));
+  EXPECT_THAT(command_line.notes.without_meaning,
+              ElementsAre("hz", "client-output-buffer-limit (soft limits)",
+                          "client-output-buffer-limit (of replicas)", "rdma-port"));
   ASSERT_EQ(start_with("auto-aof-rewrite-percentage 0\nauto-aof-rewrite-min-size 64mb\n"), "");
   EXPECT_EQ(value("snapshot-wal-size"), "0");
 }

@@ -30,7 +30,7 @@ absl::Status ThreadTransport::accept(int socket) {
   return absl::OkStatus();
 }
 
-absl::Status ThreadTransport::connect(const sockaddr_storage&) {
+absl::Status ThreadTransport::connect(const sockaddr_storage&, const std::string&) {
   return absl::InvalidArgumentError("an I/O thread serves only accepted connections");
 }
 

@@ -29,7 +29,7 @@ class ThreadTransport final : public Transport {
                   SocketAddresses addresses, TransportEvents& events);
 
   absl::Status accept(int socket) override;
-  absl::Status connect(const sockaddr_storage& address) override;
+  absl::Status connect(const sockaddr_storage& address, const std::string& source) override;
   void shut_down() override { order(Order::Kind::kShutDown); }
   void close() override;
   int release() override { return -1; }

@@ -64,8 +64,8 @@ class TlsTransport final : public Transport, private TransportEvents {
   TlsTransport(uv_loop_t* loop, std::shared_ptr<TlsStream> stream, TransportEvents& events);
 
   absl::Status accept(int socket) override;
-  absl::Status connect(const sockaddr_storage& address) override {
-    return socket_.connect(address);
+  absl::Status connect(const sockaddr_storage& address, const std::string& source) override {
+    return socket_.connect(address, source);
   }
   void shut_down() override;
   void close() override;

@@ -1,0 +1,76 @@
+// The options of [process].
+#include <algorithm>
+#include <string>
+
+#include "base/text.h"
+#include "server/engine/options/option_row.h"
+
+namespace kvorum::server {
+namespace {
+
+absl::Status check_shutdown_words(const std::vector<std::string_view>& words) {
+  constexpr std::string_view kKnown = "default, save, nosave, now, force, safe, failover";
+  const auto is_known = [known = base::split(kKnown, ", ")](std::string_view word) {
+    return std::ranges::count(known, word) != 0;
+  };
+  if (words.empty() || !std::ranges::all_of(words, is_known)) {
+    return absl::InvalidArgumentError(
+        base::concat("argument(s) must be one of the following: ", kKnown));
+  }
+  if (std::ranges::count(words, "save") != 0 && std::ranges::count(words, "nosave") != 0) {
+    return absl::InvalidArgumentError("save and nosave exclude each other");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status check_oom_scores(const std::vector<std::string_view>& words) {
+  const auto is_score = [](std::string_view word) {
+    const auto score = base::parse_integer<int>(word);
+    return score.has_value() && *score >= -2000 && *score <= 2000;
+  };
+  if (words.size() == 3 && std::ranges::all_of(words, is_score)) return absl::OkStatus();
+  return absl::InvalidArgumentError("argument must be three numbers from -2000 to 2000");
+}
+
+}  // namespace
+
+std::vector<OptionRow> process_rows() {
+  using enum OptionType;
+  return {
+      {{"process", "daemonize", "", kBoolean, false, false, 0, 1, "",
+        "Go into the background, unless supervised; without a log-file there is then no log."},
+       &Options::daemonize},
+      {{"process", "huge-pages", "", kBoolean, false, false, 0, 1, "",
+        "Move data into huge pages in the background, unless the system has set them to never."},
+       &Options::huge_pages},
+      {{"process", "pidfile", "", kString, false, false, 0, 0, "",
+        "File that holds the process id while the server runs; empty: none."},
+       &Options::pidfile},
+      {{"process", "supervised", "", kChoice, false, false, 0, 0, "no|systemd|upstart|auto",
+        "The service manager to tell when the server is ready; auto asks the environment."},
+       &Options::supervised},
+      {{"process", "shutdown-on-sigterm", "", kString, true, false, 0, 0, "",
+        "Arguments of SHUTDOWN that apply to SIGTERM: save, nosave, now, force, safe, failover."},
+       &Options::shutdown_on_sigterm},
+      {{"process", "shutdown-on-sigint", "", kString, true, false, 0, 0, "",
+        "Arguments of SHUTDOWN that apply to SIGINT."},
+       &Options::shutdown_on_sigint},
+      {{"process", "oom-score-adj", "", kChoice, true, false, 0, 0, "no|yes|relative|absolute",
+        "Set the process's score for the kernel's OOM killer; yes and relative add to that of the "
+        "start."},
+       &Options::oom_score_adj},
+      {{"process", "oom-score-adj-values", "", kString, true, false, 0, 0, "",
+        "Three scores, as in Redis. The first applies, as any node may lead and none forks."},
+       &Options::oom_score_adj_values},
+  };
+}
+
+absl::Status check_process_value(const Option& option, std::string_view text) {
+  if (option.name.starts_with("shutdown-on-")) {
+    return check_shutdown_words(base::split(base::lower(text), " "));
+  }
+  if (option.name == "oom-score-adj-values") return check_oom_scores(base::split(text, " "));
+  return absl::OkStatus();
+}
+
+}  // namespace kvorum::server
