@@ -64,6 +64,11 @@ void repeat_first_login(Node& node, Session& session) {
     node.access().logins().begin(session);
 }
 
+bool would_store_uncommitted_options(Node& node) {
+  const ClusterStatus& status = node.cluster_status();
+  return has_uncommitted_options(node) || (status.membership_busy && status.members > 1);
+}
+
 Placement wait_for_settings(Node& node, Session& session) {
   const int64_t now_us = node.clock().patience_us();
   if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};
@@ -98,7 +103,7 @@ Placement place_by_committed_settings(Node& node, Session& session, const Comman
   if (!uncommitted) repeat_first_login(node, session);
   if (!node.log().leading()) return {Kind::kHere};
   if ((uncommitted && needs_committed_users(session, command)) ||
-      (command.name == "config|rewrite" && has_uncommitted_options(node))) {
+      (command.name == "config|rewrite" && would_store_uncommitted_options(node))) {
     return wait_for_settings(node, session);
   }
   const bool has_waited = waits_for_settings(node, session);

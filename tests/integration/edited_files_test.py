@@ -72,6 +72,21 @@ class Users(Files):
         self.assertTrue(accepts(node, "added", "pw"))
         self.assertIn("applied: app, default, gone", node.log())
 
+    def test_a_damaged_note_is_named_and_written_again_also_after_a_failure(self):
+        node, = self.begin(1)
+        node.stop()
+        note = self.root / node.name / "settings-read"
+        note.write_bytes(b"damaged")
+        obstacle = note.with_suffix(".tmp")
+        (obstacle / "inner").mkdir(parents=True)
+        node.start()
+        wait_for(lambda: "cannot write the file settings-read" in node.log(), "the write fails")
+        self.assertIn("settings-read is damaged", node.log())
+        shutil.rmtree(obstacle)
+        wait_for(lambda: note.read_bytes() != b"damaged", "it is written")
+        self.restart(node, acl=EDITED)
+        self.expect_edited(node)
+
     def test_an_edit_holds_everywhere_and_counts_once(self):
         first, second, third = self.begin(3)
         self.restart(first, acl=EDITED)

@@ -99,6 +99,12 @@ void FileEdits::start() {
   const auto bytes = storage::read_whole_file(node_.host().file_system(), path());
   const auto stored = decode_settings_read(bytes.value_or(""), cluster_.identity().instance);
   if (stored.has_value()) read_ = *stored;
+  if (!stored.has_value() && !absl::IsNotFound(bytes.status())) {
+    node_.host().log(LogLevel::kWarning,
+                     base::concat("edits of this node's files cannot be noticed at this start: ",
+                                  bytes.ok() ? "settings-read is damaged, or from a copy"
+                                             : base::view(bytes.status().message())));
+  }
   for (const SettingKind kind : kSettingKinds) stored ? find_edits(kind) : note_as_read(kind);
 }
 

@@ -57,8 +57,7 @@ void save_command(CommandContext& context) {
 // BGSAVE [SCHEDULE | CANCEL]
 void bgsave_command(CommandContext& context) {
   if (context.arguments.size() == 2 && is_word(context.arguments[1], "cancel")) {
-    const bool had_dump = context.node.persistence().dump().cancel();
-    if (context.node.persistence().cancel_snapshot() || had_dump) {
+    if (context.node.persistence().cancel_save()) {
       return context.reply.simple_string("Background saving cancelled");
     }
     return context.reply.error("ERR Background saving is currently not in progress or scheduled");

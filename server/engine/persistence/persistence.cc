@@ -470,8 +470,9 @@ bool Persistence::snapshot_in_progress() const {
   return snapshot_requested_ || taker_.in_progress();
 }
 
-bool Persistence::cancel_snapshot() {
-  if (!std::exchange(snapshot_requested_, false) && !taker_.cancel()) return false;
+bool Persistence::cancel_save() {
+  const bool had_dump = dump_->cancel();
+  if (!std::exchange(snapshot_requested_, false) && !taker_.cancel() && !had_dump) return false;
   cancelled_ = true;
   host_.log(LogLevel::kInfo, "the snapshot is given up, as a client has asked");
   return true;

@@ -105,9 +105,9 @@ class Persistence {
   // kUnavailable while one is in progress or loading.
   absl::Status start_snapshot();
   bool snapshot_in_progress() const;
-  // Gives up the snapshot in progress, which does not count as a failure. If the node needs one, it
-  // begins another. False: there is none, or it is as good as finished.
-  bool cancel_snapshot();
+  // Gives up the snapshot or dump in progress, which does not count as a failure. If the node needs
+  // one, it begins another. False: there is none, or it is as good as finished.
+  bool cancel_save();
   // False if it has failed or was given up.
   bool last_snapshot_written() const { return last_ok_ && !cancelled_; }
   // Begins a snapshot and, with write-dump, a dump after it. kUnavailable while one is in progress

@@ -174,6 +174,21 @@ TEST_F(QuorumTest, InfoShowsAFollowerItsLeader) {
   EXPECT_THAT(ask(connect(follower()), {"HELLO"}), HasSubstr("role\r\n$7\r\nreplica\r\n"));
 }
 
+TEST_F(QuorumTest, RewriteWaitsUntilANewQuorumIsCommitted) {
+  start_three();
+  for (Member* member : alive()) member->disk_stuck = member != leader();
+  connect(*leader()).send({"CONFIG", "SET", "write-quorum", "1"});
+  run_ms(10);
+  TestClient& client = connect(*leader());
+  leader()->host.rewrite_result = absl::InternalError("too early");
+  client.send({"CONFIG", "REWRITE"});
+  run_ms(50);
+  leader()->host.rewrite_result = absl::OkStatus();
+  for (Member* member : alive()) member->disk_stuck = false;
+  run_ms(50);
+  EXPECT_EQ(client.take(), "+OK\r\n");
+}
+
 TEST_F(QuorumTest, AnAsynchronousClusterSaysSo) {
   start_three({{"write-quorum", "1"}});
   EXPECT_THAT(ask(connect(*leader()), {"INFO", "quorum"}),
