@@ -68,7 +68,7 @@ struct Membership {
   // A failover may drop acknowledged writes, as the write quorum is below a majority; they are
   // merged later.
   bool merges() const;
-  // Whether both promise a write the same.
+  // Whether a write has the same guarantees under both.
   bool same_write_rules(const Membership& other) const {
     return write_quorum == other.write_quorum && divergence == other.divergence;
   }

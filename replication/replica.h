@@ -210,7 +210,7 @@ class Replica {
   // is no other voter. Given up after an election timeout.
   bool transfer(storage::NodeId to);
   Readiness readiness(storage::NodeId follower) const;
-  // The voter with the most complete log of those that are ready and not in `except`. The one to
+  // Of the voters that are ready and not in `except`, the best by priority, then by log. The one to
   // which the last transfer failed is taken only if there is no other. 0: nobody.
   storage::NodeId successor(const std::set<storage::NodeId>& except = {}) const;
   bool transferring() const { return transfer_to_ != storage::NodeId{0}; }

@@ -13,12 +13,13 @@
 #include "absl/status/status.h"
 #include "resp/parser.h"
 #include "server/engine/options/options.h"
+#include "server/engine/options/settings.h"
 
 namespace kvorum::server {
 
 class Host;
 
-using OptionValues = std::map<std::string, std::string, std::less<>>;  // as text, by name
+using OptionValues = SettingValues;  // as text, by name
 
 // Redis has it for its own tests, and no pattern matches it.
 inline constexpr std::string_view kUnlistedOption = "key-load-delay";

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/system_string.h"
 
 namespace kvorum::storage {
 
@@ -16,9 +16,7 @@ inline constexpr std::string_view kSourceServerKey = "source-server";
 
 // True while the keyspace has only a part of the source's copy.
 inline bool loads_source(const Keyspace& keyspace) {
-  const Entry* const source = keyspace.find(kSystemDatabase, kSourceKey);
-  return source != nullptr && source->type() == ValueType::kString &&
-         source->string().starts_with(kSourceIsLoading);
+  return system_string(keyspace, kSourceKey).starts_with(kSourceIsLoading);
 }
 
 }  // namespace kvorum::storage

@@ -17,7 +17,7 @@ namespace kvorum::server {
 class HandOver {
  public:
   struct Request {
-    storage::NodeId to{0};   // 0: the voter with the most complete log
+    storage::NodeId to{0};   // 0: Replica::successor() chooses
     int64_t timeout_us = 0;  // 0: one attempt
     // When the time is over, the other voter campaigns although it has not caught up. It wins if it
     // has everything that is committed. Otherwise this node goes on leading.

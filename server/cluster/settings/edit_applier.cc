@@ -13,6 +13,7 @@
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/keyspace/system_string.h"
 
 namespace kvorum::server {
 namespace {
@@ -64,10 +65,8 @@ class EditApplier {
 };
 
 std::optional<peer::Edited> EditApplier::run() {
-  const storage::Entry* stored = node_.keyspace().find(storage::kSystemDatabase, kEditsKey);
-  if (stored != nullptr && stored->type() == storage::ValueType::kString) {
-    reports_ = stored_reports_ = unpack_settings(stored->string()).value_or(SettingValues());
-  }
+  reports_ = stored_reports_ =
+      unpack_settings(system_string(node_.keyspace(), kEditsKey)).value_or(SettingValues());
   for (std::string& name : edited_names(before_, values_)) {
     std::vector<std::string>& names = note_report(name) ? fresh_ : repeated_;
     names.push_back(std::move(name));

@@ -12,12 +12,13 @@
 #include "absl/status/statusor.h"
 #include "server/engine/access/selector.h"
 #include "server/engine/options/options.h"
+#include "server/engine/options/settings.h"
 #include "storage/disk/file_system.h"
 
 namespace kvorum::server {
 
 // User::stored_text(), by name.
-using UserRules = std::map<std::string, std::string, std::less<>>;
+using UserRules = SettingValues;
 
 inline constexpr size_t kMaxUserFileBytes = size_t{16} << 20;
 

@@ -4,18 +4,10 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/regions/region_state.h"
 
 namespace kvorum::server {
-
-// Empty if there is no such string in the system database.
-[[nodiscard]] inline std::string_view system_string(const storage::Keyspace& keyspace,
-                                                    std::string_view key) {
-  const storage::Entry* const entry = keyspace.find(storage::kSystemDatabase, key);
-  return entry != nullptr && entry->type() == storage::ValueType::kString ? entry->string()
-                                                                          : std::string_view();
-}
 
 // See RegionStatus::common_version.
 [[nodiscard]] inline uint32_t stored_common_version(const storage::Keyspace& keyspace) {
