@@ -16,6 +16,15 @@ namespace {
 
 constexpr Position kUnknownClaim{storage::Term::max(), storage::Lsn::max()};
 
+// If many terms in a row end without a leader, the votes may take longer than the timeout. Only a
+// leader could raise that option, so each further term lasts longer.
+int64_t timeout_factor(storage::Term term, Position last) {
+  constexpr uint64_t kUsualTerms = 4, kMostFactor = 10;
+  const uint64_t failed = term.value() - std::min(term, last.term).value();
+  return static_cast<int64_t>(std::clamp(failed, kUsualTerms + 1, kUsualTerms + kMostFactor) -
+                              kUsualTerms);
+}
+
 }  // namespace
 
 bool Replica::may_lead() const { return (is_voter() || still_needed()) && may_campaign_; }
@@ -84,7 +93,11 @@ void Replica::tick_election() {
     begin_pre_vote();  // there is no other voter to disturb
     return;
   }
-  if (now_us_ - timer_us_ < timeout_us_) return tick_early_campaign();
+  const int64_t factor = leader_ == kNobody ? timeout_factor(term(), log_.last()) : 1;
+  if (now_us_ - timer_us_ < factor * timeout_us_) return tick_early_campaign();
+  // A vote counts once it is synced. If that takes longer than the timeout, a new term would only
+  // begin the wait again, for ever.
+  if (leader_ == kNobody && saved_ < hard_) return restart_election_timer();
   step_down();
   restart_election_timer();
   if (may_stand()) begin_pre_vote();

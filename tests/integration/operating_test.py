@@ -120,5 +120,17 @@ class Signals(MigrationTest):
         node.kill()
 
 
+class SlowSyncs(MigrationTest):
+    def test_a_leader_is_elected_though_a_vote_takes_longer_than_the_timeout(self):
+        clusters = [self.world.add_cluster(f"slow{size}", size) for size in (1, 3)]
+        for cluster in clusters:
+            cluster.add_flags("--fsync", "everysec")
+            for node in cluster.nodes:
+                node.environment["KVORUM_FAIL_POINTS"] = "wal.sync:times:always=delay-800"
+            cluster.start()
+        for cluster in clusters:
+            wait_for(lambda: cluster.ask("SET", "k", "v"), f"{cluster.name} takes writes")
+
+
 if __name__ == "__main__":
     unittest.main(buffer=True)
