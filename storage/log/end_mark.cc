@@ -117,8 +117,8 @@ absl::StatusOr<std::optional<EndMark>> read_end_mark(FileSystem& files,
   mark.cache_kept = contents->cache_hash != 0 &&
                     contents->cache_hash == hash_of_cache(files, directory, kernel_boot);
   mark.replaced |= known_to_differ(contents->birthmark_hash, hash_of_birthmark(files, path));
-  // chown changes the lock too. After a clean stop an older copy has a mark of another name, so
-  // the lock need not be asked.
+  // Skip the lock after a clean stop: chown changes it too, and the mark's name already reveals an
+  // older copy.
   if (mark.name.state != EndMark::State::kStopped) {
     mark.replaced |= known_to_differ(contents->lock_hash, hash_of_lock(files, directory));
   }

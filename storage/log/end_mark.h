@@ -38,8 +38,8 @@ struct EndMark {
   };
   struct Progress {
     Position written;
-    // Synced before the last batch was. A standalone node starts without that one batch, as damage
-    // to it looks like a power cut.
+    // A standalone node refuses to start if its log ends before this. After a crash that excludes
+    // the last batch, as damage to it looks like a power cut.
     Position required;
     uint64_t synced_bytes = 0;  // of the segment
     HardState hard_state;

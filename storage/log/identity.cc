@@ -264,7 +264,7 @@ absl::StatusOr<DataDirectory> open_data_directory(FileSystem& files, const std::
   if (!directory.identity.has_log && !directory.identity.restored) {
     const auto held = holds_log(files, trimmed);
     if (!held.ok()) return held.status();
-    directory.identity.has_log = *held;
+    directory.identity.has_log = directory.first_start_unfinished = *held;
   }
   const auto copied = is_copy(files, trimmed, directory.identity);
   if (!copied.ok()) return copied.status();

@@ -52,6 +52,7 @@ struct DataDirectory {
   // succeeded nothing else may be written in the directory.
   bool saved = true;
   std::unique_ptr<FileLock> lock;
+  bool first_start_unfinished = false;  // it ended before note_log()
 };
 
 // Opens the data directory `path` for `newborn.node`. If there is none, or an empty one, makes it

@@ -88,7 +88,7 @@ class RecoveryReader::Implementation {
   bool joined_ = true;     // the log and the snapshot's cut are of one history, as far as is known
   bool replaced_ = false;  // not joined, but a later leader's snapshot explains it: no damage
   bool done_ = false;
-  bool shares_sectors_ = false;  // this segment's writer went on in sectors with synced frames
+  bool shares_sectors_ = false;  // this segment's writer appended to sectors with synced frames
   // Until the log's end, `last` is the newest record read, even if a later segment supersedes it.
   RecoveredLog result_;
 };

@@ -19,7 +19,7 @@ struct ScanPlace {
   uint64_t recycled_bytes = 0;  // size of the file before this segment began in it
   uint64_t file_bytes = 0;
   uint64_t offset = 0;  // where the next frame should be
-  // The disk's sector size, if the writer went on in sectors with synced frames; else 0.
+  // The disk's sector size, if the writer appended to sectors with synced frames; else 0.
   uint64_t shared_sector_bytes = 0;
 };
 

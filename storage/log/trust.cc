@@ -36,7 +36,7 @@ constexpr std::array<TrustRow, 15> kTrustRows = {{
     {kMember, Lack::kLastWrites, kEither, kEither, Trust::kDoubtful,
      "lacks its last writes, which may have been acknowledged"},
     {kMember, Lack::kNothing, kCopied, kEither, Trust::kDoubtful,
-     "is a copy: what this node has acknowledged since it was made is perhaps not in it"},
+     "is a copy: it may lack writes that this node acknowledged after the copy was made"},
     {kMember, Lack::kNothing, kOriginal, Kept::kUnknown, Trust::kDoubtful, kNoMark},
     {kMember, Lack::kNothing, kOriginal, Kept::kInLostCache, Trust::kDoubtful,
      "may lack writes that were not synced, after a reboot, a new mount or a disk error"},
@@ -50,7 +50,7 @@ bool is_of_last_run(const std::optional<EndMark>& mark, const RecoveredLog& log)
   return mark.has_value() && mark->name.boot >= log.newest_boot;
 }
 
-// Null also if the next segment has begun, whose start vouches for all of the marked one.
+// Null if the mark has none, or names an older segment: the next one's start vouches for that.
 const EndMark::Progress* progress_in_newest(const EndMark& mark, const RecoveredLog& log) {
   return mark.name.segment == log.newest_segment && mark.progress ? &*mark.progress : nullptr;
 }
@@ -97,7 +97,8 @@ Kept find_kept(const Findings& found) {
   const RecoveredLog& log = found.log;
   const bool newest_is_empty =
       !log.segments.empty() && log.segments.back().first_lsn > log.last.lsn;
-  const bool none_written = (found.mark.has_value() && newest_is_empty) || log.last == Position();
+  const bool none_written = (found.mark.has_value() && newest_is_empty) ||
+                            (found.first_start_unfinished && log.last == Position());
   return none_written ? Kept::kOnDisk : Kept::kUnknown;
 }
 

@@ -74,6 +74,7 @@ struct Findings {
   bool member = false;
   // A guess, used only if the last run was a build without end marks.
   Kept kept_by_older_build = Kept::kOnDisk;
+  bool first_start_unfinished = false;  // so it may have left a segment and no mark
 };
 
 struct TrustVerdict {

@@ -71,7 +71,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
     const RecoveredLog::Segment& last = recovered.segments.back();
     auto deferred =
         sync_recovered_segment(files, join_path(directory, segment_file_name(last.number)),
-                               last.end, options.starts_unsynced);
+                               last.end, options.may_defer_recovery_sync);
     if (!deferred.ok()) return deferred.status();
     if (*deferred != nullptr) {
       synced = Lsn{last.first_lsn.value() - 1};

@@ -35,11 +35,11 @@ struct WalOptions {
   uint64_t grow_bytes = 0;  // how far a segment's file may grow ahead of what is written
   uint64_t sector_bytes = kFrameUnitBytes;  // the disk's (SectorSize); a sync ends with a sector
   FsyncPolicy fsync = FsyncPolicy::kAlways;
-  bool marks_end = false;        // keeps an end mark (end_mark.h)
-  bool starts_unsynced = false;  // also if a full disk cannot sync what was recovered
-  uint64_t keep_bytes = 0;       // retention beyond what the newest snapshot needs
-  size_t max_spares = 2;         // retired segments kept to be overwritten
-  size_t held_spares = 0;        // of these, how many are overwritten only when the disk is full
+  bool marks_end = false;                // keeps an end mark (end_mark.h)
+  bool may_defer_recovery_sync = false;  // start even if a full disk cannot sync the log
+  uint64_t keep_bytes = 0;               // retention beyond what the newest snapshot needs
+  size_t max_spares = 2;                 // retired segments kept to be overwritten
+  size_t held_spares = 0;  // of these, how many are overwritten only when the disk is full
   std::array<uint8_t, 16> kernel_boot{};  // the kernel's boot id, zeros where unknown
   uint64_t (*monotonic_us)() = nullptr;   // to time the syncs for INFO; null: they are not
   // Called on the writing thread before the first write; may be null. If it, or the write after it,
@@ -167,7 +167,7 @@ class Wal {
   Position last() const { return last_; }        // newest queued or written record
   Position written() const { return written_; }  // newest record in the file
   Position synced() const { return synced_; }  // newest record that is synced, whatever the policy
-  // What clients and the leader may be told: less than synced() while starts_unsynced applies.
+  // What clients and the leader may be told: less than synced() until the recovered log is.
   Lsn surely_synced() const {
     return begun() ? synced_.lsn : std::min(synced_.lsn, synced_at_start_);
   }

@@ -94,7 +94,8 @@ class WalWriter {
   // wait for the sync at the end of a segment, and this keeps that sync short.
   void write_back();
 
-  // The end mark. Before frames are written: `syncs` if they will be synced at once.
+  // Names this segment in the end mark, before frames are written. `syncs`: they are synced at
+  // once.
   absl::Status mark_segment(bool syncs);
   // After they are written, and before they are acknowledged.
   absl::Status mark_progress(const LogState& state, bool clean_stop);

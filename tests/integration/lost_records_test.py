@@ -70,6 +70,17 @@ class Standalone(Servers):
                 self.assertRegex(text, "lacks records that were synced.*segment-0000000002.wal")
             self.assertEqual(self.restored_keys(node), 50, name)
 
+    def test_a_log_without_records_or_mark_is_not_taken_for_a_first_start(self):
+        node = self.node("emptied")
+        node.start()
+        self.write(node)
+        node.kill()
+        next(self.root.glob("emptied/end-*")).unlink()
+        os.truncate(next(self.root.glob("emptied/segment-*")), 4096)
+        self.assertIn("lacks the file end-", wal_tool("verify", self.root / "emptied").stdout)
+        node.start()
+        wait_for(lambda: "lacks the file end-" in node.log(), "it names the loss")
+
     def test_it_serves_reads_if_only_syncs_find_the_disk_full(self):
         node = self.node("full")
         node.start()

@@ -149,7 +149,7 @@ class Judge {
   std::vector<Probe>& next_;
 };
 
-// It has as many elements as fit into a page, if they are as long as those of this one.
+// Sizes the next page by the average length of this page's elements.
 Probe& Judge::follow_with_next_page() {
   const size_t element_bytes = 1 + page_bytes() / probe_.count;
   Probe& page = next_.emplace_back(probe_);

@@ -304,10 +304,10 @@ void RecordLog::save_orphans(Orphans orphans) {
 }
 
 void RecordLog::orphans_written(const Orphans& orphans, const absl::StatusOr<std::string>& path) {
-  const std::string which = base::concat("records from lsn ", orphans.first.lsn.value(),
-                                         " of term ", orphans.first.term.value(),
-                                         " on were never committed, the leader has others in "
-                                         "their place: ");
+  const std::string which = base::concat(
+      "records from lsn ", orphans.first.lsn.value(), " of term ", orphans.first.term.value(),
+      " on are not known to be committed, the leader has others in "
+      "their place: ");
   if (absl::IsResourceExhausted(path.status())) {
     if (unsaved_.empty()) {
       host_.log(LogLevel::kError,

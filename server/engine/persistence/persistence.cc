@@ -171,6 +171,7 @@ absl::Status Persistence::judge_directory(Loader::Result& result) {
                                            host_.kernel_boot());
   if (!mark.ok()) return mark.status();
   storage::Findings found{directory_.path, directory_.identity, result.log, *mark};
+  found.first_start_unfinished = directory_.first_start_unfinished;
   found.has_snapshot = !result.snapshots.empty();
   // The log shows a member even if its founding record is lost.
   found.member = cluster().has_peers() || (!result.memberships.empty() &&
@@ -219,7 +220,7 @@ absl::Status Persistence::start_log(Loader::Result result) {
   storage::FileSystem& files = host_.file_system();
   storage::WalOptions settings = wal_options(options_, host_, directory_, sector_bytes_);
   // A member or a region would tell the others that it has synced all of its log.
-  settings.starts_unsynced =
+  settings.may_defer_recovery_sync =
       !holds_region(changes_.keyspace()) &&
       (!cluster().has_peers() || options_.fsync != storage::FsyncPolicy::kAlways);
   auto wal = storage::Wal::start(files, std::move(settings), directory_.identity, result.log);

@@ -261,7 +261,7 @@ class WalUnsyncedStart : public WalTest {
       return absl::ResourceExhaustedError("full");
     });
     WalOptions settings = options(FsyncPolicy::kNever);
-    settings.starts_unsynced = true;
+    settings.may_defer_recovery_sync = true;
     log_ = std::make_unique<LogDriver>(disk_, settings);
     ASSERT_TRUE(log_->start().ok());
     disk_.set_fault(nullptr);
