@@ -54,6 +54,10 @@ class Files(Servers):
         for each in self.nodes:
             self.serves(each)
 
+    def wait_for_notes(self, node, count):
+        wait_for(lambda: wal_tool("dump", self.root / node.name).stdout.count('"edits"') >= count,
+                 "the log has noted the file")
+
     def expect_edited(self, node):
         logins = [("app", "new"), ("app", "old"), ("gone", "pw"), ()]
         self.assertEqual([accepts(node, *each) for each in logins], [True, False, False, False])
@@ -145,7 +149,7 @@ class Users(Files):
         first, second, third = self.begin(3)
         self.edit(first, acl=EDITED)
         admin(first, "ACL", "LOAD")
-        wait_for(lambda: '"edits"' in wal_tool("dump", self.root / first.name).stdout, "noted")
+        self.wait_for_notes(first, 1)
         admin(second, "ACL", "SAVE")
         admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
         for node in (first, second):
@@ -153,6 +157,41 @@ class Users(Files):
             self.assertTrue(accepts(node, "app", "newer"))
         self.restart(third, acl=EDITED)
         self.assertTrue(accepts(third, "app", "newer"))
+
+    def test_a_saved_default_user_does_not_undo_a_later_requirepass(self):
+        node, = self.begin(1)
+        for old, new in (("", "one"), ("one", "two")):
+            admin(node, "ACL", "SAVE")
+            self.edit(node, conf=f"requirepass {new}\n")
+            self.restart(node)
+            self.assertEqual([accepts(node, new), accepts(node, "default", old)], [True, False])
+
+    def test_requirepass_in_place_of_the_default_line_opens_no_other_node(self):
+        first, second, _ = self.begin(3)
+        self.restart(first, acl=USERS + "user default on >d +@all\n")
+        self.edit(first, conf="requirepass d\n")
+        self.restart(first, acl=USERS.replace(">old", ">new"))
+        self.assertFalse(accepts(second))
+
+    def test_an_edit_after_a_load_is_new_though_another_node_made_it_before(self):
+        first, second, _ = self.begin(3)
+        self.restart(first, acl=EDITED)
+        admin(second, "ACL", "LOAD")
+        self.wait_for_notes(second, 2)
+        self.restart(second, acl=EDITED)
+        self.expect_edited(first)
+
+    def test_a_password_or_user_that_stays_against_the_file_is_reported(self):
+        node = self.node("a")
+        plain = node.command
+        for flags, name in ((["--requirepass", "new", "--user", "default on >d +@all",
+                              "--user", "bob on >b"], "requirepass"),
+                            (["--requirepass", "d"], "user bob")):
+            node.command = plain + flags
+            node.start()
+            wait_for(lambda: f"settings in force: {name}\n" in node.log(), f"{name} is reported")
+            node.ask_all(("AUTH", "d"), ("ACL", "SETUSER", "bob"))
+            node.stop()
 
     def test_an_empty_file_opens_nothing_and_an_ignored_requirepass_is_reported(self):
         node, = self.begin(1)
@@ -177,6 +216,15 @@ class Options(Files):
         self.assertNotIn("were edited", second.log() + third.log())
         self.expect_option("write-quorum", "2")
         self.assertEqual(admin(second, "CONFIG", "GET", "maxmemory")[1], b"0")
+
+    def test_an_edit_after_a_rewrite_is_new_though_another_node_made_it_before(self):
+        first, second, _ = self.begin(3)
+        self.restart(first, conf="maxmemory 50000000\n")
+        admin(first, "CONFIG", "SET", "maxmemory", 0)
+        admin(second, "CONFIG", "REWRITE")
+        self.wait_for_notes(second, 2)
+        self.restart(second, conf="maxmemory 50000000\n")
+        self.expect_option("maxmemory", "50000000")
 
     def test_an_edit_that_does_not_fit_the_cluster_is_refused(self):
         first, second, _ = self.begin(3)

@@ -1,4 +1,5 @@
 // The cluster's part of CONFIG and ACL SAVE.
+#include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
@@ -34,8 +35,11 @@ void depend_on_membership_options(CommandContext& context) {
 
 void note_rewritten_options(Node& node) { cluster_of(node).file_edits().options_rewritten(); }
 
-void note_saved_users(Node& node) {
-  node.access().users().file_saved();
+void note_saved_users(Node& node, std::string_view text) {
+  Users& users = node.access().users();
+  const auto as_read = parse_user_file(text, node.options().values(), users.rule_context());
+  CHECK(as_read.ok()) << "ACL SAVE writes only what it can read back";
+  users.file_saved(*as_read);
   cluster_of(node).file_edits().look_at_user_file();
 }
 

@@ -35,7 +35,7 @@ void depend_on_membership_options(CommandContext& context);
 // After CONFIG REWRITE, whose changes are no edit of the file.
 void note_rewritten_options(Node& node);
 // The same after ACL SAVE.
-void note_saved_users(Node& node);
+void note_saved_users(Node& node, std::string_view text);
 // False, after the reply, if the file has an edit that is not in force yet.
 bool may_overwrite_file(CommandContext& context, bool of_users);
 

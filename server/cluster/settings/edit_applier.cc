@@ -48,6 +48,7 @@ class EditApplier {
     return base::concat(edits_.of_users ? "user " : "option ", name);
   }
   bool note_report(const std::string& name);
+  void note_file_is_current();
   // False: not now.
   bool change_users();
   bool change_options();
@@ -74,7 +75,10 @@ std::optional<peer::Edited> EditApplier::run() {
   if (!edits_.only_note && !(edits_.of_users ? change_users() : change_options())) {
     return std::nullopt;
   }
-  if (cluster_.version() >= peer::Edits::kSince && (node_.log().record_open() || is_member())) {
+  if (edits_.only_note) note_file_is_current();
+  const bool stores =
+      edits_.only_note ? reports_ != stored_reports_ : node_.log().record_open() || is_member();
+  if (cluster_.version() >= peer::Edits::kSince && stores) {
     const std::string bytes = pack_settings(reports_);
     node_.keys().change({.kind = storage::EffectKind::kSet,
                          .database = storage::kSystemDatabase,
@@ -114,6 +118,17 @@ bool EditApplier::note_report(const std::string& name) {
   row.insert(0, base::concat(target, report, row.empty() ? "" : "\n"));
   if (base::split(row, "\n").size() > kKeptEdits) row.resize(row.rfind('\n'));
   return true;
+}
+
+// The node's file has caught up with all edits so far, so its next edit repeats none of them.
+void EditApplier::note_file_is_current() {
+  const std::string node = base::concat(" ", from_.value(), ":");
+  for (auto& [name, row] : reports_) {
+    const size_t end_of_newest = std::min(row.find('\n'), row.size());
+    if (name.starts_with(row_name("")) && !row.empty() && row.find(node) > end_of_newest) {
+      row.insert(end_of_newest, base::concat(node, edits_.serial, ";"));
+    }
+  }
 }
 
 bool EditApplier::change_users() {

@@ -51,6 +51,31 @@ bool has_lost_its_users(Node& node, const SettingValues& before) {
          std::ranges::count(edited_names(before, users.of_files()), kDefaultUser) != 0;
 }
 
+std::string with_password(std::string_view rules, std::string_view requirepass) {
+  return User::from_stored(rules).with_own_password(requirepass).stored_text();
+}
+
+// Without its line, the default user would be open at every node that has no requirepass. And the
+// same line with `nopass` reads differently once requirepass is added or removed.
+bool keeps_default_user(Node& node, const SettingValues& before) {
+  const Options& options = node.options().values();
+  if (options.aclfile.empty()) {
+    return std::ranges::none_of(options.user_lines, [](const UserLine& line) {
+      return !line.words.empty() && line.words[0] == kDefaultUser;
+    });
+  }
+  const std::string& rules = node.access().users().of_files().find(kDefaultUser)->second;
+  const auto was = [noted = before.find(kDefaultUser), &before](const std::string& text) {
+    return noted != before.end() && noted->second == digest_of_setting(text);
+  };
+  if (options.requirepass.empty()) return was(with_password(rules, ""));
+  if (rules == User::unchanged_default().stored_text())
+    return node.cluster_interface().storage().has_peers();
+  User without_requirepass = User::from_stored(rules);
+  without_requirepass.follow_if_same("");
+  return was(without_requirepass.stored_text());
+}
+
 // Users whose rules differ from the last reading, though nobody has written new ones for them.
 void ignore_unedited_users(Node& node, const SettingValues& options_before,
                            const SettingValues& options_now, SettingValues& before) {
@@ -60,13 +85,7 @@ void ignore_unedited_users(Node& node, const SettingValues& options_before,
     const auto rules = users.of_files().find(name);
     if (rules != users.of_files().end()) before[name] = digest_of_setting(rules->second);
   };
-  // Without its line, the default user would be open at every node that has no requirepass.
-  const auto names_default = [](const UserLine& line) {
-    return !line.words.empty() && line.words[0] == kDefaultUser;
-  };
-  if (options.aclfile.empty() && std::ranges::none_of(options.user_lines, names_default)) {
-    ignore(std::string(kDefaultUser));
-  }
+  if (keeps_default_user(node, before)) ignore(std::string(kDefaultUser));
   // The same line gives other channels under another acl-pubsub-default.
   const std::string option = "acl-pubsub-default";
   if (std::ranges::count(edited_names(options_before, options_now), option) == 0) return;
@@ -160,9 +179,7 @@ void FileEdits::look_at_user_file() {
   const SettingsRead before = read_[slot_of(kKind)];
   note_as_read(kKind);
   save();
-  if (node_.cluster_status().members == 1 || before.digests == read_[slot_of(kKind)].digests) {
-    return;
-  }
+  if (node_.cluster_status().members == 1) return;
   pending_[slot_of(kKind)] =
       Pending{{/*of_users=*/true, before.serial, pack_settings(before.digests),
                pack_settings(of_files(kKind)), /*only_note=*/true}};
@@ -272,8 +289,12 @@ void FileEdits::options_rewritten() {
   }
   options_ = std::move(rewritten);
   if (!cluster_.started()) return;
+  const uint64_t serial = read_[slot_of(SettingKind::kOptions)].serial;
   note_as_read(SettingKind::kOptions);
   save();  // the node may stop before its next tick
+  if (node_.cluster_status().members == 1) return;
+  pending_[slot_of(SettingKind::kOptions)] =
+      Pending{{/*of_users=*/false, serial, "", "", /*only_note=*/true}};
 }
 
 std::vector<std::string> FileEdits::differences() const {
@@ -287,7 +308,6 @@ std::vector<std::string> FileEdits::differences() const {
   const std::string& password = node_.options().values().requirepass;
   const std::shared_ptr<Account> account = node_.access().users().find(kDefaultUser);
   if (!password.empty() && account != nullptr &&
-      account->stored_rules() != of_files(SettingKind::kUsers).at(account->name()) &&
       !account->user().accepts({Evidence::kPassword, hash_password(password)}, password)) {
     names.emplace_back("requirepass");
   }
@@ -297,10 +317,15 @@ std::vector<std::string> FileEdits::differences() const {
   for (const auto& [name, rules] : of_files(SettingKind::kUsers)) {
     const auto user = present.extract(name);
     const bool named = lists_all || rules != User::unchanged_default().stored_text();
-    if (named && (user.empty() || user.mapped() != rules)) names.push_back("user " + name);
+    const bool same =
+        !user.empty() && (user.mapped() == rules ||
+                          with_password(user.mapped(), password) == with_password(rules, password));
+    if (named && !same) names.push_back("user " + name);
   }
-  if (!lists_all) return names;
-  for (const auto& [name, rules] : present) names.push_back("user " + name);
+  const SettingValues& named_before = read_[slot_of(SettingKind::kUsers)].digests;
+  for (const auto& [name, rules] : present) {
+    if (lists_all || named_before.contains(name)) names.push_back("user " + name);
+  }
   return names;
 }
 

@@ -107,7 +107,7 @@ struct Edits {
   bool of_users = false;               // or else of options
   uint64_t serial = 0;                 // of the last reading
   std::string digests_before, values;  // see pack_settings
-  bool only_note = false;  // ACL LOAD or ACL SAVE has made file and cluster equal already
+  bool only_note = false;              // a command has made file and cluster equal already
 };
 
 // The leader's answer: the edits are settled once `record` is committed.

@@ -134,7 +134,7 @@ void acl_save_command(CommandContext& context) {
   absl::Status status = check_file_reads_back(context.node, text);
   if (status.ok()) status = storage::replace_file(context.node.host().file_system(), path, text);
   if (status.ok()) {
-    note_saved_users(context.node);
+    note_saved_users(context.node, text);
     return context.reply.ok();
   }
   context.reply.error(

@@ -47,7 +47,8 @@ class Users {
   [[nodiscard]] const UserRules& of_files() const { return of_files_; }
   // How often ACL LOAD or ACL SAVE has replaced those.
   [[nodiscard]] uint64_t file_updates() const { return file_updates_; }
-  void file_saved() { take_as_files(all()); }
+  // `as_read`: what the next start will find. There the default user has requirepass as its own.
+  void file_saved(UserRules as_read) { take_as_files(in_log() ? std::move(as_read) : all()); }
   // They count as read once the log has them.
   void file_is_loading(UserRules users) { loading_ = std::move(users); }
   // The files have changed these users, and the log has not yet.
