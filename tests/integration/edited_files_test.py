@@ -226,6 +226,12 @@ class Options(Files):
         self.restart(second, conf="maxmemory 50000000\n")
         self.expect_option("maxmemory", "50000000")
 
+    def test_every_node_shows_a_value_as_soon_as_it_is_set(self):
+        for node in self.begin(3, "heartbeat-ms 500\nelection-timeout-ms 1600\n"):
+            for quorum in ("all", "majority"):
+                admin(node, "CONFIG", "SET", "write-quorum", quorum)
+                self.expect_option("write-quorum", quorum)
+
     def test_an_edit_that_does_not_fit_the_cluster_is_refused(self):
         first, second, _ = self.begin(3)
         admin(first, "CONFIG", "SET", "election-timeout-ms", 600, "heartbeat-ms", 150)

@@ -253,6 +253,21 @@ bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& sessio
   return false;
 }
 
+// CONFIG should show, and write, what was just set through another node. It does not wait long
+// either.
+bool waits_for_current_options(Node& node, Session& session, const Command& command) {
+  if (!(command.flags & kShowsOptions) || !command.name.starts_with("config|")) return false;
+  Cluster& cluster = cluster_of(node);
+  ReadIndex& index = cluster.read_index();
+  if (session.multi.open || session.forwarding.commands != 0 || !index.started() ||
+      index.behind() || cluster.ready_link(cluster.leader()) == nullptr || index.ready(session) ||
+      read_waited_us(node, session) >= int64_t{2000} * cluster.membership().heartbeat_ms) {
+    return false;
+  }
+  index.ask(session);
+  return true;
+}
+
 // The leader's build is older than this one: it would answer that there is no newer version.
 bool leader_is_older(Node& node) {
   const PeerLink* link = cluster_of(node).ready_link(cluster_of(node).leader());
@@ -314,6 +329,7 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
     return route_of_read(node, session, command, arguments);
   }
   if (waits_for_answered_writes(node, forwarder, session, command)) return Route::kLater;
+  if (waits_for_current_options(node, session, command)) return Route::kLater;
   const bool writing = writes(session, command);
   // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
   if (writing && !changes_membership(command) && !of_scripts_or_options(session, command)) {
