@@ -10,7 +10,9 @@ void Standings::receive(NodeId from, const peer::Standing& standing) {
   const auto [known, first] = others_.try_emplace(from);
   if (!first && known->second.priority != standing.priority) chosen_term_ = storage::Term{0};
   if (known->second.chosen_term != standing.chosen_term) {
-    if (chosen_term_ == known->second.chosen_term) chosen_term_ = storage::Term{0};
+    // Once its term has begun, the choice outlasts a restart of the node that made it.
+    const bool in_force = cluster_.started() && leader_was_chosen();
+    if (!in_force && chosen_term_ == known->second.chosen_term) chosen_term_ = storage::Term{0};
     chosen_term_ = std::max(chosen_term_, standing.chosen_term);
   }
   known->second = standing;

@@ -15,7 +15,12 @@ class Standings {
  public:
   Standings(const ClusterView& cluster, ReplicaDriver& driver, const Options& options,
             const TurnClock& clock)
-      : cluster_(cluster), driver_(driver), options_(options), clock_(clock) {}
+      : cluster_(cluster),
+        driver_(driver),
+        options_(options),
+        clock_(clock),
+        own_{.priority = static_cast<uint32_t>(options.replica_priority),
+             .announced = options.replica_announced} {}
 
   void receive(storage::NodeId from, const peer::Standing& standing);
   // REQUIRES, for all others: the cluster has started.

@@ -40,6 +40,10 @@ TEST_F(ClusterPriorityTest, FailoverChoosesByPriorityAndHoldsUntilOneChanges) {
   run_ms(100);
   ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
   expect_lasting_leader(third);
+  kill(*leads);
+  set(*leads, "replica-priority", "1");
+  open(*leads);
+  expect_lasting_leader(third);
   set_priority(*third, "3");
   expect_lasting_leader(leads);
 }
