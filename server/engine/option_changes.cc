@@ -270,7 +270,14 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
   const auto new_secret = changes.own.find("cluster-secret");
   if (new_secret != changes.own.end() && new_secret->second != secret &&
       options.values().peers.size() > 1) {
-    changes.own.emplace("cluster-previous-secret", secret);
+    const std::string& previous = options.values().cluster_previous_secret;
+    if (changes.own.emplace("cluster-previous-secret", secret).second && !previous.empty() &&
+        previous != new_secret->second) {
+      return {
+          .error = config_set_failure(
+              "cluster-secret",
+              "other nodes may still need the previous secret: give cluster-previous-secret too")};
+    }
   }
   error = check_member_sockets(options, found, changes.own);
   if (!error.empty()) return {.error = std::move(error)};

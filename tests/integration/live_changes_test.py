@@ -84,6 +84,8 @@ class UnderLoad(Servers):
         self.issue_certificates()
         self.change(everywhere, "CONFIG", "SET", "tls-cert-file", str(self.root / "tls/node.crt"))
         self.change(members, "CONFIG", "SET", "cluster-secret", "new")
+        with self.assertRaisesRegex(Exception, "give cluster-previous-secret too"):
+            members[0].ask("CONFIG", "SET", "cluster-secret", "newer")
         self.change(members, "CONFIG", "SET", "cluster-previous-secret", "")
         self.change(everywhere, "CONFIG", "SET", "region-secret", "new",
                     "region-previous-secret", SECRET)

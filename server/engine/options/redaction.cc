@@ -1,5 +1,6 @@
 #include "server/engine/options/redaction.h"
 
+#include <algorithm>
 #include <span>
 
 #include "absl/strings/ascii.h"
@@ -23,13 +24,13 @@ void redact_hello(std::span<std::string_view> shown) {
 }
 
 void redact_config_set(std::span<std::string_view> shown) {
+  // A word is missing or too many, so any of them may be a secret.
+  if (shown.size() % 2 != 0) return std::fill(shown.begin() + 3, shown.end(), kRedacted);
   for (size_t i = 2; i + 1 < shown.size(); i += 2) {
     const Option* option = OptionTable::find(shown[i]);
-    const std::string name = base::lower(shown[i]);
-    // Also those of Redis that are no options here: tls-key-file-pass.
-    const bool of_redis = name.ends_with("auth") || name.ends_with("-pass");
-    const bool hidden =
-        option != nullptr ? option->secret || option->name == "masteruser" : of_redis;
+    // An unknown name may be a misspelt one.
+    const bool hidden = option != nullptr ? option->secret || option->name == "masteruser"
+                                          : !base::equal_ignoring_case(shown[i], "save");
     if (hidden) shown[i + 1] = kRedacted;
   }
 }
@@ -44,13 +45,19 @@ void redact_migrate(std::span<std::string_view> shown) {
   }
 }
 
+// The third word begins another command. ONCE refuses those with secrets, but is logged with them.
+bool wraps_a_command(std::span<const std::string_view> words) {
+  return base::equal_ignoring_case(words[0], "once") ||
+         (base::equal_ignoring_case(words[0], "command") &&
+          base::lower(words[1]).starts_with("getkeys"));
+}
+
 }  // namespace
 
 std::vector<std::string_view> redact(resp::Arguments arguments) {
   std::vector<std::string_view> all(arguments.begin(), arguments.end());
   std::span<std::string_view> shown = all;
-  // ONCE refuses the commands below, but is logged with them.
-  while (shown.size() > 2 && base::equal_ignoring_case(shown[0], "once")) shown = shown.subspan(2);
+  while (shown.size() > 2 && wraps_a_command(shown)) shown = shown.subspan(2);
   if (shown.empty()) return all;
   if (base::equal_ignoring_case(shown[0], "auth")) {
     for (size_t i = 1; i < shown.size(); ++i) shown[i] = kRedacted;

@@ -59,8 +59,9 @@ TEST_F(ShownSecrets, EveryCommandThatTakesAPasswordIsRedacted) {
        {"AUTH hush", "AUTH auth hush", "HELLO AUTH u hush", "HELLO 2 AUTH auth hush",
         "HELLO 2 SETNAME auth AUTH u hush", "HELLO 2 SETNAME AUTH u hush",
         "HELLO 2 AUTH u hush AUTH u hush", "MIGRATE h 1 auth 0 1 COPY AUTH hush",
-        "MIGRATE h 1 k 0 1 AUTH2 keys hush", "ACL SETUSER u >hush"}) {
-    for (const std::string_view wrapper : {"", "ONCE id ", "ACL DRYRUN u "}) {
+        "MIGRATE h 1 k 0 1 AUTH2 keys hush", "ACL SETUSER u >hush",
+        "CONFIG SET cluster_secret hush", "CONFIG SET maxmemory requirepass hush"}) {
+    for (const std::string_view wrapper : {"", "ONCE id ", "ACL DRYRUN u ", "COMMAND GETKEYS "}) {
       const std::string line = base::concat(wrapper, call);
       expect_marked_secret_redacted(base::split(line, " "));
     }
