@@ -76,6 +76,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is near its cgroup's memory limit, and may be killed"
 
+      - alert: KvorumBadCertificate
+        expr: kvorum_alarm{alarm="bad_certificate"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS files of {{ $labels.instance }} will fail at the next restart or link"
+
       # A long wait: files differ while a change is rolled out.
       - alert: KvorumSettingsDiffer
         expr: kvorum_alarm{alarm="settings_differ"} == 1

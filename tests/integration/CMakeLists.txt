@@ -102,7 +102,7 @@ foreach(test IN ITEMS ${operating_tests}
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members dump.Standalone dump.Members edited_files.Users
                       edited_files.Options live_changes.UnderLoad live_changes.ByRestarts
-                      ${source_tests})
+                      live_changes.BadCertificate ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
                                 ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})

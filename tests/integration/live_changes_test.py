@@ -3,6 +3,7 @@ program."""
 
 import contextlib
 import dataclasses
+import http.client
 import ssl
 import subprocess
 import threading
@@ -10,9 +11,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lost_records_test import SERVER, Servers, wait_for
+from lost_records_test import SERVER, Region, Servers, wait_for
 
 from harness.regions import SECRET, Regions, value_of  # isort: skip
+from harness.servers import free_port  # isort: skip
 
 CERTIFICATES = Path(__file__).resolve().parents[2] / "scripts/certificates"
 
@@ -96,6 +98,33 @@ class UnderLoad(Servers):
         members[0].stop()
         members[0].start()
         wait_for(lambda: "wrong cluster secret" in members[0].log(), "the old one is refused")
+
+
+class BadCertificate(Servers):
+    def test_another_authority_and_a_broken_file_raise_the_alarm(self):
+        own, other, port = self.root / "own", self.root / "other", free_port()
+        for folder in (own, other):
+            subprocess.run([CERTIFICATES, "--dir", folder], check=True, capture_output=True)
+        node = self.node("a")
+        Region("pair", [node, self.node("b")])
+        node.command += (f"--tls-cert-file {own}/node.crt --tls-key-file {own}/node.key"
+                         f" --tls-ca-cert-file {own}/ca.crt --tls-replication yes"
+                         f" --metrics-port {port}").split()
+        node.start()
+
+        def alarm_is(value):
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+                connection.request("GET", "/metrics")
+                return b'"bad_certificate"} %d' % value in connection.getresponse().read()
+
+        wait_for(lambda: alarm_is(0), "it has started")
+        for folder, raised in ((other, 1), (own, 0)):
+            node.ask("CONFIG", "SET", "tls-cert-file", f"{folder}/node.crt",
+                     "tls-key-file", f"{folder}/node.key")
+            wait_for(lambda: alarm_is(raised), f"the alarm is {raised}")
+        (own / "node.crt").write_text("broken")
+        wait_for(lambda: alarm_is(1), "the failed reload shows")
+        self.assertEqual(node.log().count("own authorities refuse"), 1)
 
 
 class ByRestarts(unittest.TestCase):

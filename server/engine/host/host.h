@@ -48,6 +48,7 @@ struct TlsFigures {
   // Of a file with several certificates, the one that expires first.
   CertificateFigures server, client, authority;
   bool reload_failed = false;  // the files on disk are not those in use
+  bool untrusted = false;      // nodes with the same authorities would refuse this one
   // Of accepted connections.
   uint64_t handshakes_pending = 0, handshakes_completed = 0, handshakes_failed = 0;
 };

@@ -102,7 +102,7 @@ std::optional<int64_t> staleness_us(Node& node) {
   return std::max<int64_t>(0, node.clock().monotonic_us() - current_us);
 }
 
-std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
+std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const NodeWatch& watch,
                                    const FailureWatch::Findings& found,
                                    const std::vector<MemberSample>& members) {
   const Cluster& cluster = cluster_of(node);
@@ -139,6 +139,9 @@ std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
        member && node.options().values().maxmemory != 0 && node.eviction().out_of_memory()},
       {"settings_differ", "This node's files differ from the users or options in force.",
        member && !cluster_of(node).file_edits().differences().empty()},
+      {"bad_certificate",
+       "The TLS files cannot be loaded, or this node's authorities refuse its certificate.",
+       tls.reload_failed || tls.untrusted},
       {"alarm_logged", "The log has a line that begins with ALARM, from the last five minutes.",
        watch.alarm_logged()},
   };

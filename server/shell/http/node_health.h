@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/host/host.h"
 #include "server/shell/http/failure_watch.h"
 #include "server/shell/http/sample.h"
 
@@ -27,7 +28,7 @@ std::optional<int64_t> staleness_us(Node& node);
 std::optional<bool> source_link_is_up(Node& node);
 
 // All that there are, raised or not. `members`: as this node sees them.
-std::vector<AlarmSample> alarms_of(Node& node, const NodeWatch& watch,
+std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const NodeWatch& watch,
                                    const FailureWatch::Findings& found,
                                    const std::vector<MemberSample>& members);
 

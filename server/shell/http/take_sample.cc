@@ -312,7 +312,7 @@ Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findi
   out.commits = watch.commits();
   out.fsyncs = watch.fsyncs();
   out.members = sampled_members(node);
-  out.alarms = alarms_of(node, watch, found, out.members);
+  out.alarms = alarms_of(node, process.tls, watch, found, out.members);
   for (const AlarmSample& alarm : out.alarms) {
     out.add("kvorum_alarm", alarm.raised, "1 while the alarm is raised.",
             {{"alarm", std::string(alarm.name)}});

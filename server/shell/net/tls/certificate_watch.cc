@@ -73,6 +73,13 @@ void CertificateWatch::use(Loaded loaded) {
   const CertificateFigures& own = current_.contexts->accepting.figures;
   host_.log(LogLevel::kInfo, base::concat("TLS certificates loaded: serial ", own.serial,
                                           " is valid until ", utc_text(own.expires_at_s)));
+  if (!current_.contexts->distrust.empty()) {
+    host_.log(
+        LogLevel::kWarning,
+        base::concat(
+            "this node's own authorities refuse its certificate, and so may the other nodes: ",
+            current_.contexts->distrust));
+  }
   warn_of_expiry();
 }
 
@@ -153,6 +160,7 @@ TlsFigures CertificateWatch::figures() const {
   figures.server = contexts->accepting.figures;
   if (!current_.options->tls_client_cert_file.empty()) figures.client = contexts->dialling.figures;
   figures.authority = contexts->authority;
+  figures.untrusted = !contexts->distrust.empty();
   figures.reload_failed = !error_.empty();
   return figures;
 }

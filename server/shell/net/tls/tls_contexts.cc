@@ -221,6 +221,23 @@ absl::Status set_up_dialling(TlsContexts::Side& side, const Options& options, in
   return absl::OkStatus();
 }
 
+// Empty if the node's own authorities accept its certificate. Dates have their own warnings.
+std::string_view why_untrusted(const TlsContexts::Side& side) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(side.context.get(), &chain);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
+                                                                              X509_STORE_CTX_free);
+  CHECK(check != nullptr);
+  CHECK_EQ(X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(side.context.get()),
+                               side.certificate, chain),
+           1);
+  X509_STORE_CTX_set_flags(check.get(),
+                           X509_V_FLAG_NO_CHECK_TIME |
+                               X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(side.context.get())));
+  if (X509_verify_cert(check.get()) == 1) return {};
+  return X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()));
+}
+
 absl::Status fill_tls_contexts(TlsContexts& contexts, const Options& options, int64_t unix_s) {
   const absl::StatusOr<CertificateList> authorities = read_authorities(options);
   if (!authorities.ok()) return authorities.status();
@@ -254,6 +271,10 @@ absl::StatusOr<std::shared_ptr<const TlsContexts>> load_tls_contexts(const Optio
   }
   auto contexts = std::make_shared<TlsContexts>();
   const absl::Status status = fill_tls_contexts(*contexts, options, unix_s);
+  if (status.ok() && dials_with_tls(options) && options.peers.size() > 1) {
+    contexts->distrust = why_untrusted(contexts->accepting);
+    if (contexts->distrust.empty()) contexts->distrust = why_untrusted(contexts->dialling);
+  }
   ERR_clear_error();
   if (!status.ok()) return status;
   return std::shared_ptr<const TlsContexts>(std::move(contexts));

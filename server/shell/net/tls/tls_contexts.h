@@ -35,6 +35,8 @@ struct TlsContexts {
   Side accepting, dialling;
   CertificateFigures authority;
   bool verifies_peer_name = true;
+  // Why nodes with the same authorities would refuse this one; a static text, or empty.
+  std::string_view distrust;
 };
 
 // Null if the options ask for no TLS and lack a file that it would need: CONFIG SET may give the
