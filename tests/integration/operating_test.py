@@ -7,10 +7,52 @@ import ssl
 import subprocess
 import unittest
 
-from migration_fixture import ROOT, MigrationTest, Refused, free_port, wait_for
+from migration_fixture import ROOT, MigrationTest, Refused, as_map, free_port, value_of, wait_for
+
+
+# For the commands that wait or listen, if a row of "k" is no valid call.
+WAITING_CALLS = {
+    "blpop": "k 0", "brpop": "k 0", "brpoplpush": "k to 0", "blmove": "k to LEFT LEFT 0",
+    "blmpop": "0 1 k LEFT", "bzpopmin": "z 0", "bzpopmax": "z 0", "bzmpop": "0 1 z MIN",
+    "xread": "BLOCK 0 STREAMS s $", "xreadgroup": "GROUP g c BLOCK 0 STREAMS s >",
+    "changes": "NOW BLOCK 0", "psync": "? -1", "client|tracking": "ON BCAST",
+    "wait": "0 0", "waitaof": "0 0 0", "member|upgrade": "", "region|wait": "0 0",
+}
 
 
 class Withdrawal(MigrationTest):
+    def test_no_command_of_the_table_shows_anything_after_its_withdrawal(self):
+        node = self.node("--fsync", "never")
+        rows = [row for each in node.ask("COMMAND") for row in each[9] or [each]]
+        self.assertGreater(len(rows), 300)
+        for name, arity, flags, *_ in rows:
+            if b"no_auth" not in flags and name != b"shutdown":
+                with self.subTest(name):
+                    self.assertTrue(b"blocking" not in flags or name.decode() in WAITING_CALLS)
+                    self.check_withdrawal(node, name.decode(), abs(arity))
+
+    def check_withdrawal(self, node, name, length):
+        call = name.split("|") + WAITING_CALLS.get(name, "").split()
+        line = " ".join(call + ["k"] * (length - len(call))).encode() + b"\r\n"
+        node.ask_all(["FLUSHALL"], "ACL SETUSER u on nopass ~* &* +@all".split(),
+                     "XGROUP CREATE s g $ MKSTREAM".split())
+        with contextlib.closing(node.endpoint.connect()) as connection:
+            own_id = as_map(value_of(connection.command("HELLO", 3, "AUTH", "u", "any")))["id"]
+            connection.send_raw(line)
+            wait_for(lambda: b"cmd=hello" not in node.ask("CLIENT", "LIST", "ID", own_id), "it ran")
+            news = ("DEL k", "RPUSH k hush", "ZADD z 1 hush", "XADD s * f hush", "SET hush 1",
+                    "PUBLISH k hush", "SPUBLISH k hush")
+            node.ask_all(["ACL", "SETUSER", "u", f"-{name}"], *map(str.split, news))
+            connection.send_raw(line + b"QUIT\r\n")
+            received = b""
+            with contextlib.suppress(ConnectionResetError):
+                while more := connection._socket.recv(1 << 16):
+                    received += more
+        if not name.startswith(("slowlog", "commandlog")):  # they show those of earlier rounds
+            self.assertNotIn(b"hush", received)
+        if received.endswith(b"+OK\r\n") and received != b"+OK\r\n":  # it was not closed
+            self.assertIn(b"NOPERM", received)
+
     def test_what_a_command_has_begun_ends_with_its_right(self):
         node = self.node()
         for call in (b"SYNC", b"PSYNC ? -1", b"MONITOR", b"CLIENT TRACKING ON BCAST",
@@ -55,6 +97,14 @@ class ErrorCodes(MigrationTest):
 
 
 class Rules(MigrationTest):
+    def test_the_manual_gives_a_sentinel_client_the_channels_of_go_redis(self):
+        page = next(ROOT.glob("docs/**/sentinel.md")).read_text()
+        (rules,) = [block for block in page.split("```")[1::2] if "&+switch-master" in block]
+        node = self.node()
+        node.ask("ACL", "SETUSER", "u", *rules.split())
+        self.assertEqual(node.ask("ACL", "DRYRUN", "u", "SUBSCRIBE", "+switch-master",
+                                  "+replica-reconf-done"), b"OK")
+
     def test_names_of_other_servers_are_accepted_and_typos_are_not(self):
         node = self.node()
         for name in [*self.peer().ask("COMMAND", "LIST"), b"arcount", b"clusterscan", b"@array"]:
@@ -130,6 +180,51 @@ class SlowSyncs(MigrationTest):
             cluster.start()
         for cluster in clusters:
             wait_for(lambda: cluster.ask("SET", "k", "v"), f"{cluster.name} takes writes")
+
+
+class AtAnyNode(MigrationTest):
+    def test_each_order_has_its_effect_or_says_why_not(self):
+        cluster = self.cluster(3)
+        for at_leader in (True, False):
+            leader = cluster.leader()
+            asked = next(node for node in cluster.nodes if (node is leader) == at_leader)
+            with self.subTest(at_leader=at_leader):
+                self.check_members(cluster, asked)
+                self.check_leadership(cluster, asked)
+
+    def check_members(self, cluster, asked):
+        first, second = (f"127.0.0.1:{free_port()}" for _ in range(2))
+        for order, shown in ((f"ADD 4 {first} LEARNER", [(first, b"none")]),
+                             (f"MOVE 4 {second}", [(second, b"none")]),
+                             ("PROMOTE 4", [(second, b"under-way")]),
+                             ("REMOVE 4", []), ("UPGRADE", [])):
+            self.assertEqual(asked.ask("MEMBER", *order.split()), b"OK")
+            for node in cluster.nodes:
+                self.assertEqual([(each["address"].decode(), each["promotion"])
+                                  for each in map(as_map, node.ask("MEMBER", "LIST")[3:])], shown)
+        for order, cause in ((f"MEMBER ADD 1 {first}", "member already"),
+                             (f"MEMBER ADD 4 127.0.0.1:{asked.port}", "has the address"),
+                             (f"MEMBER MOVE 4 {first}", "not a member"),
+                             ("MEMBER PROMOTE 1", "voter already"),
+                             ("MEMBER REMOVE 4", "not a member"),
+                             ("CONFIG SET write-quorum 4", "never be reached"),
+                             ("CONFIG SET cluster-id other", "immutable"),
+                             ("FAILOVER ABORT", "No failover in progress")):
+            with self.assertRaisesRegex(Refused, cause):
+                asked.ask(*order.split())
+
+    def check_leadership(self, cluster, asked):
+        leader = cluster.leader()
+        target = next(node for node in cluster.nodes if node not in (asked, leader))
+        if asked is not leader:
+            self.assertTrue(asked.ask("REPLICAOF", "localhost", leader.port).startswith(b"OK"))
+            with self.assertRaisesRegex(Refused, "replica"):
+                asked.ask("FAILOVER")
+        for order, chosen in ((["REPLICAOF", "NO", "ONE"], asked),
+                              (["FAILOVER", "TO", "127.0.0.1", target.port], target)):
+            self.assertEqual(asked.ask(*order), b"OK")
+            wait_for(lambda: cluster.leader() is chosen, f"{chosen.name} leads")
+            asked.ask_all(["CLIENT", "QUORUM", "ALL"], ["INCR", "n"])
 
 
 if __name__ == "__main__":

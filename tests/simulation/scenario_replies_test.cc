@@ -310,5 +310,17 @@ TEST_F(ScenarioRepliesTest, LostWriteHasNoCopies) {
   EXPECT_EQ(client.ask({"WAIT", "2", "1000"}), "0");
 }
 
+TEST_F(ScenarioRepliesTest, WaitAofCountsOnlyFollowersThatHaveSynced) {
+  for (int i = 0; i < 2; ++i) story.node(story.follower(i)).set_option("fsync", "never");
+  ScenarioClient client = story.client(leader);
+  ASSERT_EQ(client.ask({"SET", "k", "v"}), "OK");
+  story.run_ms(100);
+  const storage::Lsn lsn = story.node(leader).node()->log().last().lsn;
+  client.ask({"WAITAOF", "1", "2", "1000"});
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_GE(story.node(story.follower(i)).node()->log().wal().synced().lsn, lsn);
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

@@ -1,4 +1,5 @@
 // CHANGES: the change stream (docs/changes.md). Each node answers from its own log.
+#include <array>
 #include <functional>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/engine/arguments.h"
 #include "server/engine/refusals.h"
+#include "server/engine/rights.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 
@@ -61,7 +63,16 @@ void wait_for_changes(CommandContext& context, const ChangesArguments& given,
   if (timeout_ms != 0 && timeout_ms < INT64_MAX / 2000) {
     blocked->deadline_us = node.clock().monotonic_us() + 1000 * timeout_ms;
   }
-  blocked->try_finish = std::move(finish);
+  // Without its right the consumer would be shown nothing, and its position would pass the changes.
+  blocked->try_finish = [&node, &command = context.command,
+                         first = std::string(context.arguments[1]),
+                         finish = std::move(finish)](Session& session) {
+    const std::array<std::string_view, 2> call = {command.name, first};
+    const std::string error = check_rights(node, session, command, call);
+    if (error.empty()) return finish(session);
+    session.writer().error(error);
+    return true;
+  };
   blocked->on_timeout = std::move(on_timeout);
   node.waits().block(context.session, std::move(blocked));
 }
