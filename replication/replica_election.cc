@@ -19,10 +19,9 @@ constexpr Position kUnknownClaim{storage::Term::max(), storage::Lsn::max()};
 // If many terms in a row end without a leader, the votes may take longer than the timeout. Only a
 // leader could raise that option, so each further term lasts longer.
 int64_t timeout_factor(storage::Term term, Position last) {
-  constexpr uint64_t kUsualTerms = 4, kMostFactor = 10;
+  constexpr uint64_t kUsualTerms = 5, kMaxFactor = 10;
   const uint64_t failed = term.value() - std::min(term, last.term).value();
-  return static_cast<int64_t>(std::clamp(failed, kUsualTerms + 1, kUsualTerms + kMostFactor) -
-                              kUsualTerms);
+  return static_cast<int64_t>(std::min(1 + failed - std::min(failed, kUsualTerms), kMaxFactor));
 }
 
 }  // namespace

@@ -88,7 +88,9 @@ int Server::run(absl::Status& status) {
   std::signal(SIGXFSZ, SIG_IGN);
   std::signal(SIGUSR2, SIG_IGN);
   ignore_reload_signals();
-  follow_oom_options();
+  if (const absl::Status set = oom_score_.follow(options()); !set.ok()) {
+    log(LogLevel::kWarning, base::concat("oom-score-adj: ", set.message()));
+  }
   status = thread_choice_.find_default();
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
   for (const char* name : kLaneNames) lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
@@ -540,13 +542,8 @@ ProcessFigures Server::process_figures() {
   return figures;
 }
 
-void Server::follow_oom_options() {
-  const absl::Status status = oom_score_.follow(options());
-  if (!status.ok()) log(LogLevel::kWarning, base::concat("oom-score-adj: ", status.message()));
-}
-
 void Server::options_changed() {
-  follow_oom_options();
+  oom_score_.follow(options()).IgnoreError();  // CONFIG SET or the start has reported it
   look_at_open_files();
   peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
   for (DialledSockets* sockets : {&regions_, &migration_}) sockets->follow_options();

@@ -130,7 +130,6 @@ class Server : public SystemHost {
   void drain_output();
   void handle_signal(int number);
   void stop_for(int signal);
-  void follow_oom_options();
   void close_everything();
   std::vector<std::pair<uint64_t, Session*>> all_sessions() const;
 

@@ -66,7 +66,7 @@ absl::Status WriteJob::write_frames() {
   if (clean_stop_) {
     stop_frame_.assign(kFrameHeaderBytes, '\0');
     add_small_frame(FrameKind::kCleanStop, last_, stop_frame_, at);
-  } else if (sync_ || sync_follows_) {  // the marker has to be the last frame
+  } else if (sync_ || sync_follows_) {  // no padding after the marker, which must be last
     add_padding(at);
   }
   return write_pieces();

@@ -253,12 +253,13 @@ bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& sessio
   return false;
 }
 
-// CONFIG should show, and write, what was just set through another node. It does not wait long
-// either.
+// CONFIG GET and REWRITE wait up to two heartbeats for changes made through other nodes. Their
+// route is kLater, as kIndexed would not wake them at that limit.
 bool waits_for_current_options(Node& node, Session& session, const Command& command) {
   if (!(command.flags & kShowsOptions) || !command.name.starts_with("config|")) return false;
   Cluster& cluster = cluster_of(node);
   ReadIndex& index = cluster.read_index();
+  if (cluster.busy_nodes().leader_is_busy()) return false;
   if (session.multi.open || session.forwarding.commands != 0 || !index.started() ||
       index.behind() || cluster.ready_link(cluster.leader()) == nullptr || index.ready(session) ||
       read_waited_us(node, session) >= int64_t{2000} * cluster.membership().heartbeat_ms) {

@@ -69,8 +69,10 @@ bool keeps_default_user(Node& node, const SettingValues& before) {
     return noted != before.end() && noted->second == digest_of_setting(text);
   };
   if (options.requirepass.empty()) return was(with_password(rules, ""));
-  if (rules == User::unchanged_default().stored_text())
-    return node.cluster_interface().storage().has_peers();
+  if (rules == User::unchanged_default().stored_text()) {
+    const bool was_open = was(with_password(rules, ""));
+    return node.cluster_interface().storage().has_peers() && !was_open;
+  }
   User without_requirepass = User::from_stored(rules);
   without_requirepass.follow_if_same("");
   return was(without_requirepass.stored_text());
@@ -292,7 +294,10 @@ void FileEdits::options_rewritten() {
   const uint64_t serial = read_[slot_of(SettingKind::kOptions)].serial;
   note_as_read(SettingKind::kOptions);
   save();  // the node may stop before its next tick
-  if (node_.cluster_status().members == 1) return;
+  // A node that is cut off, or whose flags say something else, has not caught up with all edits.
+  const bool linked = cluster_.leads() || cluster_.ready_link(cluster_.leader()) != nullptr;
+  if (node_.cluster_status().members == 1 || !linked || options_ != named_cluster_options(table))
+    return;
   pending_[slot_of(SettingKind::kOptions)] =
       Pending{{/*of_users=*/false, serial, "", "", /*only_note=*/true}};
 }

@@ -361,7 +361,7 @@ std::vector<Row> log_rows() {
         "Rotated log files to keep."},
        &Options::log_rotate_files},
       {{"log", "syslog-enabled", "", kBoolean, true, false, 0, 1, "",
-        "Send the log to syslog too."},
+        "Send the log to syslog too; if that blocks, the log file waits as well."},
        &Options::syslog_enabled},
       {{"log", "syslog-ident", "", kString, true, false, 0, 0, "",
         "Name of the program in syslog."},

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "server/engine/options/options.h"
+#include "server/engine/options/without_meaning.h"
 
 namespace kvorum::server {
 namespace {
@@ -23,6 +24,12 @@ void redact_hello(std::span<std::string_view> shown) {
   }
 }
 
+// Of Redis's names that are no option here.
+bool is_harmless_directive(std::string_view name) {
+  return name == "save" || name == "client-output-buffer-limit" || name.starts_with("auto-aof-") ||
+         std::ranges::count(directives_without_meaning(), name) != 0;
+}
+
 void redact_config_set(std::span<std::string_view> shown) {
   // A word is missing or too many, so any of them may be a secret.
   if (shown.size() % 2 != 0) return std::fill(shown.begin() + 3, shown.end(), kRedacted);
@@ -30,7 +37,7 @@ void redact_config_set(std::span<std::string_view> shown) {
     const Option* option = OptionTable::find(shown[i]);
     // An unknown name may be a misspelt one.
     const bool hidden = option != nullptr ? option->secret || option->name == "masteruser"
-                                          : !base::equal_ignoring_case(shown[i], "save");
+                                          : !is_harmless_directive(base::lower(shown[i]));
     if (hidden) shown[i + 1] = kRedacted;
   }
 }

@@ -10,7 +10,7 @@ namespace kvorum::server {
 // Released builds ignored this option, whatever its value. So a bad value must not stop the start.
 [[nodiscard]] bool was_ignored_by_releases(std::string_view name);
 
-// Not asked of options whose type is a list.
+// True if the directive takes several words, though its type is not a list.
 [[nodiscard]] bool takes_several_values(std::string_view name);
 
 struct Unsupported {

@@ -47,7 +47,7 @@ class FailureWatch {
   Node& node_;
   std::string cgroup_root_;
   Findings findings_;
-  int64_t write_id_ = 0;  // RecordLog::write_started_us() at the last tick
+  int64_t write_id_ = 0;  // RecordLog::disk_busy_since_us() at the last tick
   // Times are TurnClock::patience_us(): a long command is no fault of the disk or of a reader.
   int64_t write_seen_us_ = 0, next_look_us_ = 0;
   std::deque<CommitMark> marks_;  // oldest first
