@@ -173,6 +173,15 @@ class Users(Files):
         self.restart(first, acl=USERS.replace(">old", ">new"))
         self.assertFalse(accepts(second))
 
+    def test_removing_an_open_default_line_puts_requirepass_in_force(self):
+        first, _, _ = self.begin(3, "requirepass d\n")
+        self.restart(first, acl=USERS + "user default on >old ~* &* +@all\n")
+        self.restart(first, acl=USERS + "user default on nopass ~* &* +@all\n")
+        self.assertTrue(accepts(first))
+        self.restart(first, acl=USERS)
+        for node in self.nodes:
+            self.assertEqual([accepts(node), accepts(node, "d")], [False, True])
+
     def test_an_edit_after_a_load_is_new_though_another_node_made_it_before(self):
         first, second, _ = self.begin(3)
         self.restart(first, acl=EDITED)
