@@ -1,9 +1,11 @@
 #include "server/regions/core/regions.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/arguments.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/named_keys.h"
@@ -34,6 +36,18 @@ bool is_about_data(const Session& session, const Command& command) {
   if (!(command.flags & kExec)) return is_about_data(command);
   return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
                      [](const QueuedCommand& each) { return is_about_data(*each.command); });
+}
+
+// Its effect does not depend on what its keys hold, or on whether they have expired.
+bool overwrites_blindly(const Command& command, resp::Arguments arguments) {
+  if (command.name == "set") {
+    const auto is_option = [&](std::string_view word) { return is_word(arguments[3], word); };
+    constexpr std::array<std::string_view, 4> kExpiries = {"EX", "PX", "EXAT", "PXAT"};
+    return arguments.size() == 3 ||
+           (arguments.size() == 5 && std::ranges::any_of(kExpiries, is_option));
+  }
+  constexpr std::array<std::string_view, 5> kNames = {"del", "unlink", "setex", "psetex", "mset"};
+  return std::ranges::count(kNames, command.name) > 0;
 }
 
 }  // namespace
@@ -251,15 +265,19 @@ std::string_view Regions::refusal_of_any_write() {
   return {};
 }
 
-// A follower sends commands on such keys to the leader. To delete one is right at any time.
+// A follower sends commands on such keys to the leader. After a short stop reads go by the clock,
+// which hides a key only here; a write would drop its contents in all regions.
 bool Regions::names_doubted_key(const Session& session, const Command& command,
                                 resp::Arguments arguments) const {
   if (!node_.log().leading() && !node_.cluster_status().only_voter) return false;
-  if (command.name == "del" || command.name == "unlink") return false;
+  if (overwrites_blindly(command, arguments)) return false;
+  const bool writes_shared = (command.flags & kWrite) && !(command.flags & kScript) &&
+                             node_.region_status().is_shared(session.database);
   bool doubted = false;
   for_each_key(command, arguments, [&](std::string_view key) {
     const storage::Entry* const entry = node_.keyspace().find(session.database, key);
-    doubted |= entry != nullptr && node_.keys().expiry().doubted(*entry);
+    doubted |= entry != nullptr && (node_.keys().expiry().doubted(*entry) ||
+                                    (writes_shared && time_.may_live_elsewhere(*entry)));
   });
   return doubted;
 }
@@ -268,19 +286,17 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
                                   resp::Arguments arguments) {
   if (!is_about_data(session, outer)) return {};
   if (!refusals_.of_all_keys().empty()) return refusals_.of_all_keys();
-  if (time_.in_doubt() && names_doubted_key(session, outer, arguments)) {
+  const Invocation inner = outer.flags & kGivesRequestId
+                               ? without_request_id(node_.commands(), session, {outer, arguments})
+                               : Invocation{outer, arguments};
+  const Command& command = inner.command;
+  if (&command != &outer && is_retry(node_.keyspace(), session, {outer, arguments})) return {};
+  if (time_.unconfirmed() && names_doubted_key(session, command, inner.arguments)) {
     return "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
            "confirmed its clock since it started";
   }
   // What a transaction or a script contains is asked about when it runs.
-  const Command& command =
-      outer.flags & kGivesRequestId
-          ? without_request_id(node_.commands(), session, {outer, arguments}).command
-          : outer;
-  if (!(command.flags & kWrite) || (command.flags & (kScript | kGivesRequestId)) ||
-      (&command != &outer && is_retry(node_.keyspace(), session, {outer, arguments}))) {
-    return {};
-  }
+  if (!(command.flags & kWrite) || (command.flags & (kScript | kGivesRequestId))) return {};
   if (has_keys(command)) {
     const std::string_view refusal = node_.region_status().is_shared(session.database)
                                          ? refusal_in_shared_database(command)
@@ -302,7 +318,7 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
   using Kind = Placement::Kind;
   if (!is_about_data(session, command)) return {};
   if (!table_.has_value()) return place_without_table(session, command);
-  if (time_.in_doubt() && leader() != nullptr && leader_->awaits_first_links()) {
+  if (time_.unconfirmed() && leader() != nullptr && leader_->awaits_first_links()) {
     return {Kind::kRetryLater};
   }
   if (const std::string_view error = refusal(session, command, arguments); !error.empty()) {

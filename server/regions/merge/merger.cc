@@ -88,7 +88,7 @@ bool Merger::change(SharedChange change) {
   change.seen_expiry_ms = entry == nullptr || due ? 0 : entry->expiry_ms();
   if (due && !storage::frees_key(change.kind)) {
     node_.publications().notify('x', "expired", change.effect.key, database);
-    // While the clock is in doubt the record has an earlier time, by which no replay drops the key.
+    // With an unconfirmed clock the record has an earlier time, by which no replay drops the key.
     if (!entry->expires_by(static_cast<int64_t>(node_.log().time_ms()))) {
       Merger::change({.kind = ChangeKind::kDeleteIfDue,
                       .effect = {.kind = storage::EffectKind::kSetExpiry,

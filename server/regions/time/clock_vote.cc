@@ -13,7 +13,7 @@ constexpr int64_t kReadingLastsUs = 10'000'000;
 
 void ClockVote::remember(int64_t monotonic_us, int64_t time_us) {
   floor_ = time_us - monotonic_us;
-  agreed_ = false;
+  basis_ = Basis::kNone;
 }
 
 void ClockVote::hear(storage::RegionId region, int64_t asked_us, int64_t answered_us,
@@ -28,26 +28,24 @@ void ClockVote::hear(storage::RegionId region, int64_t asked_us, int64_t answere
 }
 
 void ClockVote::read(int64_t monotonic_us, int64_t own_us, bool alone) {
+  const bool was_overruled = agreed() && !own_agrees_with(now_);
   monotonic_us_ = monotonic_us;
   own_ = own_us - monotonic_us;
   absl::erase_if(readings_, [monotonic_us](const auto& each) {
     return monotonic_us - each.second.heard_us > kReadingLastsUs;
   });
-  if (alone) return agree_on(own_);
-  if (follow_majority() || keep_agreed_time()) return;
-  agreed_ = false;
-  if (follow_agreed_region() || follow_earliest_possible()) return;
-  // Only the log and the own clock are left. Which of them is wrong, or how long this node was
-  // down, cannot be told.
-  const int64_t floor = floor_.value_or(own_);
-  if (floor_.has_value() && Clock{own_, own_}.agrees_with({floor, floor})) return agree_on(own_);
-  now_ = std::max(own_, floor);
-  earliest_ = std::min(own_, floor);
+  if (alone) {
+    // Removing the last other region does not make a wrong clock right.
+    if (!was_overruled || own_agrees_with(now_)) agree_on(own_);
+    return;
+  }
+  if (follow_majority() || (confirmed() && keep_agreed_time()) || follow_agreed_region()) return;
+  if (basis_ != Basis::kBelieved || !keep_agreed_time()) judge_by_log();
 }
 
-void ClockVote::agree_on(int64_t offset) {
-  floor_ = now_ = earliest_ = offset;
-  agreed_ = true;
+void ClockVote::agree_on(int64_t offset, Basis basis) {
+  floor_ = now_ = earliest_ = settled_ = offset;
+  basis_ = basis;
 }
 
 bool ClockVote::has_majority(const Clock& clock) const {
@@ -71,14 +69,14 @@ bool ClockVote::follow_majority() {
   return chosen != nullptr;
 }
 
-// A clock that has jumped away from the agreed time is the wrong one.
+// A clock that has moved away from the agreed time is the wrong one. It is compared with settled_,
+// so that small steps do not add up.
 bool ClockVote::keep_agreed_time() {
-  if (!agreed_) return false;
-  const Clock kept{now_, now_};
-  if (kept.agrees_with({own_, own_})) {
-    agree_on(own_);
+  if (own_agrees_with(settled_)) {
+    floor_ = now_ = earliest_ = own_;
     return true;
   }
+  const Clock kept{now_, now_};
   return readings_.empty() ||
          std::any_of(readings_.begin(), readings_.end(), [&kept](const auto& each) {
            const Reading& reading = each.second;
@@ -98,18 +96,25 @@ bool ClockVote::follow_agreed_region() {
   return chosen != nullptr;
 }
 
-// A clock that is behind the log is wrong. Of the others the earliest counts, as a key that lives
-// too long does less harm than one that expires early.
-bool ClockVote::follow_earliest_possible() {
+// A clock that is behind the log is wrong. If two others disagree, either may be right: each region
+// sets expiries by its own, and only the earlier one is certain to have passed.
+void ClockVote::judge_by_log() {
   const auto possible = [this](int64_t most) { return !floor_ || most + kToleranceUs >= *floor_; };
-  std::optional<int64_t> earliest;
+  std::optional<int64_t> other;
   for (const auto& [region, reading] : readings_) {
     if (!possible(reading.clock.most)) continue;
-    earliest = std::min(earliest.value_or(INT64_MAX), reading.clock.least);
+    other = std::min(other.value_or(INT64_MAX), reading.clock.least);
   }
-  if (!earliest.has_value()) return false;
-  agree_on(possible(own_) ? std::min(own_, *earliest) : *earliest);
-  return true;
+  if (other.has_value()) {
+    if (!possible(own_)) return agree_on(*other);
+    floor_ = std::max(floor_.value_or(INT64_MIN), std::min(own_, *other));
+  }
+  // Which of the log and the own clock is wrong, or how long this node was down, cannot be told.
+  const int64_t floor = floor_.value_or(own_);
+  if (floor_.has_value() && own_agrees_with(floor)) return agree_on(own_, Basis::kBelieved);
+  basis_ = Basis::kNone;
+  now_ = std::max(own_, floor);
+  earliest_ = std::min(own_, floor);
 }
 
 int64_t ClockVote::lag_of_others_us() const {

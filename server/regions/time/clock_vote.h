@@ -20,11 +20,11 @@ class ClockVote {
   // The log says that it was this time once, so by now it is no earlier. Drops the agreed time.
   void remember(int64_t monotonic_us, int64_t time_us);
   // The region's own clock showed `own_us` at some moment between the two monotonic times.
-  // `agreed_us`: the time that it was sure of then; 0: none.
+  // `agreed_us`: its confirmed time at that moment; 0: none.
   void hear(storage::RegionId region, int64_t asked_us, int64_t answered_us, int64_t own_us,
             int64_t agreed_us);
 
-  // `alone`: there is no other region, so this one's clock is right by definition.
+  // `alone`: there is no other region, so this one's clock counts, unless it is known to be wrong.
   void read(int64_t monotonic_us, int64_t own_us, bool alone);
 
   // --- Results, as of the last read().
@@ -35,8 +35,11 @@ class ClockVote {
   [[nodiscard]] int64_t earliest_us() const { return monotonic_us_ + earliest_; }
   // The newest agreed or remembered time, advanced by the monotonic clock.
   [[nodiscard]] int64_t floor_us() const { return monotonic_us_ + floor_.value_or(own_); }
-  // Other clocks have confirmed the time, and this process has run since.
-  [[nodiscard]] bool agreed() const { return agreed_; }
+  // The time is settled, and is no range.
+  [[nodiscard]] bool agreed() const { return basis_ != Basis::kNone; }
+  // More than the own clock speaks for it, and this process has run since. Only such a time may
+  // overrule another region's clock.
+  [[nodiscard]] bool confirmed() const { return basis_ == Basis::kConfirmed; }
   // By how much the slowest clock that agrees with now_us() is behind it.
   [[nodiscard]] int64_t lag_of_others_us() const;
   // By how much the region's clock is ahead of this one's own, less what the link's delay can
@@ -44,6 +47,9 @@ class ClockVote {
   [[nodiscard]] std::optional<int64_t> ahead_us(storage::RegionId region) const;
 
  private:
+  // kBelieved: the own clock matched the log. So does one that stood still while the machine was
+  // off.
+  enum class Basis : uint8_t { kNone, kBelieved, kConfirmed };
   // This and the members below are offsets: a time of day minus the monotonic time.
   struct Clock {
     [[nodiscard]] bool agrees_with(const Clock& other) const {
@@ -61,13 +67,17 @@ class ClockVote {
   bool follow_majority();
   bool keep_agreed_time();
   bool follow_agreed_region();
-  bool follow_earliest_possible();
-  void agree_on(int64_t offset);
+  void judge_by_log();
+  void agree_on(int64_t offset, Basis basis = Basis::kConfirmed);
+  [[nodiscard]] bool own_agrees_with(int64_t offset) const {
+    return Clock{own_, own_}.agrees_with({offset, offset});
+  }
 
   int64_t monotonic_us_ = 0;
   int64_t own_ = 0, now_ = 0, earliest_ = 0;
+  int64_t settled_ = 0;           // now_ when basis_ was last established
   std::optional<int64_t> floor_;  // nullopt: this region is joining
-  bool agreed_ = false;
+  Basis basis_ = Basis::kNone;
   absl::btree_map<storage::RegionId, Reading> readings_;
 };
 

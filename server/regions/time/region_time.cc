@@ -68,17 +68,29 @@ int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
 
 bool RegionTime::in_doubt() const { return vote_.now_us() - vote_.earliest_us() > kBelievedGapUs; }
 
+bool RegionTime::may_live_elsewhere(const storage::Entry& entry) const {
+  return entry.expires_by(node_.clock().now_ms()) &&
+         !entry.expires_by(vote_.earliest_us() / 1000) &&
+         entry.stamp().hlc <= doubted_until_.value_or(storage::Hlc{0});
+}
+
 void RegionTime::doubt_keys() {
   const RecordLog& log = node_.log();
-  if (!in_doubt() || !log.leading()) {
+  if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
+  if (!unconfirmed() || !log.leading()) {
     doubted_until_.reset();
-    wrote_in_doubt_ = false;
   } else if (!doubted_until_.has_value()) {
     doubted_until_ = log.last_hlc();
   }
   node_.keys().changes().regions().doubt = {
-      .due_ms = vote_.earliest_us() < vote_.now_us() ? vote_.earliest_us() / 1000 : INT64_MAX,
+      .due_ms = unconfirmed() ? vote_.earliest_us() / 1000 : INT64_MAX,
       .changed_until = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
+}
+
+void RegionTime::note_link() {
+  if (!unconfirmed()) return;
+  doubted_until_ = storage::Hlc::max();
+  doubt_keys();
 }
 
 // Stamps that are ahead would only count records until the time has caught up, and the busier
@@ -101,14 +113,14 @@ void RegionTime::pace_stamps() {
   // A change drops its key if that is due by its record's time, also a key that has not arrived
   // yet.
   log.set_time_offsets({.stamp_ms = base_ms + stamps_ahead_ms_ - now_ms,
-                        .time_ms = in_doubt() ? floor_ms - now_ms : 0});
+                        .time_ms = unconfirmed() ? floor_ms - now_ms : 0});
 }
 
 void RegionTime::hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks) {
   vote_.hear(region, asked_us, node_.clock().monotonic_us(), 1000 * clocks.own_ms,
              1000 * clocks.agreed_ms);
   // The same answer may complete a read quorum.
-  if (!vote_.agreed()) node_.refresh_clock();
+  if (!vote_.confirmed()) node_.refresh_clock();
 }
 
 void RegionTime::write_begins() {
@@ -131,8 +143,8 @@ void RegionTime::save() {
 }
 
 link::Clocks RegionTime::clocks_for(uint32_t version) const {
-  const bool tells = vote_.agreed() && std::min(version, node_.cluster_status().version) >=
-                                           storage::kRegionTimeVersion;
+  const bool tells = vote_.confirmed() && std::min(version, node_.cluster_status().version) >=
+                                              storage::kRegionTimeVersion;
   const int64_t monotonic_us = node_.clock().monotonic_us();
   return {.own_ms = (monotonic_us + own_offset_us_.value_or(0)) / 1000,
           .agreed_ms = tells ? node_.clock().now_ms() : 0};

@@ -29,6 +29,8 @@ class RegionTime {
   void hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks);
   // A client's write is about to run. Until then a clock in doubt does not move the stamps.
   void write_begins();
+  // Other regions' records may arrive from now on.
+  void note_link();
   // Adds the agreed time to the open record, about once a second, for the next start.
   void save();
 
@@ -38,8 +40,12 @@ class RegionTime {
   [[nodiscard]] int64_t due_everywhere_ms() const;
   // See ClockVote::ahead_us.
   [[nodiscard]] int64_t ahead_ms(storage::RegionId region) const;
-  // The clock is far from the time that the log knows, and no other region has confirmed it.
+  // The clock differs from the time that the log knows, and no other region has confirmed it.
+  [[nodiscard]] bool unconfirmed() const { return vote_.earliest_us() < vote_.now_us(); }
+  // The same, by more than an ordinary restart explains.
   [[nodiscard]] bool in_doubt() const;
+  // The key is due only by an unconfirmed clock, and may have got its expiry from another one.
+  [[nodiscard]] bool may_live_elsewhere(const storage::Entry& entry) const;
   // Of wrong clocks, and of doubt.
   void raise_alarms(const storage::RegionTable& table, RegionAlarms& alarms) const;
 
@@ -53,7 +59,8 @@ class RegionTime {
   bool alone_ = true, joining_ = false;
   std::string stored_;  // the system key, as last read or written here
   int64_t saved_us_ = 0;
-  // The newest stamp when this node began to lead in doubt. Later expiries were set by its clock.
+  // The newest stamp when this node began to lead with an unconfirmed clock: later expiries were
+  // set by that clock. The highest stamp once other regions' expiries may have arrived.
   std::optional<storage::Hlc> doubted_until_;
   bool wrote_in_doubt_ = false;
   // Once a wrong clock has dragged the stamps ahead, they stay so far ahead of the time of day.

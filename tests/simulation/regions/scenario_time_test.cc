@@ -89,6 +89,8 @@ TEST(RegionTimeTest, ARegionInDoubtRefusesOnlyTheKeysThatItCannotJudge) {
     EXPECT_THAT(story.ask(kB, "GET n"), names_the_clock);
     EXPECT_THAT(story.ask(kB, "INCR n"), names_the_clock);
     EXPECT_THAT(story.ask(kB, "HSET h c 3"), names_the_clock);
+    EXPECT_THAT(story.ask(kB, "ONCE id INCR n"), names_the_clock);
+    EXPECT_THAT(story.ask(kB, "SET n 1 EX 60 NX"), names_the_clock);
     EXPECT_THAT(story.client(kB).ask(Words{"EVAL", "return redis.call('INCR', 'n')", "0"}),
                 HasSubstr("clock"));
     EXPECT_THAT(story.alarms(kB), HasSubstr("no other region has confirmed it"));
@@ -233,6 +235,103 @@ TEST(RegionTimeTest, ARestartDuringACutGoesOnExpiringKeys) {
   story.node(kB).start();
   EXPECT_EQ(story.ask(kB, "GET k"), "nil");
   EXPECT_EQ(story.await(kB, "DBSIZE", "0"), "0");
+}
+
+TEST(RegionTimeTest, SmallStepsOfAClockDoNotAddUp) {
+  for (const bool cut : {false, true}) {
+    RegionScenario story({1, 1});
+    story.form();
+    story.run_ms(1500);
+    EXPECT_EQ(story.ask(kA, "SET session 1 EX 60"), "OK");
+    EXPECT_EQ(story.await(kB, "GET session", "1"), "1");
+    if (cut) story.isolate(kB);
+    for (int step = 1; step <= 60; ++step) {
+      story.site(kB).set_clocks(step * int64_t{1'500'000});
+      story.run_ms(200);
+    }
+    EXPECT_EQ(story.ask(kB, "INCR session"), "2");
+    EXPECT_THAT(story.alarms(kB), HasSubstr("is not used"));
+    correct_clock(story, kB);
+    EXPECT_EQ(story.ask(kA, "GET session"), "2");
+  }
+}
+
+TEST(RegionTimeTest, AWrongClockStaysUnusedWhenTheLastOtherRegionIsRemoved) {
+  RegionScenario story({1, 1});
+  story.form();
+  write_sessions(story, kA);
+  story.site(kA).set_clocks(2 * kHourUs);
+  story.run_ms(2000);
+  story.node(kB).crash();
+  story.site(kB).leaves = true;
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE b"), "OK");
+  story.run_ms(15'000);
+  expect_about_an_hour(story.ask(kA, "TTL n"));
+  EXPECT_THAT(story.alarms(kA), HasSubstr("is not used"));
+  // Once it has been right, it counts like that of any cluster.
+  story.site(kA).set_clocks(0);
+  story.run_ms(1000);
+  EXPECT_THAT(story.alarms(kA), testing::Not(HasSubstr("clock")));
+  story.site(kA).set_clocks(2 * kHourUs);
+  EXPECT_EQ(story.await(kA, "DBSIZE", "0"), "0");
+}
+
+// Region b's clock shows the time at which it stopped, like that of a machine without a battery.
+TEST(RegionTimeTest, AClockThatStoodStillShortensNoLifeInAnotherRegion) {
+  for (const bool both_stop : {false, true}) {
+    RegionScenario story({1, 1});
+    story.form();
+    story.run_ms(1500);
+    story.node(kB).crash();
+    if (both_stop) story.node(kA).crash();
+    story.run_ms(200'000);
+    story.site(kB).set_clocks(-200'000'000);
+    for (const size_t site : {kA, kB}) story.node(site).start();
+    story.run_ms(4000);
+    EXPECT_EQ(story.ask(kA, "SET a 1 EX 100"), "OK");
+    // If a has run all the time, it knows better than b's clock.
+    EXPECT_EQ(story.ask(both_stop ? kA : kB, "SET b 1 EX 100"), "OK");
+    correct_clock(story, kB);
+    story.run_ms(3000);
+    for (const size_t site : {kA, kB}) EXPECT_EQ(story.ask(site, "EXISTS a b"), "2");
+  }
+}
+
+TEST(RegionTimeTest, OfTwoRestartedRegionsTheOneThatIsAheadRefusesWhatItCannotJudge) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.run_ms(1500);
+  story.node(kA).crash();
+  restart_with_clock(story, kB, 2 * kHourUs);
+  story.run_ms(5000);
+  story.node(kA).start();
+  story.run_ms(4000);
+  write_sessions(story, kA);
+  EXPECT_THAT(story.ask(kB, "INCR n"), AllOf(StartsWith("-TRYAGAIN"), HasSubstr("clock")));
+  EXPECT_THAT(story.alarms(kA), HasSubstr("the clock of region 'b'"));
+  EXPECT_EQ(story.ask(kA, "INCR n"), "101");
+  correct_clock(story, kB);
+  EXPECT_EQ(story.ask(kB, "GET n"), "101");
+}
+
+TEST(RegionTimeTest, AStartLessThanAMinuteAheadDropsNoContents) {
+  for (const bool cut : {false, true}) {
+    RegionScenario story({1, 1});
+    story.form();
+    for (const char* key : {"n", "replaced"}) {
+      EXPECT_EQ(story.ask(kA, base::concat("SET ", key, " 100 EX 40")), "OK");
+    }
+    story.run_ms(1500);
+    if (cut) story.isolate(kB);
+    restart_with_clock(story, kB, 50'000'000);
+    EXPECT_THAT(story.ask(kB, "INCR n"), StartsWith(cut ? "-TRYAGAIN" : "101"));
+    EXPECT_EQ(story.ask(kB, "SET replaced 1 EX 40"), "OK");
+    EXPECT_EQ(story.ask(kA, "SET late 100 EX 40"), "OK");
+    story.run_ms(100);
+    EXPECT_EQ(story.ask(kB, "INCR late"), cut ? "1" : "101");
+    correct_clock(story, kB);
+    EXPECT_EQ(story.ask(kA, "MGET n replaced late"), cut ? "[100 1 101]" : "[101 1 101]");
+  }
 }
 
 // --- Rate limiters.
