@@ -166,6 +166,42 @@ TEST_F(TrustTest, AFailedWriteCausesDoubtEvenIfTheCacheStillHasEverything) {
   EXPECT_EQ(member(), Trust::kDoubtful);
 }
 
+// With everysec, the sync of an acknowledged record has failed. No write job has run since.
+class TrustAfterFailedSync : public TrustTest {
+ protected:
+  void SetUp() override {
+    TrustTest::SetUp();
+    log_.wal().set_fsync(FsyncPolicy::kEverySecond);
+    log_.append("record");
+    ASSERT_TRUE(log_.run_job(5000).ok());
+    std::unique_ptr<WriteJob> job = log_.wal().take_job(6000);
+    job->run();
+    ASSERT_TRUE(log_.wal().finish(std::move(job)).status.ok());
+    ASSERT_EQ(member(), Trust::kWhole);
+    std::unique_ptr<SyncJob> sync = log_.wal().take_sync_job();
+    ASSERT_NE(sync, nullptr);
+    disk_.set_fault([](DiskOperation, const std::string&) { return absl::DataLossError("EIO"); });
+    sync->run();
+    disk_.set_fault(nullptr);
+    log_.wal().finish(std::move(sync));
+  }
+  bool mark_trusts_cache() {
+    return (*read_end_mark(disk_, "data", test_identity().instance, boot_))->cache_kept;
+  }
+};
+
+TEST_F(TrustAfterFailedSync, TheMarkRecordsItWithoutANewRecord) {
+  EXPECT_TRUE(absl::IsDataLoss(log_.run_job(6000)));
+  EXPECT_FALSE(mark_trusts_cache());
+}
+
+TEST_F(TrustAfterFailedSync, ACrashBeforeTheMarkRecordsItStillCausesDoubt) {
+  disk_.crash();
+  ASSERT_TRUE(mark_trusts_cache());
+  EXPECT_EQ(member(), Trust::kDoubtful);
+  EXPECT_EQ(standalone(), Trust::kWarned);
+}
+
 TEST_F(TrustTest, AChangedLockCountsAsACopyOnlyAfterACrash) {
   write(1);
   disk_.overwrite("data/lock", "");
