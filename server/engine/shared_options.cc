@@ -116,17 +116,35 @@ std::string apply_to_sockets(Node& node, const OptionValues& changes) {
   return status.ok() ? "" : config_set_failure(first, base::view(status.message()));
 }
 
-// Returns the error; then nothing has changed.
-std::string apply_to_host(Node& node, const OptionValues& changes) {
-  if (!changes.contains("oom-score-adj") && !changes.contains("oom-score-adj-values")) {
-    return apply_to_sockets(node, changes);
-  }
+bool concerns_oom_score(const OptionValues& changes) {
+  return changes.contains("oom-score-adj") || changes.contains("oom-score-adj-values");
+}
+
+absl::Status apply_oom_score(Node& node, const OptionValues& changes) {
   OptionTable wanted = node.options();
   set_options(wanted, changes);
-  const absl::Status status = node.host().change_oom_score(wanted.values());
+  return node.host().change_oom_score(wanted.values());
+}
+
+void restore_oom_score(Node& node) {
+  node.host().change_oom_score(node.options().values()).IgnoreError();
+}
+
+// The only way to ask the kernel is to set the score, so this sets it and puts it back.
+bool is_oom_score_refused(Node& node, const OptionValues& changes) {
+  if (!concerns_oom_score(changes)) return false;
+  if (!apply_oom_score(node, changes).ok()) return true;
+  restore_oom_score(node);
+  return false;
+}
+
+// Returns the error; then nothing has changed.
+std::string apply_to_host(Node& node, const OptionValues& changes) {
+  if (!concerns_oom_score(changes)) return apply_to_sockets(node, changes);
+  const absl::Status status = apply_oom_score(node, changes);
   if (!status.ok()) return config_set_failure("oom-score-adj", base::view(status.message()));
   std::string error = apply_to_sockets(node, changes);
-  if (!error.empty()) node.host().change_oom_score(node.options().values()).IgnoreError();
+  if (!error.empty()) restore_oom_score(node);
   return error;
 }
 
@@ -147,7 +165,9 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
       session.proxy.client != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
   // After a mistake there are no changes, so the client's own node answers with the error.
   if (!refusal_of(arguments).empty()) return row;
-  if (!is_logged(read_option_changes(node_.options(), arguments, scope), arguments)) return row;
+  const OptionChanges changes = read_option_changes(node_.options(), arguments, scope);
+  // A follower sets its score after the leader's OK, which is too late to report a refusal.
+  if (!is_logged(changes, arguments) || is_oom_score_refused(node_, changes.own)) return row;
   writing_row_ = row;
   writing_row_.flags = kWriting;
   return writing_row_;

@@ -46,8 +46,16 @@ class ClusterHost : public TestHost {
   }
 
   std::array<uint8_t, 16> kernel_boot() override { return {boots}; }
+  // Like a process that may not lower its score.
+  absl::Status change_oom_score(const Options& wanted) override {
+    const std::string scores = wanted.oom_score_adj == "no" ? "" : wanted.oom_score_adj_values;
+    if (scores.starts_with('-')) return absl::UnavailableError("Permission denied");
+    oom_scores = scores;
+    return absl::OkStatus();
+  }
 
-  uint8_t boots = 1;  // of the machine
+  uint8_t boots = 1;       // of the machine
+  std::string oom_scores;  // empty: the inherited score
   std::vector<NodeId> dialling, hung_up;
   std::map<NodeId, std::string> unsent;
   std::map<NodeId, std::string> dialled;  // the address that was dialled last

@@ -162,6 +162,33 @@ TEST_F(SharedOptionsTest, AMistakeChangesNothing) {
   EXPECT_THAT(values("maxclients"), Each("10000"));
 }
 
+TEST_F(SharedOptionsTest, ARefusedOomScoreIsReportedAndChangesNothing) {
+  begin({{"oom-score-adj", "yes"}});
+  const Words set = {"CONFIG", "SET", "maxmemory-samples", "9", "oom-score-adj-values", "-5 0 0"};
+  for (Member* member : {leader(), &follower()}) {
+    EXPECT_THAT(say(*member, set), AllOf(StartsWith("-ERR "), HasSubstr("Permission denied")));
+    EXPECT_THAT(say_all(*member, {{"MULTI"}, set, {"EXEC"}}), HasSubstr("Permission denied"));
+    EXPECT_THAT(say_all(*member, {{"MULTI"}, {"SET", "k", "v"}, set, {"EXEC"}}), HasSubstr("ERR"));
+  }
+  EXPECT_THAT(values("maxmemory-samples"), Each("5"));
+  EXPECT_THAT(values("oom-score-adj-values"), Each("0 200 800"));
+}
+
+TEST_F(SharedOptionsTest, AnAllowedOomScoreIsSetOnlyIfTheLeaderAnswersOk) {
+  begin();
+  Member& asked = follower();
+  EXPECT_EQ(say(asked, {"CONFIG", "SET", "maxmemory-samples", "9", "oom-score-adj", "yes"}), kOk);
+  EXPECT_EQ(value_at(asked, "oom-score-adj"), "yes");
+  for (Member* member : alive()) {
+    if (member != &asked) kill(*member);
+  }
+  run_ms(2000);
+  EXPECT_THAT(
+      say(asked, {"CONFIG", "SET", "maxmemory-samples", "8", "oom-score-adj-values", "7 0 0"}),
+      StartsWith("-"));
+  EXPECT_EQ(asked.host.oom_scores, "0 200 800");
+}
+
 TEST_F(SharedOptionsTest, WithoutALeaderOnlyOptionsOfTheNodeCanBeSet) {
   begin();
   Member& alone = follower();
