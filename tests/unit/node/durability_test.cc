@@ -318,6 +318,37 @@ TEST_F(DurabilityTest, AfterAFailedSyncTheProcessEndsAndNothingIsAnswered) {
   EXPECT_EQ(take(session), "");
 }
 
+// With everysec, a sync has been handed to its thread and has not run.
+class PendingSync : public DurabilityTest {
+ protected:
+  PendingSync() {
+    set_option("fsync", "everysec");
+    run({"SET", "k", "v"});
+    advance_ms(1000);
+    node->tick();
+    run_writes();
+  }
+  void run_writes() {
+    node->end_turn();
+    while (host.run_one(Lane::kWal)) node->end_turn();
+  }
+  std::string info() {
+    Session& session = connect();
+    execute(session, {"INFO", "persistence"});
+    return take(session);
+  }
+};
+
+TEST_F(PendingSync, InfoShowsItAndDoesNotCountWrites) {
+  EXPECT_THAT(info(), HasSubstr("aof_pending_bio_fsync:1\r"));
+  settle();
+  EXPECT_THAT(info(), HasSubstr("aof_pending_bio_fsync:0\r"));
+  execute(connect(), {"SET", "k", "w"});
+  node->end_turn();
+  ASSERT_NE(node->log().write_started_us(), 0);
+  EXPECT_THAT(info(), HasSubstr("aof_pending_bio_fsync:0\r"));
+}
+
 TEST_F(DurabilityTest, ASnapshotHoldsItsCutAndTheLogTheRest) {
   for (int i = 0; i < 3000; ++i) run({"SET", "k" + std::to_string(i), "old"});
   ASSERT_TRUE(node->persistence().start_snapshot().ok());
