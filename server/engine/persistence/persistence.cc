@@ -473,9 +473,11 @@ bool Persistence::snapshot_in_progress() const {
 
 bool Persistence::cancel_save() {
   const bool had_dump = dump_->cancel();
-  if (!std::exchange(snapshot_requested_, false) && !taker_.cancel() && !had_dump) return false;
+  const bool had_snapshot = std::exchange(snapshot_requested_, false) || taker_.cancel();
+  if (!had_snapshot && !had_dump) return false;
   cancelled_ = true;
-  host_.log(LogLevel::kInfo, "the snapshot is given up, as a client has asked");
+  if (had_snapshot) host_.log(LogLevel::kInfo, "the snapshot is given up, as a client has asked");
+  if (had_dump) host_.log(LogLevel::kInfo, "the dump is given up, as a client has asked");
   return true;
 }
 

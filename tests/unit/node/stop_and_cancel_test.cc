@@ -9,7 +9,9 @@
 namespace kvorum::server {
 namespace {
 
+using testing::Contains;
 using testing::HasSubstr;
+using testing::Not;
 using testing::StartsWith;
 
 class CancelledSnapshot : public NodeFixture {
@@ -48,6 +50,25 @@ TEST_F(CancelledSnapshot, OneThatHasNotBegunNeverDoes) {
   run({"BGSAVE", "CANCEL"});
   EXPECT_THAT(run({"EXEC"}), HasSubstr("cancelled"));
   EXPECT_EQ(snapshots_in_the_end(), 0U);
+}
+
+TEST_F(CancelledSnapshot, TheLogNamesOnlyTheDumpIfTheSnapshotIsDone) {
+  run({"BGSAVE"});
+  for (int i = 0; i < 100 && node->persistence().snapshot_in_progress(); ++i) {
+    tick();
+    pump();
+  }
+  cancel();
+  EXPECT_EQ(snapshots_in_the_end(), 1U);
+  EXPECT_THAT(host.log_lines, Contains(StartsWith("the dump is given up")));
+  EXPECT_THAT(host.log_lines, Not(Contains(StartsWith("the snapshot is given up"))));
+}
+
+TEST_F(CancelledSnapshot, TheLogNamesOnlyTheSnapshotIfThereIsNoDump) {
+  run({"BGREWRITEAOF"});
+  cancel();
+  EXPECT_THAT(host.log_lines, Contains(StartsWith("the snapshot is given up")));
+  EXPECT_THAT(host.log_lines, Not(Contains(StartsWith("the dump is given up"))));
 }
 
 TEST_F(CancelledSnapshot, SaveAndShutdownSaveDoNotReportSuccess) {
