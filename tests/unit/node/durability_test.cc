@@ -349,6 +349,32 @@ TEST_F(PendingSync, InfoShowsItAndDoesNotCountWrites) {
   EXPECT_THAT(info(), HasSubstr("aof_pending_bio_fsync:0\r"));
 }
 
+TEST_F(PendingSync, WritesAreAnsweredMeanwhileAndTheDiskCountsAsBusy) {
+  const int64_t started_us = host.monotonic_now_us;
+  EXPECT_EQ(node->log().disk_busy_since_us(), started_us);
+  advance_ms(100);
+  Session& session = connect();
+  execute(session, {"SET", "k", "w"});
+  node->end_turn();
+  EXPECT_EQ(node->log().write_started_us(), host.monotonic_now_us);
+  EXPECT_EQ(node->log().disk_busy_since_us(), started_us);
+  run_writes();
+  EXPECT_EQ(take(session), kOk);
+  EXPECT_EQ(node->log().disk_busy_since_us(), started_us);
+  ASSERT_TRUE(host.run_one(Lane::kSync));
+  run_writes();
+  EXPECT_EQ(node->log().disk_busy_since_us(), 0);
+}
+
+TEST_F(PendingSync, ItsFailureEndsTheProcessWithoutAnotherCommand) {
+  host.disk.set_fault(
+      [](storage::DiskOperation, const std::string&) { return absl::DataLossError("EIO"); });
+  ASSERT_TRUE(host.run_one(Lane::kSync));
+  host.disk.set_fault(nullptr);
+  ASSERT_TRUE(host.run_one(Lane::kWal));
+  EXPECT_EQ(host.exit_code, 1);
+}
+
 TEST_F(DurabilityTest, ASnapshotHoldsItsCutAndTheLogTheRest) {
   for (int i = 0; i < 3000; ++i) run({"SET", "k" + std::to_string(i), "old"});
   ASSERT_TRUE(node->persistence().start_snapshot().ok());
