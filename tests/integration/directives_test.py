@@ -64,6 +64,17 @@ class Honoured(MigrationTest):
                 node.kill()
                 self.assertEqual(host, seen)
 
+    def test_a_member_dials_another_from_the_source_address(self):
+        node, other = self.world.add_cluster("source", 2).nodes
+        node.command += ["--bind-source-addr", "127.0.0.2"]
+        with socket.create_server(("127.0.0.1", other.port)) as listener:
+            listener.settimeout(60)
+            node.start()
+            link, (host, _) = listener.accept()
+            link.close()
+            node.kill()
+        self.assertEqual(host, "127.0.0.2")
+
     def test_no_node_lists_a_replica_that_is_not_announced(self):
         cluster = self.cluster(3)
         hidden, shown = set(cluster.nodes) - {cluster.leader()}

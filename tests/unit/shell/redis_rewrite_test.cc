@@ -52,6 +52,16 @@ TEST_F(RedisRewrite, LineEndsAndTheByteOrderMarkStay) {
             "requirepass \"a \\\"b\\\"\\n\\xff\"\r\n");
 }
 
+TEST_F(RedisRewrite, SeveralWordsAreWrittenWithoutQuotesAndReadBack) {
+  ASSERT_EQ(start_with("oom-score-adj-values 1 2 3\nshutdown-on-sigterm default\n"), "");
+  change("oom-score-adj-values", "4 5 6");
+  change("shutdown-on-sigterm", "save now");
+  EXPECT_EQ(rewrite(), "oom-score-adj-values 4 5 6\nshutdown-on-sigterm save now\n");
+  ASSERT_EQ(start({"r.conf"}), "");
+  EXPECT_EQ(value("oom-score-adj-values"), "4 5 6");
+  EXPECT_EQ(value("shutdown-on-sigterm"), "save now");
+}
+
 TEST_F(RedisRewrite, RulesOfSaveAreWrittenAsSuch) {
   put("r.conf", "save 900 1\nport 1\nsave 300 10\n");
   ASSERT_EQ(start({"r.conf", "--save", "5 6"}), "");
