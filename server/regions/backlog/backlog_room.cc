@@ -14,9 +14,10 @@ uint64_t backlog_bytes(Node& node) {
   return node.log().wal().bytes_since(from.previous());
 }
 
-BacklogRoom::BacklogRoom(Node& node, const Ledger& ledger)
+BacklogRoom::BacklogRoom(Node& node, const Ledger& ledger, const DiskReserve& reserve)
     : node_(node),
       ledger_(ledger),
+      reserve_(reserve),
       floor_(ledger.mark.floor.lsn),
       floor_moved_us_(node.clock().patience_us()),
       sampled_us_(floor_moved_us_),

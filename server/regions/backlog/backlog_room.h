@@ -6,20 +6,23 @@
 #include <vector>
 
 #include "server/engine/node.h"
+#include "server/regions/backlog/disk_reserve.h"
 #include "server/regions/state/ledger.h"
 
 namespace kvorum::server {
 
 class BacklogRoom {
  public:
-  BacklogRoom(Node& node, const Ledger& ledger);
+  BacklogRoom(Node& node, const Ledger& ledger, const DiskReserve& reserve);
 
   void tick();
 
   // The backlog has not been shortened for longer than region-timeout-ms plus 3 s.
   [[nodiscard]] bool stuck() const { return stuck_; }
   // It has no room left, and is stuck or about to fill the disk: writes are refused.
-  [[nodiscard]] bool full() const { return fills_disk_ || (stuck_ && room_bytes_ == 0); }
+  [[nodiscard]] bool full() const {
+    return fills_disk_ || (stuck_ && room_bytes_ == 0) || reserve_.in_use();
+  }
   [[nodiscard]] uint64_t room_bytes() const { return room_bytes_; }
   // At the recent rate of writes; -1: the backlog does not grow.
   [[nodiscard]] int64_t room_seconds() const;
@@ -29,6 +32,7 @@ class BacklogRoom {
  private:
   Node& node_;
   const Ledger& ledger_;
+  const DiskReserve& reserve_;
   storage::Lsn floor_;
   int64_t floor_moved_us_, sampled_us_;  // TurnClock::patience_us()
   uint64_t sampled_bytes_;

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "server/engine/persistence/persistence.h"
-#include "server/regions/backlog/restart_reserve.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/regions/table_change.h"
@@ -16,11 +15,12 @@ using storage::RegionId;
 using storage::RegionStage;
 
 RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms,
-                           RegionTime& time, uint64_t& round, bool& directory_checked,
-                           std::function<void()> saved)
+                           RegionTime& time, DiskReserve& reserve, uint64_t& round,
+                           bool& directory_checked, std::function<void()> saved)
     : node_(node),
       alarms_(alarms),
       time_(time),
+      reserve_(reserve),
       term_(node.log().term()),
       undone_records_(node.log().undone_records()),
       began_copying_(table.stage == RegionStage::kCopying),
@@ -32,7 +32,7 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       links_({node, ledger_, note_, merger_, time, alarms}, directory_checked),
       intake_(node, ledger_, merger_, links_),
       quorums_(node, ledger_, links_, round),
-      room_(node, ledger_) {}
+      room_(node, ledger_, reserve) {}
 
 bool RegionLeader::is_current() const {
   const RecordLog& log = node_.log();
@@ -208,16 +208,26 @@ void RegionLeader::tick() {
   if (node_.clock().monotonic_us() - watched_us_ < kWatchIntervalUs) return;
   watched_us_ = node_.clock().monotonic_us();
   watch_others();
-  if (writes && node_.cluster_status().only_voter && ledger_.table.count() > 1 &&
-      !std::exchange(has_reserve_, true)) {
-    reserve_room_for_restart(node_);
-  }
+  tend_reserve(writes);
   if (!writes || !room_.stuck() || links_.directory_unverified()) return;
   note_resume();
   if (!room_.full() || !node_.options().values().region_auto_remove) return;
   for (const RegionId region : room_.removable()) {
     remove(region);
     node_.log().seal();
+  }
+}
+
+// In a region of several nodes another one leads when this one's disk is full.
+void RegionLeader::tend_reserve(bool writes) {
+  if (!node_.cluster_status().only_voter || ledger_.table.count() == 1) return;
+  if (writes) return reserve_.keep();
+  const auto is_away = [this](const storage::Region& each) {
+    return each.id != ledger_.self() && !each.gone && links_.find(each.id) == nullptr;
+  };
+  if (node_.log().disk_full() && room_.stuck() &&
+      std::ranges::any_of(ledger_.table.regions, is_away)) {
+    reserve_.release();
   }
 }
 

@@ -21,7 +21,8 @@ class RegionLeader {
  public:
   // `saved`: see Ledger. `round`: see Quorums. `directory_checked`: see DirectoryCheck.
   RegionLeader(Node& node, storage::RegionTable table, RegionAlarms& alarms, RegionTime& time,
-               uint64_t& round, bool& directory_checked, std::function<void()> saved);
+               DiskReserve& reserve, uint64_t& round, bool& directory_checked,
+               std::function<void()> saved);
 
   // False: it has to be replaced.
   [[nodiscard]] bool is_current() const;
@@ -61,12 +62,14 @@ class RegionLeader {
   void follow_table();
   void beat();
   void raise_common_version();
+  void tend_reserve(bool writes);
   void note_resume();
   void watch_others();
 
   Node& node_;
   RegionAlarms& alarms_;
   RegionTime& time_;
+  DiskReserve& reserve_;
   const storage::Term term_;
   const uint64_t undone_records_;
   const bool began_copying_, began_leading_;
@@ -90,7 +93,6 @@ class RegionLeader {
   uint64_t commands_ = 0;  // when work was last done
   uint64_t turn_ = 0;      // of the loop, at the last end_turn()
   bool busy_ = false, pausing_ = false;
-  bool has_reserve_ = false;  // see restart_reserve.h
 };
 
 }  // namespace kvorum::server

@@ -147,7 +147,7 @@ RegionLeader* Regions::leader() {
   const bool wanted = table_.has_value() && speaks_for_region() && !restored_ && !table_->stopped();
   if (leader_ != nullptr && (!wanted || !leader_->is_current())) leader_ = nullptr;
   if (leader_ == nullptr && wanted) {
-    leader_ = std::make_unique<RegionLeader>(node_, *table_, alarms_, time_, round_,
+    leader_ = std::make_unique<RegionLeader>(node_, *table_, alarms_, time_, reserve_, round_,
                                              directory_checked_, [this] { refresh(); });
   }
   return leader_.get();

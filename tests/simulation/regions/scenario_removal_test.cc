@@ -113,6 +113,58 @@ TEST(RegionBacklogTest, AFastWriterIsRefusedBeforeTheDiskIsFull) {
   EXPECT_EQ(story.await(kA, "INCR n", "1"), "1");
 }
 
+// Region b is away, and something else takes the room that is left on a's disk.
+void fill_disk_during_absence(RegionScenario& story) {
+  story.form();
+  story.isolate(kB);
+  RegionClient writer = story.client(kA);
+  for (int i = 0; i < 30; ++i) {
+    EXPECT_EQ(writer.ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
+  }
+  story.node(kA).fill_disk(0);
+  std::string reply = "OK";
+  for (int i = 0; i < 100 && reply == "OK"; ++i) {
+    reply = writer.ask(Words{"SET", "key", std::string(10'000, 'x')});
+  }
+  EXPECT_THAT(reply, StartsWith("-MISCONF"));
+}
+
+void with_homes_and_a_long_log(RegionPlan& plan) {
+  plan.layout = Layout::kHomes;
+  plan.world.segment_bytes = 1 << 20;
+  plan.world.snapshot_wal_bytes = 64 << 20;
+}
+
+TEST(RegionBacklogTest, AnAbsentRegionIsRemovedThoughTheDiskIsFull) {
+  for (const bool by_itself : {false, true}) {
+    RegionScenario story({1, 1}, with_homes_and_a_long_log);
+    story.site(kA).adjust = [=](server::Options& options) {
+      options.region_auto_remove = by_itself;
+    };
+    fill_disk_during_absence(story);
+    story.site(kB).leaves = true;
+    if (!by_itself) {
+      EXPECT_THAT(story.await(kA, "SET key 1", "-BACKLOG"), StartsWith("-BACKLOG"));
+      EXPECT_EQ(story.await(kA, "REGION REMOVE b", "OK"), "OK");
+    }
+    ASSERT_TRUE(story.eventually(
+        [&] { return story.node(kA).node()->log().wal().oldest_lsn() > storage::Lsn{30}; }));
+    for (int i = 0; i < 10; ++i) {
+      EXPECT_EQ(story.client(kA).ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
+    }
+  }
+}
+
+TEST(RegionBacklogTest, WritesResumeWhenTheOperatorMakesRoomAfterTheReserveWasUsed) {
+  RegionScenario story({1, 1}, with_homes_and_a_long_log);
+  fill_disk_during_absence(story);
+  EXPECT_THAT(story.await(kA, "SET key 1", "-BACKLOG"), StartsWith("-BACKLOG"));
+  story.run_ms(10'000);
+  story.node(kA).free_disk();
+  EXPECT_EQ(story.await(kA, "SET key 1", "OK"), "OK");
+  story.expect_agreement();
+}
+
 TEST(RegionBacklogTest, OnlyAMajorityRemovesAnAbsentRegionByItself) {
   RegionScenario story({1, 1, 1});
   story.form();
