@@ -158,7 +158,8 @@ void take_back(CommandContext& context, size_t reply_begin) {
 
 void Dispatch::options_changed() {
   const Options& options = node_.options().values();
-  options_ask_for_regions_ = !options.region_join.empty() || options.region_read_quorum != "1" ||
+  options_ask_for_regions_ = !options.region_name.empty() || !options.region_join.empty() ||
+                             options.region_read_quorum != "1" ||
                              options.region_write_quorum != "1";
 }
 

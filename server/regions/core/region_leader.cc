@@ -166,6 +166,12 @@ void RegionLeader::follow_table() {
                      base::concat("region '", table.name_of(table.self), "' has joined"));
   }
   if (!ledger_.is_member()) return;
+  // Without its copy it cannot confirm the primary's removal, and only a new primary could give it
+  // one. It has no data to lose, and is admitted again afterwards.
+  if (const auto joiner = links_.take_stranded_joiner(); joiner && !table.find(*joiner)->removed) {
+    remove(*joiner);
+    node_.log().seal();
+  }
   for (const RegionId region : storage::unconfirmed_removals(table)) {
     remove(region);
     node_.log().seal();

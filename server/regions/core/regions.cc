@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
@@ -84,7 +85,45 @@ RegionConnections::Events Regions::connection_events() {
           .wanted =
               [this](std::string_view name) {
                 return leader_ == nullptr || leader_->links().wanted(name);
-              }};
+              },
+          .members = [this] { return other_members(); },
+          .counted_as_member = [this](std::string_view by) { note_counted_as_member(by); }};
+}
+
+// --- A region that has lost its disk. Without region-join or quorums, only the others know that it
+// is one.
+
+std::string Regions::other_members() const {
+  std::string names;
+  if (!table_.has_value() || node_.cluster_status().version < storage::kRegionTimeVersion)
+    return {};
+  for (const storage::Region& region : table_->regions) {
+    if (region.removed || region.id == table_->self) continue;
+    names += base::concat(names.empty() ? "" : ",", region.name);
+  }
+  return names;
+}
+
+// After REGION LEAVE the other region may just not have heard of the removal. And a follower that
+// is catching up may yet find the table in its log.
+void Regions::note_counted_as_member(std::string_view by) {
+  if (was_region_ || !node_.cluster_status().started) return;
+  const RecordLog& log = node_.log();
+  if (cluster_of(node_).replica().doubtful() || log.commit().lsn == storage::Lsn{0} ||
+      log.applied().lsn < log.commit().lsn) {
+    return;
+  }
+  lost_name_ = node_.options().values().region_name;
+  lost_name_told_by_ = by;
+}
+
+bool Regions::has_lost_its_region() const {
+  return !lost_name_.empty() && lost_name_ == node_.options().values().region_name;
+}
+
+std::string Regions::loss_in_words() const {
+  return base::concat("has lost the data of region '", lost_name_, "', which '", lost_name_told_by_,
+                      "' still counts: REGION REMOVE it there, and set region-join here");
 }
 
 // --- What the log says.
@@ -107,6 +146,8 @@ void Regions::refresh() {
   if (table_changed) {
     table_bytes_ = table_bytes;
     table_ = storage::decode_region_table(table_bytes_);
+    was_region_ = true;
+    lost_name_.clear();
   }
   const storage::Region* const self = table_ ? table_->find(table_->self) : nullptr;
   const bool restored =
@@ -236,12 +277,13 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
   const auto [read, write] = quorum_sizes(options, session, storage::kMaxRegions);
   const bool has_quorum = read > 1 || write > 1;
   if (options.region_join.empty()) {
-    return has_quorum ? "LOADING This cluster has region quorums, and is no region yet: set "
-                        "region-join to the primary, or run REGION CREATE if there is no other "
-                        "region"
-                      : "";
+    if (has_quorum) {
+      return "LOADING This cluster has region quorums, and is no region yet: set region-join to "
+             "the primary, or run REGION CREATE if there is no other region";
+    }
+    return has_lost_its_region() ? "LOADING This cluster " + loss_in_words() : "";
   }
-  if (!has_quorum && has_keys_of_clients()) return {};
+  if (!has_quorum && !has_lost_its_region() && has_keys_of_clients()) return {};
   const std::string obstacle = obstacle_to_joining();
   if (obstacle.empty()) return "LOADING This region is joining, and is getting the data";
   return base::concat("LOADING This cluster has region-join, and cannot join: ", obstacle);
@@ -417,6 +459,8 @@ bool Regions::tick() {
   if (!table_.has_value() && !options.region_join.empty() && node_.log().leading()) {
     alarms_.raise("join", base::concat("this cluster does not join, though region-join is set: ",
                                        obstacle_to_joining()));
+  } else if (options.region_join.empty() && has_lost_its_region()) {
+    alarms_.raise("join", "this cluster " + loss_in_words());
   } else if (table_.has_value()) {
     alarms_.end("join");
   }

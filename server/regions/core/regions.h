@@ -60,6 +60,10 @@ class Regions final : public RegionInterface {
 
  private:
   [[nodiscard]] RegionConnections::Events connection_events();
+  [[nodiscard]] std::string other_members() const;
+  void note_counted_as_member(std::string_view by);
+  [[nodiscard]] bool has_lost_its_region() const;
+  [[nodiscard]] std::string loss_in_words() const;
   void refresh();
   [[nodiscard]] bool speaks_for_region() const;
   [[nodiscard]] bool has_keys_of_clients() const;
@@ -85,6 +89,9 @@ class Regions final : public RegionInterface {
   bool homes_moved_ = false;  // since the commands that wait for keys were looked at
   bool directory_checked_ = false;
   uint64_t round_ = 0;
+  // A region-name that others count as a member, though this cluster is no region, and who says so.
+  std::string lost_name_, lost_name_told_by_;
+  bool was_region_ = false;  // since this process started
   std::unique_ptr<RegionLeader> leader_;
 };
 

@@ -28,6 +28,10 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
   const auto refuse = [this](const auto&... parts) {
     return Refusal{.text = base::concat("'", joiner_.name, "' cannot join: ", parts...)};
   };
+  if (table.find(table.primary())->removed) {
+    return refuse("the removal of the primary, '", table.name_of(table.primary()),
+                  "', is not complete yet");
+  }
   if (table.primary() != table.self) {
     return refuse("region-join has to name the primary, which is '", table.name_of(table.primary()),
                   "', not '", table.name_of(table.self), "'");

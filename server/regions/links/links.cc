@@ -24,6 +24,14 @@ int64_t pause_after(const Refusal& refusal) {
   return refusal.cause == Refusal::Cause::kNotYet ? kShortLinkPauseUs : kLongLinkPauseUs;
 }
 
+bool is_stranded_joiner(const Ledger& ledger, const link::Hello& hello) {
+  if (hello.id != storage::kNoRegion || !ledger.is_member()) return false;
+  const storage::Region* const admitted = ledger.table.find(hello.name);
+  return admitted != nullptr && admitted->incarnation == hello.incarnation &&
+         admitted->id != ledger.self() && !ledger.progress.has_joined(admitted->id) &&
+         ledger.table.find(ledger.table.primary())->removed;
+}
+
 }  // namespace
 
 Links::Links(const Parts& parts, bool& directory_checked)
@@ -104,6 +112,7 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
           judge_greeting(ledger.table, ledger.table_committed(), contact.ours, hello)) {
     return refuse(contact, *refusal);
   }
+  if (is_stranded_joiner(ledger, hello)) stranded_joiner_ = ledger.table.find(hello.name)->id;
   // Only the joiner knows where it wants to join.
   const bool joins = contact.ours.id == storage::kNoRegion;
   if (joins != (hello.id == storage::kNoRegion) && joins != contact.channel->dialled()) {

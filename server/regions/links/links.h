@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -53,6 +54,11 @@ class Links {
   [[nodiscard]] bool any_behind() const;
   // It has made no record yet, but gets its copy or catches up.
   [[nodiscard]] bool is_joining(storage::RegionId region) const;
+  // A region that the removed primary had admitted, and that still asks for its copy. Each is
+  // returned once.
+  [[nodiscard]] std::optional<storage::RegionId> take_stranded_joiner() {
+    return std::exchange(stranded_joiner_, std::nullopt);
+  }
   // Ends it with an alarm at both ends.
   void refuse(const Link& link, std::string text);
   // Call it when the table has changed: nothing more may be taken from a removed region.
@@ -104,6 +110,7 @@ class Links {
   // are asked for on the other links too.
   absl::btree_map<storage::RegionId, int64_t> unreliable_until_us_;
   std::optional<Verdict> verdict_;
+  std::optional<storage::RegionId> stranded_joiner_;
   KeyCheckCounts key_checks_;
   Notices notices_{parts_.node, parts_.ledger};
   DirectoryCheck directory_check_;

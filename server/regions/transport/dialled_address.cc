@@ -87,10 +87,15 @@ void DialledAddress::begin(Step step) {
 }
 
 void DialledAddress::connected() {
+  using namespace link_wire;
   if (step_ != Step::kConnecting) return;
   begin(Step::kSaidHello);
   std::string unit;
-  link_wire::append_unit(link_wire::End::kDialler, {link_wire::kHello, link_wire::kVersion}, unit);
+  if (const std::string members = setting_.events.members(); members.empty()) {
+    append_unit(End::kDialler, {kHello, link_wire::kVersion}, unit);
+  } else {
+    append_unit(End::kDialler, {kHello, link_wire::kVersion, members}, unit);
+  }
   setting_.host.region_dialler().send(slot_, std::move(unit));
 }
 

@@ -7,6 +7,7 @@
 #include "server/cluster/links/challenge.h"
 #include "server/cluster/links/secrets.h"
 #include "server/engine/node.h"
+#include "storage/regions/region_state.h"
 
 namespace kvorum::server {
 
@@ -48,6 +49,10 @@ void LinkAcceptor::challenge(Caller& caller, resp::Arguments unit) {
   if (unit[1] != link_wire::kVersion) {
     return refuse(caller, "the builds speak different versions of the link's protocol");
   }
+  const std::string& name = setting_.options.region_name;
+  caller.counts_this_name =
+      unit.size() > 2 && !name.empty() &&
+      base::concat(",", unit[2], ",").find(base::concat(",", name, ",")) != std::string::npos;
   caller.challenge = peer::draw_nonce(setting_.host);
   caller.deadline_us = setting_.clock.patience_us() + link_wire::step_timeout_us(setting_.options);
   answer_caller(*caller.session, {link_wire::kChallenge, caller.challenge});
@@ -73,6 +78,9 @@ void LinkAcceptor::check_proof(Caller& caller, resp::Arguments unit, bool may_be
                 {role, setting_.name, proof_of_acceptor(*secret, proof, role, setting_.name)});
   if (role == kNone) {
     log_refusal(*caller.session, "this cluster is no region");
+    if (caller.counts_this_name && storage::is_region_name(name)) {
+      setting_.events.counted_as_member(name);
+    }
   } else if (name == setting_.name) {
     log_refusal(*caller.session, "it comes from this region, or from one with the same name");
   } else if (role == kLeader) {

@@ -32,6 +32,7 @@ class LinkAcceptor {
     std::string challenge = {};                   // until its proof has come
     std::shared_ptr<ProvenChannel> channel = {};  // from then until the end
     int64_t deadline_us = 0;                      // while it has no channel
+    bool counts_this_name = false;                // its HELLO lists this node's region-name
   };
 
   void challenge(Caller& caller, resp::Arguments unit);

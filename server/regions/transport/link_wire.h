@@ -1,7 +1,7 @@
 // What travels on a connection between regions, and how its ends prove the secret without sending
 // it. Every unit is a RESP array of bulk strings; the dialler's begin with REPLCONF REGION.
 //
-//   dialler:  HELLO version
+//   dialler:  HELLO version [members]             from version 13: the other regions' names
 //   acceptor: CHALLENGE nonce
 //   dialler:  PROOF nonce name proof
 //   acceptor: LEADER|FOLLOWER|NONE name proof     the connection stays only after LEADER

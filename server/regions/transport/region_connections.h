@@ -46,6 +46,10 @@ class RegionConnections {
     std::function<void(RegionChannel& channel, std::string_view reason)> closed;
     // False: there is a link to the region of this name, so its other nodes need not be dialled.
     std::function<bool(std::string_view name)> wanted;
+    // The names of the other regions, separated by commas. Whoever is dialled is told them.
+    std::function<std::string()> members = [] { return std::string(); };
+    // This cluster does not serve as a region, but the region `by` counts one of its region-name.
+    std::function<void(std::string_view by)> counted_as_member = [](std::string_view) {};
   };
   // Why an address has no connection, in words for an operator.
   struct Trouble {

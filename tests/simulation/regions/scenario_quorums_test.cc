@@ -44,6 +44,47 @@ TEST(RegionTurnoverTest, TheFirstNodeOnAnEmptyDiskRefusesUntilItHasJoinedAnew) {
   EXPECT_EQ(story.await(kA, "INCR key", "2"), "2");
 }
 
+TEST(RegionTurnoverTest, AWipedFirstRegionWithoutQuorumsLearnsFromTheOthersThatItIsOne) {
+  for (const int nodes : {1, 3}) {
+    RegionScenario story({nodes, 1});
+    story.form();
+    judge_only_replies(story);
+    EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+    EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
+    story.isolate(kA);
+    for (const auto& node : story.site(kA).nodes()) node->crash();
+    for (const auto& node : story.site(kA).nodes()) node->wipe();
+    for (const auto& node : story.site(kA).nodes()) node->start();
+    EXPECT_EQ(story.await(kA, "SET stray 1", "OK"), "OK");
+    story.reconnect();
+    EXPECT_THAT(story.await(kA, "GET key", "-LOADING"), HasSubstr("lost the data of region 'a'"));
+    EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+    story.run_ms(3000);
+    EXPECT_THAT(story.ask(kA, "SET key 2"), StartsWith("-LOADING"));
+    for (const auto& node : story.site(kA).nodes()) {
+      EXPECT_EQ(RegionClient(story.federation(), node->id()).ask(join_at(kB)), "OK");
+    }
+    EXPECT_THAT(story.ask(kA, "GET key"), HasSubstr("database 0 has keys"));
+    EXPECT_EQ(story.ask(kA, "FLUSHALL"), "OK");
+    EXPECT_EQ(story.await(kA, "GET key", "1"), "1");
+  }
+}
+
+TEST(RegionTurnoverTest, AJoinerWithoutItsCopyDoesNotHoldUpTheRemovalOfThePrimary) {
+  RegionScenario story({1, 1, 1, 1}, [](RegionPlan& plan) { plan.both_dial = false; });
+  story.form(3);
+  judge_only_replies(story);
+  story.node(kC).crash();  // the copy waits for it
+  story.site(kD).start();
+  ASSERT_TRUE(story.eventually([&] { return story.figures(kB).others.size() == 3; }));
+  story.node(kA).power_cut();
+  story.node(kC).start();
+  EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+  EXPECT_EQ(story.ask(kD, join_at(kB)), "OK");
+  EXPECT_EQ(story.await(kB, "SET key 1", "OK", 3), "OK");
+  EXPECT_EQ(story.await(kD, "GET key", "1", 3), "1");
+}
+
 TEST(RegionTurnoverTest, ARegionOfSeveralNodesRefusesAMajorityThatGrowsAboveOne) {
   RegionScenario story({3, 1});
   story.form(1);
