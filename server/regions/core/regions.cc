@@ -384,7 +384,9 @@ void Regions::extend_gate(const Session& session, bool writes, std::optional<Gat
   // EXEC has forgotten its commands by now, and a retry has not run them.
   const bool of_data =
       command.flags & kExec ? writes || node_.keys().basis().reads : is_about_data(command);
-  if (of_data && node_.cluster_status().members == 1 && leader() != nullptr) {
+  // A right can be withdrawn also without a quorum, but the OK waits for one.
+  const bool of_users = writes && (command.flags & kSetsUsers);
+  if ((of_data || of_users) && node_.cluster_status().members == 1 && leader() != nullptr) {
     leader_->quorums().extend_gate(session, writes, gate);
   }
 }

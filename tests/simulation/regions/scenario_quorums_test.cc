@@ -179,6 +179,20 @@ TEST(RegionTurnoverTest, ARetryThatChangesNothingWaitsForTheWriteQuorum) {
   }
 }
 
+TEST(RegionTurnoverTest, AChangeOfUsersWaitsForTheWriteQuorum) {
+  RegionScenario story({1, 1, 1}, use_majorities);
+  story.form();
+  EXPECT_EQ(story.ask(kA, "ACL SETUSER app on >secret +@all"), "OK");
+  story.isolate(kA);
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kA, "ACL DELUSER app"), StartsWith("-TIMEOUT"));
+  EXPECT_THAT(story.ask(kA, "ACL DELUSER app"), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(story.ask(kA, "AUTH app secret"), StartsWith("-WRONGPASS"));
+  story.reconnect();
+  EXPECT_EQ(story.await(kA, "ACL DELUSER app", "0"), "0");
+  EXPECT_EQ(story.await(kB, "ACL USERS", "[default]"), "[default]");
+}
+
 TEST(RegionTurnoverTest, ADeadNodeIsReplacedByAddingAndThenRemoving) {
   RegionScenario story({1, 1, 1, 1}, use_majorities);
   story.form(3);
