@@ -34,11 +34,11 @@ void LifetimeClient::think() {
 
 void LifetimeClient::act() {
   if (!line_.is_open() || random_.one_in(4)) return move();
-  // With several wrong clocks, or one that is alone for a time, nobody knows the true time.
-  const bool time_is_known =
-      plan_.fixed() && (plan_.clocks_are_right() || plan_.only_wrong_clock.has_value());
-  if (!time_is_known || random_.one_in(6)) return count_request();
-  if ((sessions_.empty() || random_.one_in(5)) && !may_mistake_the_time(*site_)) return create();
+  if (!time_is_known() || random_.one_in(6)) return count_request();
+  if ((sessions_.empty() || random_.one_in(5)) && keeps_its_writes(*site_) &&
+      !may_mistake_the_time(*site_)) {
+    return create();
+  }
   sessions_.empty() ? move() : read();
 }
 
@@ -61,6 +61,16 @@ void LifetimeClient::ask(const Words& words, std::function<void(const resp::Repl
     if (fate == Fate::kFailed) world_.fail("nothing explains that ", name, " gets ", reply->text);
     fate == Fate::kDone ? then(*reply) : think();
   });
+}
+
+// With several wrong clocks, or one that is alone for a time, nobody knows the true time.
+bool LifetimeClient::time_is_known() const {
+  if (plan_.clocks_are_right()) return true;
+  for (size_t i = 0; plan_.only_wrong_clock.has_value() && i < plan_.sites.size(); ++i) {
+    const SitePlan& site = plan_.sites[i];
+    if (i != plan_.only_wrong_clock && site.joins_after_us == 0 && !site.victim) return true;
+  }
+  return false;
 }
 
 bool LifetimeClient::may_mistake_the_time(const Site& site) const {
@@ -89,7 +99,8 @@ void LifetimeClient::create() {
 // A write to a key that is mistaken for expired would drop the key's other fields everywhere.
 void LifetimeClient::read() {
   Session& session = sessions_[random_.below(sessions_.size())];
-  const bool writes = session.outlasts_run && session.seen_at[site_->index()] && random_.one_in(2);
+  const bool writes = session.outlasts_run && keeps_its_writes(*site_) &&
+                      session.seen_at[site_->index()] && random_.one_in(2);
   if (writes) {
     const std::string field = std::to_string(++names_);
     return ask({"HSET", session.key, field, "1"}, [this, &session, field](const resp::Reply&) {

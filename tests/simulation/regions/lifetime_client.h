@@ -44,6 +44,11 @@ class LifetimeClient {
   void read();
   void judge_read(Session& session, bool found, int64_t asked_us);
   void count_request();
+  [[nodiscard]] bool time_is_known() const;
+  // A region that is removed may take its last writes with it.
+  [[nodiscard]] bool keeps_its_writes(const Site& site) const {
+    return !plan_.sites[site.index()].victim;
+  }
   // The site may have started with a wrong clock. Then keys that it writes may expire early.
   [[nodiscard]] bool may_mistake_the_time(const Site& site) const;
 

@@ -199,9 +199,19 @@ bool RegionNemesis::strike_disk(Fault fault, Site& site, SimulatedNode& node) {
   return true;
 }
 
+// Each step is within what clocks may differ by.
+void RegionNemesis::creep(Site& site, int64_t ahead_us) {
+  if (!active_ || ahead_us > 30'000'000) return;
+  site.set_clocks(ahead_us);
+  ahead_us += random_.between(500'000, 1'900'000);
+  world_.queue.after(random_.between(20'000, 200'000),
+                     [this, &site, ahead_us] { creep(site, ahead_us); });
+}
+
 void RegionNemesis::jump_clock(Site& site, SimulatedNode& node) {
   constexpr std::array<int64_t, 5> kFarthestUs = {0, 2'000'000, 60'000'000, 5 * 3'600'000'000,
                                                   3'600'000'000 * 24 * 365};
+  if (random_.one_in(5)) return creep(site, 0);
   const int64_t farthest_us = random_.pick(kFarthestUs);
   const int64_t ahead_us = random_.between(-farthest_us, farthest_us);
   world_.print("clocks of region ", site.name(), " are ahead by ", ahead_us, " us");

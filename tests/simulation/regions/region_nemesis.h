@@ -29,6 +29,7 @@ class RegionNemesis {
   bool strike_disk(Fault fault, Site& site, SimulatedNode& node);
   bool wipe(Site& site, SimulatedNode& node);
   void split(int64_t until_us);
+  void creep(Site& site, int64_t ahead_us);
   void jump_clock(Site& site, SimulatedNode& node);
 
   Federation& federation_;

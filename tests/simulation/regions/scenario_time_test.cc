@@ -395,6 +395,24 @@ TEST(RegionLimiterTest, ACutBetweenTheIncrementAndTheExpiryLeavesAnExpiry) {
   }
 }
 
+TEST(RegionLimiterTest, AKeyForEachWindowKeepsWindowsApartWhateverArrivesLate) {
+  RegionScenario story({1, 1});
+  story.form();
+  story.isolate(kB);
+  for (int window = 0; window < 3; ++window) {
+    for (const size_t site : {kA, kB}) {
+      EXPECT_EQ(story.ask(site, base::concat("INCRBY limit:", window, " 5")), "5");
+      EXPECT_EQ(story.ask(site, base::concat("EXPIRE limit:", window, " 8")), "1");
+    }
+    story.run_ms(4000);
+  }
+  story.reconnect();
+  EXPECT_EQ(story.await(kA, "GET limit:2", "10"), "10");
+  EXPECT_EQ(story.ask(kA, "GET limit:0"), "nil");
+  story.run_ms(5000);
+  EXPECT_EQ(story.ask(kB, "GET limit:2"), "nil");
+}
+
 TEST(RegionLimiterTest, ACounterThatWasMadeToLastGetsNoExpiry) {
   for (const size_t persisting : {kB, kC}) {
     RegionScenario story({1, 1, 1});

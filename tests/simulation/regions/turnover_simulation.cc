@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <map>
 #include <set>
 #include <string>
@@ -18,6 +19,8 @@ namespace {
 constexpr int kTurnoverSteps = 12;
 // Links time out, and region-auto-remove refuses writes for a moment.
 constexpr int64_t kLongestOutageUs = 8'000'000;
+// Of the set that clients write. A node that went by a wrong clock would drop its elements.
+constexpr int64_t kLifeOfSetS = 3600;
 
 RegionPlan draw_turnover_plan(uint64_t seed) {
   Random random(Random(seed ^ 0x7475726e6f766572u).next());
@@ -71,7 +74,7 @@ class TurnoverSimulation {
     std::string_view name;
     bool (TurnoverSimulation::*take)(Machine&);  // false: it makes no sense now
   };
-  static const std::array<Step, 11> kSteps;
+  static const std::array<Step, 12> kSteps;
 
   void form() {
     for (const Step& step : kSteps) federation_.count(step.name, 0);
@@ -95,6 +98,9 @@ class TurnoverSimulation {
       site.log().stop_judging();
       site.stop_following();
     }
+    insist(machines_.front(), {"SADD written first", base::concat("EXPIRE written ", kLifeOfSetS)});
+    set_ends_us_ = world_.now_us() + 1'000'000 * kLifeOfSetS;
+    federation_.run_for(1'500'000);  // until all have compared their clocks
   }
 
   // --- What the operator sees.
@@ -299,6 +305,22 @@ class TurnoverSimulation {
     return true;
   }
 
+  // Always at the same machine: with two wrong clocks nobody knows the time.
+  bool set_wrong_clock(Machine& machine) {
+    constexpr int64_t kHourUs = 3'600'000'000;
+    if (wrong_clock_ != nullptr && wrong_clock_ != &machine) return false;
+    wrong_clock_ = &machine;
+    machine.site->set_clocks(random_.pick(std::array{2 * kHourUs, -2 * kHourUs, 9000 * kHourUs}));
+    if (random_.one_in(2) || !can_spare(machine)) return true;
+    federation_.isolate(*machine.site, Federation::kForEver);
+    machine.node->crash();
+    machine.node->start();
+    federation_.run_for(random_.between(100'000, 3'000'000));
+    ask(machine, {"CLIENT REGIONS 1 1", "ONCE " + new_element() + " SADD written unconfirmed"});
+    federation_.end_cuts(Federation::kForEver);
+    return true;
+  }
+
   bool add(Machine& machine) {
     if (!standing_of(machine).empty()) return false;
     const std::string primary = figures_of(observer()).primary;
@@ -356,7 +378,8 @@ class TurnoverSimulation {
   void serve() {
     for (Machine& machine : machines_) {
       if (machine.node->node() == nullptr || world_.verdict.failed()) continue;
-      try_to_use(machine, std::ranges::count(healthy(), &machine) > 0);
+      // A node that is not sure of its clock may refuse, but counts for the others' quorums.
+      try_to_use(machine, &machine != wrong_clock_ && std::ranges::count(healthy(), &machine) > 0);
     }
   }
 
@@ -364,6 +387,7 @@ class TurnoverSimulation {
 
   // As docs/regions.md says: remove what is broken, and let it join anew.
   void mend() {
+    if (wrong_clock_ != nullptr) std::exchange(wrong_clock_, nullptr)->site->set_clocks(0);
     for (Machine& machine : machines_) {
       if (std::exchange(machine.full, false)) machine.node->free_disk();
       if (!standing_of(machine).empty()) machine.node->start();
@@ -401,6 +425,11 @@ class TurnoverSimulation {
     for (const Machine* machine : healthy()) {
       judge_read(*machine, insist(*machine, {"CLIENT REGIONS all 1", "SMEMBERS written"}),
                  "in the end");
+      const std::string ttl = insist(*machine, {"TTL written"});
+      const int64_t left_s = (set_ends_us_ - world_.now_us()) / 1'000'000;
+      if (std::abs(base::parse_integer<int64_t>(ttl).value_or(0) - left_s) <= 2) continue;
+      world_.fail("node ", machine->site->name(), " gives the set ", ttl, " s to live, not ",
+                  left_s, ", after: ", story_);
     }
   }
 
@@ -410,12 +439,14 @@ class TurnoverSimulation {
   RegionOperator operator_{federation_};
   const bool removes_by_itself_ = random_.one_in(4);
   std::array<Machine, kMostSites> machines_;
+  Machine* wrong_clock_ = nullptr;
+  int64_t set_ends_us_ = 0;        // true time
   std::set<std::string> written_;  // acknowledged by a majority
   uint64_t elements_ = 0;
   std::string story_;
 };
 
-const std::array<TurnoverSimulation::Step, 11> TurnoverSimulation::kSteps = {{
+const std::array<TurnoverSimulation::Step, 12> TurnoverSimulation::kSteps = {{
     {"leaderless: crash", &TurnoverSimulation::crash},
     {"leaderless: restart", &TurnoverSimulation::restart},
     {"leaderless: wipe", &TurnoverSimulation::wipe},
@@ -424,6 +455,7 @@ const std::array<TurnoverSimulation::Step, 11> TurnoverSimulation::kSteps = {{
     {"leaderless: start on an old copy in a cut", &TurnoverSimulation::go_back_unwitnessed},
     {"leaderless: start on a full disk", &TurnoverSimulation::fill_disk},
     {"leaderless: wipe after a retry", &TurnoverSimulation::lose_after_retry},
+    {"leaderless: wrong clock", &TurnoverSimulation::set_wrong_clock},
     {"leaderless: add", &TurnoverSimulation::add},
     {"leaderless: add and crash", &TurnoverSimulation::add_and_crash},
     {"leaderless: remove", &TurnoverSimulation::remove},
