@@ -26,8 +26,11 @@ class RegionLeader {
 
   // False: it has to be replaced.
   [[nodiscard]] bool is_current() const;
-  // It can greet other regions.
-  [[nodiscard]] bool links_wanted() const { return ledger_.committed() != nullptr; }
+  // It can greet other regions. After a verdict it sends nothing, and on a full disk it cannot log
+  // that it has stopped: the others would wait for its links.
+  [[nodiscard]] bool links_wanted() const {
+    return ledger_.committed() != nullptr && !links_.verdict().has_value();
+  }
 
   // It has only just begun to lead, and its links may soon bring the other regions' clocks.
   [[nodiscard]] bool awaits_first_links() const;

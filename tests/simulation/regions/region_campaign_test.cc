@@ -44,5 +44,10 @@ TEST(RegionSeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(run_region_seeds(1, 8).operations, 1000u);
 }
 
+// A removed node on a full disk kept links over which it sent nothing.
+TEST(RegionSeedTest, SeedsThatFailedOncePass) {
+  EXPECT_GT(run_region_seeds(64260, 1).operations, 0u);
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
