@@ -6,13 +6,18 @@
 
 #include "base/text.h"
 #include "replication/membership.h"
+#include "server/regions/core/unmerged_commands.h"
 #include "server/regions/state/quorum_members.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
 using replication::WriteQuorum;
 
 namespace {
+
+constexpr std::string_view kKeyIsUnmerged =
+    "TRYAGAIN The command needs changes of another region that are still being merged";
 
 WriteQuorum region_quorum(std::optional<uint16_t> own, std::string_view option) {
   if (own.has_value()) return WriteQuorum(*own);
@@ -26,9 +31,11 @@ QuorumSizes quorum_sizes(const Options& options, const RegionSession& session, s
           region_quorum(session.write_quorum, options.region_write_quorum).needed(members)};
 }
 
-Quorums::Quorums(Node& node, const Ledger& ledger, Links& links, uint64_t& round)
+Quorums::Quorums(Node& node, const Ledger& ledger, const Merger& merger, Links& links,
+                 uint64_t& round)
     : node_(node),
       ledger_(ledger),
+      merger_(merger),
       links_(links),
       round_(round),
       first_round_(++round),
@@ -50,8 +57,9 @@ bool Quorums::all_count_this_region() const {
   });
 }
 
-Placement Quorums::place(Session& session, bool writes) {
+Placement Quorums::place(Session& session, const Invocation& invocation, bool writes) {
   using Kind = Placement::Kind;
+  session_judged_by_keys_ = 0;
   const Options& options = node_.options().values();
   const auto [read, write] = quorum_sizes(options, session.regions, members_);
   if (read == 1 && write == 1) return {};
@@ -69,14 +77,19 @@ Placement Quorums::place(Session& session, bool writes) {
     return refuse("NOREPLICAS The write quorum is ", write,
                   " regions, and this one is linked with ", linked);
   }
-  return read == 1 ? Placement() : place_read(session, read - 1);
+  return read == 1 ? Placement() : place_read(session, invocation, read - 1);
 }
 
-Placement Quorums::place_read(Session& session, size_t others) {
+Placement Quorums::place_read(Session& session, const Invocation& invocation, size_t others) {
   using Kind = Placement::Kind;
   RegionSession& own = session.regions;
   const uint64_t inputs = session.connection.inputs + 1;
-  if (inputs <= own.answered_inputs) return {};
+  const bool unmerged = meets_unmerged_key(node_, merger_, session, invocation);
+  if (inputs <= own.answered_inputs && !unmerged) {
+    own.round = 0;
+    session_judged_by_keys_ = session.id;
+    return {};
+  }
   const int64_t now_us = node_.clock().patience_us();
   if (own.round <= first_round_) {
     own.round = round_ + 1;
@@ -84,23 +97,34 @@ Placement Quorums::place_read(Session& session, size_t others) {
     own.asked_inputs = inputs;
     round_wanted_ = true;
   }
-  const auto answers = static_cast<size_t>(
-      std::count_if(answered_by_.begin(), answered_by_.end(),
-                    [&own](const auto& each) { return each.second >= own.round; }));
-  if (answers >= others) {
+  size_t logged = 0, shown = 0;
+  for (const auto& [region, rounds] : answered_by_) {
+    logged += rounds.logged >= own.round ? 1 : 0;
+    shown += rounds.shown >= own.round ? 1 : 0;
+  }
+  if (shown >= others || (logged >= others && !unmerged)) {
     own.round = 0;
     own.answered_inputs = own.asked_inputs;
+    if (shown < others) session_judged_by_keys_ = session.id;
     return {};
   }
-  const bool hopeless = linked_members() + answers < others;
+  const bool hopeless = linked_members() + logged < others;
   if (!hopeless && now_us - own.asked_us < 1000 * node_.options().values().write_timeout_ms) {
     return {Kind::kRetryLater};
   }
   own.round = 0;
+  if (logged >= others) return {Kind::kRefused, std::string(kKeyIsUnmerged)};
   return {Kind::kRefused,
           base::concat("TRYAGAIN The read quorum is ", others + 1, " regions, and this one ",
                        hopeless ? base::concat("is linked with ", linked_members())
-                                : base::concat("has caught up with ", answers, " in time"))};
+                                : base::concat("has caught up with ", logged, " in time"))};
+}
+
+std::string_view Quorums::refusal_inside(const Session& session,
+                                         const Invocation& invocation) const {
+  const bool refused = session.id == session_judged_by_keys_ &&
+                       meets_unmerged_key(node_, merger_, session, invocation);
+  return refused ? kKeyIsUnmerged : "";
 }
 
 // A read under a quorum waits too: else a later read elsewhere might not see what this one has. So
@@ -127,22 +151,30 @@ bool Quorums::follow_links() {
   const size_t members = quorum_members(ledger_.table, ledger_.progress);
   bool news = std::exchange(members_, members) != members;
   if (node_.cluster_status().members > 1) return false;
-  const auto raise = [&news](auto& value, auto to) {
-    news |= to > value;
-    value = std::max(value, to);
+  const auto raise_both = [&news](auto& value, auto to) {
+    news |= to.logged > value.logged || to.shown > value.shown;
+    value = {std::max(value.logged, to.logged), std::max(value.shown, to.shown)};
   };
   for (Link* link : links_.all()) {
     if (!counts(link->region())) continue;
-    raise(confirmed_by_[link->region()], link->sender().confirmed());
-    raise(answered_by_[link->region()], link->answered_round());
+    raise_both(confirmed_by_[link->region()], link->sender().confirmed());
+    raise_both(answered_by_[link->region()], link->answered_rounds());
   }
   const auto removed = [this](const auto& each) { return ledger_.table.find(each.first)->removed; };
   absl::erase_if(confirmed_by_, removed);
   absl::erase_if(answered_by_, removed);
+  // A reader waits for the merge of its keys, unless its read quorum is 1 or its build is older. So
+  // for those a write has to be shown, and for the others logged.
+  const bool readers_wait = node_.region_status().common_version >= storage::kRegionEvictionVersion;
   confirmed_.fill(storage::Lsn{0});
   size_t count = 0;
-  for (const auto& [region, lsn] : confirmed_by_) confirmed_.at(count++) = lsn;
+  storage::Lsn shown_by_all = storage::Lsn::max();
+  for (const auto& [region, places] : confirmed_by_) {
+    confirmed_.at(count++) = readers_wait ? places.logged : places.shown;
+    shown_by_all = std::min(shown_by_all, places.shown);
+  }
   std::ranges::sort(std::span(confirmed_).first(count), std::greater<>());
+  if (count > 0 && count + 1 >= members) confirmed_[count - 1] = shown_by_all;
   const auto in_others = [&](size_t others) {
     return others == 0      ? storage::Lsn::max()
            : others > count ? storage::Lsn{0}

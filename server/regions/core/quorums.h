@@ -9,7 +9,9 @@
 
 #include "absl/container/btree_map.h"
 #include "server/engine/node.h"
+#include "server/engine/request_ids.h"
 #include "server/regions/links/links.h"
+#include "server/regions/merge/merger.h"
 
 namespace kvorum::server {
 
@@ -30,10 +32,13 @@ inline constexpr std::string_view kDirectoryUnverified =
 class Quorums {
  public:
   // `round` counts across leaderships, as sessions outlive them.
-  Quorums(Node& node, const Ledger& ledger, Links& links, uint64_t& round);
+  Quorums(Node& node, const Ledger& ledger, const Merger& merger, Links& links, uint64_t& round);
 
   // For a command on keys that is about to run.
-  [[nodiscard]] Placement place(Session& session, bool writes);
+  [[nodiscard]] Placement place(Session& session, const Invocation& invocation, bool writes);
+  // For a command inside the transaction or script that place() has just let run. Empty: it may.
+  [[nodiscard]] std::string_view refusal_inside(const Session& session,
+                                                const Invocation& invocation) const;
   // See RegionInterface::extend_gate and confirmed.
   void extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) const;
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const { return confirmed_; }
@@ -49,20 +54,23 @@ class Quorums {
   // are counted when it opens.
   static constexpr uint8_t kMajorityGate = storage::kMaxRegions + 1, kAllGate = kMajorityGate + 1;
 
-  [[nodiscard]] Placement place_read(Session& session, size_t others);
+  [[nodiscard]] Placement place_read(Session& session, const Invocation& invocation, size_t others);
   [[nodiscard]] bool counts(storage::RegionId region) const;
   [[nodiscard]] size_t linked_members() const;
   [[nodiscard]] bool all_count_this_region() const;
 
   Node& node_;
   const Ledger& ledger_;
+  const Merger& merger_;
   Links& links_;
   uint64_t& round_;
   const uint64_t first_round_;  // nobody waits for this one
   bool round_wanted_ = false;
   // What has arrived over a link stays true when the link is lost.
-  absl::btree_map<storage::RegionId, storage::Lsn> confirmed_by_;
-  absl::btree_map<storage::RegionId, uint64_t> answered_by_;
+  absl::btree_map<storage::RegionId, LoggedAndShown<storage::Lsn>> confirmed_by_;
+  absl::btree_map<storage::RegionId, LoggedAndShown<uint64_t>> answered_by_;
+  // Its command was let run because the keys that it names are merged, though others are not.
+  uint64_t session_judged_by_keys_ = 0;
   std::array<storage::Lsn, kAllGate> confirmed_{};  // by Gate::regions - 1
   size_t members_;
 };

@@ -31,7 +31,7 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       expiry_(node, ledger_, merger_, time),
       links_({node, ledger_, note_, merger_, time, alarms}, directory_checked),
       intake_(node, ledger_, merger_, links_),
-      quorums_(node, ledger_, links_, round),
+      quorums_(node, ledger_, merger_, links_, round),
       room_(node, ledger_, reserve) {}
 
 bool RegionLeader::is_current() const {

@@ -337,6 +337,10 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
     return "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
            "confirmed its clock since it started";
   }
+  if (session.inside.any() && leader_ != nullptr) {
+    const std::string_view refusal = leader_->quorums().refusal_inside(session, inner);
+    if (!refusal.empty()) return refusal;
+  }
   // What a transaction or a script contains is asked about when it runs.
   if (!(command.flags & kWrite) || (command.flags & (kScript | kGivesRequestId))) return {};
   if (has_keys(command)) {
@@ -369,7 +373,7 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
   }
   if (leader() != nullptr && node_.log().leading()) {
     const bool changes = writes(session, command);
-    Placement placement = leader_->quorums().place(session, changes);
+    Placement placement = leader_->quorums().place(session, {command, arguments}, changes);
     if (changes && placement.kind == Kind::kHere) time_.write_begins();
     return placement;
   }

@@ -37,25 +37,25 @@ std::vector<RegionId> Link::overdue(bool takes, int64_t longest_us) {
 }
 
 std::optional<int64_t> Link::received(const link::Status& status) {
-  constexpr size_t kMostAnswers = 4096;
   committed_ = status.committed;
   their_round_ = status.asks;
   sender_.acknowledged(status);
   if (status.answers <= newest_answer_) return std::nullopt;
   newest_answer_ = status.answers;
-  if (answers_.size() == kMostAnswers) answers_.pop_back();
-  answers_.emplace_back(status.answers, status.shown).second.erase(ledger_.self());
+  storage::VersionVector needed = status.committed;
+  needed.erase(ledger_.self());
+  logged_here_.add(status.answers, needed);
+  shown_here_.add(status.answers, std::move(needed));
   if (!asked_.has_value() || status.answers < asked_->first) return std::nullopt;
   return std::exchange(asked_, std::nullopt)->second;
 }
 
-uint64_t Link::answered_round() {
-  if (sender_.may_have_lost_records()) return answered_round_;
-  for (; !answers_.empty() && ledger_.progress.shown.covers(answers_.front().second);
-       answers_.pop_front()) {
-    answered_round_ = answers_.front().first;
+LoggedAndShown<uint64_t> Link::answered_rounds() {
+  if (!sender_.may_have_lost_records()) {
+    logged_here_.follow(ledger_.progress.logged);
+    shown_here_.follow(ledger_.progress.shown);
   }
-  return answered_round_;
+  return {logged_here_.reached(), shown_here_.reached()};
 }
 
 void Link::send_status(uint64_t round, link::Clocks clocks) {
@@ -63,7 +63,7 @@ void Link::send_status(uint64_t round, link::Clocks clocks) {
   const int64_t now_us = node_.clock().patience_us();
   if (sender_.may_have_lost_records()) return;  // its answers must not count for a quorum
   const storage::VersionVector& committed = ledger_.committed()->logged;
-  const storage::VersionVector shown = ledger_.told(ledger_.committed()->shown);
+  const storage::VersionVector& shown = ledger_.committed()->shown;
   if (sent_.clocks.own_ms != 0 && now_us - sent_us_ < kLongestPauseUs && sent_.asks == round &&
       sent_.answers == their_round_ && sent_.taken_bytes == queue_.taken_bytes() &&
       sent_.committed == committed && sent_.shown == shown) {

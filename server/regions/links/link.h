@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -39,8 +38,9 @@ class Link {
   [[nodiscard]] bool awaits_first_answer() const { return newest_answer_ == 0; }
   // What they have said that they have committed.
   [[nodiscard]] const storage::VersionVector& committed() const { return committed_; }
-  // The newest round whose answer this region shows.
-  [[nodiscard]] uint64_t answered_round();
+  // The newest rounds at whose answers they had nothing that this region has not logged, or does
+  // not show.
+  [[nodiscard]] LoggedAndShown<uint64_t> answered_rounds();
 
  private:
   Node& node_;
@@ -55,8 +55,8 @@ class Link {
   link::Status sent_;
   std::optional<std::pair<uint64_t, int64_t>> asked_;  // a round without an answer, and when
   int64_t sent_us_ = 0, progress_us_ = 0;              // TurnClock::patience_us()
-  uint64_t their_round_ = 0, newest_answer_ = 0, answered_round_ = 0;
-  std::deque<std::pair<uint64_t, storage::VersionVector>> answers_;  // not shown yet
+  uint64_t their_round_ = 0, newest_answer_ = 0;
+  AwaitedVectors<uint64_t> logged_here_, shown_here_;  // rounds
 };
 
 }  // namespace kvorum::server

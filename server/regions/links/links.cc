@@ -367,11 +367,6 @@ void Links::tick(bool takes) {
   }
   if (changed) list_links();
   if (!verdict_.has_value()) directory_check_.tick(links_);
-  if (!ledger.withholds()) return;
-  std::vector<RegionId> peers;
-  peers.reserve(links_.size());
-  for (const Link* each : links_) peers.push_back(each->region());
-  parts_.ledger.release_withheld(peers);
 }
 
 }  // namespace kvorum::server

@@ -11,7 +11,8 @@ void RecordSender::start(link::Start start) {
   start_ = std::move(start);
   awaited_ = {};
   said_behind_.reset();
-  awaiting_ack_.clear();
+  logged_there_.forget_awaited();
+  shown_there_.forget_awaited();
   cursor_ = nullptr;
   // It may have been under way for long, while newer records of theirs came by another path.
   if (start_.has[to_] < ledger_.progress.logged[to_]) start_.has.raise(ledger_.known_of(to_));
@@ -38,23 +39,20 @@ void RecordSender::acknowledged(const link::Status& status) {
 }
 
 void RecordSender::confirm() {
-  for (; !awaiting_ack_.empty(); awaiting_ack_.pop_front()) {
-    const Needed& needed = awaiting_ack_.front();
-    if (!shown_.covers(needed.shown) || !committed_.covers(needed.logged)) break;
-    confirmed_ = std::max(confirmed_, needed.lsn);
-  }
+  logged_there_.follow(committed_);
+  shown_there_.follow(shown_);
 }
 
 void RecordSender::await_ack() {
-  constexpr size_t kMostAwaitingAck = 4096;
-  if (awaiting_ack_.size() == kMostAwaitingAck) awaiting_ack_.pop_back();
-  Needed& needed = awaiting_ack_.emplace_back(Needed{.lsn = cursor_->position()});
-  const storage::VersionVector told = ledger_.told(ledger_.progress.shown);
+  storage::VersionVector logged, shown;
   for (const auto& [origin, stamp] : passed_) {
     if (origin == to_) continue;
-    needed.logged.raise(origin, stamp);
-    needed.shown.raise(origin, origin == ledger_.self() ? stamp : std::min(stamp, told[origin]));
+    logged.raise(origin, stamp);
+    shown.raise(origin,
+                origin == ledger_.self() ? stamp : std::min(stamp, ledger_.progress.shown[origin]));
   }
+  logged_there_.add(cursor_->position(), std::move(logged));
+  shown_there_.add(cursor_->position(), std::move(shown));
   confirm();
 }
 
@@ -85,7 +83,8 @@ bool RecordSender::step(bool only_checks, TimeSlice& time) {
     unnoted_bytes_ = 0;
     ledger_.note_passed(cursor_->position(), passed_);
   }
-  if (cursor_->position() != before || (awaiting_ack_.empty() && confirmed_ < before)) await_ack();
+  const bool awaits = logged_there_.any_awaited() || shown_there_.any_awaited();
+  if (cursor_->position() != before || (!awaits && confirmed().shown < before)) await_ack();
   return stop == BacklogCursor::Stop::kEnough && has_room();
 }
 

@@ -2,8 +2,8 @@
 // from its answers how much of this log it has. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +12,7 @@
 #include "server/engine/host/time_slice.h"
 #include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
+#include "server/regions/links/awaited_vectors.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
 #include "server/regions/transport/region_connections.h"
@@ -47,8 +48,11 @@ class RecordSender {
     return fault_ != Fault::kNone || (started() && !checked_);
   }
   [[nodiscard]] const std::vector<storage::RegionId>& their_links() const { return start_.direct; }
-  // They have committed all that this region had at this place in its log, and show what it showed.
-  [[nodiscard]] storage::Lsn confirmed() const { return confirmed_; }
+  // They have committed all that this region had at that place in its log, and, up to the second
+  // place, show what it showed.
+  [[nodiscard]] LoggedAndShown<storage::Lsn> confirmed() const {
+    return {logged_there_.reached(), std::min(logged_there_.reached(), shown_there_.reached())};
+  }
   // After one it sends nothing more.
   [[nodiscard]] Fault fault() const { return fault_; }
   [[nodiscard]] storage::RegionId forked() const { return forked_; }
@@ -56,12 +60,6 @@ class RecordSender {
   [[nodiscard]] uint64_t sent_bytes() const { return sent_bytes_; }
 
  private:
-  // What they need for a place in the log.
-  struct Needed {
-    storage::Lsn lsn{0};
-    storage::VersionVector logged = {}, shown = {};
-  };
-
   void await_ack();
   void pass(const storage::RegionRecord& record);
   void flush(bool behind);
@@ -82,8 +80,7 @@ class RecordSender {
   storage::Hlc newest_{0};
   std::optional<bool> said_behind_;
   uint64_t sent_bytes_ = 0, taken_bytes_ = 0;
-  std::deque<Needed> awaiting_ack_;
-  storage::Lsn confirmed_{0};
+  AwaitedVectors<storage::Lsn> logged_there_, shown_there_;
   Fault fault_ = Fault::kNone;
   storage::RegionId forked_{0};
 };

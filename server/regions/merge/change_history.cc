@@ -141,6 +141,12 @@ void ChangeHistory::release(Key& key) {
   erase(keys_, key);
 }
 
+bool ChangeHistory::is_dirty(uint8_t database, std::string_view name) const {
+  if (const Key* const key = find(hash_of(database, name), database, name)) return key->dirty();
+  return any_folded_dirty() &&
+         before_.find(kDirtyNames, storage::base_key(database, name)) != nullptr;
+}
+
 void ChangeHistory::set_before(Key& key, storage::EntryPtr value) {
   key.has_before = true;
   before_.add(key.database, std::move(value));

@@ -127,6 +127,7 @@ class ChangeHistory {
   void make_clean(Key& key);
   [[nodiscard]] bool any_dirty() const { return !dirty_.empty() || any_folded_dirty(); }
   [[nodiscard]] bool any_folded_dirty() const { return before_.keyspace().size(kDirtyNames) > 0; }
+  [[nodiscard]] bool is_dirty(uint8_t database, std::string_view name) const;
   // Null if there is none. Call release() when it is clean.
   Key* next_dirty();
   // REQUIRES: key.has_before.

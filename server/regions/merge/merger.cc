@@ -61,6 +61,7 @@ Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
     if (ledger.progress.shown[region] < stamp) held_.push_back(region);
   }
   must_rebuild_ |= !held_.empty();
+  if (!held_.empty()) unshown_keys_.add_all();  // only the backlog knows them
 }
 
 std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
@@ -183,15 +184,16 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
   windows_.note_arrived(item.change, record,
                         item.change.kind == ChangeKind::kFirstExpiry &&
                             conflicts_.changed_in_part(item.change.effect, record));
-  if (is_among(held_, record.origin)) return;
-  if (record.stamp <= history_->cutoff()) {
+  if (!is_among(held_, record.origin) && record.stamp <= history_->cutoff()) {
     held_.push_back(record.origin);
     must_rebuild_ = true;
     mover_ = nullptr;
-    return;
   }
   const SharedChange& change = item.change;
   const uint8_t database = change.effect.database;
+  if (is_among(held_, record.origin)) {
+    return unshown_keys_.add(database, change.effect.key, most_history_bytes());
+  }
   const RegionStamp stamp{record.stamp, record.origin};
   ChangeHistory::Key& key = history_->key(database, change.effect.key);
   const bool newest = stamp >= key.newest;
@@ -229,7 +231,9 @@ void Merger::end_arrivals() {
       replayed += key->changes;
       show(*key);
     }
-    if (key->dirty()) add_once(unshown_, origin);
+    if (!key->dirty()) continue;
+    add_once(unshown_, origin);
+    unshown_keys_.add(key->database, key->name, most_history_bytes());
   }
   late_.clear();
   conflicts_.save();
@@ -248,6 +252,7 @@ bool Merger::show(ChangeHistory::Key& key) {
 
 bool Merger::raise_shown() {
   if (!history_->any_dirty()) unshown_.clear();
+  if (!merging()) unshown_keys_.clear();
   bool raised = false;
   for (const auto& [region, stamp] : ledger_.progress.logged) {
     if (is_among(held_, region) || is_among(unshown_, region)) continue;
@@ -312,10 +317,7 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
   }
   // A new leader's rebuild is taking long, and no held change needs it.
   const bool needless = held_.empty() && now_us - began_us_ > 2 * kMergerPatienceUs;
-  if (rebuild_ == nullptr) {
-    rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
-    rebuild_began_us_ = now_us;
-  }
+  if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
   const size_t limit = node_.options().values().region_history_memory;
   const Rebuild::State state =
       rebuild_->step(behind ? limit : (limit + most_history_bytes()) / 2, time);
@@ -331,12 +333,7 @@ bool Merger::rebuild(bool behind, TimeSlice& time) {
     std::swap(history_, spare_);
     history_->follow_clients();
     replayer_.give_up_long_value();
-    // A region that takes much longer for the same merge is not waited for.
-    const int64_t longest_us = 10 * (kMergerPatienceUs + now_us - rebuild_began_us_);
-    for (const RegionId region : std::exchange(held_, {})) {
-      add_once(unshown_, region);
-      ledger_.withhold(region, longest_us);
-    }
+    for (const RegionId region : std::exchange(held_, {})) add_once(unshown_, region);
   }
   must_rebuild_ = state != Rebuild::State::kDone && !needless;
   rebuild_ = nullptr;
@@ -393,6 +390,11 @@ bool Merger::move_mark(TimeSlice& time) {
       std::min(4 * kMoveIntervalUs, 800 * node_.options().values().region_timeout_ms);
   next_move_us_ = now_us + kMoveIntervalUs + (bases > kManyBases ? longer_us : 0);
   return false;
+}
+
+bool Merger::is_unmerged(uint8_t database, std::string_view key) const {
+  return node_.region_status().is_shared(database) && unshown_keys_.contains(database, key) &&
+         (!held_.empty() || history_->is_dirty(database, key));
 }
 
 bool Merger::is_settled(uint8_t database, std::string_view key) const {

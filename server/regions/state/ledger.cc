@@ -122,34 +122,6 @@ void Ledger::follow_commit() {
   }
 }
 
-// --- What quorums are told.
-
-void Ledger::withhold(RegionId region, int64_t longest_us) {
-  Withheld& withheld =
-      withheld_.try_emplace(region, Withheld{.told = progress.shown[region]}).first->second;
-  withheld.merged = progress.logged[region];
-  withheld.until_us = node_.clock().patience_us() + longest_us;
-}
-
-void Ledger::release_withheld(std::span<const RegionId> peers) {
-  absl::erase_if(withheld_, [&](const auto& each) {
-    const auto is_merging = [&](RegionId peer) {
-      return was_heard(peer) && known_of(peer)[each.first] < each.second.merged;
-    };
-    return node_.clock().patience_us() >= each.second.until_us ||
-           std::ranges::none_of(peers, is_merging);
-  });
-}
-
-VersionVector Ledger::told(VersionVector shown) const {
-  for (const auto& [region, withheld] : withheld_) {
-    if (shown[region] <= withheld.told) continue;
-    shown.erase(region);
-    shown.raise(region, withheld.told);
-  }
-  return shown;
-}
-
 // --- What the others have.
 
 int64_t Ledger::silent_us(RegionId region) const {

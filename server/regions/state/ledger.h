@@ -59,16 +59,6 @@ class Ledger {
   // Call it at the end of each turn, when no record is open.
   void follow_commit();
 
-  // --- What quorums are told. Regions end a long merge at different times. If the first one said
-  // at once what it shows, its answers and its writes would wait for the others' merges.
-  // Goes on telling what is shown of the region now, for at most so long.
-  void withhold(storage::RegionId region, int64_t longest_us);
-  // Tells the rest, where all of `peers` that are present show it too.
-  void release_withheld(std::span<const storage::RegionId> peers);
-  [[nodiscard]] bool withholds() const { return !withheld_.empty(); }
-  // `shown` without what is withheld.
-  [[nodiscard]] storage::VersionVector told(storage::VersionVector shown) const;
-
   // --- What the others have.
   // A record of it has arrived within region-timeout-ms, or this leader is younger than that.
   [[nodiscard]] bool is_present(storage::RegionId region) const;
@@ -104,19 +94,12 @@ class Ledger {
     int64_t made_us = 0;  // monotonic
   };
 
-  struct Withheld {
-    storage::Hlc told{0};
-    storage::Hlc merged{0};  // the merge has brought the region's records up to this one
-    int64_t until_us = 0;    // TurnClock::patience_us()
-  };
-
   void save(std::string_view key, std::string_view value);
 
   Node& node_;
   const std::function<void()> saved_;
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_
   absl::btree_map<storage::RegionId, int64_t> heard_us_;
-  absl::btree_map<storage::RegionId, Withheld> withheld_;
   storage::Hlc newest_own_{0};
   // The horizon by `table` and `progress` alone. It takes a look at each pair of regions, and each
   // turn asks for it.

@@ -341,39 +341,104 @@ TEST(RegionTurnoverTest, ANodeThatCannotWriteAtAllDeliversItsBacklog) {
   story.expect_agreement();
 }
 
-TEST(RegionTurnoverTest, TheNodeThatEndsALongMergeFirstDoesNotStopTheOther) {
-  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
-    use_majorities(plan);
-    for (SitePlan& site : plan.sites) site.history_bytes = 1 << 10;
-    plan.recent_bytes = 1 << 10;
-    plan.region_timeout_ms = 2000;
-    plan.world.sync_us = 10;
-    plan.world.write_timeout_ms = 500;
-  });
+void with_long_merges(RegionPlan& plan) {
+  use_majorities(plan);
+  for (SitePlan& site : plan.sites) site.history_bytes = 1 << 10;
+  plan.recent_bytes = 64 << 10;  // a merge reads the slow disk, and a link does not
+  plan.region_timeout_ms = 2000;
+  plan.world.sync_us = 10;
+  plan.world.write_timeout_ms = 500;
+}
+
+// Region c returns with a write to "unsent", and b's merge of it is slow.
+void return_for_a_long_merge(RegionScenario& story) {
   story.form();
   story.isolate(kC);
-  RegionClient returning = story.client(kC), first = story.client(kA), second = story.client(kB);
+  RegionClient returning = story.client(kC), writer = story.client(kA);
   EXPECT_EQ(returning.ask("CLIENT REGIONS 1 1"), "OK");
-  EXPECT_EQ(returning.ask("INCRBY n 1000"), "1000");
+  EXPECT_EQ(returning.ask("INCRBY unsent 1000"), "1000");
   story.run_ms(3000);
-  for (int i = 0; i < 100; ++i) {
-    ASSERT_EQ(first.ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_EQ(writer.ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
   }
   story.run_ms(500);
   story.node(kB).slow_disk(600, story.federation().world().now_us() + 20'000'000);
   story.reconnect();
-  const auto only_b_merges = [&] {
-    return story.figures(kB).merging && !story.figures(kA).merging;
-  };
-  ASSERT_TRUE(story.eventually(only_b_merges));
+  ASSERT_EQ(story.await(kC, "GET unsent", "1000"), "1000");
+  ASSERT_TRUE(story.eventually([&] { return !story.figures(kA).merging; }));
+  ASSERT_TRUE(story.figures(kB).merging);
+}
+
+TEST(RegionLongMergeTest, TheNodeThatEndsItFirstDoesNotStopTheOther) {
+  RegionScenario story({1, 1, 1}, with_long_merges);
+  return_for_a_long_merge(story);
+  RegionClient first = story.client(kA), second = story.client(kB);
   int rounds = 0;
   for (; story.figures(kB).merging; ++rounds) {
-    ASSERT_THAT(first.ask("INCR n"), testing::Not(StartsWith("-")));
+    ASSERT_EQ(first.ask("INCR unsent"), std::to_string(1001 + rounds));
     ASSERT_EQ(second.ask("INCR m"), std::to_string(rounds + 1));
   }
   EXPECT_GT(rounds, 3);
   story.expect_agreement();
-  EXPECT_EQ(story.await(kC, "GET n", "1"), std::to_string(1000 + rounds));
+  EXPECT_EQ(story.ask(kC, "GET unsent"), std::to_string(1000 + rounds));
+}
+
+TEST(RegionLongMergeTest, AQuorumThatNeedsTheReturningNodeServesTheOtherKeys) {
+  RegionScenario story({1, 1, 1}, with_long_merges);
+  return_for_a_long_merge(story);
+  story.node(kA).crash();
+  story.run_ms(3000);  // b and c notice that, and begin their link anew
+  RegionClient merging = story.client(kB), returning = story.client(kC);
+  EXPECT_EQ(merging.ask("INCR m"), "1");
+  EXPECT_EQ(returning.ask("GET m"), "1");
+  EXPECT_EQ(merging.ask("EVAL return(redis.call('INCR',KEYS[1])) 1 m"), "2");
+  EXPECT_EQ(returning.ask("SET fresh 1"), "OK");
+  EXPECT_THAT(merging.ask("GET fresh"), HasSubstr("still being merged"));
+  EXPECT_EQ(story.await(kB, "GET fresh", "1"), "1");
+  story.node(kA).start();
+  story.expect_agreement();
+}
+
+TEST(RegionLongMergeTest, NoWayToAnUnmergedKeyShowsItsOldValue) {
+  const std::vector<std::vector<const char*>> ways = {
+      {"GET unsent"},
+      {"ONCE id INCR unsent"},
+      {"EVAL return(redis.call('GET','unsent')) 0"},
+      {"SELECT 1", "MULTI", "SELECT 0", "INCR m", "GET unsent", "EXEC"},
+      {"KEYS *"},
+      {"SORT list GET *"},
+      {"SELECT 1", "MOVE unsent 0"},
+      {"CLIENT REGIONS 1 1", "WATCH unsent", "CLIENT REGIONS 2 2", "MULTI", "INCR m", "EXEC"}};
+  RegionScenario story({1, 1, 1}, with_long_merges);
+  return_for_a_long_merge(story);
+  for (const std::vector<const char*>& commands : ways) {
+    RegionClient client = story.client(kB);
+    std::string reply;
+    for (const char* command : commands) reply = client.ask(command);
+    EXPECT_THAT(reply, HasSubstr("still being merged")) << commands.back();
+  }
+  EXPECT_EQ(story.ask(kB, "GET m"), "nil");
+  // A node that has restarted does not know which keys its merge concerns.
+  story.node(kB).crash();
+  story.node(kB).start();
+  ASSERT_TRUE(story.eventually([&] { return story.figures(kB).merging; }));
+  std::string reply = "-";
+  for (int i = 0; i < 200 && reply.starts_with("-"); ++i, story.run_ms(100)) {
+    reply = story.ask(kB, "GET unsent");
+  }
+  EXPECT_EQ(reply, "1000");
+}
+
+TEST(RegionLongMergeTest, AWriteToAllIsAnsweredOnlyWhenAllShowIt) {
+  RegionScenario story({1, 1, 1}, with_long_merges);
+  return_for_a_long_merge(story);
+  RegionClient writer = story.client(kC), reader = story.client(kB);
+  EXPECT_EQ(writer.ask("CLIENT REGIONS 1 all"), "OK");
+  EXPECT_EQ(reader.ask("CLIENT REGIONS 1 1"), "OK");
+  std::string reply = "-TIMEOUT";
+  for (int i = 0; i < 100 && reply != "OK"; ++i) reply = writer.ask("SET fresh 1");
+  EXPECT_EQ(reply, "OK");
+  EXPECT_EQ(reader.ask("GET fresh"), "1");
 }
 
 }  // namespace

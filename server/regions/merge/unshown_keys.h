@@ -1,0 +1,47 @@
+// The keys that other regions' changes have arrived for, and that clients may not see those changes
+// of yet. It may name too many, never too few. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "absl/container/btree_set.h"
+
+namespace kvorum::server {
+
+class UnshownKeys {
+ public:
+  // Past `most_bytes` it names all keys.
+  void add(uint8_t database, std::string_view key, size_t most_bytes) {
+    if (all_) return;
+    hashes_.insert(hash_of(database, key));
+    if (memory_bytes() > most_bytes) add_all();
+  }
+  void add_all() {
+    hashes_.clear();
+    all_ = true;
+  }
+  void clear() {
+    hashes_.clear();
+    all_ = false;
+  }
+
+  [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
+    return all_ || hashes_.contains(hash_of(database, key));
+  }
+  [[nodiscard]] size_t memory_bytes() const { return kBytesPerKey * hashes_.size(); }
+
+ private:
+  static constexpr size_t kBytesPerKey = 12;
+
+  static uint64_t hash_of(uint8_t database, std::string_view key) {
+    return std::hash<std::string_view>()(key) + database;
+  }
+
+  absl::btree_set<uint64_t> hashes_;  // a tree, as a growing table would stop the loop
+  bool all_ = false;
+};
+
+}  // namespace kvorum::server
