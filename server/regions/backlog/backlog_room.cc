@@ -8,6 +8,15 @@
 
 namespace kvorum::server {
 
+namespace {
+
+// Part of the disk stays free for what is never refused: arriving records, expiry, the move of the
+// mark, and the removal that ends a wait.
+constexpr uint64_t kReservePart = 8, kMostReserveBytes = uint64_t{1} << 30;
+constexpr int64_t kLongestWaitForRoomUs = 10'000'000;
+
+}  // namespace
+
 uint64_t backlog_bytes(Node& node) {
   const storage::Lsn from = node.region_status().backlog_from;
   if (!node.loaded() || from == storage::Lsn::max()) return 0;
@@ -21,20 +30,19 @@ BacklogRoom::BacklogRoom(Node& node, const Ledger& ledger, const DiskReserve& re
       floor_(ledger.mark.floor.lsn),
       floor_moved_us_(node.clock().patience_us()),
       sampled_us_(floor_moved_us_),
-      sampled_bytes_(node.log().wal().appended_bytes()) {}
+      sampled_bytes_(node.log().wal().appended_bytes()) {
+  plan_waiting();
+}
 
 void BacklogRoom::tick() {
-  // Part of the disk stays free for what is never refused: arriving records, expiry, and the
-  // removal that ends the wait.
-  constexpr uint64_t kReservePart = 8, kMostReserveBytes = uint64_t{1} << 30;
   constexpr int64_t kSampleUs = 1'000'000, kMarkPaceUs = 3'000'000;
   // An estimate that is too long does more harm than one that is too short.
   constexpr double kWeightOfRise = 0.8, kWeightOfFall = 0.2;
   const Options& options = node_.options().values();
   const int64_t now_us = node_.clock().patience_us();
   if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
-  stuck_ = ledger_.table.count() > 1 &&
-           now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
+  stands_ = now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
+  plan_waiting();
 
   const uint64_t used = backlog_bytes(node_);
   room_bytes_ = node_.persistence().log_room_bytes();
@@ -42,8 +50,8 @@ void BacklogRoom::tick() {
       std::min({room_bytes_, room_bytes_ / kReservePart + used / kReservePart, kMostReserveBytes});
   // A fast writer can fill the disk before the backlog counts as stuck.
   const Persistence& persistence = node_.persistence();
-  fills_disk_ = room_bytes_ == 0 && ledger_.table.count() > 1 && !persistence.writes_wait() &&
-                !persistence.snapshot_in_progress();
+  const bool frees_room = persistence.writes_wait() || persistence.snapshot_in_progress();
+  fills_disk_ = any_silent() && (reserve_.in_use() || (room_bytes_ == 0 && !frees_room));
   if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
     room_bytes_ = std::min(room_bytes_, limit - std::min(limit, used));
   }
@@ -56,8 +64,37 @@ void BacklogRoom::tick() {
       (rate > bytes_per_second_ ? kWeightOfRise : kWeightOfFall) * (rate - bytes_per_second_);
 }
 
+void BacklogRoom::plan_waiting() {
+  const storage::Wal& wal = node_.log().wal();
+  const Persistence& persistence = node_.persistence();
+  low_bytes_ = std::min(persistence.log_room_bytes() / kReservePart +
+                            wal.bytes_since(wal.oldest_lsn().previous()) / kReservePart,
+                        kMostReserveBytes);
+  const bool has_shrunk = std::exchange(oldest_, wal.oldest_lsn()) != oldest_;
+  if (has_shrunk || !disk_is_low() || persistence.snapshot_in_progress()) {
+    waits_until_us_ = node_.clock().patience_us() + kLongestWaitForRoomUs;
+  }
+}
+
+bool BacklogRoom::disk_is_low() const {
+  return node_.persistence().log_room_bytes() < low_bytes_ || reserve_.in_use();
+}
+
+bool BacklogRoom::writes_wait() const {
+  return disk_is_low() && !stands_ && !node_.log().disk_full() &&
+         node_.clock().patience_us() < waits_until_us_;
+}
+
+// Regions without writes send a record each second.
+bool BacklogRoom::any_silent() const {
+  constexpr int64_t kSilentUs = 2'000'000;
+  return std::ranges::any_of(ledger_.table.regions, [this](const storage::Region& each) {
+    return each.id != ledger_.self() && !each.gone && ledger_.silent_us(each.id) > kSilentUs;
+  });
+}
+
 int64_t BacklogRoom::room_seconds() const {
-  if (!stuck_ || bytes_per_second_ < 1) return -1;
+  if (!stuck() || bytes_per_second_ < 1) return -1;
   constexpr double kLongestSeconds = 1e12;
   return static_cast<int64_t>(
       std::min(static_cast<double>(room_bytes_) / bytes_per_second_, kLongestSeconds));
@@ -78,6 +115,8 @@ std::vector<storage::RegionId> BacklogRoom::removable() const {
       if (counts_for_quorums(table, ledger_.progress, region.id)) ++present;
     } else if (homes_of(region.id) == 0) {
       silent.push_back(region.id);
+    } else {
+      return {};  // the backlog would stay for this one
     }
   }
   // So many absent regions may have acknowledged writes among themselves.

@@ -226,15 +226,9 @@ void RegionLeader::tick() {
 
 // In a region of several nodes another one leads when this one's disk is full.
 void RegionLeader::tend_reserve(bool writes) {
-  if (!node_.cluster_status().only_voter || ledger_.table.count() == 1) return;
+  if (!node_.cluster_status().only_voter) return;
   if (writes) return reserve_.keep();
-  const auto is_away = [this](const storage::Region& each) {
-    return each.id != ledger_.self() && !each.gone && links_.find(each.id) == nullptr;
-  };
-  if (node_.log().disk_full() && room_.stuck() &&
-      std::ranges::any_of(ledger_.table.regions, is_away)) {
-    reserve_.release();
-  }
+  if (node_.log().disk_full() && room_.stands()) reserve_.release();
 }
 
 // Only the primary knows of every region that is admitted. While it is alone, it lets older ones

@@ -373,6 +373,7 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
   }
   if (leader() != nullptr && node_.log().leading()) {
     const bool changes = writes(session, command);
+    if (changes && leader_->room().writes_wait()) return {Kind::kRetryLater};
     Placement placement = leader_->quorums().place(session, {command, arguments}, changes);
     if (changes && placement.kind == Kind::kHere) time_.write_begins();
     return placement;

@@ -165,6 +165,33 @@ TEST(RegionBacklogTest, WritesResumeWhenTheOperatorMakesRoomAfterTheReserveWasUs
   story.expect_agreement();
 }
 
+TEST(RegionBacklogTest, AFastWriterOnASmallDiskWaitsForTheMarkIfNoRegionIsAbsent) {
+  for (const size_t regions : {1, 2}) {
+    RegionScenario story({1, 1}, with_homes_and_a_long_log);
+    story.node(kA).disk().set_capacity(uint64_t{6} << 20);
+    story.form(regions);
+    RegionClient client = story.client(kA);
+    for (int i = 0; i < 500; ++i) {
+      const Words set = {"SET", base::concat("key", i % 50), std::string(20'000, 'x')};
+      ASSERT_EQ(client.ask(set), "OK") << i << " of " << regions;
+    }
+  }
+}
+
+TEST(RegionBacklogTest, NoRegionIsRemovedWhileAnAbsentHomeKeepsTheBacklog) {
+  RegionScenario story({1, 1, 1, 1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kA, "CONFIG SET region-auto-remove yes"), "OK");
+  EXPECT_EQ(story.ask(kA, "REGION HOME 3 b"), "OK");
+  story.run_ms(500);
+  story.isolate(kB);
+  EXPECT_THAT(fill_backlog(story, kA), StartsWith("-BACKLOG"));
+  story.isolate(kC);
+  story.run_ms(7000);
+  story.expect_agreement();
+  EXPECT_EQ(story.figures(kA).others.size(), 4u);
+}
+
 TEST(RegionBacklogTest, OnlyAMajorityRemovesAnAbsentRegionByItself) {
   RegionScenario story({1, 1, 1});
   story.form();
