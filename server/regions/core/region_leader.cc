@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "server/engine/persistence/persistence.h"
@@ -203,6 +204,7 @@ void RegionLeader::tick() {
   const bool writes = may_write();
   links_.tick(writes && merger_.takes_arrivals());
   merger_.tick();
+  note_absent_clocks();
   // The answers to a round bring the other regions' clocks.
   if (node_.clock().monotonic_us() - clocks_asked_us_ >= kClockIntervalUs) {
     clocks_asked_us_ = node_.clock().monotonic_us();
@@ -222,6 +224,21 @@ void RegionLeader::tick() {
     remove(region);
     node_.log().seal();
   }
+}
+
+// Shorter than a clock's reading lasts, so that a region that is cut off always counts as one or
+// the other.
+void RegionLeader::note_absent_clocks() {
+  constexpr int64_t kAbsentAfterUs = 5'000'000;
+  std::vector<RegionId> absent;
+  for (const storage::Region& region : ledger_.table.regions) {
+    if (region.removed || region.id == ledger_.self() || !ledger_.progress.has_joined(region.id) ||
+        (ledger_.was_heard(region.id) && ledger_.silent_us(region.id) < kAbsentAfterUs)) {
+      continue;
+    }
+    absent.push_back(region.id);
+  }
+  time_.set_absent(std::move(absent));
 }
 
 // In a region of several nodes another one leads when this one's disk is full.

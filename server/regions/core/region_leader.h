@@ -65,6 +65,7 @@ class RegionLeader {
   void follow_table();
   void beat();
   void raise_common_version();
+  void note_absent_clocks();
   void tend_reserve(bool writes);
   void note_resume();
   void watch_others();

@@ -48,10 +48,16 @@ void ClockVote::agree_on(int64_t offset, Basis basis) {
   basis_ = basis;
 }
 
+bool ClockVote::is_majority(size_t votes) const {
+  const auto unheard = std::ranges::count_if(
+      absent_, [this](storage::RegionId region) { return !readings_.contains(region); });
+  return votes > 1 && 2 * votes > 1 + readings_.size() + static_cast<size_t>(unheard);
+}
+
 bool ClockVote::has_majority(const Clock& clock) const {
   size_t votes = clock.agrees_with({own_, own_}) ? 1 : 0;
   for (const auto& [region, reading] : readings_) votes += clock.agrees_with(reading.clock) ? 1 : 0;
-  return votes > 1 && 2 * votes > 1 + readings_.size();
+  return is_majority(votes);
 }
 
 bool ClockVote::follow_majority() {
@@ -96,25 +102,27 @@ bool ClockVote::follow_agreed_region() {
   return chosen != nullptr;
 }
 
-// A clock that is behind the log is wrong. If two others disagree, either may be right: each region
-// sets expiries by its own, and only the earlier one is certain to have passed.
+// Whether a clock is wrong or the nodes were down for long cannot be told. But one clock of any
+// majority is right, so the earliest of them has passed. And a clock that is behind the log is
+// wrong: another one has to do in its place.
 void ClockVote::judge_by_log() {
   const auto possible = [this](int64_t most) { return !floor_ || most + kToleranceUs >= *floor_; };
+  int64_t earliest = own_;
   std::optional<int64_t> other;
   for (const auto& [region, reading] : readings_) {
+    earliest = std::min(earliest, reading.clock.least);
     if (!possible(reading.clock.most)) continue;
     other = std::min(other.value_or(INT64_MAX), reading.clock.least);
   }
-  if (other.has_value()) {
-    if (!possible(own_)) return agree_on(*other);
-    floor_ = std::max(floor_.value_or(INT64_MIN), std::min(own_, *other));
+  const int64_t clock = possible(own_) ? own_ : other.value_or(own_);
+  if (is_majority(1 + readings_.size())) floor_ = std::max(floor_.value_or(earliest), earliest);
+  const int64_t floor = floor_.value_or(clock);
+  if (floor_.has_value() && Clock{clock, clock}.agrees_with({floor, floor})) {
+    return agree_on(clock, Basis::kBelieved);
   }
-  // Which of the log and the own clock is wrong, or how long this node was down, cannot be told.
-  const int64_t floor = floor_.value_or(own_);
-  if (floor_.has_value() && own_agrees_with(floor)) return agree_on(own_, Basis::kBelieved);
   basis_ = Basis::kNone;
-  now_ = std::max(own_, floor);
-  earliest_ = std::min(own_, floor);
+  now_ = std::max(clock, floor);
+  earliest_ = std::min(clock, floor);
 }
 
 int64_t ClockVote::lag_of_others_us() const {

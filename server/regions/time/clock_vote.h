@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "storage/regions/version_vector.h"
@@ -23,6 +25,9 @@ class ClockVote {
   // `agreed_us`: its confirmed time at that moment; 0: none.
   void hear(storage::RegionId region, int64_t asked_us, int64_t answered_us, int64_t own_us,
             int64_t agreed_us);
+  // No path leads to these regions. They count as votes against every majority, so that the smaller
+  // side of a cut cannot move the time.
+  void set_absent(std::vector<storage::RegionId> regions) { absent_ = std::move(regions); }
 
   // `alone`: there is no other region, so this one's clock counts, unless it is known to be wrong.
   void read(int64_t monotonic_us, int64_t own_us, bool alone);
@@ -63,6 +68,7 @@ class ClockVote {
     int64_t heard_us = 0;  // monotonic
   };
 
+  [[nodiscard]] bool is_majority(size_t votes) const;
   [[nodiscard]] bool has_majority(const Clock& clock) const;
   bool follow_majority();
   bool keep_agreed_time();
@@ -79,6 +85,7 @@ class ClockVote {
   std::optional<int64_t> floor_;  // nullopt: this region is joining
   Basis basis_ = Basis::kNone;
   absl::btree_map<storage::RegionId, Reading> readings_;
+  std::vector<storage::RegionId> absent_;
 };
 
 }  // namespace kvorum::server

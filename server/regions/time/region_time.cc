@@ -58,7 +58,11 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
 
 int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
   own_offset_us_ = own_us - monotonic_us;
-  vote_.read(monotonic_us, own_us, alone_);
+  // The removal of the last other region confirms nothing. It is the usual step after a disaster,
+  // which may have changed the clock too.
+  const bool stays_in_doubt =
+      doubted_until_.has_value() && in_doubt() && vote_.own_us() > vote_.floor_us();
+  vote_.read(monotonic_us, own_us, alone_ && !stays_in_doubt);
   doubt_keys();
   pace_stamps();
   // A follower's clock is what its leader tells it.
@@ -79,8 +83,10 @@ void RegionTime::doubt_keys() {
   if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
   if (!unconfirmed() || !log.leading()) {
     doubted_until_.reset();
-  } else if (!doubted_until_.has_value()) {
-    doubted_until_ = log.last_hlc();
+  } else if (!doubted_until_.has_value() ||
+             std::abs(own_offset_us_.value_or(0) - doubted_offset_us_) > ClockVote::kToleranceUs) {
+    doubted_until_ = std::max(doubted_until_.value_or(storage::Hlc{0}), log.last_hlc());
+    doubted_offset_us_ = own_offset_us_.value_or(0);
   }
   node_.keys().changes().regions().doubt = {
       .due_ms = unconfirmed() ? vote_.earliest_us() / 1000 : INT64_MAX,
@@ -170,11 +176,13 @@ void RegionTime::raise_alarms(const storage::RegionTable& table, RegionAlarms& a
   }
   const int64_t own_ahead_us = vote_.own_us() - vote_.floor_us();
   if (in_doubt()) {
-    alarms.raise("own clock",
-                 base::concat("this region's clock is ", distance_in_words(own_ahead_us),
-                              " the last time that it was sure of, and no other region has "
-                              "confirmed it: keys that expire in between are refused"),
-                 kLastsUs);
+    alarms.raise(
+        "own clock",
+        base::concat("this region's clock is ", distance_in_words(own_ahead_us),
+                     " the last time that it was sure of, and no other region has "
+                     "confirmed it: keys that expire in between are refused",
+                     alone_ ? "; correct the clock, or restart this node if it is right" : ""),
+        kLastsUs);
   } else if (vote_.agreed() && std::abs(own_ahead_us) > ClockVote::kToleranceUs) {
     alarms.raise("own clock",
                  base::concat("this region's clock is ", distance_in_words(own_ahead_us),

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "server/engine/node.h"
 #include "server/regions/state/alarms.h"
@@ -29,6 +31,8 @@ class RegionTime {
   void hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks);
   // A client's write is about to run. Until then a clock in doubt does not move the stamps.
   void write_begins();
+  // See ClockVote::set_absent.
+  void set_absent(std::vector<storage::RegionId> regions) { vote_.set_absent(std::move(regions)); }
   // Other regions' records may arrive from now on.
   void note_link();
   // Adds the agreed time to the open record, about once a second, for the next start.
@@ -59,9 +63,11 @@ class RegionTime {
   bool alone_ = true, joining_ = false;
   std::string stored_;  // the system key, as last read or written here
   int64_t saved_us_ = 0;
-  // The newest stamp when this node began to lead with an unconfirmed clock: later expiries were
-  // set by that clock. The highest stamp once other regions' expiries may have arrived.
+  // The newest stamp when this node began to lead with an unconfirmed clock, or that clock last
+  // stepped: later expiries were set by that clock. The highest stamp once other regions' expiries
+  // may have arrived.
   std::optional<storage::Hlc> doubted_until_;
+  int64_t doubted_offset_us_ = 0;  // own_offset_us_ at that moment
   bool wrote_in_doubt_ = false;
   // Once a wrong clock has dragged the stamps ahead, they stay so far ahead of the time of day.
   int64_t stamps_ahead_ms_ = 0;

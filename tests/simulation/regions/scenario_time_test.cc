@@ -334,6 +334,70 @@ TEST(RegionTimeTest, AStartLessThanAMinuteAheadDropsNoContents) {
   }
 }
 
+TEST(RegionTimeTest, TheSmallerSideOfACutCannotMoveTheTime) {
+  for (const bool restarts : {false, true}) {
+    RegionScenario story({1, 1, 1, 1, 1}, with_majorities);
+    story.form();
+    write_sessions(story, kA);
+    for (const size_t wrong : {kD, kE}) {
+      for (const size_t right : {kA, kB, kC}) story.cut(wrong, right);
+      restarts ? restart_with_clock(story, wrong, 2 * kHourUs)
+               : story.site(wrong).set_clocks(2 * kHourUs);
+    }
+    story.run_ms(20'000);
+    story.site(kD).set_clocks(0);
+    correct_clock(story, kE);
+    EXPECT_EQ(story.ask(kA, "EXISTS n h"), "2");
+  }
+}
+
+TEST(RegionTimeTest, AClockThatIsBehindTheLogConfirmsNoOther) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  write_sessions(story, kA);
+  story.node(kC).crash();
+  restart_with_clock(story, kA, -6'000'000);
+  restart_with_clock(story, kB, 2 * kHourUs);
+  story.run_ms(8000);
+  story.node(kC).start();
+  story.run_ms(5000);
+  EXPECT_EQ(story.ask(kC, "EXISTS n h"), "2");
+}
+
+TEST(RegionTimeTest, AStepOfAnUnconfirmedClockExpiresNoKeyThatWasWrittenBeforeIt) {
+  RegionScenario story({1, 1});
+  story.form();
+  write_sessions(story, kA);
+  story.isolate(kB);
+  story.node(kB).crash();
+  story.run_ms(4000);
+  story.node(kB).start();
+  EXPECT_EQ(story.ask(kB, "INCR n"), "101");
+  story.site(kB).set_clocks(2 * kHourUs);
+  story.run_ms(500);
+  EXPECT_THAT(story.ask(kB, "INCR n"), StartsWith("-TRYAGAIN"));
+  correct_clock(story, kB);
+  EXPECT_EQ(story.ask(kA, "GET n"), "101");
+}
+
+TEST(RegionTimeTest, DoubtOutlastsTheRemovalOfTheLastOtherRegion) {
+  for (const bool clock_is_right : {false, true}) {
+    RegionScenario story({1, 1});
+    story.form();
+    write_sessions(story, kA);
+    story.node(kB).crash();
+    story.site(kB).leaves = true;
+    restart_with_clock(story, kA, 2 * kHourUs);
+    EXPECT_EQ(story.await(kA, "REGION REMOVE b", "OK"), "OK");
+    story.run_ms(5000);
+    EXPECT_THAT(story.ask(kA, "GET n"), StartsWith("-TRYAGAIN"));
+    EXPECT_THAT(story.alarms(kA), HasSubstr("restart this node if it is right"));
+    clock_is_right ? restart_with_clock(story, kA, 2 * kHourUs) : story.site(kA).set_clocks(0);
+    story.run_ms(500);
+    EXPECT_EQ(story.ask(kA, "GET n"), clock_is_right ? "nil" : "100");
+  }
+}
+
 // --- Rate limiters.
 
 void count_requests(RegionScenario& story, size_t site, int requests) {
