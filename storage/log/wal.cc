@@ -246,7 +246,9 @@ std::unique_ptr<WriteJob> Wal::take_job(uint64_t now_ms) {
     const bool unsynced = unsynced_since_ms_.has_value();
     if (!unsynced) sync_requested_ = false;
     const bool mark_is_old = options_.fsync == FsyncPolicy::kAlways && writer_.marked_unsynced();
-    if (!mark_is_old && (!unsynced || !sync_is_due(now_ms))) return nullptr;
+    // Without writes, a crash would bring the doubt back, perhaps when no other copy is left.
+    const bool doubt_has_ended = must_begin_segment_ && writer_.open();
+    if (!mark_is_old && !doubt_has_ended && (!unsynced || !sync_is_due(now_ms))) return nullptr;
   }
   return make_job(now_ms, false);
 }

@@ -60,7 +60,9 @@ TEST(SeedTest, SeedsThatFailedOncePass) {
     parameters.change_consumers = 0;  // there were none, and they would change the course of events
     EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
-  EXPECT_EQ(Simulation(Parameters::draw(3311146), /*print=*/false).run().failure, "");
+  for (const uint64_t seed : {3311146, 6400349}) {
+    EXPECT_EQ(Simulation(Parameters::draw(seed), /*print=*/false).run().failure, "") << seed;
+  }
 }
 
 }  // namespace

@@ -134,6 +134,21 @@ TEST_F(DoubtTest, UnknownDoubtOutlivesStartsUntilItIsResolved) {
   EXPECT_FALSE(log().claim_unknown);
 }
 
+TEST_F(DoubtTest, TheEndOfDoubtIsWrittenWithoutAFurtherRecord) {
+  start();
+  write({"a", "b"});
+  damage(kFirst, 2 * 512 + 20);
+  start();
+  write({"B"});
+  log_->wal().end_doubt(Lsn{0});
+  auto job = log_->wal().take_job(0);
+  ASSERT_NE(job, nullptr);
+  job->run();
+  ASSERT_TRUE(log_->wal().finish(std::move(job)).status.ok());
+  EXPECT_FALSE(recover().log.claim_unknown);
+  EXPECT_EQ(log_->wal().take_job(0), nullptr);
+}
+
 TEST_F(DoubtTest, DoubtThatEndsWhileASegmentBeginsIsForgottenToo) {
   start();
   write({"a", "b"});
