@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "server/engine/node.h"
 
@@ -23,10 +22,8 @@ class DiskReserve {
   [[nodiscard]] bool in_use() const;
 
  private:
-  [[nodiscard]] std::string path() const;
-
   Node& node_;
-  int64_t next_look_us_ = 0;  // monotonic
+  int64_t next_look_us_ = 0;  // monotonic; 0: none was taken yet
   bool releasing_ = false;
   uint64_t released_bytes_ = 0;
   storage::Lsn released_for_{0};  // RegionStatus::backlog_from at that time

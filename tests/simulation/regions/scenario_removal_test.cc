@@ -155,6 +155,26 @@ TEST(RegionBacklogTest, AnAbsentRegionIsRemovedThoughTheDiskIsFull) {
   }
 }
 
+// The start has made the reserve a spare segment of the log.
+TEST(RegionBacklogTest, AnAbsentRegionIsRemovedThoughTheDiskFillsAfterARestart) {
+  RegionScenario story({1, 1}, with_homes_and_a_long_log);
+  story.site(kA).adjust = [](server::Options& options) { options.region_auto_remove = true; };
+  story.form();
+  story.isolate(kB);
+  story.site(kB).leaves = true;
+  story.node(kA).crash();
+  story.node(kA).start();
+  RegionClient writer = story.client(kA);
+  const Words set = {"SET", "key", std::string(100'000, 'x')};
+  for (int i = 0; i < 30; ++i) EXPECT_EQ(writer.ask(set), "OK");
+  story.node(kA).fill_disk(0);
+  int written = 0;
+  for (int i = 0; i < 300 && written < 50; ++i, story.run_ms(100)) {
+    written += writer.ask(set, 20'000) == "OK" ? 1 : 0;
+  }
+  EXPECT_EQ(written, 50);
+}
+
 TEST(RegionBacklogTest, WritesResumeWhenTheOperatorMakesRoomAfterTheReserveWasUsed) {
   RegionScenario story({1, 1}, with_homes_and_a_long_log);
   fill_disk_during_absence(story);
