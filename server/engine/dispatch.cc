@@ -173,7 +173,10 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                   ? execute_now(session, arguments)
                                   : execute_renamed(session, arguments);
   // The command is done, so what it waited for does not matter to the next one.
-  if (execution == Execution::kDone && session.reads.wait) session.reads.wait.reset();
+  if (execution == Execution::kDone) {
+    if (session.reads.wait) session.reads.wait.reset();
+    session.regions.round = 0;
+  }
   return execution;
 }
 

@@ -12,7 +12,11 @@ namespace {
 
 // Part of the disk stays free for what is never refused: arriving records, expiry, the move of the
 // mark, and the removal that ends a wait.
-constexpr uint64_t kReservePart = 8, kMostReserveBytes = uint64_t{1} << 30;
+uint64_t bytes_kept_free(uint64_t room_bytes, uint64_t log_bytes) {
+  constexpr uint64_t kPart = 8, kMostBytes = uint64_t{1} << 30;
+  return std::min(room_bytes / kPart + log_bytes / kPart, kMostBytes);
+}
+
 constexpr int64_t kLongestWaitForRoomUs = 10'000'000;
 
 }  // namespace
@@ -46,8 +50,7 @@ void BacklogRoom::tick() {
 
   const uint64_t used = backlog_bytes(node_);
   room_bytes_ = node_.persistence().log_room_bytes();
-  room_bytes_ -=
-      std::min({room_bytes_, room_bytes_ / kReservePart + used / kReservePart, kMostReserveBytes});
+  room_bytes_ -= std::min(room_bytes_, bytes_kept_free(room_bytes_, used));
   // A fast writer can fill the disk before the backlog counts as stuck.
   const Persistence& persistence = node_.persistence();
   const bool frees_room = persistence.writes_wait() || persistence.snapshot_in_progress();
@@ -67,9 +70,8 @@ void BacklogRoom::tick() {
 void BacklogRoom::plan_waiting() {
   const storage::Wal& wal = node_.log().wal();
   const Persistence& persistence = node_.persistence();
-  low_bytes_ = std::min(persistence.log_room_bytes() / kReservePart +
-                            wal.bytes_since(wal.oldest_lsn().previous()) / kReservePart,
-                        kMostReserveBytes);
+  low_bytes_ =
+      bytes_kept_free(persistence.log_room_bytes(), wal.bytes_since(wal.oldest_lsn().previous()));
   const bool has_shrunk = std::exchange(oldest_, wal.oldest_lsn()) != oldest_;
   if (has_shrunk || !disk_is_low() || persistence.snapshot_in_progress()) {
     waits_until_us_ = node_.clock().patience_us() + kLongestWaitForRoomUs;

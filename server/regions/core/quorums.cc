@@ -8,13 +8,15 @@
 #include "replication/membership.h"
 #include "server/regions/core/unmerged_commands.h"
 #include "server/regions/state/quorum_members.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
 using replication::WriteQuorum;
 
 namespace {
+
+// Since when a quorum read waits for the merge of its keys.
+constexpr uint32_t kReadersWaitVersion = 13;
 
 constexpr std::string_view kKeyIsUnmerged =
     "TRYAGAIN The command needs changes of another region that are still being merged";
@@ -63,8 +65,7 @@ Placement Quorums::place(Session& session, const Invocation& invocation, bool wr
   const Options& options = node_.options().values();
   const auto [read, write] = quorum_sizes(options, session.regions, members_);
   if (read == 1 && write == 1) return {};
-  const auto refuse = [&session](const auto&... parts) {
-    session.regions.round = 0;
+  const auto refuse = [](const auto&... parts) {
     return Placement{Kind::kRefused, base::concat(parts...)};
   };
   if (node_.cluster_status().members > 1) return refuse(kQuorumsNeedSingleNodes);
@@ -84,9 +85,10 @@ Placement Quorums::place_read(Session& session, const Invocation& invocation, si
   using Kind = Placement::Kind;
   RegionSession& own = session.regions;
   const uint64_t inputs = session.connection.inputs + 1;
-  const bool unmerged = meets_unmerged_key(node_, merger_, session, invocation);
-  if (inputs <= own.answered_inputs && !unmerged) {
-    own.round = 0;
+  const auto keys_are_merged = [&] {
+    return !meets_unmerged_key(node_, merger_, session, invocation);
+  };
+  if (inputs <= own.answered_inputs && keys_are_merged()) {
     session_judged_by_keys_ = session.id;
     return {};
   }
@@ -102,7 +104,7 @@ Placement Quorums::place_read(Session& session, const Invocation& invocation, si
     logged += rounds.logged >= own.round ? 1 : 0;
     shown += rounds.shown >= own.round ? 1 : 0;
   }
-  if (shown >= others || (logged >= others && !unmerged)) {
+  if (shown >= others || (logged >= others && keys_are_merged())) {
     own.round = 0;
     own.answered_inputs = own.asked_inputs;
     if (shown < others) session_judged_by_keys_ = session.id;
@@ -112,7 +114,6 @@ Placement Quorums::place_read(Session& session, const Invocation& invocation, si
   if (!hopeless && now_us - own.asked_us < 1000 * node_.options().values().write_timeout_ms) {
     return {Kind::kRetryLater};
   }
-  own.round = 0;
   if (logged >= others) return {Kind::kRefused, std::string(kKeyIsUnmerged)};
   return {Kind::kRefused,
           base::concat("TRYAGAIN The read quorum is ", others + 1, " regions, and this one ",
@@ -165,7 +166,7 @@ bool Quorums::follow_links() {
   absl::erase_if(answered_by_, removed);
   // A reader waits for the merge of its keys, unless its read quorum is 1 or its build is older. So
   // for those a write has to be shown, and for the others logged.
-  const bool readers_wait = node_.region_status().common_version >= storage::kRegionEvictionVersion;
+  const bool readers_wait = node_.region_status().common_version >= kReadersWaitVersion;
   confirmed_.fill(storage::Lsn{0});
   size_t count = 0;
   storage::Lsn shown_by_all = storage::Lsn::max();

@@ -36,7 +36,7 @@ class Quorums {
 
   // For a command on keys that is about to run.
   [[nodiscard]] Placement place(Session& session, const Invocation& invocation, bool writes);
-  // For a command inside the transaction or script that place() has just let run. Empty: it may.
+  // For a command inside the script that place() has just let run. Empty: it may.
   [[nodiscard]] std::string_view refusal_inside(const Session& session,
                                                 const Invocation& invocation) const;
   // See RegionInterface::extend_gate and confirmed.

@@ -333,7 +333,7 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
                                : Invocation{outer, arguments};
   const Command& command = inner.command;
   if (&command != &outer && is_retry(node_.keyspace(), session, {outer, arguments})) return {};
-  if (time_.unconfirmed() && names_doubted_key(session, command, inner.arguments)) {
+  if (time_.is_range() && names_doubted_key(session, command, inner.arguments)) {
     return "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
            "confirmed its clock since it started";
   }
@@ -364,11 +364,10 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
   using Kind = Placement::Kind;
   if (!is_about_data(session, command)) return {};
   if (!table_.has_value()) return place_without_table(session, command);
-  if (time_.unconfirmed() && leader() != nullptr && leader_->awaits_first_links()) {
+  if (time_.is_range() && leader() != nullptr && leader_->awaits_first_links()) {
     return {Kind::kRetryLater};
   }
   if (const std::string_view error = refusal(session, command, arguments); !error.empty()) {
-    session.regions.round = 0;
     return {Kind::kRefused, std::string(error)};
   }
   if (leader() != nullptr && node_.log().leading()) {

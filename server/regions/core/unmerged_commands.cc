@@ -12,25 +12,45 @@ namespace kvorum::server {
 
 namespace {
 
-// They reach keys by a pattern, in another database, or in the place of an option.
-bool reaches_unnamed_keys(const Command& command) {
-  using namespace command_flag;
-  if (command.flags & (kScript | kGivesRequestId)) return false;
+using namespace command_flag;
+
+// Some commands reach keys by a pattern, in the place of an option, or in another database.
+bool reaches_unnamed_shared_keys(const Command& command, bool in_shared_database) {
+  constexpr std::array<std::string_view, 4> kAcrossDatabases = {"move", "copy", "swapdb",
+                                                                "flushall"};
+  constexpr std::array<std::string_view, 5> kByOption = {"sort", "sort_ro", "georadius",
+                                                         "georadiusbymember", "migrate"};
+  if (std::ranges::count(kAcrossDatabases, command.name) > 0) return true;
+  if (!in_shared_database || (command.flags & (kScript | kGivesRequestId))) return false;
   if (!has_keys(command)) return (command.flags & kWrite) || reads(command);
-  constexpr std::array<std::string_view, 5> kNames = {"sort", "sort_ro", "move", "copy", "migrate"};
-  return std::ranges::count(kNames, command.name) > 0;
+  return std::ranges::count(kByOption, command.name) > 0;
+}
+
+bool meets_unmerged_key_in(int database, Node& node, const Merger& merger, const Session& session,
+                           const Invocation& invocation) {
+  const auto [command, arguments] = without_request_id(node.commands(), session, invocation);
+  // To wait out a short merge is better than to be taken back for a key that was not declared.
+  if ((command.flags & kScript) && !merger.merges_for_long()) return true;
+  bool meets = reaches_unnamed_shared_keys(command, node.region_status().is_shared(database));
+  for_each_key(command, arguments, [&](std::string_view key) {
+    meets = meets || merger.is_unmerged(static_cast<uint8_t>(database), key);
+  });
+  return meets;
 }
 
 bool transaction_meets_unmerged_key(Node& node, const Merger& merger, const Session& session) {
-  const auto is_unmerged = [&merger](const auto& watched) {
-    return merger.is_unmerged(static_cast<uint8_t>(watched.first), watched.second);
-  };
-  const auto meets_one = [&](const QueuedCommand& queued) {
+  for (const auto& [database, key] : session.watches.keys()) {
+    if (merger.is_unmerged(static_cast<uint8_t>(database), key)) return true;
+  }
+  int database = session.database;
+  for (const QueuedCommand& queued : session.multi.queued) {
     const std::vector<std::string_view> arguments(queued.arguments.begin(), queued.arguments.end());
-    return meets_unmerged_key(node, merger, session, {*queued.command, arguments});
-  };
-  return std::ranges::any_of(session.watches.keys(), is_unmerged) ||
-         std::ranges::any_of(session.multi.queued, meets_one);
+    database = database_selected_by(*queued.command, arguments, node.options().values().databases)
+                   .value_or(database);
+    if (meets_unmerged_key_in(database, node, merger, session, {*queued.command, arguments}))
+      return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -38,15 +58,9 @@ bool transaction_meets_unmerged_key(Node& node, const Merger& merger, const Sess
 bool meets_unmerged_key(Node& node, const Merger& merger, const Session& session,
                         const Invocation& invocation) {
   if (!merger.merging()) return false;
-  const auto [command, arguments] = without_request_id(node.commands(), session, invocation);
-  if (command.flags & command_flag::kExec) {
-    return transaction_meets_unmerged_key(node, merger, session);
-  }
-  bool meets = reaches_unnamed_keys(command);
-  for_each_key(command, arguments, [&](std::string_view key) {
-    meets = meets || merger.is_unmerged(static_cast<uint8_t>(session.database), key);
-  });
-  return meets;
+  return invocation.command.flags & kExec
+             ? transaction_meets_unmerged_key(node, merger, session)
+             : meets_unmerged_key_in(session.database, node, merger, session, invocation);
 }
 
 }  // namespace kvorum::server

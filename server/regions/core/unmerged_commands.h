@@ -8,8 +8,8 @@
 
 namespace kvorum::server {
 
-// Judges a script by the keys that it declares, and a transaction as if it did not SELECT. So ask
-// again for each command inside them.
+// In a long merge it judges a script by the keys that it declares. So ask again for each command
+// inside a script.
 [[nodiscard]] bool meets_unmerged_key(Node& node, const Merger& merger, const Session& session,
                                       const Invocation& invocation);
 

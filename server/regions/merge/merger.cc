@@ -61,7 +61,7 @@ Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
     if (ledger.progress.shown[region] < stamp) held_.push_back(region);
   }
   must_rebuild_ |= !held_.empty();
-  if (!held_.empty()) unshown_keys_.add_all();  // only the backlog knows them
+  if (!held_.empty()) unmerged_keys_.add_all();  // only the backlog knows them
 }
 
 std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
@@ -192,7 +192,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
   const SharedChange& change = item.change;
   const uint8_t database = change.effect.database;
   if (is_among(held_, record.origin)) {
-    return unshown_keys_.add(database, change.effect.key, most_history_bytes());
+    return unmerged_keys_.add(database, change.effect.key, most_history_bytes());
   }
   const RegionStamp stamp{record.stamp, record.origin};
   ChangeHistory::Key& key = history_->key(database, change.effect.key);
@@ -233,7 +233,7 @@ void Merger::end_arrivals() {
     }
     if (!key->dirty()) continue;
     add_once(unshown_, origin);
-    unshown_keys_.add(key->database, key->name, most_history_bytes());
+    unmerged_keys_.add(key->database, key->name, most_history_bytes());
   }
   late_.clear();
   conflicts_.save();
@@ -252,7 +252,7 @@ bool Merger::show(ChangeHistory::Key& key) {
 
 bool Merger::raise_shown() {
   if (!history_->any_dirty()) unshown_.clear();
-  if (!merging()) unshown_keys_.clear();
+  if (!merging()) unmerged_keys_.clear();
   bool raised = false;
   for (const auto& [region, stamp] : ledger_.progress.logged) {
     if (is_among(held_, region) || is_among(unshown_, region)) continue;
@@ -392,8 +392,13 @@ bool Merger::move_mark(TimeSlice& time) {
   return false;
 }
 
+bool Merger::merges_for_long() const {
+  return !held_.empty() ||
+         (merging() && node_.clock().monotonic_us() - clean_us_ > kMergerPatienceUs);
+}
+
 bool Merger::is_unmerged(uint8_t database, std::string_view key) const {
-  return node_.region_status().is_shared(database) && unshown_keys_.contains(database, key) &&
+  return node_.region_status().is_shared(database) && unmerged_keys_.contains(database, key) &&
          (!held_.empty() || history_->is_dirty(database, key));
 }
 

@@ -18,7 +18,7 @@
 #include "server/regions/merge/mark_mover.h"
 #include "server/regions/merge/rebuild.h"
 #include "server/regions/merge/replayer.h"
-#include "server/regions/merge/unshown_keys.h"
+#include "server/regions/merge/unmerged_keys.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/state/own_note.h"
@@ -58,13 +58,15 @@ class Merger {
 
   // Clients may not see all changes that have arrived.
   [[nodiscard]] bool merging() const { return !held_.empty() || history_->any_dirty(); }
-  // The same, of this key.
+  // That has lasted for a second, or will: changes are held.
+  [[nodiscard]] bool merges_for_long() const;
+  // Clients may not see all changes of this key that have arrived.
   [[nodiscard]] bool is_unmerged(uint8_t database, std::string_view key) const;
   // All regions have all changes of the key that this one has.
   [[nodiscard]] bool is_settled(uint8_t database, std::string_view key) const;
   [[nodiscard]] size_t memory_bytes() const {
     return history_->memory_bytes() + spare_->memory_bytes() + conflicts_.memory_bytes() +
-           unshown_keys_.memory_bytes();
+           unmerged_keys_.memory_bytes();
   }
 
  private:
@@ -106,7 +108,7 @@ class Merger {
   std::vector<storage::RegionId> held_;
   // Regions with changes of dirty keys.
   std::vector<storage::RegionId> unshown_;
-  UnshownKeys unshown_keys_;  // of the changes of held_ and unshown_
+  UnmergedKeys unmerged_keys_;  // of the changes of held_ and unshown_
   bool must_rebuild_;
   std::unique_ptr<Rebuild> rebuild_;
   std::unique_ptr<MarkMover> mover_;

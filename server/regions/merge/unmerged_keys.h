@@ -11,7 +11,7 @@
 
 namespace kvorum::server {
 
-class UnshownKeys {
+class UnmergedKeys {
  public:
   // Past `most_bytes` it names all keys.
   void add(uint8_t database, std::string_view key, size_t most_bytes) {

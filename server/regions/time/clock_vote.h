@@ -42,8 +42,8 @@ class ClockVote {
   [[nodiscard]] int64_t floor_us() const { return monotonic_us_ + floor_.value_or(own_); }
   // The time is settled, and is no range.
   [[nodiscard]] bool agreed() const { return basis_ != Basis::kNone; }
-  // More than the own clock speaks for it, and this process has run since. Only such a time may
-  // overrule another region's clock.
+  // A majority of the regions' clocks has shown it, and this process has run since. Only such a
+  // time may overrule another region's clock.
   [[nodiscard]] bool confirmed() const { return basis_ == Basis::kConfirmed; }
   // By how much the slowest clock that agrees with now_us() is behind it.
   [[nodiscard]] int64_t lag_of_others_us() const;

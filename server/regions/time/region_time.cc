@@ -81,7 +81,7 @@ bool RegionTime::may_live_elsewhere(const storage::Entry& entry) const {
 void RegionTime::doubt_keys() {
   const RecordLog& log = node_.log();
   if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
-  if (!unconfirmed() || !log.leading()) {
+  if (!is_range() || !log.leading()) {
     doubted_until_.reset();
   } else if (!doubted_until_.has_value() ||
              std::abs(own_offset_us_.value_or(0) - doubted_offset_us_) > ClockVote::kToleranceUs) {
@@ -89,12 +89,12 @@ void RegionTime::doubt_keys() {
     doubted_offset_us_ = own_offset_us_.value_or(0);
   }
   node_.keys().changes().regions().doubt = {
-      .due_ms = unconfirmed() ? vote_.earliest_us() / 1000 : INT64_MAX,
+      .due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
       .changed_until = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
 }
 
 void RegionTime::note_link() {
-  if (!unconfirmed()) return;
+  if (!is_range()) return;
   doubted_until_ = storage::Hlc::max();
   doubt_keys();
 }
@@ -119,7 +119,7 @@ void RegionTime::pace_stamps() {
   // A change drops its key if that is due by its record's time, also a key that has not arrived
   // yet.
   log.set_time_offsets({.stamp_ms = base_ms + stamps_ahead_ms_ - now_ms,
-                        .time_ms = unconfirmed() ? floor_ms - now_ms : 0});
+                        .time_ms = is_range() ? floor_ms - now_ms : 0});
 }
 
 void RegionTime::hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks) {

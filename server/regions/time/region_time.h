@@ -44,8 +44,9 @@ class RegionTime {
   [[nodiscard]] int64_t due_everywhere_ms() const;
   // See ClockVote::ahead_us.
   [[nodiscard]] int64_t ahead_ms(storage::RegionId region) const;
-  // The clock differs from the time that the log knows, and no other region has confirmed it.
-  [[nodiscard]] bool unconfirmed() const { return vote_.earliest_us() < vote_.now_us(); }
+  // The clock differs from the time that the log knows, and no other region has confirmed it: the
+  // true time is somewhere between the two.
+  [[nodiscard]] bool is_range() const { return vote_.earliest_us() < vote_.now_us(); }
   // The same, by more than an ordinary restart explains.
   [[nodiscard]] bool in_doubt() const;
   // The key is due only by an unconfirmed clock, and may have got its expiry from another one.

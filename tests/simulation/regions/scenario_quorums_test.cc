@@ -179,6 +179,27 @@ TEST(RegionTurnoverTest, ARetryThatChangesNothingWaitsForTheWriteQuorum) {
   }
 }
 
+TEST(RegionTurnoverTest, TheRoundOfARefusedCommandDoesNotServeTheNextOne) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    use_majorities(plan);
+    plan.region_timeout_ms = 60'000;
+  });
+  story.form();
+  EXPECT_EQ(story.ask(kA, "SET key old"), "OK");
+  RegionClient client = story.client(kA);
+  story.isolate(kA);
+  client.send({"INCR", "n"});
+  story.run_ms(50);
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 1"), "OK");
+  EXPECT_THAT(client.answer(), StartsWith("-OOM"));
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 0"), "OK");
+  story.reconnect();
+  EXPECT_EQ(story.await(kA, "GET key", "old"), "old");
+  story.isolate(kA);
+  EXPECT_EQ(story.ask(kB, "SET key new"), "OK");
+  EXPECT_THAT(client.ask("GET key"), StartsWith("-TRYAGAIN"));
+}
+
 TEST(RegionTurnoverTest, AChangeOfUsersWaitsForTheWriteQuorum) {
   RegionScenario story({1, 1, 1}, use_majorities);
   story.form();
@@ -407,6 +428,7 @@ TEST(RegionLongMergeTest, NoWayToAnUnmergedKeyShowsItsOldValue) {
       {"SELECT 1", "MULTI", "SELECT 0", "INCR m", "GET unsent", "EXEC"},
       {"KEYS *"},
       {"SORT list GET *"},
+      {"GEORADIUS places 0 0 1 km STORE unsent"},
       {"SELECT 1", "MOVE unsent 0"},
       {"CLIENT REGIONS 1 1", "WATCH unsent", "CLIENT REGIONS 2 2", "MULTI", "INCR m", "EXEC"}};
   RegionScenario story({1, 1, 1}, with_long_merges);
