@@ -79,6 +79,10 @@ Server::~Server() {
   // Just before the node releases the lock: a script may start the next server once the file is
   // gone.
   settings_.service->remove_pid_file();
+  // Before the diallers: a node that follows a source hangs up when it ends.
+  metrics_port_ = nullptr;
+  input_queue_ = nullptr;
+  node_ = nullptr;
 }
 
 int Server::run(absl::Status& status) {
