@@ -193,7 +193,8 @@ class RestoreClusterTest : public ClusterFixture {
 TEST_F(RestoreClusterTest, AWholeClusterGoesBackToAPoint) {
   ASSERT_NO_FATAL_FAILURE(start_cluster(3, kSteady));
   write_keys(cluster_->node(1), 0, kKeys);
-  const uint64_t before = a_moment(cluster_->node(1));
+  // Records have the leader's time, and a follower's is behind that by the delay of a message.
+  const uint64_t before = a_moment(cluster_->node(cluster_->leader()));
   delete_half(cluster_->node(3));
   expect_equal_keyspaces();
   stop_all(SIGKILL);
