@@ -17,8 +17,9 @@ namespace kvorum::integration {
 namespace {
 
 constexpr int kCrashConnections = 4;
-// Enough for dozens of segments and several snapshots; a fail point ends the load earlier.
-constexpr int kOperations = 4000;
+// The load runs until the fail point is met: how many snapshots fit into a number of writes depends
+// on the machine. This only ends a round whose fail point is never met.
+constexpr int kLongestRoundMs = 60'000;
 // The connection breaks a moment before the process has ended.
 constexpr int kEndMs = 5000;
 constexpr int kRoundsAtRandomTimes = 25;
@@ -58,10 +59,12 @@ class CrashTest : public ::testing::Test {
     SCOPED_TRACE(fail_point);
     if (server_.start({}, fail_point)) {
       ASSERT_NO_FATAL_FAILURE(check_after_restart());
-      load_.start(server_.port(), kOperations);
-      load_.join();
+      load_.start(server_.port(), kEndless);
     }
-    ASSERT_FALSE(server_.process().wait(kEndMs) == std::nullopt) << "never met: " << fail_point;
+    const bool ended = server_.process().wait(kLongestRoundMs).has_value();
+    load_.stop();
+    load_.join();
+    ASSERT_TRUE(ended) << "never met: " << fail_point << "\n" << server_.log();
     ASSERT_EQ(server_.exit(), (Exit{-1, SIGKILL})) << server_.log() << server_.error();
     describe(fail_point);
   }
