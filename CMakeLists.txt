@@ -39,7 +39,7 @@ include(cmake/KvorumProfile.cmake)
 include(cmake/KvorumCompileOptions.cmake)
 include(cmake/KvorumDependencies.cmake)
 
-# The arrows of docs/architecture.md: every folder is one library and links only what it may use.
+# The arrows of docs/internals/architecture.md: every folder is one library and links only what it may use.
 add_subdirectory(base)
 add_subdirectory(lua)
 add_subdirectory(resp)

@@ -36,7 +36,7 @@ endfunction()
 # kvorum_library(<target> [<library to link>...])
 #
 # One static library from the *.cc files of the folder and those below, main.cc excepted. It links,
-# publicly, exactly what is named here: that is how an arrow of docs/architecture.md is drawn. A
+# publicly, exactly what is named here: that is how an arrow of docs/internals/architecture.md is drawn. A
 # folder that has only headers becomes an INTERFACE library.
 function(kvorum_library target)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)

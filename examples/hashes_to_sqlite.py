@@ -6,7 +6,7 @@
 The rows and the position change in one transaction. So the program, or any node, may be killed at
 any time. It needs python3-redis, and logs in with KVORUM_USER and KVORUM_PASSWORD if they are set.
 It ignores expiries, since a renewal may come late: the stream deletes what has really expired.
-docs/changes.md explains CHANGES.
+docs/develop/changes.md explains CHANGES.
 """
 
 import itertools

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; docs/monitoring.md explains the metrics. Each cluster has to be a job
+# Alert rules for Prometheus; docs/reference/metrics.md explains the metrics. Each cluster has to be a job
 # of its own, with "kvorum" in its name.
 groups:
   - name: kvorum

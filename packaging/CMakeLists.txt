@@ -1,4 +1,4 @@
-# What `cmake --install` installs, and the Debian package of it: docs/installation.md.
+# What `cmake --install` installs, and the Debian package of it: docs/operate/installation.md.
 install(TARGETS kvorum-server kvorum-wal kvorum-compare RUNTIME DESTINATION bin)
 install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
 install(FILES ../README.md DESTINATION share/doc/kvorum)

@@ -2,8 +2,8 @@
 // expires. No single clock decides it. The leader takes the median of the voters' wall clocks,
 // followers take the time from the leader's heartbeats, and in between it advances with the
 // monotonic clock: so it survives a failover. A node alone uses its own wall clock. The time can go
-// back, when most wall clocks do. docs/replication.md, Time of day, says what a wrong clock can do.
-// All times are in microseconds. Pure, like Replica, which owns it.
+// back, when most wall clocks do. docs/internals/replication.md, Time of day, says what a wrong
+// clock can do. All times are in microseconds. Pure, like Replica, which owns it.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // The members of the cluster, the instance (data directory) to which each voter's vote is bound,
 // write quorum and timing. This is the payload of a membership record. It is in force as soon as it
-// is in the log, committed or not (Raft dissertation, section 4.1). docs/replication.md,
+// is in the log, committed or not (Raft dissertation, section 4.1). docs/internals/replication.md,
 // Membership, has the format. Plain values, any thread.
 #pragma once
 

@@ -54,8 +54,9 @@ struct Message {
   bool pre_vote = false;  // kVoteRequest, kVoteReply
   bool granted = false;   // kVoteReply
   bool transfer = false;  // kVoteRequest: the leader asked for it, so voters need not protect it
-  bool everyone = false;  // kVoteRequest: every voter has answered the pre-vote, and no log is
-                          // newer than the candidate's (docs/replication.md, Doubtful voters)
+  bool everyone =
+      false;  // kVoteRequest: every voter has answered the pre-vote, and no log is
+              // newer than the candidate's (docs/internals/replication.md, Doubtful voters)
   // kVoteRequest: the membership in force at the candidate and the lsn of its record, if that is
   // committed; else null. Must outlive the call of Replica::step.
   const Membership* membership = nullptr;

@@ -352,7 +352,7 @@ void Replica::forget_old_memberships() {
 }
 
 // Doubt ends when this disk has a log that a leader vouches for, up to what may have been lost
-// (docs/replication.md, Doubtful voters).
+// (docs/internals/replication.md, Doubtful voters).
 void Replica::review_doubt() {
   if (!doubtful()) return;
   const Position known = leading() ? durable_ : durable_match();

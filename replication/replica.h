@@ -1,7 +1,7 @@
 // One member of a Raft group as a pure state machine: inputs in, a Ready out. No I/O, no clock, no
 // thread, no records. The same seed and inputs always give the same outputs. Section numbers are
-// those of Ongaro's dissertation "Consensus: Bridging Theory and Practice". docs/replication.md is
-// the contract of the protocol.
+// those of Ongaro's dissertation "Consensus: Bridging Theory and Practice".
+// docs/internals/replication.md is the contract of the protocol.
 //
 // The driver gives inputs, then takes ready() and does, in this order: cut and append the log,
 // save the hard state, send what may be sent now, and send the rest when everything that was
@@ -42,12 +42,13 @@ struct ReplicaStart {
   std::optional<Membership> earlier_membership;
   storage::Lsn earlier_membership_lsn{0};
   // The cluster is just being created, so this node cannot have promised a vote or a lease before.
-  // Else it grants no vote for one election timeout after the start (docs/replication.md, Terms and
-  // elections).
+  // Else it grants no vote for one election timeout after the start (docs/internals/replication.md,
+  // Terms and elections).
   bool newborn = false;
-  // This node may have acknowledged records up to here and lost them (docs/replication.md, Doubtful
-  // voters). It votes, for itself too, only for a log that reaches this. Zeros: not doubtful.
-  // `claim_unknown`: nobody knows how far, so it votes only when every voter has answered.
+  // This node may have acknowledged records up to here and lost them
+  // (docs/internals/replication.md, Doubtful voters). It votes, for itself too, only for a log that
+  // reaches this. Zeros: not doubtful. `claim_unknown`: nobody knows how far, so it votes only when
+  // every voter has answered.
   storage::Position claim;
   bool claim_unknown = false;
   // The records were lost by damage, so a membership may be among them. `known_membership` is the
@@ -160,7 +161,7 @@ class Replica {
   void heard_from_leader(storage::NodeId from, storage::Term term);
   // The connection on which this node's messages came has ended. If it is the leader, it has
   // probably died: unless it is heard again, the voters campaign early, in the order of their ids
-  // (docs/replication.md, When the leader dies). None does so within T of hearing it.
+  // (docs/internals/replication.md, When the leader dies). None does so within T of hearing it.
   void connection_ended(storage::NodeId from);
   // The leader has appended records of its term, and its log now ends at `last`. One call may stand
   // for many records. `membership`: the newest of them is this membership. It differs from the one

@@ -45,7 +45,7 @@ bool Replica::still_needed() const {
 }
 
 // This node may have acknowledged records after `last` and lost them, and they may be committed
-// because of that (docs/replication.md, Doubtful voters).
+// because of that (docs/internals/replication.md, Doubtful voters).
 bool Replica::in_doubt_about(Position last) const {
   return claim_unknown_ || (claim_ != Position() && last < claim_);
 }
@@ -58,7 +58,7 @@ bool Replica::may_waive_doubt() const {
 // Whether the candidate asks every voter that may still have what this node has lost. Damage may
 // have taken a membership from this log, so this node itself may not know them all. The candidate
 // does, if its committed membership is not older than the newest that was ever in this log. See
-// docs/replication.md, Doubtful voters.
+// docs/internals/replication.md, Doubtful voters.
 bool Replica::knows_voters(const Message& request) const {
   if (may_waive_doubt()) return true;
   return known_membership_ != Lsn{0} && request.membership_lsn >= known_membership_;

@@ -1,5 +1,5 @@
 # Three nodes on one machine, at 127.0.0.1:7000, 7001 and 7002. KVORUM_SECRETS names a TOML file with
-# the password and the cluster's secret: see docs/installation.md.
+# the password and the cluster's secret: see docs/operate/installation.md.
 name: kvorum
 
 x-node: &node

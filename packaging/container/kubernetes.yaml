@@ -1,4 +1,4 @@
-# Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/installation.md.
+# Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/operate/installation.md.
 
 # For clients. Any node takes any command.
 apiVersion: v1

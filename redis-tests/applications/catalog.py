@@ -1,4 +1,4 @@
-"""The applications. docs/applications.md gives the reason for each promise."""
+"""The applications. docs/develop/applications.md gives the reason for each promise."""
 
 from typing import NamedTuple, Optional
 

@@ -1,6 +1,6 @@
 """Valkey GLIDE, whose standalone client writes only to a master, while the leader is killed.
 
-Each way to set it up that docs/applications.md names goes on afterwards, and loses no write.
+Each setup that docs/develop/applications.md names goes on afterwards, and loses no write.
 """
 
 import contextlib

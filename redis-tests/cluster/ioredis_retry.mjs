@@ -1,4 +1,4 @@
-// The retry of docs/consistency.md, with ioredis. Started by request_id_test.py: port, rounds.
+// The retry of docs/develop/retries.md, with ioredis. Started by request_id_test.py: port, rounds.
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The retry of docs/consistency.md, with redis-py. Started by request_id_test.py: port, rounds."""
+"""The retry of docs/develop/retries.md, with redis-py. Run by request_id_test.py: port, rounds."""
 
 import sys
 import time

@@ -1,4 +1,4 @@
-"""The retries that docs/consistency.md shows, through a proxy that spoils every first answer.
+"""The retries that docs/develop/retries.md shows, through a proxy that spoils every first answer.
 
 It does so only after the request was executed, so each retry would count twice without its id.
 """
@@ -14,7 +14,7 @@ from harness.cluster import NODES, StartedCluster
 from harness.report import Report
 
 HERE = Path(__file__).resolve().parent
-DOCUMENT = HERE.parent.parent / "docs" / "consistency.md"
+DOCUMENT = HERE.parent.parent / "docs/develop/retries.md"
 PROGRAMS = {
     "python3-redis": ("/usr/bin/python3", HERE / "python_redis_retry.py"),
     "ioredis": ("node", HERE / "ioredis_retry.mjs"),

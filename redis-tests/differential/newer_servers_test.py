@@ -21,7 +21,8 @@ from harness.servers import Endpoint, StartedServer
 PREFIX = "newer-servers/"
 GOLDEN = Path(__file__).resolve().parents[2] / "tests/unit/node/golden"
 VERSIONS = {"redis": "8.8", "valkey": "9.1"}
-# In the other kinds kvorum keeps a reply of 7.0, or follows the other server (docs/commands.md).
+# In the other kinds kvorum keeps a reply of 7.0, or follows the other server
+# (docs/reference/commands.md).
 # Valkey, unlike Redis, finds members of a large sorted set at a negative offset of LIMIT.
 COMMON_KINDS = ("hashes", "lists", "sets", "hyperloglogs", "borders")
 RANDOM_KINDS = {"redis": (*COMMON_KINDS, "sorted-sets"), "valkey": COMMON_KINDS}

@@ -1,7 +1,7 @@
 """Random commands on positions around one place, from meters to continents, valid and not.
 
 No shape reaches over a pole, and no two members are at the same position: there the servers differ
-(docs/commands.md, "Geo").
+(docs/reference/commands.md, "Geo").
 """
 
 import math

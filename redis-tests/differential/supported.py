@@ -1,4 +1,4 @@
-"""The commands that the subject has to have (docs/commands.md)."""
+"""The commands that the subject has to have (docs/reference/commands.md)."""
 
 STRINGS = (
     "append decr decrby get getdel getex getrange getset incr incrby incrbyfloat lcs mget mset"

@@ -210,7 +210,7 @@ def _between_the_two_times(old: Reply, seen: Reply, active: Reply, is_age: bool)
 
 def stream_info(reference: Reply, subject: Reply, _argument: str = "") -> bool:
     """XINFO. Leaves out the nodes of Redis's tree, and the two numbers that Redis 7.0 gets wrong
-    after entries were removed (docs/commands.md)."""
+    after entries were removed (docs/reference/commands.md)."""
     if not reference.children() or reference.body[0].is_aggregate:
         return _each(stream_info, reference, subject)
     first, second = reference.pairs(), subject.pairs()

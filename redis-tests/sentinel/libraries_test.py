@@ -18,7 +18,7 @@ from harness.report import Test
 from harness.servers import ServerFailure
 
 PROGRAMS = Path(__file__).resolve().parent / "programs"
-MANUAL = Path(__file__).resolve().parents[2] / "docs/sentinel.md"
+MANUAL = Path(__file__).resolve().parents[2] / "docs/develop/sentinel.md"
 LIBRARIES = {
     "redis-py": "/usr/bin/python3 -B python_redis.py",
     "ioredis": "node ioredis.mjs",

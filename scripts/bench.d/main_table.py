@@ -1,4 +1,4 @@
-"""The main table of docs/performance.md and the plot of the README, from the kept results."""
+"""The main table of docs/concepts/performance.md and the README's plot, from the kept results."""
 
 from typing import Any, Sequence
 

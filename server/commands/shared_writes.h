@@ -1,6 +1,6 @@
 // What commands log in a shared database where an effect would not say what they mean, or where
-// they change nothing here but may in other regions (docs/region-protocol.md, Changes). None of
-// these announces an event. Belongs to the loop.
+// they change nothing here but may in other regions (docs/internals/region-protocol.md, Changes).
+// None of these announces an event. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

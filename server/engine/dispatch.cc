@@ -252,7 +252,7 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
 }
 
 // The way of a write from the command to the sealed gate. What comes after it, and what happens
-// when something fails on the way: docs/architecture.md, The life of a write.
+// when something fails on the way: docs/internals/architecture.md, The life of a write.
 void Dispatch::run(Session& session, const Command& command, resp::Arguments arguments) {
   RecordLog& log = node_.log();
   KeyAccess& keys = node_.keys();

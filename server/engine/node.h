@@ -1,6 +1,6 @@
 // One server: it owns sessions, keyspace, log and cluster, and calls them in the right order. It
 // has no sockets, threads or clocks: the host has those. Not thread-safe, belongs to one loop.
-// Errors as clients see them are in the handlers; docs/architecture.md is the map.
+// Errors as clients see them are in the handlers; docs/internals/architecture.md is the map.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Request ids (ONCE): the reply of a request is stored in the system database, by the same record
-// as its changes, and a retry gets it from there. docs/consistency.md has the promises,
-// docs/wal-format.md the bytes. Belongs to the loop.
+// as its changes, and a retry gets it from there. docs/develop/retries.md has the promises,
+// docs/internals/wal-format.md the bytes. Belongs to the loop.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // A server that takes Redis's place finds Redis's files, and has to serve their data.
-// docs/importing.md has the rules. Blocks on the disk; one thread.
+// docs/migrate/importing.md has the rules. Blocks on the disk; one thread.
 #pragma once
 
 #include "absl/functional/function_ref.h"

@@ -1,5 +1,5 @@
-// How many I/O threads a server runs, and when a client moves to one (docs/threads.md). Loop thread
-// only.
+// How many I/O threads a server runs, and when a client moves to one (docs/operate/threads.md).
+// Loop thread only.
 #pragma once
 
 #include <cstddef>

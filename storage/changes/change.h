@@ -1,5 +1,5 @@
 // A change of the data as programs outside get it: one command of Redis that makes it
-// (docs/changes.md). A view, any thread.
+// (docs/develop/changes.md). A view, any thread.
 #pragma once
 
 #include <cstdint>

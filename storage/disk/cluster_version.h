@@ -3,7 +3,7 @@
 //
 // The membership says which version is in force. A leader writes nothing that needs a later version
 // (server/cluster/view/cluster_view.h, version()), so that nodes can be upgraded one by one, and
-// downgraded again. docs/replication.md, Versions. Pure, any thread.
+// downgraded again. docs/internals/replication.md, Versions. Pure, any thread.
 //
 // | version | brought in |
 // |---|---|

@@ -1,6 +1,6 @@
-// Hybrid logical clock (Kulkarni et al. 2014, in the 48/16 bit form of docs/architecture.md):
-// follows the wall clock and never repeats or goes back, whatever the wall clock does. Not
-// thread-safe: belongs to the node's loop.
+// Hybrid logical clock (Kulkarni et al. 2014, in the 48/16 bit form of
+// docs/internals/architecture.md): follows the wall clock and never repeats or goes back, whatever
+// the wall clock does. Not thread-safe: belongs to the node's loop.
 #pragma once
 
 #include <algorithm>

@@ -33,7 +33,7 @@ struct Position {
   auto operator<=>(const Position&) const = default;
 };
 
-// What Raft's election must never forget; a frame of the WAL (docs/wal-format.md).
+// What Raft's election must never forget; a frame of the WAL (docs/internals/wal-format.md).
 struct HardState {
   Term term{0};
   NodeId voted_for{0};

@@ -11,7 +11,7 @@
 namespace kvorum::storage {
 namespace {
 
-// docs/wal-format.md, "Effect". A set's flags:
+// docs/internals/wal-format.md, "Effect". A set's flags:
 constexpr uint8_t kRawFlag = 1;
 constexpr uint8_t kExpiryFlag = 2;
 constexpr int kEventShift = 2;  // the event is above

@@ -1,5 +1,5 @@
 // Effects: what a record does to the keyspace, as results and never as commands, so that replay
-// needs no clock, no randomness and no command code. docs/wal-format.md has the bytes.
+// needs no clock, no randomness and no command code. docs/internals/wal-format.md has the bytes.
 // Pure functions, any thread.
 #pragma once
 
@@ -18,8 +18,9 @@ inline constexpr uint8_t kAllDatabases = 0xff;  // for kFlush: all of these
 // Holds what is replicated besides the clients' keys: scripts, functions, request ids. It is never
 // flushed or swapped, and no client can select it.
 inline constexpr uint8_t kSystemDatabase = kDatabaseCount;
-// This table and the next hold the bases of shared keys, in turns (docs/region-protocol.md). Their
-// keys never expire, and no client sees or hears of them. Since version 11.
+// This table and the next hold the bases of shared keys, in turns
+// (docs/internals/region-protocol.md). Their keys never expire, and no client sees or hears of
+// them. Since version 11.
 inline constexpr uint8_t kFirstBaseTable = kSystemDatabase + 1;
 inline constexpr int kTableCount = kFirstBaseTable + 2;
 
@@ -34,7 +35,7 @@ enum class EffectKind : uint8_t {
   kCopy = 7,       // database, key → other_database, other_key, replacing it
   kSwapDatabases = 8,  // database, other_database
   kFlush = 9,          // database, or kAllDatabases
-  // In clusters that merge (docs/replication.md, Merging). Neither changes a key.
+  // In clusters that merge (docs/internals/replication.md, Merging). Neither changes a key.
   kMerge = 10,             // stamp: of the dropped record that this one merges back in
   kForgetTombstones = 11,  // stamp.hlc: every voter has the records up to there
   // Since version 4. What becomes of a collection, in the words of its type (collection.h).

@@ -1,5 +1,6 @@
-// Finds out which of the records that a node had to drop can be merged (docs/replication.md,
-// Merging): those that set or delete keys whatever these were before. Pure functions, any thread.
+// Finds out which of the records that a node had to drop can be merged
+// (docs/internals/replication.md, Merging): those that set or delete keys whatever these were
+// before. Pure functions, any thread.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // What a command has done to a key of a shared database, in a form that can be applied to whatever
 // the key holds in another region: "add 3", where the log has "set to 8". A key shows its changes
-// applied in the order of their stamps (docs/region-protocol.md). A plain value, any thread.
+// applied in the order of their stamps (docs/internals/region-protocol.md). A plain value, any
+// thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The key of the system database that says which Redis or Valkey the cluster follows, and how far
-// (docs/wal-format.md).
+// (docs/internals/wal-format.md).
 #pragma once
 
 #include <string_view>

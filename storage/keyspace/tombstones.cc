@@ -10,7 +10,7 @@ namespace kvorum::storage {
 
 namespace {
 
-// docs/snapshot-format.md, "Tombstones payload".
+// docs/internals/snapshot-format.md, "Tombstones payload".
 constexpr size_t kHorizonBytes = 8;
 constexpr size_t kMarkHeaderBytes = 19;  // record, stamp (hlc, origin), flags
 constexpr uint8_t kWholeFlag = 0x80;

@@ -1,6 +1,6 @@
-// In clusters that merge the records that a deposed leader had to drop (docs/replication.md,
-// Merging), the later write to a key wins. Marks tell which one that is where the stamps of the
-// entries do not:
+// In clusters that merge the records that a deposed leader had to drop
+// (docs/internals/replication.md, Merging), the later write to a key wins. Marks tell which one
+// that is where the stamps of the entries do not:
 //   - a key was removed: it has no entry. Its tombstone says when that was; without it an older
 //     write that is merged would bring the key back;
 //   - a value was merged: its entry has the stamp of the record that merged it, which is newer
@@ -63,7 +63,7 @@ class Tombstones {
   [[nodiscard]] size_t memory_bytes() const { return bytes_; }
 
   // For snapshots: payloads of at most about `block_bytes`, at least one, and how many marks are in
-  // each; they are loaded in their order. docs/snapshot-format.md has the bytes.
+  // each; they are loaded in their order. docs/internals/snapshot-format.md has the bytes.
   struct Block {
     std::string bytes;
     uint32_t marks = 0;

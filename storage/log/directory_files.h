@@ -1,5 +1,5 @@
 // What may lie in a data directory: kvorum's files, and those of others, which are never changed.
-// docs/wal-format.md lists the names. Any thread.
+// docs/internals/wal-format.md lists the names. Any thread.
 #pragma once
 
 #include <memory>

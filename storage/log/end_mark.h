@@ -1,5 +1,5 @@
 // The end mark: a small file that says where the log ended, so that the next start notices if the
-// end is gone. A log cannot show that by itself. docs/wal-format.md has the format.
+// end is gone. A log cannot show that by itself. docs/internals/wal-format.md has the format.
 //
 // What must survive a power cut is in the file's name, because a rename is atomic and needs no
 // free block. The contents change after every write and are not synced. So they may be old or

@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint32_t kMagic = 0x3157564b;  // "KVW1" in the file
 
-// docs/wal-format.md, "Frame".
+// docs/internals/wal-format.md, "Frame".
 constexpr size_t kHeaderCrcAt = 0;
 constexpr size_t kMagicAt = 4;
 constexpr size_t kPayloadBytesAt = 8;
@@ -30,7 +30,7 @@ constexpr size_t kSyncedAt = 80;
 constexpr size_t kCommitAt = 88;
 static_assert(kCommitAt + 8 == kFrameHeaderBytes);
 
-// docs/wal-format.md, "Segment start".
+// docs/internals/wal-format.md, "Segment start".
 constexpr size_t kVersionAt = 0;
 constexpr size_t kNodeAt = 4;
 constexpr size_t kIncarnationAt = 8;

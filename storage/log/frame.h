@@ -1,5 +1,5 @@
 // The batch frame: what one write puts around the shared record bytes, so that recovery can tell an
-// ordinary power cut from corruption. docs/wal-format.md has the bytes and the reasons.
+// ordinary power cut from corruption. docs/internals/wal-format.md has the bytes and the reasons.
 // Pure functions, any thread.
 #pragma once
 

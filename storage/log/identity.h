@@ -1,7 +1,7 @@
 // The data directory: which node it belongs to, and the lock that keeps other processes out. Its
 // `identity` file holds what is fixed when the directory is born (node, incarnation, instance, hash
-// seed, partition count) and the boot counter, raised and synced at every start. docs/wal-format.md
-// has the text. Called once at start, from any thread.
+// seed, partition count) and the boot counter, raised and synced at every start.
+// docs/internals/wal-format.md has the text. Called once at start, from any thread.
 #pragma once
 
 #include <array>

@@ -16,7 +16,7 @@ struct LogPlan {
   struct Segment {
     uint64_t number = 0;
     // Of its first record, or of the next one where it has none. A later segment that begins at or
-    // below a record supersedes it (docs/wal-format.md, "Segments").
+    // below a record supersedes it (docs/internals/wal-format.md, "Segments").
     Lsn first_lsn{0};
     uint64_t end = 0;  // bytes of it that are written
   };

@@ -1,7 +1,7 @@
 // Saves the records that a returning old leader has to drop, because the new leader's log does not
-// have them. They are stored as they were encoded, in frames as in a segment (docs/wal-format.md),
-// for kvorum-wal to read. The file ends in a clean-stop frame, which shows that it is complete.
-// Blocks on the disk; any one thread at a time.
+// have them. They are stored as they were encoded, in frames as in a segment
+// (docs/internals/wal-format.md), for kvorum-wal to read. The file ends in a clean-stop frame,
+// which shows that it is complete. Blocks on the disk; any one thread at a time.
 #pragma once
 
 #include <string>

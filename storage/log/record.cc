@@ -10,7 +10,7 @@
 namespace kvorum::storage {
 namespace {
 
-// docs/wal-format.md, "Record".
+// docs/internals/wal-format.md, "Record".
 constexpr size_t kCrcAt = 0;
 constexpr size_t kPayloadSizeAt = 4;
 constexpr size_t kLsnAt = 8;

@@ -1,6 +1,6 @@
 // A record: the unit of the log, all or nothing on every node. It is encoded and checksummed once,
 // where it is made; the same bytes go to the WAL, onto the wire and into every follower's WAL.
-// docs/wal-format.md has the bytes. Pure functions, any thread.
+// docs/internals/wal-format.md has the bytes. Pure functions, any thread.
 #pragma once
 
 #include <array>
@@ -28,7 +28,7 @@ enum class RecordKind : uint8_t {
   kDigest = 4,      // keyspace digest at an lsn
 };
 
-// The forwarded command that made a record (docs/replication.md, Forwarding).
+// The forwarded command that made a record (docs/internals/replication.md, Forwarding).
 struct RecordSource {
   uint64_t stream = 0;  // 0: the record names none
   uint64_t sequence = 0;

@@ -1,5 +1,5 @@
-// The replies and messages in a record (RecordOutput), one by one. docs/wal-format.md has the
-// bytes. Pure functions, any thread.
+// The replies and messages in a record (RecordOutput), one by one. docs/internals/wal-format.md has
+// the bytes. Pure functions, any thread.
 #pragma once
 
 #include <cstdint>

@@ -50,9 +50,9 @@ struct RecoveredLog {
   uint64_t newest_segment = 0, newest_boot = 0;
   bool end_is_synced = false;  // known from the end mark
 
-  // Doubt (docs/wal-format.md): the node may have acknowledged records up to here that the log does
-  // not have any more. Known from a torn tail, from what follows damage, or from an earlier start
-  // that could not resolve it. Above `last`; zeros: none.
+  // Doubt (docs/internals/wal-format.md): the node may have acknowledged records up to here that
+  // the log does not have any more. Known from a torn tail, from what follows damage, or from an
+  // earlier start that could not resolve it. Above `last`; zeros: none.
   Position claim;
   // Something was lost, and nothing tells up to where, or whether a hard state (a vote) was in it.
   bool claim_unknown = false;

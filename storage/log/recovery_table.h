@@ -1,5 +1,5 @@
 // How recovery judges the place in a segment where no valid frame stands: data, one row per rule.
-// docs/wal-format.md explains the rows. Pure functions, any thread.
+// docs/internals/wal-format.md explains the rows. Pure functions, any thread.
 #pragma once
 
 #include <cstdint>

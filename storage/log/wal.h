@@ -1,6 +1,6 @@
 // The write-ahead log as the node drives it: queue records, take one write job at a time, run it on
 // the WAL thread (write + sync, blocking), hand it back. Group commit falls out: everything queued
-// while one job runs goes out with the next. docs/wal-format.md has the bytes.
+// while one job runs goes out with the next. docs/internals/wal-format.md has the bytes.
 // All methods belong to the node's loop except run() of a WriteJob, SyncJob or RetireJob, which
 // one other thread each may call.
 #pragma once

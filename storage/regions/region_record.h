@@ -1,5 +1,5 @@
 // What travels between regions, and how a region's log holds it: in a *note*, an effect that
-// changes no key (EffectKind::kRegionNote). docs/wal-format.md has the bytes. Pure, any
+// changes no key (EffectKind::kRegionNote). docs/internals/wal-format.md has the bytes. Pure, any
 // thread.
 #pragma once
 

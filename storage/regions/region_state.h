@@ -1,6 +1,6 @@
 // What a region's log says about the regions: four strings of the system database. The leader
 // writes them with ordinary effects, so undo, snapshots and digests need no code for them.
-// docs/wal-format.md has the bytes. Plain values, any thread.
+// docs/internals/wal-format.md has the bytes. Plain values, any thread.
 #pragma once
 
 #include <array>

@@ -1,5 +1,6 @@
 // What a change of a shared key does to a value. Every region has to get the same result, so this
-// uses constant limits and no options. docs/region-protocol.md, Changes. Pure, any thread.
+// uses constant limits and no options. docs/internals/region-protocol.md, Changes. Pure, any
+// thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Entries as bytes, with everything that belongs to a key. docs/snapshot-format.md has them. Pure
-// functions; entries belong to the loop.
+// Entries as bytes, with everything that belongs to a key. docs/internals/snapshot-format.md has
+// them. Pure functions; entries belong to the loop.
 #pragma once
 
 #include <cstddef>

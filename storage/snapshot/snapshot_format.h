@@ -1,4 +1,5 @@
-// The blocks of a snapshot file: docs/snapshot-format.md has the bytes. Pure functions, any thread.
+// The blocks of a snapshot file: docs/internals/snapshot-format.md has the bytes. Pure functions,
+// any thread.
 #pragma once
 
 #include <array>

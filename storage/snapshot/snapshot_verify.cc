@@ -29,7 +29,7 @@ absl::Status check_members_differ(const std::string& path, int database,
     const std::string key(entry.fields.key.substr(0, kShownKeyBytes));
     return absl::DataLossError(base::concat(
         path, ": the sorted set \"", absl::CHexEscape(key), "\" in database ", database,
-        " has a member twice, so this snapshot cannot be loaded (docs/upgrading.md)"));
+        " has a member twice, so this snapshot cannot be loaded (docs/reference/versions.md)"));
   }
   return absl::OkStatus();
 }

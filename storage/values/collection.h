@@ -1,6 +1,6 @@
 // The value of a hash, a set, a list or a sorted set: rows (row.h) that change one at a time. A
 // change is bytes, the same in the log and in every node's memory, and so is what takes it back.
-// docs/wal-format.md, "Changes of collections", has them.
+// docs/internals/wal-format.md, "Changes of collections", has them.
 //
 // Thread: as LargeValue.
 #pragma once

@@ -1,8 +1,8 @@
 // The hashes of the keyspace. A key's hash chooses its place (partition, then order within it); an
 // entry's hash covers everything that must be equal on all nodes, and the digest of a set of
 // entries is the sum of their hashes modulo 2^64: easy to update, and the same in any order. The
-// bytes hashed are part of the snapshot format (docs/snapshot-format.md). Pure functions, any
-// thread.
+// bytes hashed are part of the snapshot format (docs/internals/snapshot-format.md). Pure functions,
+// any thread.
 #pragma once
 
 #ifndef XXH_INLINE_ALL

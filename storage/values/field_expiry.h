@@ -1,4 +1,4 @@
-// Fields of a hash that expire: the two changes that are about them (docs/wal-format.md,
+// Fields of a hash that expire: the two changes that are about them (docs/internals/wal-format.md,
 // "Collections"), and how the fields that are due are found. Nothing here knows what time it is.
 // Pure functions, any thread.
 #pragma once

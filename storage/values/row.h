@@ -1,6 +1,7 @@
 // An element of a collection as bytes: the same in the log, in snapshots and in memory. A row is a
 // name, and behind it what the type adds: a hash the field's value, a sorted set the score, a set
-// and a list nothing. docs/wal-format.md, "Rows", has the bytes. Pure functions, any thread.
+// and a list nothing. docs/internals/wal-format.md, "Rows", has the bytes. Pure functions, any
+// thread.
 #pragma once
 
 #include <cstddef>

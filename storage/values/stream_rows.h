@@ -1,6 +1,7 @@
 // The parts of a stream, and their bytes. Each part is one row (row.h, RowTail::kValue) whose name
 // says what it is and where it belongs, so that a stream changes, is undone, hashed and written to
-// snapshots row by row. docs/wal-format.md, "Streams", has the bytes. Pure functions, any thread.
+// snapshots row by row. docs/internals/wal-format.md, "Streams", has the bytes. Pure functions, any
+// thread.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Chaos on real processes; docs/testing.md says what that proves.
+// Chaos on real processes; docs/internals/testing.md says what that proves.
 //
 //   kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--keep]
 //

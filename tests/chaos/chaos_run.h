@@ -1,5 +1,5 @@
 // One run: a cluster, clients of all kinds on all nodes, a nemesis; then everything is healed and
-// judged. docs/testing.md says what is checked.
+// judged. docs/internals/testing.md says what is checked.
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,6 @@
 // Puts the right checksums into files whose bytes were changed: else no change gets further than
-// the first comparison. docs/wal-format.md and docs/snapshot-format.md have the places.
+// the first comparison. docs/internals/wal-format.md and docs/internals/snapshot-format.md have the
+// places.
 #pragma once
 
 #include <array>

@@ -15,7 +15,7 @@ namespace {
 
 constexpr int kHandOverWriters = 6;  // two for each node
 constexpr int kHandOverRounds = 9;
-// The time that docs/operations.md promises.
+// The time that docs/operate/operations.md promises.
 constexpr int64_t kHandOverMs = 100;
 // For the longest of all pauses, on a machine that does other things too. It is still too short for
 // a client to have waited for an election timeout.

@@ -66,8 +66,8 @@ class ClusterLifeTest : public ClusterMembersFixture {
     for (int i = 0; i < kCustomers; ++i) EXPECT_EQ(client.read()->text, std::to_string(i));
   }
 
-  // As docs/backup.md says: the leader's directory is restored on another node, and the others
-  // start with empty directories.
+  // As docs/operate/backup.md says: the leader's directory is restored on another node, and the
+  // others start with empty directories.
   void restore_the_cluster(const std::vector<int>& nodes, uint64_t until) {
     const int source = cluster_->leader();
     const int founder = nodes.front() == source ? nodes.back() : nodes.front();

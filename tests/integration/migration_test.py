@@ -305,7 +305,7 @@ class Moves(MigrationTest):
         cluster.start()
 
     def switch(self, source, cluster, kills):
-        """As docs/migrating.md says."""
+        """As docs/migrate/migrating.md says."""
         self.leader = cluster.leader()
         while (ours := replication(self.leader))["source_phase"] != "none":
             if "a replica of this cluster" in ours.get("source_trouble", ""):

@@ -1,4 +1,5 @@
-// The dialler's half of the handshake between nodes, written from docs/replication.md alone.
+// The dialler's half of the handshake between nodes, written from docs/internals/replication.md
+// alone.
 #pragma once
 
 #include <nettle/hmac.h>

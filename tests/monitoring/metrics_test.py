@@ -82,7 +82,7 @@ class Standalone(unittest.TestCase):
         eventually(lambda: any(point["commands"] > 0 and point["errors"] > 0
                                for point in json.loads(node.get("/status.json")[1])["history"]),
                    "a point with the command")
-        manual = (ROOT / "docs/monitoring.md").read_text(encoding="utf-8")
+        manual = (ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
         self.assertEqual(metric_names(node.get("/metrics")[1]) - metric_names(manual), set())
         for series in node.metrics():
             if series.startswith("kvorum_alarm{"):

@@ -191,7 +191,7 @@ class RealCluster(Scraped):
         for node in nodes:
             result = promtool("check", "metrics", text=node.get("/metrics")[1])
             self.assertEqual((result.returncode, result.stdout), (0, ""))
-        manual = (ROOT / "docs/monitoring.md").read_text(encoding="utf-8")
+        manual = (ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
         self.assertLessEqual(metric_names(leader.get("/metrics")[1]), metric_names(manual))
 
         for rule in self.api("rules")["groups"][0]["rules"]:

@@ -14,7 +14,7 @@ def region_of(node):
 
 class Regions(unittest.TestCase):
     def check_manual(self, node):
-        manual = (ROOT / "docs/monitoring.md").read_text(encoding="utf-8")
+        manual = (ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
         self.assertEqual(metric_names(node.get("/metrics")[1]) - metric_names(manual), set())
         for line in node.command("INFO", "regions").body.decode().splitlines():
             if ":" in line:

@@ -27,7 +27,8 @@ def certificates():
 
 def production_file():
     """The manual's, word for word."""
-    section = (SOURCE / "docs/installation.md").read_text().partition("# A production node")[2]
+    page = (SOURCE / "docs/operate/installation.md").read_text()
+    section = page.partition("# A production node")[2]
     return re.search("```toml\n(.*?)```", section, re.DOTALL)[1]
 
 

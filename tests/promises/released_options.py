@@ -65,7 +65,7 @@ MORE_VALUES = {
 
 
 class Row(NamedTuple):
-    """Of the tables in docs/configuration.md."""
+    """Of the tables in docs/reference/configuration.md."""
 
     section: str
     name: str

@@ -95,7 +95,7 @@ class Sample:
         return lines
 
     def restore(self, source):
-        """The steps of docs/backup.md: in a cluster the other nodes start empty."""
+        """The steps of docs/operate/backup.md: in a cluster the other nodes start empty."""
         directories = [self.work / f"{path.name}-from-{source.name}" for path in self.directories]
         self.run_wal("restore", "--from", source, "--to", directories[0])
         nodes = self.nodes(directories)

@@ -1,6 +1,6 @@
 // A client that caches what the others write, with CLIENT TRACKING at any node. It fails the run if
-// it is left with a value that the committed log has replaced for longer than docs/consistency.md
-// allows. It knows only its connection's bytes and that log.
+// it is left with a value that the committed log has replaced for longer than
+// docs/develop/pubsub-caching.md allows. It knows only its connection's bytes and that log.
 #pragma once
 
 #include <cstdint>

@@ -490,8 +490,8 @@ bool Nemesis::strike_clock(Fault fault) {
 }
 
 // Before this version a new leader that hears only one other voter may believe the wrong clock
-// (docs/operations.md, Clocks). The same holds while the log has only the founding record, whose
-// time is not trusted (docs/replication.md, Time of day).
+// (docs/operate/operations.md, Clocks). The same holds while the log has only the founding record,
+// whose time is not trusted (docs/internals/replication.md, Time of day).
 bool Nemesis::log_tells_time() const {
   return std::any_of(nodes_.begin(), nodes_.end(), [](const auto& node) {
     return node->loaded() && node->node()->log().commit().lsn > storage::Lsn{1} &&

@@ -1,4 +1,5 @@
-// Reads the rows as docs/wal-format.md, "Streams", describes them, and not with the server's code.
+// Reads the rows as docs/internals/wal-format.md, "Streams", describes them, and not with the
+// server's code.
 #include "tests/simulation/plain_stream.h"
 
 #include "base/check.h"

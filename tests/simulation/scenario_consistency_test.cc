@@ -225,7 +225,7 @@ TEST_F(ScenarioSuspendedTest, ASuspendedLeaderWithoutALeaseServesNoStaleRead) {
   EXPECT_THAT(read_at_suspended_leader(/*lease_based_reads=*/false), StartsWith("-TRYAGAIN"));
 }
 
-// For this reason docs/consistency.md says which machines must not use a lease.
+// For this reason docs/concepts/consistency.md says which machines must not use a lease.
 TEST_F(ScenarioSuspendedTest, ASuspendedLeaderWithALeaseMayServeAStaleRead) {
   EXPECT_EQ(read_at_suspended_leader(/*lease_based_reads=*/true), "old");
 }

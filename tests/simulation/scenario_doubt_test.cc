@@ -1,5 +1,5 @@
-// Voters whose log was cut by damage, and whom they may elect: docs/replication.md, "Doubtful
-// voters".
+// Voters whose log was cut by damage, and whom they may elect: docs/internals/replication.md,
+// "Doubtful voters".
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,4 +1,5 @@
-// Commands that take longer than an election: base/long_work.h, and docs/replication.md, "Sleep".
+// Commands that take longer than an election: base/long_work.h, and docs/internals/replication.md,
+// "Sleep".
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,5 +1,5 @@
 // Merging in clusters that answer writes below a majority: what a deposed leader had to drop is
-// judged by its stamp, and the last writer wins (docs/replication.md, Merging).
+// judged by its stamp, and the last writer wins (docs/internals/replication.md, Merging).
 #include <gtest/gtest.h>
 
 #include <algorithm>

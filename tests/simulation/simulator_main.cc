@@ -1,4 +1,4 @@
-// Runs seeds of the cluster simulator; docs/testing.md says what that proves.
+// Runs seeds of the cluster simulator; docs/internals/testing.md says what that proves.
 //
 //   kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] [--seconds S]
 //                    [--memory-mib N] [--trace | --print] [--quiet] [--keep-going]

@@ -1,6 +1,6 @@
-// An operator who upgrades the cluster while faults strike, as docs/upgrading.md describes it:
-// node by node, sometimes back again; when all have the new build the version is raised. Later one
-// node gets the old build once more, which has to be refused.
+// An operator who upgrades the cluster while faults strike, as docs/operate/upgrading.md describes
+// it: node by node, sometimes back again; when all have the new build the version is raised. Later
+// one node gets the old build once more, which has to be refused.
 #pragma once
 
 #include <memory>

@@ -9,8 +9,8 @@ namespace kvorum::simulation {
 inline constexpr std::string_view kNoMember =
     "CLUSTERDOWN This node is no member of the cluster any more: ask another one";
 
-// True for the errors of docs/consistency.md that say: certainly not executed, ask again, if need
-// be when there is room on the disk. EXEC is judged by the error that it names. Where it names
+// True for the errors of docs/develop/retries.md that say: certainly not executed, ask again, if
+// need be when there is room on the disk. EXEC is judged by the error that it names. Where it names
 // none, the errors that it speaks of were answered before, and are to be judged themselves.
 bool is_refusal(std::string_view error);
 

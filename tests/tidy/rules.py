@@ -14,8 +14,8 @@ Violation = namedtuple("Violation", "path line text")
 MAX_FUNCTION_LINES = 70
 MAX_COLUMNS = 100
 
-# The arrows of docs/architecture.md: a file below the key may include headers below (or, with a
-# file's name, exactly) the values. The longest key that matches decides.
+# The arrows of docs/internals/architecture.md: a file below the key may include headers below (or,
+# with a file's name, exactly) the values. The longest key that matches decides.
 BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 BELOW_MIGRATION = ENGINE + ["server/cluster/", "server/regions/"]
@@ -361,6 +361,18 @@ def links(files):
                     yield Violation(file.path, number, f"{wanted} does not exist")
 
 
+def citations(files):
+    """Pages of the manual that code, messages and scripts name exist."""
+    paths = {file.path for file in files}
+    for file in files:
+        if file.path.endswith(".md") or file.path == "tests/tidy/tidy_test.py":
+            continue
+        for number, line in enumerate(file.lines, 1):
+            for page in re.findall(r"\bdocs/[\w/-]+\.md\b", line):
+                if page not in paths:
+                    yield Violation(file.path, number, f"{page} does not exist")
+
+
 def anchors(files):
     """Headings that the documents link to exist."""
     pages = {file.path: file for file in files if file.path.endswith(".md")}
@@ -375,7 +387,7 @@ def anchors(files):
                     yield Violation(page.path, number, f"{linked.path} has no heading #{anchor}")
 
 
-LOG_TABLE = "docs/log-messages.md"
+LOG_TABLE = "docs/reference/log-messages.md"
 LOG_TABLE_HEAD = "| line | level |"
 # (level, folder, beginning of a call that logs at this level or makes a line for it)
 LOG_CALLS = [
@@ -478,6 +490,7 @@ RULES = {
         names,
         whitespace,
         links,
+        citations,
         anchors,
         log_lines,
         planted_bugs,

@@ -216,6 +216,10 @@ class Tidy(unittest.TestCase):
         self.expect_found({"docs/wal.md": "[x](no.md)\n"}, "docs/wal.md", 1, "links")
         self.expect_found({"docs/wal.md": "Run `scripts/no`.\n"}, "docs/wal.md", 1, "links")
 
+    def test_code_names_pages_that_exist(self):
+        self.expect_clean({"base/a.cc": "int a;  // docs/wal.md, Frames\n"})
+        self.expect_found({"base/a.cc": "int a;  // docs/no/wal.md\n"}, "base/a.cc", 1, "citations")
+
     def test_documents_link_to_headings_that_exist(self):
         self.expect_clean({"README.md": "[x](docs/a.md#a-log)\n", "docs/a.md": "## A `Log`\n"})
         self.expect_found({"README.md": "[x](docs/wal.md#no)\n"}, "README.md", 1, "anchors")
@@ -238,7 +242,7 @@ class Tidy(unittest.TestCase):
             ("is full", "warning", True),
         ]:
             with self.subTest(line=line, level=level):
-                planted = {path: code, "docs/log-messages.md": table % (line, level)}
+                planted = {path: code, "docs/reference/log-messages.md": table % (line, level)}
                 expected = [(path, 3, rule)] if found else []
                 self.assertEqual(self.run_tidy(planted, [rule]), expected)
 

@@ -1,4 +1,4 @@
-// kvorum-compare: compares a server with the one that follows it (docs/migrating.md).
+// kvorum-compare: compares a server with the one that follows it (docs/migrate/migrating.md).
 #include <csignal>
 #include <cstdio>
 #include <string>

@@ -1,4 +1,5 @@
-// What a node does when a real Sentinel tries to reconfigure it. docs/sentinel.md, Real Sentinels.
+// What a node does when a real Sentinel tries to reconfigure it. docs/develop/sentinel.md, Real
+// Sentinels.
 #include <algorithm>
 #include <string>
 #include <string_view>

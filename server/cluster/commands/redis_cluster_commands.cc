@@ -1,5 +1,5 @@
 // CLUSTER and its companions, for clients of Redis Cluster: the members appear as one shard that
-// owns all slots. docs/commands.md, Cluster.
+// owns all slots. docs/reference/commands.md, Cluster.
 #include <algorithm>
 #include <string>
 #include <vector>

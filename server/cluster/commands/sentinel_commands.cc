@@ -1,6 +1,6 @@
 // SENTINEL: every node answers as a Sentinel whose master is the leader. A node without a leader
 // answers in the form that makes client libraries ask the next node. That form differs from one
-// subcommand to the next: docs/sentinel.md, Without a leader.
+// subcommand to the next: docs/develop/sentinel.md, Without a leader.
 #include <algorithm>
 #include <memory>
 #include <string>

@@ -1,5 +1,5 @@
 // SENTINEL, whose rows are in server/commands/sentinel/, and what a node does about real Sentinels.
-// The syntax of each command stands where it is defined. docs/sentinel.md.
+// The syntax of each command stands where it is defined. docs/develop/sentinel.md.
 #pragma once
 
 #include <span>

@@ -70,7 +70,7 @@ void KeyspaceCheck::act_on_verdict() {
     host_.log(LogLevel::kError,
               base::concat("ALARM: the keyspaces differ at lsn ", verdict->lsn.value(),
                            " and no digest has a majority: nobody discards anything, an operator "
-                           "must decide (docs/operations.md)"));
+                           "must decide (docs/operate/troubleshooting.md)"));
     return;
   }
   for (const NodeId node : verdict->differing) {

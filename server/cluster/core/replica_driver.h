@@ -1,5 +1,6 @@
 // Owns the Replica: gives it its inputs (time, messages, what the log reports), and does what its
-// Ready says with the log and the links. docs/replication.md is the contract. Belongs to the loop.
+// Ready says with the log and the links. docs/internals/replication.md is the contract. Belongs to
+// the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // What the log tells about the commands of one stream, for when their answers do not come: which of
-// them were executed, and with what reply. docs/replication.md, Commands without an answer. Belongs
-// to the loop.
+// them were executed, and with what reply. docs/internals/replication.md, Commands without an
+// answer. Belongs to the loop.
 #pragma once
 
 #include <algorithm>

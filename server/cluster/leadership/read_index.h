@@ -2,7 +2,7 @@
 // follower asks the leader for its commit position, which the leader tells once it is sure that it
 // led when it was asked; the follower applies up to there and reads by itself. One request serves
 // all reads that came before it was sent, and one is under way at a time.
-// docs/replication.md, Lease and reads. Belongs to the loop.
+// docs/internals/replication.md, Lease and reads. Belongs to the loop.
 #pragma once
 
 #include <algorithm>

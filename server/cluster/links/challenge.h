@@ -1,6 +1,6 @@
 // How two nodes prove to each other that they have the cluster's secret, without sending it.
-// docs/replication.md, Proving the secret. A proof stands in the field of HELLO where builds before
-// version 10 put the secret itself. Belongs to the loop.
+// docs/internals/replication.md, Proving the secret. A proof stands in the field of HELLO where
+// builds before version 10 put the secret itself. Belongs to the loop.
 #pragma once
 
 #include <initializer_list>

@@ -124,10 +124,10 @@ void Birth::note(Peer& peer, const peer::Hello& theirs) {
   if (!unborn(theirs)) peer.member_instance = theirs.instance;
 }
 
-// docs/replication.md, Birth: a cluster is founded only when all configured peers have answered
-// "never a member", and by the node with the lowest id. A restored node founds its cluster whatever
-// its id is, when all others have answered that. Nobody else can found one meanwhile, as the
-// restored node itself names an incarnation.
+// docs/internals/replication.md, Birth: a cluster is founded only when all configured peers have
+// answered "never a member", and by the node with the lowest id. A restored node founds its cluster
+// whatever its id is, when all others have answered that. Nobody else can found one meanwhile, as
+// the restored node itself names an incarnation.
 bool Birth::may_found() const {
   if (state_ != State::kUnborn) return false;
   const bool member_heard = std::ranges::any_of(

@@ -1,5 +1,5 @@
 // What a standalone node needs to become the first member of a cluster, and what the nodes of such
-// a cluster need at every start. docs/replication.md, Growing. Pure functions.
+// a cluster need at every start. docs/internals/replication.md, Growing. Pure functions.
 #pragma once
 
 #include <string>

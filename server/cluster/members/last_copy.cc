@@ -8,9 +8,10 @@ namespace kvorum::server {
 namespace {
 
 std::string how_to_save(const std::string& directory) {
-  return base::concat("They are kept in ", directory,
-                      ". Save them with kvorum-wal restore or kvorum-wal export, then start this "
-                      "node with an empty directory (docs/operations.md, The last copy)");
+  return base::concat(
+      "They are kept in ", directory,
+      ". Save them with kvorum-wal restore or kvorum-wal export, then start this "
+      "node with an empty directory (docs/operate/troubleshooting.md, The last copy)");
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Keeps the links in line with the membership: dials the members, tells them who the members are,
-// and hangs up on nodes that were removed. docs/replication.md, Membership. Belongs to the loop.
+// and hangs up on nodes that were removed. docs/internals/replication.md, Membership. Belongs to
+// the loop.
 #pragma once
 
 #include <cstdint>

@@ -26,7 +26,7 @@ void OwnMembership::update() {
   if (removed) {
     host_.log(LogLevel::kWarning,
               "this node is no member of its cluster any more: it answers neither reads nor writes "
-              "and does not campaign (docs/operations.md, Removing a node)");
+              "and does not campaign (docs/operate/operations.md, Removing a node)");
   } else {
     host_.log(LogLevel::kInfo, "this node is a member of its cluster again");
   }

@@ -1,5 +1,6 @@
 // Whether this node is a member of its cluster, by its log and by what other nodes say: it may wait
-// to be added, or have been removed. docs/replication.md, Membership. Belongs to the loop.
+// to be added, or have been removed. docs/internals/replication.md, Membership. Belongs to the
+// loop.
 #pragma once
 
 #include <functional>

@@ -2,7 +2,7 @@
 // Before anything of the new version is written, every member, learners and absent ones too, notes
 // it in its identity file, so that older builds refuse the directory. A member that has noted a
 // version tells the others, and they do the same. When all members have, the leader appends the
-// membership that raises it. docs/replication.md, Versions. Belongs to the loop.
+// membership that raises it. docs/internals/replication.md, Versions. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

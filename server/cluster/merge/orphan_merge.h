@@ -1,6 +1,6 @@
 // The leader's half of merging what a deposed leader had to drop: judges each record by its
 // last-writer-wins stamp, whole, and executes those that win as records of its own.
-// docs/replication.md, Merging; the other half is orphan_offer.h. Belongs to the loop.
+// docs/internals/replication.md, Merging; the other half is orphan_offer.h. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

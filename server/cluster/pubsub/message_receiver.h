@@ -1,5 +1,6 @@
 // Takes the messages that were published at other nodes, confirms them, and gives this node's
-// subscribers each of them once. docs/replication.md, Published messages. Belongs to the loop.
+// subscribers each of them once. docs/internals/replication.md, Published messages. Belongs to the
+// loop.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Sends what is published at this node to all others, in order, and drops nothing while their links
 // live: a slow link holds the publishers up instead. The reply of a publisher waits until the nodes
 // with subscribers have confirmed its message, so whatever is published after that reply, at any
-// node, arrives later. docs/replication.md, Published messages. Belongs to the loop.
+// node, arrives later. docs/internals/replication.md, Published messages. Belongs to the loop.
 #pragma once
 
 #include <cstddef>

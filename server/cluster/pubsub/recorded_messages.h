@@ -1,6 +1,6 @@
 // What a script or transaction publishes is sent by the leader after the commit, and is in its
 // record too. This delivers such a message from the record if the leader's copy does not come, and
-// never both. docs/replication.md, Messages of a lost leader. Belongs to the loop.
+// never both. docs/internals/replication.md, Messages of a lost leader. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

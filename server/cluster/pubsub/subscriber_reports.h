@@ -1,6 +1,6 @@
 // Tells the other nodes how many subscribers each channel and pattern has here, and keeps
-// RemoteSubscribers up to date with what they tell. docs/replication.md, Subscribers. Belongs to
-// the loop.
+// RemoteSubscribers up to date with what they tell. docs/internals/replication.md, Subscribers.
+// Belongs to the loop.
 #pragma once
 
 #include <cstddef>

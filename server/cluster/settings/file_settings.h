@@ -1,5 +1,6 @@
 // What a node's files and flags say of the users and of the cluster's options, and how that differs
-// from what they said when the node last read them. docs/wal-format.md has the bytes. Pure.
+// from what they said when the node last read them. docs/internals/wal-format.md has the bytes.
+// Pure.
 #pragma once
 
 #include <array>

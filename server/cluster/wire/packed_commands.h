@@ -1,6 +1,6 @@
 // Forwarded commands as bytes, many in one message (peer::Commands). The leader executes them where
 // they lie, so a pipeline through a follower costs it little more than one of its own clients.
-// docs/replication.md has the format. Pure; any thread.
+// docs/internals/replication.md has the format. Pure; any thread.
 #pragma once
 
 #include <cstddef>

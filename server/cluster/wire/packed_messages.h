@@ -1,5 +1,5 @@
 // Published messages as bytes, many in one message between nodes (peer::Messages).
-// docs/replication.md has the format. Pure; any thread.
+// docs/internals/replication.md has the format. Pure; any thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // What nodes tell each other, as RESP arrays on the client port: REPLCONF HELLO, VOTE, APPEND, ACK
-// … docs/replication.md has the table of messages. Pure functions; bytes in, messages out.
+// … docs/internals/replication.md has the table of messages. Pure functions; bytes in, messages
+// out.
 #pragma once
 
 #include <cstdint>

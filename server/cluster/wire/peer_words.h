@@ -1,4 +1,5 @@
-// What the encoder and the decoder of messages between nodes share (docs/replication.md, Messages).
+// What the encoder and the decoder of messages between nodes share (docs/internals/replication.md,
+// Messages).
 #pragma once
 
 #include <string_view>

@@ -1,5 +1,5 @@
 // Who may do what at this node: owns the users, the logins and the log of denials, and calls them
-// in order. docs/users.md. Belongs to the loop.
+// in order. docs/operate/users.md. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // One set of rights: which commands may be run, on which keys and channels. A user has one or more,
-// and a command has to pass one of them as a whole. docs/users.md has the rules. Pure.
+// and a command has to pass one of them as a whole. docs/operate/users.md has the rules. Pure.
 #pragma once
 
 #include <cstddef>

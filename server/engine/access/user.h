@@ -1,5 +1,5 @@
 // A user without its name: whether it may log in, with which passwords, and its rights. Reads and
-// writes Redis's rules (docs/users.md). Pure.
+// writes Redis's rules (docs/operate/users.md). Pure.
 #pragma once
 
 #include <cstddef>

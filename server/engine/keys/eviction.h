@@ -1,5 +1,6 @@
 // Keeps the keys within `maxmemory`, by `maxmemory-policy`. Only the leader evicts, between two
-// commands and in records of their own. docs/architecture.md, Eviction. Belongs to the loop.
+// commands and in records of their own. docs/internals/architecture.md, Eviction. Belongs to the
+// loop.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Replies of forwarded commands, kept in the log: the client's node finds them there if the leader
 // is lost before it has relayed them. A record has the reply of its own command, and those of
-// earlier commands of the pipeline that have made no record. docs/replication.md, Commands without
-// an answer. Belongs to the loop.
+// earlier commands of the pipeline that have made no record. docs/internals/replication.md,
+// Commands without an answer. Belongs to the loop.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// What the reads of a connection promise; docs/consistency.md says it for users. Plain values.
+// What the reads of a connection promise; docs/concepts/consistency.md says it for users. Plain
+// values.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Every option of the server in one table: TOML key, flag, CONFIG name, type, limits, default and
 // the sentence that documents it. The file reader, the command line, CONFIG and
-// docs/configuration.md all read this table; what several options must agree on is in
+// docs/reference/configuration.md all read this table; what several options must agree on is in
 // cluster_options.h. Belongs to the loop once the server runs.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Says which files a region's backlog keeps on the disk (docs/region-protocol.md). Pure.
+// Says which files a region's backlog keeps on the disk (docs/internals/region-protocol.md). Pure.
 #pragma once
 
 #include <cstddef>

@@ -36,7 +36,8 @@ class Publications {
   bool any() const { return !pending_.empty(); }
   // Like any(), but keyspace notifications do not count.
   bool any_message() const;
-  // The messages for the command's record (docs/wal-format.md), as many as fit into 1 MiB.
+  // The messages for the command's record (docs/internals/wal-format.md), as many as fit into 1
+  // MiB.
   std::string record_messages();
   // Sends what was collected; each copy leaves when `record` is committed. `publisher` is needed
   // if any_message().

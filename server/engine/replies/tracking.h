@@ -1,7 +1,7 @@
 // Client-side caching (CLIENT TRACKING): tells clients when keys that they may have cached change.
 // Each node does that for its own clients, from the changes of its own keyspace; other nodes know
 // nothing of it. A needless message only costs a read, so in doubt one is sent.
-// docs/consistency.md, Client-side caching. Belongs to the loop.
+// docs/develop/pubsub-caching.md, Client-side caching. Belongs to the loop.
 #pragma once
 
 #include <cstddef>

@@ -115,7 +115,7 @@ constexpr KeyRange stream_keys(int from, std::string_view access) {
 constexpr KeyRange key_and_counted_keys(std::string_view access) { return {1, 1, 1, access, 2}; }
 
 // To add a command: a handler, declared in commands/<group>/handlers.h, a row in its table.cc, and
-// a line in docs/commands.md.
+// a line in docs/reference/commands.md.
 struct Command {
   std::string_view name = {};  // lower case; a subcommand's row has "client|list"
   int arity = 0;               // the name counts; negative: at least
@@ -125,7 +125,8 @@ struct Command {
   std::string_view group = {};      // "string", "generic", …
   std::string_view since = {};      // the version of Redis that brought it; 7.0.0 for kvorum's own
   std::string_view arguments = {};  // compact syntax, see command_docs.h
-  std::string_view summary = {};    // a short line for COMMAND DOCS, HELP and docs/commands.md
+  std::string_view summary =
+      {};  // a short line for COMMAND DOCS, HELP and docs/reference/commands.md
   // Redis' command tips, as COMMAND INFO shows them. Clients of a Redis Cluster decide by them
   // where to send a command.
   std::string_view tips = {};

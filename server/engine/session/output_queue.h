@@ -1,6 +1,6 @@
 // A session's replies in order, each free to leave only when its gate opens. A gate names a log
-// position and how many voters must hold it on disk (docs/architecture.md, Reply gates). Belongs to
-// the loop.
+// position and how many voters must hold it on disk (docs/internals/architecture.md, Reply gates).
+// Belongs to the loop.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// What a session has seen, and what its next read waits for. docs/replication.md, What a connection
-// has seen.
+// What a session has seen, and what its next read waits for. docs/internals/replication.md, What a
+// connection has seen.
 #pragma once
 
 #include <algorithm>

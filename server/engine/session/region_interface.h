@@ -1,5 +1,5 @@
-// Everything that the engine knows of regions (docs/regions.md). server/regions/ implements it.
-// Without regions a command only tests RegionStatus::active. Belongs to the loop.
+// Everything that the engine knows of regions (docs/operate/regions.md). server/regions/ implements
+// it. Without regions a command only tests RegionStatus::active. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What a session has to do with regions (docs/regions.md).
+// What a session has to do with regions (docs/operate/regions.md).
 #pragma once
 
 #include <cstdint>

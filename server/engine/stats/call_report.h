@@ -29,7 +29,7 @@ class CallReport {
     bool operator==(const Wanted&) const = default;
   };
 
-  // The first byte of an entry. docs/replication.md has what follows it.
+  // The first byte of an entry. docs/internals/replication.md has what follows it.
   static constexpr char kCallsEntry = 'c', kErrorEntry = 'e', kMonitorEntry = 'm', kKeysEntry = 'k';
   static constexpr char kDeniedEntry = 'd';
   static constexpr std::string_view kMeasureEntries = "sqr";  // in the order of Measure

@@ -1,4 +1,4 @@
-// CHANGES: the change stream (docs/changes.md). Each node answers from its own log.
+// CHANGES: the change stream (docs/develop/changes.md). Each node answers from its own log.
 #include <array>
 #include <functional>
 #include <memory>

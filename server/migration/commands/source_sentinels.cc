@@ -1,6 +1,6 @@
 // What the source's Sentinels see of a node, and what their SLAVEOF does. To them every node is a
 // replica that must not be promoted, and that obeys at once: they reconfigure one replica after the
-// other, and the rest would wait for this one. docs/sentinel.md, Sentinels of a source.
+// other, and the rest would wait for this one. docs/develop/sentinel.md, Sentinels of a source.
 #include <algorithm>
 #include <string>
 

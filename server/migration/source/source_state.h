@@ -1,5 +1,6 @@
-// What the log says of the source. It is one key of the system database (docs/wal-format.md), so it
-// changes in the same record as the data. Belongs to the loop.
+// What the log says of the source. It is one key of the system database
+// (docs/internals/wal-format.md), so it changes in the same record as the data. Belongs to the
+// loop.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Read and write quorums of regions (docs/regions.md, Quorums). Belongs to the loop.
+// Read and write quorums of regions (docs/operate/regions.md, Quorums). Belongs to the loop.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Whether a command may depend on changes that have arrived and are not merged yet
-// (docs/region-protocol.md, Quorums). Belongs to the loop.
+// (docs/internals/region-protocol.md, Quorums). Belongs to the loop.
 #pragma once
 
 #include "server/engine/node.h"

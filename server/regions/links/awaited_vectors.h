@@ -35,7 +35,7 @@ class AwaitedVectors {
   Mark reached_{0};
 };
 
-// How far a region is by the two measures of docs/region-protocol.md, Long merges.
+// How far a region is by the two measures of docs/internals/region-protocol.md, Long merges.
 template <class Mark>
 struct LoggedAndShown {
   Mark logged{0}, shown{0};

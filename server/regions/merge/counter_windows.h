@@ -1,7 +1,7 @@
 // Makes rate limiters work in shared databases: an increment that creates a counter, and then an
 // expiry, which opens a *window*. If the later of two such expiries won, regions that are cut off
-// would extend each other's windows for ever. docs/region-protocol.md, Windows. Belongs to the
-// loop.
+// would extend each other's windows for ever. docs/internals/region-protocol.md, Windows. Belongs
+// to the loop.
 #pragma once
 
 #include <array>

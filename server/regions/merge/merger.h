@@ -1,5 +1,5 @@
 // Keeps every shared key at the value that its changes give in the order of their stamps
-// (docs/region-protocol.md, Changes and Long merges). Belongs to the loop.
+// (docs/internals/region-protocol.md, Changes and Long merges). Belongs to the loop.
 #pragma once
 
 #include <cstdint>

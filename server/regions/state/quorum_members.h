@@ -1,5 +1,5 @@
-// Which regions make up a quorum while regions join and are removed (docs/region-protocol.md,
-// Quorums). Pure.
+// Which regions make up a quorum while regions join and are removed
+// (docs/internals/region-protocol.md, Quorums). Pure.
 #pragma once
 
 #include <cstddef>

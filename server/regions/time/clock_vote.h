@@ -1,6 +1,6 @@
 // Which time of day a region goes by, given its own clock and those of the regions that it is
-// linked with (docs/region-protocol.md, Time). One wrong clock moves nothing. Where the clocks do
-// not settle it, the result is a range. Times are in microseconds. Pure.
+// linked with (docs/internals/region-protocol.md, Time). One wrong clock moves nothing. Where the
+// clocks do not settle it, the result is a range. Times are in microseconds. Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// A region's time of day and the pace of its stamps (docs/region-protocol.md, Time). It feeds
-// ClockVote from the links and the log, and tells the engine which keys may not be due after all.
-// Every node has one, as each may be the next leader. Belongs to the loop.
+// A region's time of day and the pace of its stamps (docs/internals/region-protocol.md, Time). It
+// feeds ClockVote from the links and the log, and tells the engine which keys may not be due after
+// all. Every node has one, as each may be the next leader. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// What two regions tell each other over a channel. docs/region-protocol.md has the bytes. Pure, any
-// thread.
+// What two regions tell each other over a channel. docs/internals/region-protocol.md has the bytes.
+// Pure, any thread.
 #pragma once
 
 #include <cstdint>

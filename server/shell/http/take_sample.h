@@ -1,4 +1,4 @@
-// The list of the node's metrics; docs/monitoring.md has them too. Belongs to the loop.
+// The list of the node's metrics; docs/reference/metrics.md has them too. Belongs to the loop.
 #pragma once
 
 #include "server/shell/http/failure_watch.h"

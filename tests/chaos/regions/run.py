@@ -144,7 +144,7 @@ def check_conflict(regions):
 
 
 def replace_primary(regions: Regions) -> None:
-    """The first node loses its disk, and comes back as docs/regions.md says."""
+    """The first node loses its disk, and comes back as docs/operate/regions.md says."""
     first, second = (region.nodes[0] for region in regions.all[:2])
     first.kill()
     shutil.rmtree(regions.directory / first.name)

@@ -1,5 +1,5 @@
 // Which conflicts one region has to report and which it may, from the order of its log
-// (docs/region-protocol.md, Conflicts).
+// (docs/internals/region-protocol.md, Conflicts).
 #pragma once
 
 #include <map>

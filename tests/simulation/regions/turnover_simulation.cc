@@ -385,7 +385,7 @@ class TurnoverSimulation {
 
   // --- The end.
 
-  // As docs/regions.md says: remove what is broken, and let it join anew.
+  // As docs/operate/regions.md says: remove what is broken, and let it join anew.
   void mend() {
     if (wrong_clock_ != nullptr) std::exchange(wrong_clock_, nullptr)->site->set_clocks(0);
     for (Machine& machine : machines_) {

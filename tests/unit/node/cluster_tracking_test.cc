@@ -10,7 +10,7 @@ using testing::HasSubstr;
 
 class ClusterTracking : public ClusterFixture {
  protected:
-  static constexpr int64_t kBoundMs = 900;  // docs/consistency.md
+  static constexpr int64_t kBoundMs = 900;  // docs/develop/pubsub-caching.md
 
   void SetUp() override {
     start(3);

@@ -1,4 +1,4 @@
-// docs/commands.md says what the command table says.
+// docs/reference/commands.md says what the command table says.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@ using Names = std::set<std::string>;
 using Summaries = std::map<std::string, std::string>;
 
 std::string read_document() {
-  std::ifstream file(KVORUM_SOURCE_DIR "/docs/commands.md");
+  std::ifstream file(KVORUM_SOURCE_DIR "/docs/reference/commands.md");
   std::ostringstream text;
   text << file.rdbuf();
   return text.str();

@@ -1,5 +1,5 @@
-// docs/configuration.md says what the option table says. The tables between its two markers are
-// generated here; to write them anew:
+// docs/reference/configuration.md says what the option table says. The tables between its two
+// markers are generated here; to write them anew:
 //   KVORUM_REWRITE_DOCS=1 node_test --gtest_filter='ConfigurationDocument.*'
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@
 namespace kvorum::server {
 namespace {
 
-constexpr const char* kPath = KVORUM_SOURCE_DIR "/docs/configuration.md";
+constexpr const char* kPath = KVORUM_SOURCE_DIR "/docs/reference/configuration.md";
 constexpr std::string_view kBegin = "<!-- options: begin, generated -->\n";
 constexpr std::string_view kEnd = "<!-- options: end -->\n";
 

@@ -1,4 +1,5 @@
-// Voters that may have lost what they acknowledged: docs/replication.md, "Doubtful voters".
+// Voters that may have lost what they acknowledged: docs/internals/replication.md, "Doubtful
+// voters".
 #include <gtest/gtest.h>
 
 #include <utility>

@@ -159,7 +159,8 @@ TEST(ReplicaElectionTest, ATransferIsNotHeldUpByStickiness) {
   EXPECT_TRUE(granted(voter));
 }
 
-// docs/replication.md, "boot wait": the node may have acknowledged a heartbeat before it stopped.
+// docs/internals/replication.md, "boot wait": the node may have acknowledged a heartbeat before it
+// stopped.
 TEST(ReplicaElectionTest, NoVoteForOneElectionTimeoutAfterAStart) {
   for (const bool pre_vote : {true, false}) {
     ReplicaStart start = start_of(3);
@@ -253,7 +254,7 @@ TEST(ReplicaElectionTest, AnAnswerToAnEarlierAttemptDoesNotCount) {
   EXPECT_EQ(candidate->role(), Role::kCandidate);
 }
 
-// docs/replication.md, "Instances": votes of a wiped node do not count.
+// docs/internals/replication.md, "Instances": votes of a wiped node do not count.
 TEST(ReplicaElectionTest, AVoteOfAnotherInstanceDoesNotCount) {
   LoneReplica candidate(start_of(3));
   candidate.campaign({2});

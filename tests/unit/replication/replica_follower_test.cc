@@ -131,7 +131,7 @@ TEST(ReplicaFollowerDeathTest, TwoLeadersInATermAreABrokenInvariant) {
   EXPECT_DEATH(follower.step(3, LoneReplica::append(1, {})), "two leaders");
 }
 
-// docs/replication.md, "Log matching": an ACK says that the record is on this disk.
+// docs/internals/replication.md, "Log matching": an ACK says that the record is on this disk.
 TEST(ReplicaFollowerTest, RecordsAreAcknowledgedWhenTheyAreOnDisk) {
   LoneReplica follower(start_of(3));
   follower.step(2, LoneReplica::append(1, {}, {1, 1}));
@@ -318,7 +318,8 @@ TEST(ReplicaFollowerTest, AMembershipThatCannotBeReadIsIgnored) {
   EXPECT_EQ(follower->log().last(), at(1, 1));
 }
 
-// docs/replication.md, "Re-admission": a membership record makes a wiped node a voter again.
+// docs/internals/replication.md, "Re-admission": a membership record makes a wiped node a voter
+// again.
 TEST(ReplicaFollowerTest, AMembershipThatBindsThisInstanceMakesItAVoter) {
   ReplicaStart start = start_of(3, {1});
   start.instance = instance_of(77);

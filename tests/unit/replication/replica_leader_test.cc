@@ -62,7 +62,7 @@ TEST(ReplicaLeaderTest, AnAckOfWhatTheLeaderDoesNotHaveIsIgnored) {
   EXPECT_EQ(progress(leader, 2).match, Position());
 }
 
-// docs/replication.md, "Instances".
+// docs/internals/replication.md, "Instances".
 TEST(ReplicaLeaderTest, AnAckOfAnotherInstanceMovesOnlyItsProgress) {
   LoneReplica leader = leader_of(3);
   leader.step(2, instance_of(99), LoneReplica::ack(1, at(1, 1), leader.now_us()));

@@ -40,7 +40,7 @@ struct Golden {
   std::string bytes;
 };
 
-// docs/wal-format.md, "Effect": these bytes may never change.
+// docs/internals/wal-format.md, "Effect": these bytes may never change.
 std::vector<Golden> golden_effects() {
   return {
       {{.kind = EffectKind::kSet, .key = "k", .value = "v"}, "\x01\x00\x00\x00\x01k\x01v"s},

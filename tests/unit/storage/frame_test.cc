@@ -45,7 +45,7 @@ bool verifies(const std::string& frame) {
 }
 
 TEST(FrameTest, SealsToTheGoldenBytes) {
-  // docs/wal-format.md, "Frame": these bytes may never change.
+  // docs/internals/wal-format.md, "Frame": these bytes may never change.
   const std::string frame = make_frame(test_header(5), "hello");
   ASSERT_EQ(frame.size(), 512u);
   EXPECT_EQ(frame.substr(4, 8), "KVW1\x05\x00\x00\x00"s);

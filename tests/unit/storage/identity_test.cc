@@ -40,7 +40,7 @@ TEST_F(IdentityTest, ANewDirectoryIsBornWithTheGivenIdentity) {
 }
 
 TEST_F(IdentityTest, TheFileHasTheGoldenText) {
-  // docs/wal-format.md, "Identity file": this text may never change.
+  // docs/internals/wal-format.md, "Identity file": this text may never change.
   ASSERT_TRUE(open().ok());
   const std::string text =
       "kvorum data directory, format 1\n"

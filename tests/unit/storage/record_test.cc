@@ -40,7 +40,7 @@ TEST(Crc32cTest, ContinuesFromWhatCameBefore) {
 }
 
 TEST(RecordTest, EncodesToTheGoldenBytes) {
-  // docs/wal-format.md, "Record": these bytes may never change.
+  // docs/internals/wal-format.md, "Record": these bytes may never change.
   const std::string expected =
       "\x05\x00\x00\x00"
       "\x08\x07\x06\x05\x04\x03\x02\x01"

@@ -197,7 +197,7 @@ TEST_F(TombstonesTest, BlocksOfASnapshotRestoreTheTombstones) {
   EXPECT_EQ(copy.last_change(0, "a", nullptr), at(30));
 }
 
-// docs/snapshot-format.md, "Tombstones payload".
+// docs/internals/snapshot-format.md, "Tombstones payload".
 TEST_F(TombstonesTest, TheBytesAreThoseOfTheDocument) {
   apply({merge_of(at(0x0203, 0x0405)), {.kind = EffectKind::kDelete, .database = 15, .key = "key"}},
         at(0x0708));

@@ -50,7 +50,7 @@ absl::Status verify_sorted_set(std::initializer_list<std::string_view> members) 
   return verify_snapshot(disk, (*file)->path(), progress).status();
 }
 
-// Builds of version 8 could write this: docs/upgrading.md, Repairing a sorted set.
+// Builds of version 8 could write this: docs/reference/versions.md, Repairing a sorted set.
 TEST(VerifyTest, AMemberThatIsTwiceInASortedSetIsReportedWithItsKey) {
   const std::string long_member(1000, 'x');
   for (const std::string_view other : {std::string_view("b"), std::string_view(long_member)}) {

@@ -1,5 +1,5 @@
-// The I/O threads of a server, as its loop sees them (docs/threads.md). A connection comes to one
-// by a ThreadTransport. Loop thread only.
+// The I/O threads of a server, as its loop sees them (docs/internals/io-threads.md). A connection
+// comes to one by a ThreadTransport. Loop thread only.
 #pragma once
 
 #include <uv.h>
