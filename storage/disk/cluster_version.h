@@ -82,6 +82,12 @@ inline constexpr uint32_t kSourceServerVersion = 13;
 inline constexpr uint32_t kRegionTimeVersion = 13;
 // Since when regions send each other notices, and an eviction spares concurrent writes.
 inline constexpr uint32_t kRegionEvictionVersion = 13;
+// Since when a quorum read waits for the merge of its keys.
+inline constexpr uint32_t kReadersWaitVersion = 13;
+// Since when a region's greeting names the other regions.
+inline constexpr uint32_t kGreetingMembersVersion = 13;
+// Since when the log says that a copied directory still has to be checked against other regions.
+inline constexpr uint32_t kDirectoryCheckVersion = 13;
 // Since when a directory without an end mark has lost it. Older builds ignore the file.
 inline constexpr uint32_t kEndMarkVersion = 13;
 // Since when a follower tells the leader that its client's last write was lost.

@@ -233,9 +233,7 @@ void write_persistence_section(Node& node, InfoLines& lines) {
   lines.add("aof_base_size", figures.wal_base_bytes);
   lines.add("aof_pending_rewrite", 0);
   lines.add("aof_buffer_length", figures.wal_pending_bytes);
-  // The two times differ only while a sync runs beside the writes.
-  const bool syncing = node.log().disk_busy_since_us() != node.log().write_started_us();
-  lines.add("aof_pending_bio_fsync", syncing ? 1 : 0);
+  lines.add("aof_pending_bio_fsync", node.log().syncs_beside_writes() ? 1 : 0);
   lines.add("aof_delayed_fsync", node.statistics().delayed_syncs);
   write_wal(figures, lines);
   lines.add("disk_free_bytes", figures.disk_free_bytes);

@@ -221,8 +221,9 @@ class RecordLog {
   int64_t write_started_us() const { return job_ == nullptr ? 0 : job_started_us_; }
   // The same, but a sync that runs beside the writes counts too.
   int64_t disk_busy_since_us() const {
-    return sync_job_ == nullptr ? write_started_us() : sync_started_us_;
+    return syncs_beside_writes() ? sync_started_us_ : write_started_us();
   }
+  bool syncs_beside_writes() const { return sync_job_ != nullptr; }
   // The last write found no room: no new records may be made until probe() has succeeded.
   bool disk_full() const { return disk_full_; }
   // probe() is worth a try.

@@ -45,13 +45,13 @@ void BacklogRoom::tick() {
   const Options& options = node_.options().values();
   const int64_t now_us = node_.clock().patience_us();
   if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
-  stands_ = now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
+  stalled_ = now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
   plan_waiting();
 
   const uint64_t used = backlog_bytes(node_);
   room_bytes_ = node_.persistence().log_room_bytes();
   room_bytes_ -= std::min(room_bytes_, bytes_kept_free(room_bytes_, used));
-  // A fast writer can fill the disk before the backlog counts as stuck.
+  // A fast writer can fill the disk before the backlog counts as stalled.
   const Persistence& persistence = node_.persistence();
   const bool frees_room = persistence.writes_wait() || persistence.snapshot_in_progress();
   fills_disk_ = any_silent() && (reserve_.in_use() || (room_bytes_ == 0 && !frees_room));
@@ -83,7 +83,7 @@ bool BacklogRoom::disk_is_low() const {
 }
 
 bool BacklogRoom::writes_wait() const {
-  return disk_is_low() && !stands_ && !node_.log().disk_full() &&
+  return disk_is_low() && !stalled_ && !node_.log().disk_full() &&
          node_.clock().patience_us() < waits_until_us_;
 }
 
@@ -96,7 +96,7 @@ bool BacklogRoom::any_silent() const {
 }
 
 int64_t BacklogRoom::room_seconds() const {
-  if (!stuck() || bytes_per_second_ < 1) return -1;
+  if (!stalled_for_others() || bytes_per_second_ < 1) return -1;
   constexpr double kLongestSeconds = 1e12;
   return static_cast<int64_t>(
       std::min(static_cast<double>(room_bytes_) / bytes_per_second_, kLongestSeconds));

@@ -18,11 +18,12 @@ class BacklogRoom {
   void tick();
 
   // The backlog has not been shortened for longer than region-timeout-ms plus 3 s.
-  [[nodiscard]] bool stands() const { return stands_; }
-  // The same, and it is kept for other regions.
-  [[nodiscard]] bool stuck() const { return stands_ && ledger_.table.count() > 1; }
-  // It has no room left, and is stuck or about to fill the disk: writes are refused.
-  [[nodiscard]] bool full() const { return fills_disk_ || (stuck() && room_bytes_ == 0); }
+  [[nodiscard]] bool stalled() const { return stalled_; }
+  [[nodiscard]] bool stalled_for_others() const { return stalled_ && ledger_.table.count() > 1; }
+  // It has no room left, and is stalled or about to fill the disk: writes are refused.
+  [[nodiscard]] bool full() const {
+    return fills_disk_ || (stalled_for_others() && room_bytes_ == 0);
+  }
   // The disk is nearly full, and the mark and a snapshot are about to free some of the log. Both
   // need room, so clients' writes have to wait.
   [[nodiscard]] bool writes_wait() const;
@@ -45,7 +46,7 @@ class BacklogRoom {
   uint64_t sampled_bytes_;
   double bytes_per_second_ = 0;
   uint64_t room_bytes_ = UINT64_MAX;
-  bool stands_ = false, fills_disk_ = false;
+  bool stalled_ = false, fills_disk_ = false;
   uint64_t low_bytes_ = 0;      // with less room on the disk, writes wait
   storage::Lsn oldest_{0};      // in the log
   int64_t waits_until_us_ = 0;  // TurnClock::patience_us(); then waiting has not helped

@@ -15,9 +15,6 @@ using replication::WriteQuorum;
 
 namespace {
 
-// Since when a quorum read waits for the merge of its keys.
-constexpr uint32_t kReadersWaitVersion = 13;
-
 constexpr std::string_view kKeyIsUnmerged =
     "TRYAGAIN The command needs changes of another region that are still being merged";
 
@@ -166,7 +163,7 @@ bool Quorums::follow_links() {
   absl::erase_if(answered_by_, removed);
   // A reader waits for the merge of its keys, unless its read quorum is 1 or its build is older. So
   // for those a write has to be shown, and for the others logged.
-  const bool readers_wait = node_.region_status().common_version >= kReadersWaitVersion;
+  const bool readers_wait = node_.region_status().common_version >= storage::kReadersWaitVersion;
   confirmed_.fill(storage::Lsn{0});
   size_t count = 0;
   storage::Lsn shown_by_all = storage::Lsn::max();

@@ -217,7 +217,7 @@ void RegionLeader::tick() {
   watched_us_ = node_.clock().monotonic_us();
   watch_others();
   tend_reserve(writes);
-  if (!writes || !room_.stuck() || links_.directory_unverified()) return;
+  if (!writes || !room_.stalled_for_others() || links_.directory_unverified()) return;
   note_resume();
   if (!room_.full() || !node_.options().values().region_auto_remove) return;
   for (const RegionId region : room_.removable()) {
@@ -245,7 +245,7 @@ void RegionLeader::note_absent_clocks() {
 void RegionLeader::tend_reserve(bool writes) {
   if (!node_.cluster_status().only_voter) return;
   if (writes) return reserve_.keep();
-  if (node_.log().disk_full() && room_.stands()) reserve_.release();
+  if (node_.log().disk_full() && room_.stalled()) reserve_.release();
 }
 
 // Only the primary knows of every region that is admitted. While it is alone, it lets older ones

@@ -95,7 +95,7 @@ RegionConnections::Events Regions::connection_events() {
 
 std::string Regions::other_members() const {
   std::string names;
-  if (!table_.has_value() || node_.cluster_status().version < storage::kRegionTimeVersion)
+  if (!table_.has_value() || node_.cluster_status().version < storage::kGreetingMembersVersion)
     return {};
   for (const storage::Region& region : table_->regions) {
     if (region.removed || region.id == table_->self) continue;
@@ -298,7 +298,7 @@ std::string_view Regions::refusal_of_any_write() {
     return kDirectoryUnverified;
   }
   if (leader_->room().full()) {
-    return "BACKLOG No room is left for the writes that an absent region lacks: see REGION LIST";
+    return "BACKLOG No room is left for the writes that another region lacks: see REGION LIST";
   }
   if (lacks_backlog()) {
     return "BACKLOG This node lacks the log that other regions need: FAILOVER, or, if the cluster "

@@ -1,5 +1,5 @@
-// Marks that rise, such as places in the log or rounds, each of which is reached once a version
-// vector covers the one that belongs to it. Pure.
+// A rising series of steps, such as log positions or rounds. Each step comes with a version vector,
+// and is reached once a region has everything in that vector. Pure.
 #pragma once
 
 #include <algorithm>
@@ -11,14 +11,14 @@
 
 namespace kvorum::server {
 
-template <class Mark>
+template <class Step>
 class AwaitedVectors {
  public:
   // When very many wait, the newest one replaces the one before it.
-  void add(Mark mark, storage::VersionVector needed) {
+  void add(Step step, storage::VersionVector needed) {
     constexpr size_t kMostAwaited = 4096;
     if (awaited_.size() == kMostAwaited) awaited_.pop_back();
-    awaited_.emplace_back(mark, std::move(needed));
+    awaited_.emplace_back(step, std::move(needed));
   }
   void follow(const storage::VersionVector& has) {
     for (; !awaited_.empty() && has.covers(awaited_.front().second); awaited_.pop_front()) {
@@ -27,18 +27,18 @@ class AwaitedVectors {
   }
   void forget_awaited() { awaited_.clear(); }
 
-  [[nodiscard]] Mark reached() const { return reached_; }
+  [[nodiscard]] Step reached() const { return reached_; }
   [[nodiscard]] bool any_awaited() const { return !awaited_.empty(); }
 
  private:
-  std::deque<std::pair<Mark, storage::VersionVector>> awaited_;
-  Mark reached_{0};
+  std::deque<std::pair<Step, storage::VersionVector>> awaited_;
+  Step reached_{0};
 };
 
 // How far a region is by the two measures of docs/internals/region-protocol.md, Long merges.
-template <class Mark>
+template <class Step>
 struct LoggedAndShown {
-  Mark logged{0}, shown{0};
+  Step logged{0}, shown{0};
 };
 
 }  // namespace kvorum::server

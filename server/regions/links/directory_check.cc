@@ -77,7 +77,7 @@ void DirectoryCheck::tick(const std::vector<Link*>& links) {
 
 void DirectoryCheck::save() {
   if (pending_in_log_ == pending()) return;
-  if (node_.cluster_status().version < storage::kRegionTimeVersion) return;
+  if (node_.cluster_status().version < storage::kDirectoryCheckVersion) return;
   pending_in_log_ = pending();
   node_.keys().changes().apply_here(
       {.kind = pending() ? storage::EffectKind::kSet : storage::EffectKind::kDelete,

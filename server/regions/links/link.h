@@ -38,8 +38,8 @@ class Link {
   [[nodiscard]] bool awaits_first_answer() const { return newest_answer_ == 0; }
   // What they have said that they have committed.
   [[nodiscard]] const storage::VersionVector& committed() const { return committed_; }
-  // The newest rounds at whose answers they had nothing that this region has not logged, or does
-  // not show.
+  // Each answer to a round says what the other region had then. These are the newest rounds for
+  // which this region has logged all of that, and shows all of that to clients.
   [[nodiscard]] LoggedAndShown<uint64_t> answered_rounds();
 
  private:

@@ -48,8 +48,8 @@ class RecordSender {
     return fault_ != Fault::kNone || (started() && !checked_);
   }
   [[nodiscard]] const std::vector<storage::RegionId>& their_links() const { return start_.direct; }
-  // They have committed all that this region had at that place in its log, and, up to the second
-  // place, show what it showed.
+  // Positions in this region's log. The other region has committed all changes up to `logged`, and
+  // shows its clients all up to `shown`.
   [[nodiscard]] LoggedAndShown<storage::Lsn> confirmed() const {
     return {logged_there_.reached(), std::min(logged_there_.reached(), shown_there_.reached())};
   }

@@ -64,9 +64,9 @@ class RegionTime {
   bool alone_ = true, joining_ = false;
   std::string stored_;  // the system key, as last read or written here
   int64_t saved_us_ = 0;
-  // The newest stamp when this node began to lead with an unconfirmed clock, or that clock last
-  // stepped: later expiries were set by that clock. The highest stamp once other regions' expiries
-  // may have arrived.
+  // While this node leads with an unconfirmed clock: keys stamped up to here got their expiry from
+  // another clock, so they may only look expired. Hlc::max() once other regions' keys may have
+  // come.
   std::optional<storage::Hlc> doubted_until_;
   int64_t doubted_offset_us_ = 0;  // own_offset_us_ at that moment
   bool wrote_in_doubt_ = false;
