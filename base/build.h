@@ -5,7 +5,7 @@
 
 namespace kvorum::base {
 
-// "0.1.0"
+// Such as "1.2.3".
 const char* built_release();
 // Twelve hex digits, with "-modified" after them if files of the checkout were changed; or
 // "unknown".

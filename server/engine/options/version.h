@@ -6,7 +6,7 @@
 
 namespace kvorum::server {
 
-inline constexpr std::string_view kVersion = "0.1.0";
+inline constexpr std::string_view kVersion = "0.4.0";
 // The version of Redis that kvorum behaves like; clients choose by it what they may send. The
 // option redis-version announces another.
 inline constexpr std::string_view kRedisVersion = "7.4.0";
