@@ -357,7 +357,8 @@ def links(files):
                     continue
                 here = "" if from_root else os.path.dirname(file.path)
                 wanted = os.path.normpath(os.path.join(here, from_root or target))
-                if wanted not in paths and wanted not in folders:
+                is_picture = wanted.endswith(".png") and os.path.exists(wanted)  # not in `files`
+                if wanted not in paths and wanted not in folders and not is_picture:
                     yield Violation(file.path, number, f"{wanted} does not exist")
 
 

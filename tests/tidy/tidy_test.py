@@ -213,6 +213,7 @@ class Tidy(unittest.TestCase):
 
     def test_documents_name_files_that_exist(self):
         self.expect_found({"README.md": "\n[x](docs/no.md)\n"}, "README.md", 2, "links")
+        self.expect_found({"docs/wal.md": "![x](no.png)\n"}, "docs/wal.md", 1, "links")
         self.expect_found({"docs/wal.md": "[x](no.md)\n"}, "docs/wal.md", 1, "links")
         self.expect_found({"docs/wal.md": "Run `scripts/no`.\n"}, "docs/wal.md", 1, "links")
 

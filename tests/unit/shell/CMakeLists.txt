@@ -1,1 +1,2 @@
+kvorum_reads_source(manual_settings_test.cc)
 kvorum_test(shell_test unit kvorum_shell kvorum_test_support)
