@@ -3,17 +3,13 @@
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
-#include <algorithm>
-#include <array>
 #include <functional>
 
 #include "base/text.h"
+#include "tools/help.h"
 
 namespace kvorum::tools {
 namespace {
-
-constexpr std::array<std::string_view, 7> kCommands = {"dump",    "verify", "stats", "diff",
-                                                       "restore", "import", "export"};
 
 absl::Status wrong(std::string message) { return absl::InvalidArgumentError(std::move(message)); }
 
@@ -78,7 +74,7 @@ absl::Status check_import(const Arguments& arguments) {
 absl::Status check(const Arguments& arguments) {
   const std::string& command = arguments.command;
   if (command.empty()) return wrong("no command is given");
-  if (std::find(kCommands.begin(), kCommands.end(), command) == kCommands.end()) {
+  if (!is_command(command)) {
     return wrong(base::concat("unknown command '", command, "'"));
   }
   const bool imports = arguments.dry_run || arguments.skip_unsupported || arguments.keep_expired;
@@ -114,68 +110,6 @@ absl::Status check(const Arguments& arguments) {
 }
 
 }  // namespace
-
-const std::string_view kHelp =
-    "usage: kvorum-wal [--json] dump DIR|FILE...\n"
-    "       kvorum-wal [--json] verify DIR|FILE...\n"
-    "       kvorum-wal [--json] stats DIR|FILE...\n"
-    "       kvorum-wal [--json] diff DIR DIR\n"
-    "       kvorum-wal [--json] restore --from DIR --to DIR [--until POINT]\n"
-    "                           [--snapshot DIR|FILE]... [--rejoin]\n"
-    "       kvorum-wal [--json] import FILE DIR [--skip-unsupported] [--keep-expired]\n"
-    "       kvorum-wal [--json] import --dry-run FILE\n"
-    "       kvorum-wal [--json] export DIR FILE [--until POINT] [--snapshot DIR|FILE]... "
-    "[--valkey]\n"
-    "       kvorum-wal --help | --version\n"
-    "\n"
-    "dump     prints every frame, record and effect of the segments and of the orphaned records\n"
-    "         of a data directory, or of such files. Keys and values are escaped; long ones are\n"
-    "         cut, but not with --json.\n"
-    "verify   reads everything and checks every byte: a data directory as a start would\n"
-    "         (identity, snapshots, the whole log, orphaned records), a file of it by itself.\n"
-    "         Damage is reported with file, offset and reason.\n"
-    "stats    counts what is there: files, frames, records and effects by kind, their bytes, the\n"
-    "         span of lsns, terms and times.\n"
-    "diff     compares the logs of two nodes of one cluster: where they agree, where they differ,\n"
-    "         and whether any committed record differs. That must never be.\n"
-    "restore  makes a new data directory from the newest snapshot before a point and the log up\n"
-    "         to it; records after it are left out. POINT is an lsn, a time with its zone\n"
-    "         (2026-11-21T10:00:00Z) or Unix milliseconds, and inclusive; without --until\n"
-    "         everything is restored. --from is a data directory or a BACKUP and stays as it is;\n"
-    "         --to must not exist or be empty. --snapshot adds snapshots that were kept\n"
-    "         elsewhere, of a BACKUP say. A server that is started on the result is alone, or\n"
-    "         founds a new cluster with its peers, which must be empty. With --rejoin the result\n"
-    "         is for one node of the cluster that --from belongs to, and learns there what came\n"
-    "         later.\n"
-    "import   makes the new data directory DIR from what Redis or Valkey has saved, for a server\n"
-    "         alone or to found a cluster. FILE is a dump or an append-only file, plain or\n"
-    "         gzipped; - for standard input; or appendonlydir or its manifest. DIR is new, empty,\n"
-    "         or the directory that FILE is in. It says how many keys of which kind there are and\n"
-    "         how many have expired, which are left out; with --keep-expired they stay for good.\n"
-    "         If there is anything that kvorum cannot take (values and commands of modules, "
-    "arrays,\n"
-    "         a library that does not load), nothing is imported; with --skip-unsupported\n"
-    "         everything else is. --dry-run only reads and counts.\n"
-    "export   writes the keys and functions of a data directory or a BACKUP to FILE, a dump that\n"
-    "         Redis and Valkey load. FILE must not exist. --until and --snapshot are restore's.\n"
-    "         Valkey needs --valkey if hash fields expire, or streams have idempotent IDs.\n"
-    "\n"
-    "--json   prints JSON: one object, with verify one for each path, with dump many; each on its\n"
-    "         own line. An error is a member \"error\" there, and on standard error too. A byte\n"
-    "         that is not ASCII is written as the character with that number.\n"
-    "\n"
-    "orphaned-TERM-LSN.wal holds the records, from that one on, that a returning old leader had\n"
-    "to drop: they were never committed.\n"
-    "\n"
-    "Nothing is changed but the directories that are made, no lock is taken; beside a running\n"
-    "server the newest batch may look torn. A log that ends in a torn tail is sound: a power cut\n"
-    "leaves that, and nothing in it was synced. On a terminal a bar shows how far it is; with "
-    "dump\n"
-    "only while its lines go to a file.\n"
-    "\n"
-    "exit status: 0 all is sound (restore, import, export: done), 1 something is damaged (diff: a\n"
-    "committed record differs), 2 wrong usage, nothing to read, a point that is not there, or\n"
-    "something that is not supported\n";
 
 absl::StatusOr<Arguments> parse_arguments(const std::vector<std::string>& words) {
   Arguments arguments;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -31,7 +30,5 @@ struct Arguments {
 
 // kInvalidArgument says what is wrong.
 [[nodiscard]] absl::StatusOr<Arguments> parse_arguments(const std::vector<std::string>& words);
-
-extern const std::string_view kHelp;
 
 }  // namespace kvorum::tools

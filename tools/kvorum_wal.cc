@@ -22,6 +22,7 @@
 #include "tools/arguments.h"
 #include "tools/directory_check.h"
 #include "tools/export.h"
+#include "tools/help.h"
 #include "tools/import_output.h"
 #include "tools/json.h"
 #include "tools/log_diff.h"
@@ -307,8 +308,7 @@ int main_with(const std::vector<std::string>& words) {
     const bool json = std::find(words.begin(), words.end(), "--json") != words.end();
     if (json) print_line(json_error(arguments.status()));
     const std::string message(arguments.status().message());
-    std::fprintf(stderr, "kvorum-wal: %s\n%.*s", message.c_str(), static_cast<int>(kHelp.size()),
-                 kHelp.data());
+    std::fprintf(stderr, "kvorum-wal: %s\n%s", message.c_str(), usage_text().c_str());
     return kUnusable;
   }
   if (arguments->version) {
@@ -317,7 +317,7 @@ int main_with(const std::vector<std::string>& words) {
     return kGood;
   }
   if (!arguments->help) return Tool(*arguments).run();
-  std::fwrite(kHelp.data(), 1, kHelp.size(), stdout);
+  std::fputs(help_text(arguments->command).c_str(), stdout);
   return kGood;
 }
 

@@ -18,18 +18,17 @@ function(server_help_as_roff program usage description options)
   set(arguments "${CMAKE_MATCH_2}")
   set(table "${CMAKE_MATCH_3}")
 
-  # "  --config FILE  the same for a TOML file"
-  string(REGEX REPLACE "\n  ([^ \n]+( [^ \n]+)?)  +" "\n.TP\n\\\\fB\\1\\\\fR\n" arguments
-                       "${arguments}")
+  # An entry is a line that is indented by two, and its explanation on lines indented by more.
+  string(REGEX REPLACE "\n  ([^ \n][^\n]*)" "\n.TP\n\\\\fB\\1\\\\fR" arguments "${arguments}")
+  string(REGEX REPLACE "\n +" "\n" arguments "${arguments}")
   string(REPLACE "\n\n" "\n.PP\n" arguments "${arguments}")
   string(STRIP "${arguments}" arguments)
   set(${description} "${arguments}" PARENT_SCOPE)
 
-  # "[wal]", then "  --fsync (always) always|everysec|never" and a line of explanation
-  string(REGEX REPLACE "\n  (\\\\-[^ \n]+)([^\n]*)\n +" "\n.TP\n\\\\fB\\1\\\\fR\\2\n" table
-                       "${table}")
+  # "[wal]", then "  --fsync (always)" and its explanation
+  string(REGEX REPLACE "\n  (\\\\-[^ \n]+)" "\n.TP\n\\\\fB\\1\\\\fR" table "${table}")
+  string(REGEX REPLACE "\n +" "\n" table "${table}")
   string(REGEX REPLACE "\n+(\\[[^\n]*\\])\n" "\n.SS \\1\n" table "${table}")
-  string(REPLACE "|" "|\\:" table "${table}") # a long list of choices may be broken there
   string(STRIP "${table}" table)
   set(${options} "${table}" PARENT_SCOPE)
 endfunction()
@@ -43,6 +42,7 @@ function(tool_help_as_roff program usage description)
   string(REPLACE "\n       " "\n" lines "${CMAKE_MATCH_1}")
   set(${usage} "${lines}" PARENT_SCOPE)
 
+  string(REPLACE "\n  kvorum" "\n.br\nkvorum" text "${text}") # an example
   # A command or flag has its text on indented lines. Other paragraphs are not indented.
   string(REGEX REPLACE "\n([^ \n]+)  +" "\n.TP\n\\\\fB\\1\\\\fR\n" text "${text}")
   string(REGEX REPLACE "\n +" "\n" text "${text}")

@@ -8,7 +8,6 @@
 
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
-#include "server/engine/options/version.h"
 #include "server/shell/config/flags.h"
 #include "server/shell/config_file.h"
 
@@ -128,37 +127,6 @@ absl::StatusOr<CommandLine> read_command_line(std::span<const std::string_view> 
         "protected-mode no: only the loopback addresses are served; for others give bind");
   }
   return result;
-}
-
-std::string help_text() {
-  std::string text =
-      "kvorum-server: a Redis-protocol server that keeps what it acknowledges\n\n"
-      "usage: kvorum-server [FILE | --config FILE] [--OPTION VALUE ...] [-]\n\n"
-      "  FILE           read options from a file in Redis's syntax; flags win over it\n"
-      "  --config FILE  the same for a TOML file\n"
-      "  -              read options in Redis's syntax from standard input\n"
-      "  -h, --help     this text\n"
-      "  -v, --version  the release and the commit\n\n"
-      "Redis's directives are flags too: --dir, --save, --appendfsync, --rename-command and "
-      "others.\n";
-  std::string_view section;
-  for (const Option& option : OptionTable::options()) {
-    if (option.section != section) {
-      section = option.section;
-      text += base::concat("\n[", section, "]\n");
-    }
-    const std::string value = OptionTable::default_value(option);
-    text += base::concat("  --", option.name, " (", value.empty() ? "empty" : value, ")",
-                         option.choices.empty() ? "" : " ", option.choices, "\n      ",
-                         option.documentation, "\n");
-  }
-  return text;
-}
-
-// Scripts pick words of it by their position, so what is new goes at the end.
-std::string version_text(std::string_view commit) {
-  return base::concat("kvorum-server ", kVersion, " (speaks the protocol of Redis ", kRedisVersion,
-                      ") commit ", commit);
 }
 
 }  // namespace kvorum::server

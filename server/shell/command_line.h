@@ -37,8 +37,4 @@ enum class Machine : uint8_t { kHost, kContainer };
     std::span<const std::string_view> arguments, OptionTable& options, const ConfigFiles& files,
     Machine machine = Machine::kHost);
 
-std::string help_text();
-// One line, without its end.
-std::string version_text(std::string_view commit);
-
 }  // namespace kvorum::server

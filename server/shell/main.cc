@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "server/shell/command_line.h"
 #include "server/shell/config_rewrite.h"
+#include "server/shell/help.h"
 #include "server/shell/huge_pages.h"
 #include "server/shell/logging.h"
 #include "server/shell/server.h"
@@ -111,7 +112,7 @@ int main(int count, char** values) {
   if (absl::Status status = kvorum::server::open_log(options.values()); !status.ok()) {
     return fail(view(status.message()));
   }
-  kvorum::server::log_start_report(options, command_line->notes);
+  kvorum::server::log_start_report(options, settings.config_file, command_line->notes);
   kvorum::server::write_log(LogLevel::kInfo, version);
   std::unique_ptr<kvorum::storage::FileSystem> files = kvorum::storage::make_posix_file_system(
       [](std::string_view text) { kvorum::server::write_log(LogLevel::kWarning, text); });

@@ -1,5 +1,6 @@
 #include "server/shell/start_report.h"
 
+#include <filesystem>
 #include <string_view>
 
 #include "base/text.h"
@@ -20,6 +21,13 @@ std::string_view promise_of(storage::FsyncPolicy policy) {
          "has not written yet";
 }
 
+// The directory may not exist yet.
+std::string absolute_name(const std::string& directory) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::absolute(directory, error);
+  return error ? directory : path.lexically_normal().string();
+}
+
 }  // namespace
 
 std::string durability_text(const OptionTable& options) {
@@ -30,7 +38,11 @@ std::string durability_text(const OptionTable& options) {
   return text;
 }
 
-void log_start_report(const OptionTable& options, const ConfigNotes& notes) {
+void log_start_report(const OptionTable& options, const std::string& config_file,
+                      const ConfigNotes& notes) {
+  write_log_at_any_level(base::concat(
+      "node ", options.values().id, ", data directory ", absolute_name(options.values().data_dir),
+      ", ", config_file.empty() ? "no configuration file" : "configuration file " + config_file));
   write_log_at_any_level(durability_text(options));
   std::string names;
   for (const std::string& name : notes.without_meaning) {

@@ -1,4 +1,5 @@
-// The first lines of the log: what durability is in force, and what of the configuration is not.
+// The first lines of the log: which node this is, what durability is in force, and what of the
+// configuration is not.
 #pragma once
 
 #include <string>
@@ -8,8 +9,9 @@
 
 namespace kvorum::server {
 
-// REQUIRES: the log is open.
-void log_start_report(const OptionTable& options, const ConfigNotes& notes);
+// `config_file` is absolute, or empty if there is none. REQUIRES: the log is open.
+void log_start_report(const OptionTable& options, const std::string& config_file,
+                      const ConfigNotes& notes);
 
 // Exposed for its test.
 [[nodiscard]] std::string durability_text(const OptionTable& options);

@@ -152,6 +152,19 @@ TEST_F(DaemonTest, ClosedStandardFilesDoNotPutTheLogIntoTheData) {
   EXPECT_EQ(server_.ask({"DBSIZE"}), "100");
 }
 
+TEST_F(DaemonTest, TheLogBeginsWithTheNodeAndItsFilesAndAFailedStartIsAlsoOnStandardError) {
+  const std::string file = server_.root() + "/kvorum.toml", log = server_.root() + "/own.log";
+  std::ofstream(file) << "[node]\nid = 7\ndata-dir = \"" << file << "/./data\"\n";
+  const Outcome outcome = run_program({KVORUM_SERVER, "--config", file, "--log-file", log});
+  EXPECT_EQ(outcome.exit, (Exit{1, 0}));
+  EXPECT_THAT(outcome.error, testing::HasSubstr("kvorum.toml/./data"));
+  std::ifstream lines(log);
+  std::string first;
+  std::getline(lines, first);
+  EXPECT_THAT(first, testing::EndsWith(base::concat("node 7, data directory ", file,
+                                                    "/data, configuration file ", file)));
+}
+
 TEST_F(DaemonTest, AFileSizeLimitIsTreatedAsAFullDisk) {
   Surroundings surroundings;
   surroundings.launcher = {"/usr/bin/prlimit", "--fsize=100000"};

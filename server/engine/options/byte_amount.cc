@@ -30,4 +30,13 @@ std::optional<int64_t> parse_bytes(std::string_view text) {
   return *number * unit->second;
 }
 
+std::string bytes_text(int64_t bytes) {
+  for (const auto& [unit, name] :
+       {std::pair{option_limits::kGiB, "gb"}, std::pair{option_limits::kMiB, "mb"},
+        std::pair{option_limits::kKiB, "kb"}}) {
+    if (bytes != 0 && bytes % unit == 0) return base::concat(bytes / unit, std::string_view(name));
+  }
+  return std::to_string(bytes);
+}
+
 }  // namespace kvorum::server

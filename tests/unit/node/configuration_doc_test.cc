@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/options/byte_amount.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/options/options.h"
 
@@ -41,18 +42,6 @@ std::string cell(std::string_view text) {
 
 std::string code(std::string_view text) {
   return text.empty() ? "empty" : base::concat("`", text, "`");
-}
-
-// 67108864 → "64mb"; a number that no unit divides stays as it is.
-std::string bytes_text(int64_t bytes) {
-  for (const auto& [unit, name] :
-       {std::pair{int64_t{1} << 30, "gb"}, std::pair{int64_t{1} << 20, "mb"},
-        std::pair{int64_t{1} << 10, "kb"}}) {
-    if (bytes != 0 && bytes % unit == 0) {
-      return base::concat(bytes / unit, std::string_view(name));
-    }
-  }
-  return std::to_string(bytes);
 }
 
 std::string default_cell(const Option& option) {

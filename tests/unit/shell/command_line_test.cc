@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/shell/help.h"
 
 namespace kvorum::server {
 namespace {
@@ -221,6 +222,24 @@ TEST(CommandLineTest, ConflictingOptionsAreRefusedNamingTheLine) {
                          "  \"2=c:3\",\n]\n";
   EXPECT_EQ(error_of({"--config", path}), path + ":6: two peers have the id 2: b:2 and c:3");
   std::remove(path.c_str());
+}
+
+TEST(CommandLineTest, HelpFitsEightyColumnsAndPrintsSizesWithUnits) {
+  const std::string help = help_text();
+  for (const std::string_view line : base::split(help, "\n")) EXPECT_LE(line.size(), 80U) << line;
+  EXPECT_NE(help.find("--max-query-bytes (1gb)"), std::string::npos);
+}
+
+TEST(CommandLineTest, TheExamplesOfTheHelpAreAccepted) {
+  const std::string help = help_text();
+  int examples = 0;
+  for (const std::string_view line : base::split(help, "\n")) {
+    if (!line.starts_with("  kvorum-server --") || line.ends_with(".toml")) continue;
+    const auto words = base::split(line.substr(line.find("--")), " ");
+    EXPECT_EQ(error_of({words.begin(), words.end()}), "") << line;
+    ++examples;
+  }
+  EXPECT_EQ(examples, 2);
 }
 
 TEST(CommandLineTest, HelpNamesEveryOption) {

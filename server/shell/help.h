@@ -1,0 +1,14 @@
+// What kvorum-server prints for --help and --version. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace kvorum::server {
+
+// packaging/man/from_help.cmake turns it into the manual page, and relies on its indentation.
+[[nodiscard]] std::string help_text();
+// One line, without its end.
+[[nodiscard]] std::string version_text(std::string_view commit);
+
+}  // namespace kvorum::server
