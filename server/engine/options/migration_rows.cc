@@ -48,33 +48,35 @@ absl::Status check_migration_value(const Option& option, std::string_view text) 
 std::vector<OptionRow> migration_rows() {
   using enum OptionType;
   Option port = migration_option("replica-announce-port", "slave-announce-port", kInteger,
-                                 "Port that the source is told for this node; 0: its own.");
+                                 "Port that this node reports to the source; 0: its own.");
   port.minimum = 0;
   port.maximum = UINT16_MAX;
   Option tls = migration_option(
       "source-tls", "", kChoice,
-      "Connect to a source or the target of MIGRATE with TLS; auto: as to the other nodes.");
+      "Use TLS to a source or a MIGRATE target; auto: if it is used between nodes.");
   tls.choices = "auto|yes|no";
   return {
-      {migration_option("replicaof", "slaveof", kStringList,
-                        "Host and port of a Redis or Valkey that an empty cluster follows, once."),
+      {migration_option(
+           "replicaof", "slaveof", kStringList,
+           "Host and port of a source (Redis or Valkey) that an empty cluster follows, once."),
        &Options::replicaof},
       {migration_option("masteruser", "primaryuser", kString,
-                        "User as whom the leader logs in at that source."),
+                        "User name for logging in to the source."),
        &Options::master_user},
-      {migration_option("masterauth", "primaryauth", kString, "Password for that source."),
+      {migration_option("masterauth", "primaryauth", kString,
+                        "Password for logging in to the source."),
        &Options::master_auth},
       {tls, &Options::source_tls},
       {migration_option(
            "replica-announce-ip", "slave-announce-ip", kString,
-           "Host that the source is told for this node; empty: that of the connection."),
+           "Host that this node reports to the source; empty: the connection's address."),
        &Options::replica_announce_ip},
       {port, &Options::replica_announce_port},
       {migration_option("repl-timeout", "", kInteger,
-                        "Seconds of silence after which a source or a replica is given up."),
+                        "Seconds of silence after which a source or replica is disconnected."),
        &Options::repl_timeout_s},
       {migration_option("repl-ping-replica-period", "repl-ping-slave-period", kInteger,
-                        "Seconds between two PINGs to a replica."),
+                        "Seconds between PINGs to a replica."),
        &Options::repl_ping_period_s},
   };
 }

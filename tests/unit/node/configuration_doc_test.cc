@@ -46,6 +46,7 @@ std::string code(std::string_view text) {
 
 std::string default_cell(const Option& option) {
   const std::string text = OptionTable::default_value(option);
+  if (option.type == OptionType::kBoolean) return code(text == "yes" ? "true" : "false");
   if (option.type != OptionType::kBytes) return code(text);
   return code(bytes_text(*base::parse_integer<int64_t>(text)));
 }
@@ -86,9 +87,9 @@ std::string values_cell(const Option& option) {
     case OptionType::kOctal:
       return base::concat("octal, ", range_text(option));
     case OptionType::kString:
-      return "a string";
+      return "string";
     case OptionType::kStringList:
-      return "a list of strings";
+      return "list of strings";
     case OptionType::kChoice:
       return choices_text(option.choices);
     case OptionType::kBytesOrPercent:
@@ -108,11 +109,11 @@ std::string values_cell(const Option& option) {
 
 std::string row(const Option& option) {
   const std::string key =
-      option.short_key.empty() ? "" : base::concat(", in the file ", code(option.short_key));
+      option.short_key.empty() ? "" : base::concat(" (TOML: ", code(option.short_key), ")");
   return base::concat("| `", option.name, "`", key, " | ",
                       option.redis_name.empty() ? "" : code(option.redis_name), " | ",
                       default_cell(option), " | ", values_cell(option), " | ",
-                      is_shared(option) || is_membership_option(option.name) ? "yes, the cluster's"
+                      is_shared(option) || is_membership_option(option.name) ? "cluster-wide"
                       : option.changeable                                    ? "yes"
                                                                              : "no",
                       " | ", cell(option.documentation), " |\n");
@@ -124,9 +125,10 @@ std::string generated_tables() {
   for (const Option& option : OptionTable::options()) {
     if (option.section != section) {
       section = option.section;
-      text += base::concat("\n## [", section, "]\n\n",
-                           "| option | Redis' name | default | values | while running | |\n",
-                           "|---|---|---|---|---|---|\n");
+      text += base::concat(
+          "\n## [", section, "]\n\n",
+          "| option | Redis' name | default | values | while running | description |\n",
+          "|---|---|---|---|---|---|\n");
     }
     text += row(option);
   }
