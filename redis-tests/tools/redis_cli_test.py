@@ -180,8 +180,9 @@ class RedisCli:
             stdout=subprocess.PIPE,
             env=environment(self._endpoint),
         ) as process:
-            process.stdout.readline()  # "Reading messages..."
             first = process.stdout.readline()
+            if first.startswith(b"Reading messages"):  # newer ones say so only on a terminal
+                first = process.stdout.readline()
             self.cli("publish", "news", "hello")
             second = process.stdout.readline()
             process.kill()
