@@ -9,10 +9,12 @@ namespace {
 
 using namespace command_flag;
 
-constexpr uint64_t kFeeds = kAdmin | kNoScript | kNoMulti | kNoAsyncLoading | kShowsUsers;
+constexpr uint64_t kFeeds =
+    kAdmin | kNoScript | kNoMulti | kNoAsyncLoading | kShowsUsers | kCopiesAllData;
 
 constexpr Command kMigrationCommands[] = {
-    {"changes", -2, kBlocking | kNoScript | kNoMulti, kNoKeys, changes_command, "server", "7.0.0",
+    {"changes", -2, kBlocking | kNoScript | kNoMulti | kCopiesAllData, kNoKeys, changes_command,
+     "server", "7.0.0",
      "position count<integer>=COUNT? milliseconds<integer>=BLOCK? pattern<pattern>=MATCH? "
      "grace<integer>=GRACE? index<integer>=DB? reader(SERVER)=FOR?",
      "The committed changes after a position", "nondeterministic_output",

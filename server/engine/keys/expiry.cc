@@ -89,7 +89,27 @@ bool Expiry::may_delete_expired() const {
 
 bool Expiry::doubted(const Entry& entry) const {
   const ClockDoubt& doubt = changes_.regions().doubt;
-  if (!doubt.refuses_keys() || entry.stamp().hlc > doubt.changed_until) return false;
+  return doubt.refuses_keys() && entry.stamp().hlc <= doubt.changed_until &&
+         due_only_by_clock(entry);
+}
+
+bool Expiry::may_still_live(const Entry& entry) const {
+  const storage::Hlc until = changes_.regions().doubt.foreign_until;
+  return until != storage::Hlc{0} && entry.stamp().hlc <= until && due_only_by_clock(entry);
+}
+
+// A plain write deletes it: Regions::names_doubted_key has refused those that name it to build on
+// it.
+bool Expiry::only_hides(int database, const Entry& entry) const {
+  if (hides_due(database)) return true;
+  if (database >= storage::kDatabaseCount || !may_still_live(entry)) return false;
+  const Session* session = running_.session;
+  return session == nullptr || session->inside.any() ||
+         !(session->activity.last_command->flags & command_flag::kWrite);
+}
+
+bool Expiry::due_only_by_clock(const Entry& entry) const {
+  const ClockDoubt& doubt = changes_.regions().doubt;
   if (entry.expires_by(clock_.due_ms())) return !entry.expires_by(doubt.due_ms);
   return entry.has_due_fields(clock_.due_ms()) &&
          entry.count_due_fields({clock_.due_ms()}) > entry.count_due_fields({doubt.due_ms});
@@ -100,7 +120,7 @@ const Entry* Expiry::without_expired(int database, const Entry& entry) {
     return entry.fields_expire() && !has_pile(entry) ? without_due_fields(database, entry) : &entry;
   }
   if (log_.leading() && doubted(entry)) return &entry;
-  if (hides_due(database)) {
+  if (only_hides(database, entry)) {
     depend_on_expiry_of(entry);
   } else if (may_delete_expired()) {
     expire(database, entry);
@@ -164,7 +184,7 @@ bool Expiry::expire_some() {
 bool Expiry::has_pile(const Entry& entry) const {
   const DueFields due{clock_.due_ms()};
   if (!entry.has_due_fields(due.until_ms) || expired(entry) || !is_pile(entry, due)) return false;
-  if (doubted(entry)) return false;
+  if (doubted(entry) || may_still_live(entry)) return false;
   return !told_expired_.any_fields() ||
          told_expired_.fields_until(keyspace().entry_digest(entry)) == 0;
 }
@@ -177,7 +197,7 @@ ExpiryMs Expiry::fields_due_until(const Entry& hash) const {
 const Entry* Expiry::without_due_fields(int database, const Entry& hash) {
   const ExpiryMs until_ms = fields_due_until(hash);
   if (!hash.has_due_fields(until_ms) || (log_.leading() && doubted(hash))) return &hash;
-  if (hides_due(database)) {
+  if (only_hides(database, hash)) {
     depend_on_expiry_of(hash);
   } else if (may_delete_expired()) {
     return expire_fields(database, hash, {until_ms});
@@ -215,7 +235,7 @@ const Entry* Expiry::without_named_fields(int database, const Entry& hash,
   }
   if (taken.empty()) return &hash;
   // The command's own change may name them again, and has to fit as well.
-  if (hides_due(database) || !may_delete_expired() ||
+  if (only_hides(database, hash) || !may_delete_expired() ||
       change.size() > changes_.room_in_record() / 4) {
     return without_pile(database, hash);
   }

@@ -63,6 +63,8 @@ class Expiry {
   // The key or a field is due only by a clock that may be wrong (ClockDoubt). The leader leaves
   // such a key as it is.
   bool doubted(const storage::Entry& entry) const;
+  // The same for any unconfirmed clock. After a short stop such a key is only hidden from reads.
+  bool may_still_live(const storage::Entry& entry) const;
 
   // --- For look-ups. Each returns what commands see of the entry afterwards; null: nothing.
   // Removes the key if it has expired, and due fields unless they are a pile.
@@ -93,6 +95,9 @@ class Expiry {
   storage::Keyspace& keyspace() const { return changes_.keyspace(); }
   void expire(int database, const storage::Entry& entry);
   bool hides_due(int database) const { return changes_.regions().status.hides_due(database); }
+  bool due_only_by_clock(const storage::Entry& entry) const;
+  // What is due of it is not removed now.
+  bool only_hides(int database, const storage::Entry& entry) const;
   // The reply shows something as expired that stays in the keyspace.
   void depend_on_expiry_of(const storage::Entry& entry);
   bool may_delete_expired() const;

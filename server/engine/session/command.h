@@ -73,16 +73,17 @@ inline constexpr uint64_t kFlushesScripts = 1ul << 37;     // empties every node
 inline constexpr uint64_t kGivesRequestId = 1ul << 38;     // ONCE
 inline constexpr uint64_t kRunsAhead = 1ul << 39;  // need not wait for forwarded commands before it
 inline constexpr uint64_t kNoEffect = 1ul << 40;   // any node may answer it, any number of times
-inline constexpr uint64_t kSetsOptions = 1ul << 41;   // CONFIG SET (shared_options.h)
-inline constexpr uint64_t kShowsOptions = 1ul << 42;  // its reply has values of options
-inline constexpr uint64_t kWholeHash = 1ul << 43;     // calls KeyAccess::lookup_whole
-inline constexpr uint64_t kRandomKey = 1ul << 44;     // draws keys until one has not expired
-inline constexpr uint64_t kSetsUsers = 1ul << 45;     // needs version 10
-inline constexpr uint64_t kShowsUsers = 1ul << 46;    // a follower catches up first; SYNC too
-inline constexpr uint64_t kLoadsUsers = 1ul << 47;    // ACL LOAD (users_to_load.h)
-inline constexpr uint64_t kOfRegions = 1ul << 48;     // REGION: needs version 11
-inline constexpr uint64_t kSharable = 1ul << 49;      // may write a shared database
-inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;   // shows keys that it does not name
+inline constexpr uint64_t kSetsOptions = 1ul << 41;    // CONFIG SET (shared_options.h)
+inline constexpr uint64_t kShowsOptions = 1ul << 42;   // its reply has values of options
+inline constexpr uint64_t kWholeHash = 1ul << 43;      // calls KeyAccess::lookup_whole
+inline constexpr uint64_t kRandomKey = 1ul << 44;      // draws keys until one has not expired
+inline constexpr uint64_t kSetsUsers = 1ul << 45;      // needs version 10
+inline constexpr uint64_t kShowsUsers = 1ul << 46;     // a follower catches up first; SYNC too
+inline constexpr uint64_t kLoadsUsers = 1ul << 47;     // ACL LOAD (users_to_load.h)
+inline constexpr uint64_t kOfRegions = 1ul << 48;      // REGION: needs version 11
+inline constexpr uint64_t kSharable = 1ul << 49;       // may write a shared database
+inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;    // shows keys that it does not name
+inline constexpr uint64_t kCopiesAllData = 1ul << 51;  // to a file, a replica or a consumer
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

@@ -39,9 +39,11 @@ struct RegionStatus {
 struct ClockDoubt {
   [[nodiscard]] bool refuses_keys() const { return changed_until != storage::Hlc{0}; }
 
-  // What expires by then is certainly due. Nothing later is removed unless a command names it.
+  // What expires by then is certainly due. Nothing later is removed unless a write names it.
   int64_t due_ms = INT64_MAX;
-  // Commands are refused on keys that are due only by the clock, and were last changed by then.
+  // Keys that were last changed by then may have got their expiry from another clock.
+  storage::Hlc foreign_until{0};
+  // The same if the gap is too long for an ordinary restart: then reads of them are refused too.
   storage::Hlc changed_until{0};
 };
 

@@ -312,14 +312,19 @@ std::string_view Regions::refusal_of_any_write() {
 bool Regions::names_doubted_key(const Session& session, const Command& command,
                                 resp::Arguments arguments) const {
   if (!node_.log().leading() && !node_.cluster_status().only_voter) return false;
-  if (overwrites_blindly(command, arguments)) return false;
-  const bool writes_shared = (command.flags & kWrite) && !(command.flags & kScript) &&
-                             node_.region_status().is_shared(session.database);
+  const RegionStatus& status = node_.region_status();
+  const bool blind = overwrites_blindly(command, arguments);
+  // In a home, only a plain write removes the hidden key before it replaces it
+  // (Expiry::only_hides).
+  const bool replaces = blind && (status.is_shared(session.database) || !session.inside.any());
+  const bool builds_on_it = (command.flags & kWrite) && !(command.flags & kScript) && !replaces &&
+                            !status.is_foreign(session.database);
+  const Expiry& expiry = node_.keys().expiry();
   bool doubted = false;
   for_each_key(command, arguments, [&](std::string_view key) {
     const storage::Entry* const entry = node_.keyspace().find(session.database, key);
-    doubted |= entry != nullptr && (node_.keys().expiry().doubted(*entry) ||
-                                    (writes_shared && time_.may_live_elsewhere(*entry)));
+    if (entry == nullptr) return;
+    doubted |= expiry.doubted(*entry) ? !blind : builds_on_it && expiry.may_still_live(*entry);
   });
   return doubted;
 }
@@ -360,9 +365,26 @@ Placement Regions::place_without_table(const Session& session, const Command& co
   return error.empty() ? Placement() : Placement{Placement::Kind::kRefused, std::move(error)};
 }
 
+// Operators' commands work while keys are refused, but for two kinds. A copy of a node that lacks
+// the data would pass for the data, and the users that it changes would be replaced when it joins.
+std::string Regions::refusal_of_operator(const Session& session, const Command& command) {
+  const bool sets_users = command.flags & kSetsUsers;
+  if (!sets_users && !(command.flags & kCopiesAllData)) return {};
+  if (!table_.has_value()) {
+    const bool has_own_data = has_keys_of_clients() && !has_lost_its_region();
+    return has_own_data && !sets_users ? "" : refusal_without_table(session.regions);
+  }
+  if (refusals_.of_all_keys().starts_with("LOADING")) return std::string(refusals_.of_all_keys());
+  const bool unverified = leader() != nullptr && leader_->links().directory_unverified();
+  return sets_users && unverified ? std::string(kDirectoryUnverified) : "";
+}
+
 Placement Regions::place(Session& session, const Command& command, resp::Arguments arguments) {
   using Kind = Placement::Kind;
-  if (!is_about_data(session, command)) return {};
+  if (!is_about_data(session, command)) {
+    std::string error = refusal_of_operator(session, command);
+    return error.empty() ? Placement() : Placement{Kind::kRefused, std::move(error)};
+  }
   if (!table_.has_value()) return place_without_table(session, command);
   if (time_.is_range() && leader() != nullptr && leader_->awaits_first_links()) {
     return {Kind::kRetryLater};

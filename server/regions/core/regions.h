@@ -67,6 +67,7 @@ class Regions final : public RegionInterface {
   void refresh();
   [[nodiscard]] bool speaks_for_region() const;
   [[nodiscard]] bool has_keys_of_clients() const;
+  [[nodiscard]] std::string refusal_of_operator(const Session& session, const Command& command);
   [[nodiscard]] Placement place_without_table(const Session& session, const Command& command) const;
   [[nodiscard]] bool lacks_backlog() const;
   [[nodiscard]] std::string_view refusal_of_any_write();

@@ -72,12 +72,6 @@ int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
 
 bool RegionTime::in_doubt() const { return vote_.now_us() - vote_.earliest_us() > kBelievedGapUs; }
 
-bool RegionTime::may_live_elsewhere(const storage::Entry& entry) const {
-  return entry.expires_by(node_.clock().now_ms()) &&
-         !entry.expires_by(vote_.earliest_us() / 1000) &&
-         entry.stamp().hlc <= doubted_until_.value_or(storage::Hlc{0});
-}
-
 void RegionTime::doubt_keys() {
   const RecordLog& log = node_.log();
   if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
@@ -90,6 +84,7 @@ void RegionTime::doubt_keys() {
   }
   node_.keys().changes().regions().doubt = {
       .due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
+      .foreign_until = doubted_until_.value_or(storage::Hlc{0}),
       .changed_until = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
 }
 

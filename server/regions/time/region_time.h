@@ -49,8 +49,6 @@ class RegionTime {
   [[nodiscard]] bool is_range() const { return vote_.earliest_us() < vote_.now_us(); }
   // The same, by more than an ordinary restart explains.
   [[nodiscard]] bool in_doubt() const;
-  // The key is due only by an unconfirmed clock, and may have got its expiry from another one.
-  [[nodiscard]] bool may_live_elsewhere(const storage::Entry& entry) const;
   // Of wrong clocks, and of doubt.
   void raise_alarms(const storage::RegionTable& table, RegionAlarms& alarms) const;
 

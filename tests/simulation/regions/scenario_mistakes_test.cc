@@ -119,6 +119,7 @@ TEST(RegionMistakeTest, ACopyOfADataDirectoryTakesWritesOnlyOnceAnotherRegionHas
   story.node(kB).start();
   story.run_ms(3000);
   EXPECT_THAT(story.ask(kB, "INCR n"), StartsWith("-TRYAGAIN This data directory is a copy"));
+  EXPECT_THAT(story.ask(kB, "ACL SETUSER app on"), StartsWith("-TRYAGAIN This data directory"));
   story.reconnect();
   EXPECT_EQ(story.await(kB, "INCR n", "2"), "2");
   story.expect_agreement();

@@ -44,6 +44,28 @@ TEST(RegionTurnoverTest, TheFirstNodeOnAnEmptyDiskRefusesUntilItHasJoinedAnew) {
   EXPECT_EQ(story.await(kA, "INCR key", "2"), "2");
 }
 
+TEST(RegionTurnoverTest, ANodeWithoutTheDataGivesNoCopyAndChangesNoUser) {
+  RegionScenario story({1, 1, 1}, use_majorities);
+  story.form();
+  judge_only_replies(story);
+  EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+  const auto expect_refusals = [&](const char* why) {
+    for (const char* command : {"BACKUP /backup", "SAVE", "BGSAVE", "CHANGES SNAPSHOT", "SYNC",
+                                "PSYNC ? -1", "ACL SETUSER app on", "ACL DELUSER app"}) {
+      EXPECT_THAT(story.ask(kA, command), StartsWith(why)) << command;
+    }
+  };
+  story.restart_with(kA, {});
+  expect_refusals("-LOADING This cluster has region quorums");
+  EXPECT_EQ(story.await(kB, "REGION REMOVE a", "OK"), "OK");
+  story.isolate(kA);
+  EXPECT_EQ(story.ask(kA, join_at(kB)), "OK");
+  expect_refusals("-LOADING This region is joining");
+  story.reconnect();
+  EXPECT_EQ(story.await(kA, "GET key", "1"), "1");
+  EXPECT_EQ(story.ask(kA, "BACKUP /backup"), "OK");
+}
+
 TEST(RegionTurnoverTest, AWipedFirstRegionWithoutQuorumsLearnsFromTheOthersThatItIsOne) {
   for (const int nodes : {1, 3}) {
     RegionScenario story({nodes, 1});

@@ -334,6 +334,32 @@ TEST(RegionTimeTest, AStartLessThanAMinuteAheadDropsNoContents) {
   }
 }
 
+TEST(RegionTimeTest, AHomeThatStartsLessThanAMinuteAheadOnlyHidesItsKeys) {
+  RegionScenario story({1, 1});
+  story.form();
+  for (const char* key : {"read", "n", "replaced", "deleted"}) {
+    EXPECT_EQ(story.ask(kA, base::concat("SET ", key, " 100 EX 40"), 3), "OK");
+  }
+  EXPECT_EQ(story.ask(kA, "HSETEX fields EX 40 FIELDS 1 f v", 3), "1");
+  story.run_ms(1500);
+  story.isolate(kA);
+  restart_with_clock(story, kA, 50'000'000);
+  EXPECT_EQ(story.await(kA, "EXISTS read fields", "0", 3), "0");
+  EXPECT_EQ(story.ask(kA, "HLEN fields", 3), "0");
+  EXPECT_THAT(story.ask(kA, "RANDOMKEY", 3), testing::Not(StartsWith("-")));
+  for (const char* command : {"INCR n", "HSET fields g w", "SET n 1 NX"}) {
+    EXPECT_THAT(story.ask(kA, command, 3), StartsWith("-TRYAGAIN")) << command;
+  }
+  EXPECT_EQ(story.ask(kA, "SET replaced 1", 3), "OK");
+  EXPECT_EQ(story.ask(kA, "DEL deleted", 3), "0");
+  correct_clock(story, kA);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_EQ(story.ask(site, "MGET read n replaced", 3), "[100 100 1]");
+    EXPECT_EQ(story.ask(site, "EXISTS deleted", 3), "0");
+    EXPECT_EQ(story.ask(site, "HGET fields f", 3), "v");
+  }
+}
+
 TEST(RegionTimeTest, TheSmallerSideOfACutCannotMoveTheTime) {
   for (const bool restarts : {false, true}) {
     RegionScenario story({1, 1, 1, 1, 1}, with_majorities);
