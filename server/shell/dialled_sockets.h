@@ -13,6 +13,7 @@
 #include "server/engine/host/dialler.h"
 #include "server/engine/node.h"
 #include "server/engine/options/tls_options.h"
+#include "server/migration/transfer/key_transfer.h"
 #include "server/shell/net/peer_connection.h"
 #include "server/shell/net/tls/certificate_watch.h"
 
@@ -30,7 +31,9 @@ class DialledSockets final : public Dialler, private PeerEvents {
         certificates_(certificates),
         of_regions_(purpose == Purpose::kRegions),
         connections_(loop, *this) {
-    if (!of_regions_) connections_.offer_no_protocol();
+    if (of_regions_) return;
+    connections_.offer_no_protocol();
+    connections_.leave_timeout_to_caller(storage::NodeId{kTransferSlot});
   }
 
   PeerConnections& connections() { return connections_; }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +60,8 @@ class PeerConnections {
   void dial_from(const std::string& address) { source_ = address; }
   // For servers that are not nodes: a TLS proxy refuses an ALPN protocol that it does not know.
   void offer_no_protocol() { offers_protocol_ = false; }
+  // The caller has a timeout of its own for this peer, which may leave its input unread for long.
+  void leave_timeout_to_caller(storage::NodeId peer) { timed_by_caller_ = peer; }
   // For each peer that was ever dialled, the host of the last attempt.
   std::vector<std::string> dialled_hosts() const;
 
@@ -105,6 +108,7 @@ class PeerConnections {
   std::shared_ptr<const TlsContexts> tls_;
   std::string source_;
   bool offers_protocol_ = true;
+  std::optional<storage::NodeId> timed_by_caller_;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes
   uint64_t sent_bytes_ = 0, received_bytes_ = 0;
