@@ -9,6 +9,7 @@
 #include "storage/changes/stream_commands.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/values/collection.h"
+#include "storage/values/field_expiry.h"
 
 namespace kvorum::storage {
 
@@ -337,13 +338,19 @@ void EffectCommands::add_names(std::string_view command, std::string_view key,
 void EffectCommands::add_field_expiry(std::string_view key, ExpiryMs expiry_ms,
                                       std::string_view names) {
   std::vector<std::string_view> fields;
-  const auto send = [&] {
-    out_.begin_newer(expiry_ms == 0 ? "HPERSIST" : "HPEXPIREAT", key);
-    if (expiry_ms != 0) out_.add(out_.text(expiry_ms));
+  const auto send_expiry = [&](ExpiryMs at_ms) {
+    out_.begin_newer(at_ms == 0 ? "HPERSIST" : "HPEXPIREAT", key);
+    if (at_ms != 0) out_.add(out_.text(at_ms));
     out_.add("FIELDS");
     out_.add(out_.text(fields.size()));
-    for (const std::string_view field : std::exchange(fields, {})) out_.add(field);
+    for (const std::string_view field : fields) out_.add(field);
     out_.send();
+  };
+  const auto send = [&] {
+    // A lagging Redis ignores HPERSIST for a field that is due by its clock, but takes a renewal.
+    if (expiry_ms == 0 && out_.for_server()) send_expiry(kLatestFieldExpiryMs);
+    send_expiry(expiry_ms);
+    fields.clear();
   };
   visit_changed_rows(names, RowTail::kNothing, [&](const Row& row) {
     fields.push_back(row.name);

@@ -13,6 +13,9 @@
 
 namespace kvorum::storage {
 
+// The latest that Redis takes.
+inline constexpr ExpiryMs kLatestFieldExpiryMs = (int64_t{1} << 46) - 1;
+
 // The fields that expire at `until_ms` or before. If there are more than `most`: the first ones by
 // expiry, then name.
 struct DueFields {

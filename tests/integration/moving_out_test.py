@@ -45,6 +45,20 @@ class Replicas(MigrationTest):
         self.check_follows(replica, node)
         self.assertEqual(replica.ask("HLEN", "h"), 2)
 
+    def test_a_lagging_replica_keeps_a_field_that_was_made_to_persist_in_time(self):
+        node, replica = self.node(), self.peer()
+        if replica.ask("COMMAND", "INFO", "HPEXPIREAT") == [None]:
+            replica = self.node()
+        self.follow(replica, node)
+        node.ask("HSET", "h", "kept", 1, "clock", 2)
+        self.check_follows(replica, node)
+        replica.process.send_signal(signal.SIGSTOP)
+        node.ask_all(["MULTI"], ["HPEXPIRE", "h", 100, "FIELDS", 2, "kept", "clock"],
+                     ["HPERSIST", "h", "FIELDS", 1, "kept"], ["EXEC"])
+        wait_for(lambda: node.ask("HLEN", "h") == 1, "the first expiry has passed")
+        replica.process.send_signal(signal.SIGCONT)
+        self.check_follows(replica, node)
+
     def test_a_server_without_expiring_fields_gets_the_rest_of_the_transaction(self):
         node, replica = self.node(), self.peer()
         self.follow(replica, node)
@@ -242,6 +256,19 @@ class Migrate(MigrationTest):
                 node.kill()
         with self.assertRaisesRegex(Refused, "^TIMEOUT .* at both servers"):
             value_of(client.read())
+
+    def test_a_target_that_reads_nothing_for_a_while_has_the_whole_timeout(self):
+        node = self.node()
+        node.ask("SET", "k", self.rng.randbytes(20 << 20) + b"the end")
+        client, target = self.begin_migrate(node)
+        time.sleep(7)  # between nodes, a connection that takes nothing for 5 s is ended
+        tail = b""
+        while b"the end" not in tail:
+            received = target.recv(1 << 20)
+            self.assertTrue(received, "the connection has ended")
+            tail = tail[-10:] + received
+        target.sendall(b"+OK\r\n")
+        self.assertEqual(value_of(client.read()), b"OK")
 
     def test_a_silent_target_and_a_transaction_leave_the_key(self):
         node = self.node()

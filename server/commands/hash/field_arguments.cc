@@ -5,12 +5,12 @@
 
 #include "base/text.h"
 #include "server/engine/node.h"
+#include "storage/values/field_expiry.h"
 
 namespace kvorum::server {
 
 namespace {
 
-constexpr storage::ExpiryMs kLatestFieldExpiryMs = (int64_t{1} << 46) - 1;  // as in Redis
 constexpr std::string_view kFieldsTwice = "ERR FIELDS keyword specified multiple times";
 constexpr std::string_view kFieldsMissing = "ERR missing FIELDS argument";
 
@@ -29,7 +29,7 @@ bool read_field_expiry(CommandContext& context, std::string_view text, ExpiryFor
   const bool from_now = form == ExpiryForm::kSeconds || form == ExpiryForm::kMilliseconds;
   const int64_t unit_ms = seconds ? kMillisecondsPerSecond : 1;
   const int64_t begin_ms = from_now ? context.node.clock().now_ms() : 0;
-  if (time > (kLatestFieldExpiryMs - begin_ms) / unit_ms) {
+  if (time > (storage::kLatestFieldExpiryMs - begin_ms) / unit_ms) {
     reply_invalid_expiry(context);
     return false;
   }
