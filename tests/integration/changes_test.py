@@ -197,6 +197,17 @@ class LargeValues(MigrationTest):
         self.replay_in_pipeline(replies, copy)
         self.check_same(contents(copy), contents(node))
 
+    def test_a_short_record_with_long_changes_comes_in_parts(self):
+        node, copy, key = self.node(), self.peer(), "k" * 2000
+        copy.ask("EVAL", "for i = 1, 9000 do redis.call('XADD', KEYS[1], i, 'f', 'v') end", 1, key)
+        payload = copy.ask_all(["DUMP", key], ["FLUSHALL"])[0]
+        start, _ = node.ask("CHANGES", "NOW")
+        node.ask_all(["SET", "before", 1], ["RESTORE", key, 0, payload], ["SET", "after", 1])
+        replies = replies_from(node, start)
+        self.check_bounded(replies)
+        self.replay_in_pipeline(replies, copy)
+        self.check_same(contents(copy), contents(node))
+
     def test_a_large_record_comes_in_parts_whose_positions_hold_at_every_node(self):
         cluster, copy = self.cluster(3, "--election-timeout-ms", "3000"), self.peer()
         copy.ask("HSET", "hash", *(word for i in range(50) for word in (i, "v" * 100_000)))

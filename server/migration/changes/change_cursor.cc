@@ -109,7 +109,12 @@ ReadProgress ChangeCursor::read_records(const SettledRecord& settled, ChangeRepl
       if (!confirm(header.term, header.stamp.hlc)) return false;
       if (position_.inside == 0) return true;
     }
-    if (position_.inside != 0 || is_large_record(record, reply)) {
+    const auto add_all = [&] {
+      if (!commands.add(record)) error_ = record_is_malformed(header.lsn);
+    };
+    // A short record can make a long reply too: each entry of a stream repeats the key.
+    if (position_.inside != 0 || is_large_record(record, reply) ||
+        !reply.add_whole_record(after, header.unix_ms(), add_all)) {
       if (header.kind != storage::RecordKind::kEffects) error_ = kPartIsUnknown;
       if (error_.empty()) large_ = large_records_.open(record, reply.is_server());
       next_part_ = after;
@@ -117,8 +122,6 @@ ReadProgress ChangeCursor::read_records(const SettledRecord& settled, ChangeRepl
       return false;
     }
     position_ = after;
-    reply.set_origin(position_, header.unix_ms());
-    if (!commands.add(record)) error_ = record_is_malformed(header.lsn);
     bytes += record.bytes.size();
     return error_.empty() && !reply.full() && bytes < kMostReadBytes;
   });

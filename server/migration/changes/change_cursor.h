@@ -45,7 +45,7 @@ class ChangeCursor {
   }
 
  private:
-  // False: not yet, or never.
+  // False: this node has not reached the position yet, or there is an error.
   bool begin(const SettledRecord& settled);
   // False, with an error, if the position names another record.
   bool confirm(storage::Term term, std::optional<storage::Hlc> stamp);

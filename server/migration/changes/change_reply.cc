@@ -8,6 +8,7 @@
 #include "server/engine/access/account.h"
 #include "server/engine/options/glob.h"
 #include "storage/changes/server_scripts.h"
+#include "storage/values/field_expiry.h"
 
 namespace kvorum::server {
 
@@ -24,10 +25,9 @@ size_t expiry_word_of(std::span<const std::string_view> command) {
 }
 
 uint64_t expiry_with_grace(std::string_view expiry, uint64_t grace_ms) {
-  constexpr uint64_t kLatestFieldExpiryMs = (uint64_t{1} << 46) - 1;  // that Redis takes
   const std::optional<uint64_t> unix_ms = base::parse_integer<uint64_t>(expiry);
   CHECK(unix_ms.has_value());
-  return std::max(*unix_ms, std::min(*unix_ms + grace_ms, kLatestFieldExpiryMs));
+  return std::max(*unix_ms, std::min<uint64_t>(*unix_ms + grace_ms, storage::kLatestFieldExpiryMs));
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ void ChangeReply::add(const storage::Change& change) {
       request_.database.value_or(*change.database) != change.database) {
     return;
   }
-  if (too_long()) return;
+  if (origin_bytes() > most_origin_bytes_) return;
   loop_.step(1 + change.command.size() / 8);
   base::reserve_long(changes_, kRoomForChange);  // a string that grows by itself sends no heartbeat
   if (position_.has_value() && position_text_.empty()) position_text_ = text_of(*position_);
@@ -86,6 +86,18 @@ void ChangeReply::add(const storage::Change& change) {
   if (count_++ == 0) first_unix_ms_ = unix_ms_;
 }
 
+bool ChangeReply::add_whole_record(const ChangePosition& position, uint64_t unix_ms,
+                                   absl::FunctionRef<void()> add_all) {
+  const uint64_t count_before = count_;
+  set_origin(position, unix_ms);
+  most_origin_bytes_ = kLargeRecordBytes;
+  add_all();
+  if (origin_bytes() <= kLargeRecordBytes) return true;
+  changes_.resize(origin_begin_);
+  count_ = count_before;
+  return false;
+}
+
 bool ChangeReply::full() const {
   constexpr size_t kLongReplyBytes = size_t{1} << 20;
   return count_ >= request_.count ||
@@ -94,7 +106,7 @@ bool ChangeReply::full() const {
 
 void ChangeReply::send(std::string_view next) {
   resp::ReplyWriter out = session_.writer();
-  if (too_long()) {
+  if (origin_bytes() > request_.max_bytes) {
     return out.error("ERR the changes of one record or key are longer than max-reply-bytes");
   }
   out.array(2);

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/long_work.h"
 #include "server/engine/access/selector.h"
 #include "server/engine/session/command.h"
@@ -16,6 +17,10 @@
 #include "storage/changes/change.h"
 
 namespace kvorum::server {
+
+// A record whose changes are longer, in the log or in a reply, takes several replies. Consumers
+// rely on whole transactions, so this is far more than a reply usually has.
+inline constexpr size_t kLargeRecordBytes = size_t{32} << 20;
 
 struct ChangeRequest {
   const Command* command = nullptr;
@@ -38,7 +43,12 @@ class ChangeReply final : public storage::ChangeSink {
     position_text_.clear();
     unix_ms_ = unix_ms;
     origin_begin_ = changes_.size();
+    most_origin_bytes_ = request_.max_bytes;
   }
+  // In place of set_origin(): calls `add_all`, which adds the changes of one record. False: they
+  // have taken more than kLargeRecordBytes, and were removed again.
+  [[nodiscard]] bool add_whole_record(const ChangePosition& position, uint64_t unix_ms,
+                                      absl::FunctionRef<void()> add_all);
   void add(const storage::Change& change) override;
   [[nodiscard]] bool wants(uint8_t database, std::string_view key) const override;
   [[nodiscard]] bool wants_functions() const override;
@@ -54,9 +64,7 @@ class ChangeReply final : public storage::ChangeSink {
   void send(std::string_view next);
 
  private:
-  [[nodiscard]] bool too_long() const {
-    return changes_.size() - origin_begin_ > request_.max_bytes;
-  }
+  [[nodiscard]] size_t origin_bytes() const { return changes_.size() - origin_begin_; }
 
   Session& session_;
   const ChangeRequest& request_;
@@ -68,6 +76,7 @@ class ChangeReply final : public storage::ChangeSink {
   uint64_t count_ = 0;
   std::string changes_;
   size_t origin_begin_ = 0;
+  size_t most_origin_bytes_ = 0;  // beyond this the origin's changes will not be sent
   base::LongLoop loop_;
 };
 

@@ -45,8 +45,6 @@ uint32_t shared_for_parts(Node& node, std::string_view payload) {
 }  // namespace
 
 bool is_large_record(const storage::RecordView& record, const storage::ChangeSink& sink) {
-  // Consumers rely on whole transactions, so many small changes are kept together for longer.
-  constexpr size_t kLargeRecordBytes = size_t{32} << 20;
   std::string_view rest = record.payload;
   if (record.header.kind != storage::RecordKind::kEffects || rest.size() <= kLargeValueBytes) {
     return false;

@@ -15,7 +15,7 @@
 
 namespace kvorum::server {
 
-// Judged only by the keys that `sink` wants.
+// Judged by its bytes in the log, and only by the keys that `sink` wants.
 [[nodiscard]] bool is_large_record(const storage::RecordView& record,
                                    const storage::ChangeSink& sink);
 
