@@ -19,9 +19,9 @@ usage: kvorum-server [FILE | --config FILE] [--OPTION VALUE ...] [-]
 Examples:
   kvorum-server --port 7000 --data-dir data
       A standalone node.
-  kvorum-server --id 1 --bind a --peers 1=a:6379,2=b:6379,3=c:6379
+  kvorum-server --id 1 --cluster-id shop --peers 1=a:6379,2=b:6379,3=c:6379
       The first of three nodes, on the hosts a, b and c. On a network, also give
-      --requirepass and --cluster-secret.
+      --bind, --requirepass and --cluster-secret.
   kvorum-server --config /etc/kvorum/kvorum.toml
       Reads its options from a TOML file. Flags win over the file.
   kvorum-server redis.conf
@@ -72,8 +72,9 @@ std::string option_entry(const Option& option) {
 
 std::string help_text() {
   std::string text(kIntroduction);
-  for (const std::string_view name : {"port", "bind", "data-dir", "requirepass", "maxmemory",
-                                      "fsync", "id", "peers", "cluster-secret", "write-quorum"}) {
+  for (const std::string_view name :
+       {"port", "bind", "data-dir", "requirepass", "maxmemory", "fsync", "id", "cluster-id",
+        "peers", "cluster-secret", "write-quorum"}) {
     text += option_entry(*OptionTable::find(name));
   }
   text += "\nAll options follow, under their sections of the TOML file.\n";

@@ -157,7 +157,7 @@ TEST_F(DaemonTest, TheLogBeginsWithTheNodeAndItsFilesAndAFailedStartIsAlsoOnStan
   std::ofstream(file) << "[node]\nid = 7\ndata-dir = \"" << file << "/./data\"\n";
   const Outcome outcome = run_program({KVORUM_SERVER, "--config", file, "--log-file", log});
   EXPECT_EQ(outcome.exit, (Exit{1, 0}));
-  EXPECT_THAT(outcome.error, testing::HasSubstr("kvorum.toml/./data"));
+  EXPECT_THAT(outcome.error, testing::HasSubstr("cannot create directory " + file));
   std::ifstream lines(log);
   std::string first;
   std::getline(lines, first);

@@ -90,7 +90,7 @@ std::vector<Row> connection_rows() {
         "Zone name that INFO and HELLO report to clients."},
        &Options::availability_zone},
       {{"node", "io-threads", "", kInteger, true, false, 0, 256, "",
-        "Threads that serve clients, including the command thread; 0: chosen by the number of "
+        "Threads that serve clients, including the main thread; 0: chosen by the number of "
         "cores."},
        &Options::io_threads},
       {{"node", "redis-version", "", kThreeNumbers, false, false, 0, 0, "",

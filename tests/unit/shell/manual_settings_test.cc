@@ -20,9 +20,20 @@ struct Setting {
   bool is_toml = false;
 };
 
+// Every second part is enclosed by the mark.
+std::vector<std::string_view> parts_between(std::string_view text, std::string_view mark) {
+  std::vector<std::string_view> parts;
+  for (size_t at = 0; (at = text.find(mark)) != std::string_view::npos;) {
+    parts.push_back(text.substr(0, at));
+    text.remove_prefix(at + mark.size());
+  }
+  parts.push_back(text);
+  return parts;
+}
+
 // `fsync = "always"` is TOML, and `fsync always` is Redis's syntax.
 void add_from_prose(const std::string& page, std::string_view prose, std::vector<Setting>& all) {
-  const std::vector<std::string_view> parts = base::split(prose, "`");
+  const std::vector<std::string_view> parts = parts_between(prose, "`");
   for (size_t i = 1; i < parts.size(); i += 2) {
     const std::vector<std::string_view> words = base::split(parts[i], " ");
     const Option* option = words.size() < 2 ? nullptr : OptionTable::find(words[0]);
@@ -39,7 +50,7 @@ void add_from_page(const std::filesystem::path& path, std::vector<Setting>& all)
   std::ostringstream stream;
   stream << std::ifstream(path).rdbuf();
   const std::string page = path.filename(), text = stream.str();
-  const std::vector<std::string_view> parts = base::split(text, "```");
+  const std::vector<std::string_view> parts = parts_between(text, "```");
   for (size_t i = 0; i < parts.size(); ++i) {
     if (i % 2 == 0) {
       add_from_prose(page, parts[i], all);
