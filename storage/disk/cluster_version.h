@@ -21,7 +21,7 @@
 // | 11 | regions: notes in records, the tables of bases, links |
 // | 12 | records tell expiries from deletes, and name due fields; the state of a source |
 // | 13 | regions agree on the time of day |
-// |    | the source's server and version |
+// |    | the source's server and version, and the offset of its last write |
 // |    | notices between regions; their common version; evictions that spare concurrent writes |
 // |    | every run leaves an end mark; followers say how far they have synced |
 // |    | followers tell the leader that a client's write was lost |
@@ -78,6 +78,8 @@ inline constexpr uint32_t kRegionsVersion = 11;
 inline constexpr uint32_t kMigrationVersion = 12;
 // Since when the log says which server and version the source is.
 inline constexpr uint32_t kSourceServerVersion = 13;
+// Since when the log says at which offset the source has last changed data.
+inline constexpr uint32_t kSourceChangedAtVersion = 13;
 // Since when regions judge by the time that most of their clocks agree on.
 inline constexpr uint32_t kRegionTimeVersion = 13;
 // Since when regions send each other notices, and an eviction spares concurrent writes.

@@ -83,7 +83,7 @@ set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE
              KVORUM_SYSLOG_LIBRARY=$<TARGET_FILE:kvorum_syslog>
              KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)
 set(source_tests source.Sentinels source.Orders source.Switch source.Overwrites source.Burden
-                 source.Settings)
+                 source.Settings source.Waiters)
 # A sanitizer's runtime has to be loaded first, and the clock of the node is preloaded.
 if(NOT KVORUM_SANITIZE)
   list(APPEND source_tests source.WrongClock)

@@ -11,7 +11,7 @@ import struct
 import subprocess
 import unittest
 
-from migration_fixture import (PEER, ROOT, MigrationTest, Node, Refused, Writer, as_map,
+from migration_fixture import (PEER, ROOT, MigrationTest, Node, Refused, Writer, as_map, contents,
                                encode_command, free_port, replication, value_of, wait_for)
 
 QUIET = ("--repl-ping-replica-period", "3600")
@@ -96,6 +96,10 @@ class Sentinels(SourceTest):
         self.check_switch_is_refused(source, leader, "Sentinels watch the source")
         wait_for(lambda: f"SENTINEL REMOVE app to each of them (127.0.0.1:{sentinel.port})"
                  in replication(leader).get("source_switch_obstacle", ""), "it names the step")
+        source.ask("CLIENT", "KILL", "TYPE", "replica")
+        for node in cluster.nodes:
+            with self.assertRaisesRegex(Refused, "SENTINEL REMOVE app"):
+                node.ask("REPLICAOF", "NO", "ONE")
         writer.wait_for_more()
 
         sentinel.ask("SENTINEL", "REMOVE", "app")
@@ -111,6 +115,36 @@ class Sentinels(SourceTest):
                          [b"127.0.0.1", b"%d" % leader.port])
         self.check_follows(replica, leader)
         self.assertEqual({replication(each)["role"] for each in (source, replica)}, {"slave"})
+
+    def test_a_move_under_load_goes_through_a_failover_and_back(self):
+        source, heir = self.peer(), self.peer()
+        cluster = self.cluster(3, "--source-accept-loss", "yes")
+        leader = cluster.leader()
+        self.follow(heir, source)
+        self.follow(leader, source)
+        sentinel = self.sentinel(source, 2)
+        writer = Writer("list", [source, heir, *cluster.nodes])
+        self.addCleanup(writer.ended.set)
+        writer.start()
+        writer.wait_for_more()
+        sentinel.ask("SENTINEL", "FAILOVER", "app")
+        for server in (source, leader):
+            wait_for(lambda: replication(server).get("master_port") == str(heir.port), "it follows")
+            self.wait_for_link(server)
+        writer.wait_for_more()
+        sentinel.ask("SENTINEL", "REMOVE", "app")
+        self.switch(heir, leader)
+        writer.wait_for_more()
+        writer.ended.set()
+        writer.join()
+        self.check_follows(heir, leader)
+        self.assertEqual({replication(each)["role"] for each in (source, heir)}, {"slave"})
+        compared = subprocess.run([os.environ["KVORUM_COMPARE"], f"127.0.0.1:{leader.port}",
+                                   f"127.0.0.1:{heir.port}"], capture_output=True, text=True)
+        self.assertRegex(compared.stdout, "^EQUAL")
+        leader.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        heir.ask("REPLICAOF", "NO", "ONE")
+        self.check_same(contents(heir), contents(leader))
 
     def test_a_user_that_may_only_replicate_finds_the_sentinels_too(self):
         source = self.peer("--user", "mover", "on", ">secret", "+psync", "+replconf")
@@ -181,6 +215,81 @@ class Orders(SourceTest):
             reconfigure(sentinel, "127.0.0.1", source.port)
         self.assertRegex(value_of(sentinel.command("INFO")), b"(?s)role:slave.*slave_priority:0")
         self.assertEqual(replication(wiped)["role"], "master")
+
+    def promote_early(self, *last_command):
+        """The heir misses this command, and the node gets it."""
+        source, heir, node = self.peer(), self.peer(), self.node()
+        self.follow(heir, source)
+        self.follow(node, source)
+        self.check_follows(heir, source)
+        heir.ask("REPLICAOF", "NO", "ONE")
+        self.assertEqual(source.ask_all(last_command, ["WAIT", 1, 0])[1], 1)
+        end = int(replication(source)["master_repl_offset"])
+        wait_for(lambda: int(replication(node)["source_offset"]) >= end, "the node has it")
+        node.stop()
+        node.start()
+        self.wait_for_link(node)
+        reconfigure(self.connect(node), "127.0.0.1", heir.port)
+        return heir, node
+
+    def test_a_new_master_that_lacks_only_messages_is_followed(self):
+        heir, node = self.promote_early("PUBLISH", "channel", "hello")
+        self.check_follows(node, heir)
+
+    def test_a_new_master_that_lacks_writes_is_followed_once_their_loss_is_accepted(self):
+        heir, node = self.promote_early("SET", "only here", "v")
+        self.wait_for_trouble(node, "set source-accept-loss yes")
+        self.assertEqual((node.ask("GET", "only here"), syncs(heir)), (b"v", 0))
+        node.ask_all(["CONFIG", "SET", "source-accept-loss", "yes"],
+                     ["REPLICAOF", "127.0.0.1", heir.port])
+        self.check_follows(node, heir)
+        self.assertIn("its copy replaces them", node.log())
+
+    def test_a_second_failover_is_followed_though_the_first_was_not(self):
+        heir, node = self.promote_early("SET", "only here", "v")
+        self.wait_for_trouble(node, "set source-accept-loss yes")
+        second = self.peer()
+        self.follow(second, heir)
+        second.ask("REPLICAOF", "NO", "ONE")
+        node.ask("CONFIG", "SET", "source-accept-loss", "yes")
+        reconfigure(self.connect(node), "127.0.0.1", second.port)
+        self.check_follows(node, second)
+
+    def test_a_source_that_restarts_from_an_old_dump_replaces_nothing(self):
+        source, node = self.peer(), self.node("--source-accept-loss", "yes")
+        self.follow(node, source)
+        source.ask("SET", "saved", 1)
+        wait_for(lambda: source.ask("SAVE"), "the fork of the copy has ended")
+        self.check_follows(node, source)
+        source.kill()
+        source.start()
+        self.wait_for_trouble(node, "The data here is kept")
+        self.assertEqual(node.ask("DBSIZE"), 2)
+
+    def test_no_sentinel_replaces_a_source_that_has_never_answered(self):
+        earlier, source, node = self.peer(), self.peer(), self.node("--masterauth", "wrong")
+        node.ask("REPLICAOF", "127.0.0.1", source.port)
+        self.wait_for_trouble(node, "it refuses masteruser")
+        reconfigure(self.connect(node), "127.0.0.1", earlier.port)
+        began = int(node.info("server")["uptime_in_seconds"])
+        wait_for(lambda: int(node.info("server")["uptime_in_seconds"]) > began + 1, "time passes")
+        node.ask("CONFIG", "SET", "masterauth", "")
+        self.check_follows(node, source)
+        self.assertEqual(syncs(earlier), 0)
+
+    def test_the_sentinel_of_an_earlier_source_is_not_obeyed(self):
+        earlier, source, cluster = self.peer(), self.peer(), self.cluster(3)
+        earlier.ask("SET", "of the earlier source", 1)
+        self.follow(cluster.leader(), source)
+        follower = next(node for node in cluster.nodes if node is not cluster.leader())
+        self.check_follows(follower, source)
+        reconfigure(self.connect(follower), "127.0.0.1", earlier.port)
+        self.wait_for_line(cluster.leader(), "a Sentinel has named the unrelated server")
+        sentinel = self.connect(cluster.leader())
+        reconfigure(sentinel, "127.0.0.1", earlier.port)
+        self.assertIn(b"replica_announced:0", value_of(sentinel.command("INFO")))
+        self.check_follows(follower, source)
+        self.assertEqual(syncs(earlier), 0)
 
     def test_a_sentinel_that_cannot_log_in_is_hung_up_on(self):
         source, node = self.peer(), self.node()
@@ -264,6 +373,23 @@ class Switch(SourceTest):
         for node in followers:
             node.process.send_signal(signal.SIGCONT)
         self.check_follows(leader, source)
+
+
+class Waiters(SourceTest):
+    def test_a_blocked_pop_ends_when_the_move_begins_and_a_blocked_read_goes_on(self):
+        source, cluster = self.peer(), self.cluster(3)
+        pops = [self.connect(node) for node in cluster.nodes]
+        read = self.connect(cluster.leader())
+        for number, connection in enumerate(pops):
+            connection.send_raw(b"BLPOP queue%d 0\r\n" % number)
+        read.send_raw(b"XREAD BLOCK 0 STREAMS stream 0\r\n")
+        wait_for(lambda: cluster.leader().info("clients")["total_blocking_keys"] == "4", "all wait")
+        self.follow(cluster.leader(), source)
+        for connection in pops:
+            with self.assertRaisesRegex(Refused, "^UNBLOCKED"):
+                value_of(connection.read())
+        source.ask("XADD", "stream", 1, "f", "v")
+        self.assertEqual(value_of(read.read())[0][0], b"stream")
 
 
 class Overwrites(SourceTest):

@@ -12,7 +12,7 @@ namespace {
 int64_t offset_in(std::string_view text) { return base::parse_integer<int64_t>(text).value_or(-1); }
 
 // To Redis's tools a follower of kvorum is a replica, so its role says nothing here.
-bool follows_somebody(Info& info, bool is_kvorum) {
+bool is_replica(Info& info, bool is_kvorum) {
   return is_kvorum ? !info["source_address"].empty() : info["role"] == "slave";
 }
 
@@ -44,8 +44,8 @@ void ReplicationLink::check() {
   if (!source_server["run_id"].empty() && source_server["run_id"] == copy_server["run_id"]) {
     return copy_.fail("it is the same server as the source");
   }
-  if (!follows_somebody(of_copy, copy_is_kvorum_)) {
-    return copy_.fail(follows_somebody(of_source, source_is_kvorum_)
+  if (!is_replica(of_copy, copy_is_kvorum_)) {
+    return copy_.fail(is_replica(of_source, source_is_kvorum_)
                           ? "it follows nobody, but the source does: name the source first"
                           : "it follows nobody: send it REPLICAOF first");
   }

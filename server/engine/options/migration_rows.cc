@@ -67,6 +67,10 @@ std::vector<OptionRow> migration_rows() {
                         "Password for logging in to the source."),
        &Options::master_auth},
       {tls, &Options::source_tls},
+      {migration_option("source-accept-loss", "", kBoolean,
+                        "Follow a source's failover even if the new master lacks writes; kvorum "
+                        "then drops them too."),
+       &Options::source_accept_loss},
       {migration_option(
            "replica-announce-ip", "slave-announce-ip", kString,
            "Host that this node reports to the source; empty: the connection's address."),

@@ -127,6 +127,7 @@ struct Options {
   std::string replica_announce_ip;    // empty: the source goes by the connection
   int64_t replica_announce_port = 0;  // 0: the port that clients use
   std::string source_tls = "auto";    // yes, no; auto: as tls-replication
+  bool source_accept_loss = false;
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;

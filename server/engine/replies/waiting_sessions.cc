@@ -120,6 +120,16 @@ void WaitingSessions::unblock(Session& session, bool with_error) {
   session.go_on();
 }
 
+void WaitingSessions::refuse_writers(std::string_view error) {
+  for (Session* session : on_keys_.copy()) {
+    if ((session->waits_for->command->flags & command_flag::kWrite) == 0) continue;
+    session->waits_for->on_timeout = [text = std::string(error)](Session& each) {
+      each.writer().error(text);
+    };
+    unblock(*session, false);
+  }
+}
+
 void WaitingSessions::cancel(Session& session) {
   forget(session);
   session.waits_for = nullptr;

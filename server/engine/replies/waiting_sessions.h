@@ -40,6 +40,8 @@ class WaitingSessions {
   void block(Session& session, std::unique_ptr<Blocked> blocked);
   // Ends a wait as if it had timed out, or with -UNBLOCKED.
   void unblock(Session& session, bool with_error);
+  // Ends the waits of commands that would write to a key, such as BLPOP, with this error.
+  void refuse_writers(std::string_view error);
   // Ends a wait without a reply.
   void cancel(Session& session);
   // After commits and with each tick: ends the waits that are over.

@@ -40,7 +40,7 @@ void stop_following(CommandContext& context) {
   if (context.node.migration_status().follows_source()) {
     if (!may_change_source(context)) return;
     Source& source = migration_of(context.node).source();
-    if (const std::string why = source.switch_check().clock_obstacle(); !why.empty()) {
+    if (const std::string why = source.obstacle_to_ending(); !why.empty()) {
       return context.reply.error(base::concat("ERR ", why));
     }
     source.end();

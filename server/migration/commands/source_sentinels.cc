@@ -85,7 +85,9 @@ bool write_replication_for_sentinel(Node& node, const Session& session, InfoLine
   lines.add("slave_priority", 0);
   lines.add("slave_read_only", 1);
   // Sentinels name the announced replicas to clients that want to read.
-  lines.add("replica_announced", figures.follows && !figures.stalled ? 1 : 0);
+  const bool has_its_data =
+      figures.follows && (!obeys || order->address == source.state()->address);
+  lines.add("replica_announced", has_its_data && !figures.stalled ? 1 : 0);
   return true;
 }
 

@@ -48,13 +48,13 @@ void Migration::session_closed(Session& session) {
 
 void Migration::connected(Dialler::Slot slot) {
   if (slot == kTransferSlot) return transfers_.back()->connected();
-  if (slot == kProbeSlot) return source_.switch_check().probe()->connected();
+  if (SourceProbe* const probe = source_.probe(slot)) return probe->connected();
   if (SourceLink* const link = source_.link()) link->connected();
 }
 
 void Migration::received(Dialler::Slot slot, std::string_view bytes) {
   if (slot == kTransferSlot) return transfers_.back()->received(bytes);
-  if (slot == kProbeSlot) return source_.switch_check().probe()->received(bytes);
+  if (SourceProbe* const probe = source_.probe(slot)) return probe->received(bytes);
   if (SourceLink* const link = source_.link()) link->received(bytes);
 }
 
@@ -64,7 +64,7 @@ void Migration::sent(Dialler::Slot slot) {
 
 void Migration::closed(Dialler::Slot slot, std::string_view reason) {
   if (slot == kTransferSlot) return transfers_.back()->closed();
-  if (slot == kProbeSlot) return source_.switch_check().probe()->closed();
+  if (SourceProbe* const probe = source_.probe(slot)) return probe->closed();
   if (SourceLink* const link = source_.link()) link->closed(reason);
 }
 

@@ -8,6 +8,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/refusals.h"
 #include "server/engine/stats/info_lines.h"
+#include "server/migration/source/source_history.h"
 #include "server/regions/state/stored_state.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/keyspace/source_key.h"
@@ -47,6 +48,12 @@ SourceLink* Source::link() {
   return link_.has_value() ? &*link_ : nullptr;
 }
 
+SourceProbe* Source::probe(Dialler::Slot slot) {
+  if (slot == kSwitchProbeSlot) return check_.probe();
+  return slot == kNewMasterProbeSlot && new_master_probe_.has_value() ? &*new_master_probe_
+                                                                      : nullptr;
+}
+
 // --- Beginning and ending.
 
 std::optional<storage::NodeId> Source::member_at(std::string_view address) const {
@@ -71,6 +78,17 @@ std::string Source::obstacle(std::string_view address) const {
       ": FLUSHALL and FUNCTION FLUSH, if nobody needs them");
 }
 
+// Once the move has stopped or its source is gone, the operator is giving it up, and the Sentinels
+// have to stay.
+std::string Source::obstacle_to_ending() const {
+  constexpr int64_t kGoneAfterUs = 10'000'000;
+  const bool gives_up = stopped_in_ == node_.log().term() ||
+                        node_.clock().monotonic_us() - followed_us_ > kGoneAfterUs;
+  const std::string why = gives_up ? std::string() : check_.sentinel_obstacle();
+  if (why.empty()) return check_.clock_obstacle();
+  return why + ". To give the move up instead, see docs/migrate/migrating.md";
+}
+
 void Source::follow(const std::string& address) {
   if (link() != nullptr && link_->has_whole_copy()) {
     link_->change_address(address);
@@ -82,8 +100,13 @@ void Source::follow(const std::string& address) {
   stopped_in_.reset();
   dial_at_us_ = pause_us_ = copy_pause_us_ = 0;
   room_.reset();
+  node_.waits().refuse_writers(
+      "UNBLOCKED force unblock from blocking operation, instance state changed (master -> "
+      "replica?)");
   SourceState state = node_.migration_status().follows_source() ? *state_ : SourceState();
+  state.redirected |= !state.address.empty() && state.address != address;
   state.address = address;
+  has_logged_in_ = false;
   save_source_state(node_, state);
   node_.host().log(LogLevel::kInfo, base::concat("this cluster follows the source ", address));
 }
@@ -92,6 +115,7 @@ void Source::end() {
   link_.reset();
   check_.forget();
   trouble_.clear();
+  descendant_.clear();
   SourceState state = *state_;
   const bool whole = state.phase == SourcePhase::kFollowing;
   if (!whole) remove_copy_of_source(node_);
@@ -148,6 +172,7 @@ bool Source::work() {
 // Each copy costs the source a fork, so those that come to nothing get rarer and rarer.
 void Source::drop_link() {
   constexpr int64_t kShortestPauseUs = 1'000'000, kLongestPauseUs = 3'600'000'000;
+  has_logged_in_ |= link_->figures().logged_in;
   if (link_->figures().copies) {
     copy_pause_us_ = std::clamp(4 * copy_pause_us_, kShortestPauseUs, kLongestPauseUs);
     dial_at_us_ = node_.clock().monotonic_us() + copy_pause_us_;
@@ -218,6 +243,7 @@ void Source::tick() {
   if (link() == nullptr) return dial();
   link_->tick();
   const SourceLink::Figures figures = link_->figures();
+  if (figures.follows) followed_us_ = node_.clock().monotonic_us();
   check_.tick(state_->address, figures.follows && !figures.stalled);
   warn_of_absent_sentinels();
   report_progress();
@@ -229,7 +255,7 @@ void Source::dial() {
   if (!node_.may_make_records() || node_.clock().monotonic_us() < dial_at_us_) return;
   if (room_.has_value() && !room_->found()) return;
   room_.reset();
-  link_.emplace(node_, *state_, check_);
+  link_.emplace(node_, *state_, descendant_, check_);
   told_following_ = false;
   reported_us_ = node_.clock().monotonic_us();
 }
@@ -237,10 +263,37 @@ void Source::dial() {
 void Source::obey_sentinels() {
   const std::optional<std::string> address =
       visitors_.pursue(state_->phase == SourcePhase::kNone ? std::string() : state_->address);
-  if (!address.has_value() || !node_.may_make_records() || !obstacle(*address).empty()) return;
+  if (!address.has_value()) return new_master_probe_.reset();
+  if (!node_.may_make_records() || !obstacle(*address).empty() || !may_replace_source(*address))
+    return;
   node_.host().log(LogLevel::kInfo, "a Sentinel has named another source");
   follow(*address);
   node_.log().seal();
+}
+
+// The Sentinels of an earlier source go on giving orders, so the server that one names is asked
+// whether it descends from the present source.
+bool Source::may_replace_source(const std::string& address) {
+  if (!new_master_probe_.has_value() || new_master_address_ != address) {
+    new_master_address_ = address;
+    new_master_probe_.emplace(node_, kNewMasterProbeSlot, address);
+  }
+  if (!new_master_probe_->over()) return false;
+  const std::string& info = new_master_probe_->answers().replication_info;
+  const std::string& id = link() != nullptr ? link_->id() : state_->id;
+  const std::optional<bool> descends = shares_history(info, {.id = id, .descendant = descendant_});
+  if (!descends.has_value()) {
+    // Only a source that has worked can have had a failover.
+    const bool is_lost = !trouble_.empty() && (link() == nullptr || !link_->trouble().empty());
+    return is_lost && (has_logged_in_ || state_->id != "?");
+  }
+  if (*descends) descendant_ = replication_id_in(info);
+  if (!*descends && visitors_.refuse()) {
+    node_.host().log(LogLevel::kWarning,
+                     base::concat("a Sentinel has named the unrelated server ", address,
+                                  " as the source, and is not obeyed: send it SENTINEL RESET"));
+  }
+  return *descends;
 }
 
 void Source::warn_of_absent_sentinels() {

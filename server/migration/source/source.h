@@ -27,6 +27,8 @@ class Source {
   // Null unless this node leads and has one.
   SourceLink* link();
   SwitchCheck& switch_check() { return check_; }
+  // The one that has dialled on this slot; null: the slot is not a probe's.
+  SourceProbe* probe(Dialler::Slot slot);
   VisitingSentinels& visitors() { return visitors_; }
   // Why the leader does not follow, or not now; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
@@ -35,6 +37,8 @@ class Source {
   [[nodiscard]] std::optional<storage::NodeId> member_at(std::string_view address) const;
   // Why it cannot follow that server; empty: it can.
   [[nodiscard]] std::string obstacle(std::string_view address) const;
+  // Why an operator must not end following now; empty: it may end.
+  [[nodiscard]] std::string obstacle_to_ending() const;
   // Both add to the open record, or open one. REQUIRES: this node leads.
   // Begins, or takes another address. REQUIRES: no obstacle().
   void follow(const std::string& address);
@@ -56,6 +60,7 @@ class Source {
   void drop_link();
   void take_failure();
   void obey_sentinels();
+  [[nodiscard]] bool may_replace_source(const std::string& address);
   void warn_of_absent_sentinels();
   void note_lost_link(std::string_view why);
   void note_trouble(std::string text, bool alarm);
@@ -66,6 +71,11 @@ class Source {
   std::optional<SourceState> state_;
   SwitchCheck check_;
   VisitingSentinels visitors_;
+  // Asks the server that a Sentinel has named.
+  std::optional<SourceProbe> new_master_probe_;
+  std::string new_master_address_;
+  std::string descendant_;      // the id of the last server that has passed that probe
+  bool has_logged_in_ = false;  // at the present address
   std::optional<SourceLink> link_;
   std::optional<RoomSearch> room_;  // after a copy that has found none
   bool option_refused_ = false;     // replicaof has met an obstacle
@@ -75,7 +85,7 @@ class Source {
   std::optional<int64_t> switch_at_;
   bool told_following_ = false;
   // Monotonic.
-  int64_t dial_at_us_ = 0, pause_us_ = 0, copy_pause_us_ = 0, reported_us_ = 0;
+  int64_t dial_at_us_ = 0, pause_us_ = 0, copy_pause_us_ = 0, reported_us_ = 0, followed_us_ = 0;
   std::optional<int64_t> sentinels_due_us_;  // by then one should have logged in here
 };
 

@@ -16,6 +16,11 @@ namespace {
 // Of a command, and of a transaction in memory.
 constexpr size_t kLongestSourceCommand = size_t{2} << 30;
 
+bool leaves_data_alone(std::string_view command) {
+  return is_word(command, "PING") || is_word(command, "REPLCONF") || is_word(command, "SELECT") ||
+         is_word(command, "PUBLISH") || is_word(command, "SPUBLISH");
+}
+
 }  // namespace
 
 SourceCommands::SourceCommands(Node& node, SourceSession& session, Spool& input, SwitchCheck& check,
@@ -66,7 +71,9 @@ bool SourceCommands::run_some(TimeSlice& time) {
       session_.take_back();
       return false;
     }
-    if (!transaction_) offset_ = parsed_until_ - static_cast<int64_t>(parser_.buffered_bytes());
+    if (transaction_.has_value()) continue;
+    offset_ = parsed_until_ - static_cast<int64_t>(parser_.buffered_bytes());
+    if (!leaves_data_alone(parser_.arguments()[0])) last_write_offset_ = offset_;
   }
   return true;
 }

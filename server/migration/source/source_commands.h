@@ -25,6 +25,8 @@ class SourceCommands {
   bool run_some(TimeSlice& time);
   // After the last command or transaction that was run.
   [[nodiscard]] int64_t offset() const { return offset_; }
+  // The offset after the last of them that could change data; nullopt: there was none.
+  [[nodiscard]] std::optional<int64_t> last_write_offset() const { return last_write_offset_; }
   // Not empty: why it cannot go on. No record is open then.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
@@ -41,6 +43,7 @@ class SourceCommands {
   std::string piece_;  // of the input
   size_t piece_read_ = 0;
   int64_t offset_, parsed_until_;  // the second counts what the parser was given
+  std::optional<int64_t> last_write_offset_;
   // An open MULTI: its commands, and their bytes.
   std::optional<std::vector<std::vector<std::string>>> transaction_;
   uint64_t transaction_bytes_ = 0;

@@ -6,7 +6,6 @@
 #include "resp/write_command.h"
 #include "server/engine/options/tls_options.h"
 #include "server/migration/feed/feed_id.h"
-#include "server/migration/source/source_history.h"
 
 namespace kvorum::server {
 
@@ -14,8 +13,8 @@ namespace {
 
 constexpr std::string_view kIsOurReplica =
     "it is a replica of this cluster. If a switch was cut short: REPLICAOF NO ONE";
-constexpr std::string_view kHowToBeginAnew =
-    ". The data here is kept. To begin anew: REPLICAOF NO ONE, FLUSHALL, FUNCTION FLUSH, REPLICAOF";
+constexpr std::string_view kHowToStartOver =
+    ". The data here is kept. To start over: REPLICAOF NO ONE, FLUSHALL, FUNCTION FLUSH, REPLICAOF";
 
 SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int64_t offset) {
   const Options& options = node.options().values();
@@ -33,14 +32,14 @@ SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int6
 
 }  // namespace
 
-SourceConnection::SourceConnection(Node& node, const std::string& address, const std::string& id,
-                                   int64_t offset, bool takes_heirs_copy)
+SourceConnection::SourceConnection(Node& node, const std::string& address, SourcePosition place,
+                                   bool takes_new_copy)
     : node_(node),
       dialler_(node.host().migration_dialler()),
-      asked_id_(id),
-      takes_heirs_copy_(takes_heirs_copy),
-      wire_(greeting_for_source(node, id, offset)),
-      takes_copy_(id == "?"),
+      place_(std::move(place)),
+      takes_new_copy_(takes_new_copy),
+      wire_(greeting_for_source(node, place_.id, place_.offset)),
+      takes_copy_(place_.id == "?"),
       heard_us_(node.clock().patience_us()) {
   dialler_.dial(kSourceSlot, address);
 }
@@ -106,9 +105,9 @@ std::string_view SourceConnection::take(std::string_view& bytes) {
 void SourceConnection::judge_history() {
   using enum SourceFailure::Kind;
   const auto stop = [this](std::string_view why) {
-    fail(base::concat("it cannot give a partial resync: ", why, kHowToBeginAnew), kFinal);
+    fail(base::concat("it cannot give a partial resync: ", why, kHowToStartOver), kFinal);
   };
-  switch (judge_source_history(wire_.info(), asked_id_, wire_.offset(), own_feed_prefix(node_))) {
+  switch (judge_source_history(wire_.info(), place_, own_feed_prefix(node_))) {
     case SourceHistory::kAsk:
       return;
     case SourceHistory::kFailingOver:
@@ -123,24 +122,39 @@ void SourceConnection::judge_history() {
       return stop("it has restarted, or is another server");
     case SourceHistory::kLacksWrites:
       return stop("it lacks writes of the earlier source that this cluster has");
-    case SourceHistory::kHeir:
-      takes_copy_ = takes_heirs_copy_;
-      if (takes_copy_) return;
+    case SourceHistory::kPromotedLacksWrites:
+      if (!node_.options().values().source_accept_loss) {
+        return fail(
+            "it lacks writes of the earlier source that this cluster has. To drop them and go on, "
+            "set source-accept-loss yes on every node, and repeat REPLICAOF",
+            kFinal);
+      }
+      if (takes_new_copy_) {
+        node_.host().log(
+            LogLevel::kWarning,
+            base::concat("the new source lacks writes that this cluster has, up to offset ",
+                         place_.last_write_offset,
+                         ": its copy replaces them, as source-accept-loss allows"));
+      }
       [[fallthrough]];
+    case SourceHistory::kPromoted:
+      takes_copy_ = takes_new_copy_;
+      if (takes_copy_) return;
+      return fail("it has to give a new copy", kFinal);  // only for this link: the next takes it
     case SourceHistory::kBacklogGone:
       return stop("its repl-backlog-size is too small");
   }
 }
 
-// For a source whose INFO has not told.
+// Checks the reply to PSYNC, as INFO may have been inconclusive.
 void SourceConnection::judge_answer() {
-  if (asked_id_ == "?") return;
-  if (is_own_feed_id(node_, wire_.id()) && !is_own_feed_id(node_, asked_id_)) {
+  if (place_.id == "?") return;
+  if (is_own_feed_id(node_, wire_.id()) && !is_own_feed_id(node_, place_.id)) {
     fail(std::string(kIsOurReplica), SourceFailure::Kind::kFinal);
   } else if (wire_.copies() && !takes_copy_) {
     fail(base::concat("it refuses a partial resync: it has restarted, or its repl-backlog-size is "
                       "too small",
-                      kHowToBeginAnew),
+                      kHowToStartOver),
          SourceFailure::Kind::kFinal);
   }
 }

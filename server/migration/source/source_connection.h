@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "server/engine/node.h"
+#include "server/migration/source/source_history.h"
 #include "server/migration/source/source_wire.h"
 
 namespace kvorum::server {
@@ -28,10 +29,10 @@ struct SourceFailure {
 
 class SourceConnection {
  public:
-  // Dials, and asks for what follows `offset`; for a copy if `id` is "?". `takes_heirs_copy`: else
-  // a copy is accepted only from a server that has replaced the source, and has all up to `offset`.
-  SourceConnection(Node& node, const std::string& address, const std::string& id, int64_t offset,
-                   bool takes_heirs_copy);
+  // Dials, and asks for what follows `place`, or for a first copy. `takes_new_copy`: a server
+  // that has replaced the source may give a new copy.
+  SourceConnection(Node& node, const std::string& address, SourcePosition place,
+                   bool takes_new_copy);
   SourceConnection(const SourceConnection&) = delete;
   SourceConnection& operator=(const SourceConnection&) = delete;
   ~SourceConnection();
@@ -67,8 +68,8 @@ class SourceConnection {
 
   Node& node_;
   Dialler& dialler_;
-  const std::string asked_id_;
-  const bool takes_heirs_copy_;
+  const SourcePosition place_;
+  const bool takes_new_copy_;
   SourceWire wire_;
   Socket socket_ = Socket::kDialling;
   bool takes_copy_;

@@ -18,9 +18,10 @@ std::string_view field_of_info(std::string_view info, std::string_view name) {
 
 }  // namespace
 
-SourceHistory judge_source_history(std::string_view info, std::string_view id, int64_t offset,
+SourceHistory judge_source_history(std::string_view info, const SourcePosition& place,
                                    std::string_view own_prefix) {
   using enum SourceHistory;
+  const auto& [id, offset, last_write_offset, redirected, descendant] = place;
   const auto field = [info](std::string_view name) { return field_of_info(info, name); };
   const auto number = [&](std::string_view name) {
     return base::parse_integer<int64_t>(field(name));
@@ -40,11 +41,28 @@ SourceHistory judge_source_history(std::string_view info, std::string_view id, i
     return inherited && *second_begins == offset + 1 ? kSwitched : kOurReplica;
   }
   if (is_replica && field("master_link_status") != "up") return kAsk;  // its history may change
-  if (!same && !inherited) return kUnrelated;
+  const SourceHistory lacks_writes = redirected ? kPromotedLacksWrites : kLacksWrites;
+  if (!same && !inherited) return shares_history(info, place) == true ? lacks_writes : kUnrelated;
   if (same && offset > *end) return is_replica ? kCatchesUp : kLacksWrites;
-  if (!same && offset >= *second_begins) return kLacksWrites;
+  if (!same && offset >= *second_begins)
+    return last_write_offset < *second_begins ? kPromoted : lacks_writes;
   if (field("repl_backlog_active") == "1" && *backlog_begins <= offset + 1) return kAsk;
-  return same ? kBacklogGone : kHeir;
+  return same ? kBacklogGone : kPromoted;
+}
+
+std::string_view replication_id_in(std::string_view info) {
+  const bool is_kvorum = !field_of_info(info, "commit_lsn").empty();
+  return is_kvorum ? std::string_view() : field_of_info(info, "master_replid");
+}
+
+std::optional<bool> shares_history(std::string_view info, const SourcePosition& place) {
+  const std::string_view own = replication_id_in(info);
+  if (own.empty()) return std::nullopt;
+  const auto has = [&](std::string_view id) {
+    return !id.empty() && (own == id || field_of_info(info, "master_replid2") == id);
+  };
+  if (has(place.id) || has(place.descendant)) return true;
+  return place.id == "?" ? std::nullopt : std::optional(false);
 }
 
 }  // namespace kvorum::server

@@ -3,24 +3,44 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace kvorum::server {
 
 enum class SourceHistory : uint8_t {
-  kAsk,          // it can go on, or INFO does not tell
-  kFailingOver,  // it waits in FAILOVER for its new master, and takes no writes
-  kSwitched,     // a switch to this cluster has made it a replica, exactly at this offset
-  kOurReplica,   // it has become a replica of this cluster in another way
-  kCatchesUp,    // a replica that does not have this offset yet
-  kUnrelated,    // it has restarted without its history, or is another server
-  kLacksWrites,  // it has replaced the old source, but has less of that one than this cluster
-  kBacklogGone,  // it no longer has the commands after this offset
-  kHeir,         // the same, but it has replaced the old source and has all that this cluster has
+  kAsk,                  // it can go on, or INFO does not tell
+  kFailingOver,          // it waits in FAILOVER for its new master, and takes no writes
+  kSwitched,             // a switch to this cluster has made it a replica, exactly at this offset
+  kOurReplica,           // it has become a replica of this cluster in another way
+  kCatchesUp,            // a replica that does not have this offset yet
+  kUnrelated,            // it has restarted without its history, or is another server
+  kLacksWrites,          // it has lost writes that this cluster has
+  kPromotedLacksWrites,  // it has replaced the old source, but lacks writes that this cluster has
+  kBacklogGone,          // it no longer has the commands after this offset
+  kPromoted,  // it has replaced the old source and has all writes, but can only give a new copy
 };
 
-// `id`, `offset`: where this cluster is. `own_prefix`: how the ids that it gives to replicas begin.
-[[nodiscard]] SourceHistory judge_source_history(std::string_view info, std::string_view id,
-                                                 int64_t offset, std::string_view own_prefix);
+// Where this cluster is in the source's commands.
+struct SourcePosition {
+  std::string id;  // "?": it has no copy yet
+  int64_t offset = 0;
+  int64_t last_write_offset = 0;  // after this offset only PINGs and messages have come
+  // A server that has restarted from an old dump looks like a promoted replica, but for its
+  // address.
+  bool redirected = false;
+  std::string descendant = {};  // the id of a server that is known to descend from the source
+};
+
+// `own_prefix`: how the ids that this cluster gives to replicas begin.
+[[nodiscard]] SourceHistory judge_source_history(std::string_view info, const SourcePosition& place,
+                                                 std::string_view own_prefix);
+// Whether the server has, or has had, the source's id or its descendant's. nullopt: it cannot be
+// told.
+[[nodiscard]] std::optional<bool> shares_history(std::string_view info,
+                                                 const SourcePosition& place);
+// Empty: INFO does not tell.
+[[nodiscard]] std::string_view replication_id_in(std::string_view info);
 
 }  // namespace kvorum::server

@@ -18,7 +18,7 @@ constexpr int64_t kLinkGivenUpUs = 5'000'000;
 
 }  // namespace
 
-SourceLink::SourceLink(Node& node, SourceState state, SwitchCheck& check)
+SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check)
     : node_(node),
       check_(check),
       term_(node.log().term()),
@@ -30,7 +30,10 @@ SourceLink::SourceLink(Node& node, SourceState state, SwitchCheck& check)
              kSourceInputBytes),
       progress_us_(node.clock().patience_us()) {
   uncommitted_.emplace_back(node.log().last().lsn, state_.offset);
-  connection_.emplace(node, state_.address, state_.id, state_.offset, /*takes_heirs_copy=*/true);
+  connection_.emplace(node, state_.address,
+                      SourcePosition{state_.id, state_.offset, state_.last_write_offset,
+                                     state_.redirected, std::move(descendant)},
+                      /*takes_new_copy=*/true);
 }
 
 bool SourceLink::is_current() const {
@@ -49,6 +52,7 @@ int64_t SourceLink::received_offset() const {
 SourceLink::Figures SourceLink::figures() const {
   return {.follows = commands_.has_value() && connection_.has_value() && connection_->streams(),
           .copies = copies_ && !commands_.has_value(),
+          .logged_in = logged_in_,
           .stalled = stalled_us() > kLinkStalledUs,
           .copy_bytes = copy_bytes_,
           .copy_received_bytes = copy_received_bytes_,
@@ -56,6 +60,10 @@ SourceLink::Figures SourceLink::figures() const {
           .committed_offset = committed_offset_,
           .silent_us = connection_.has_value() ? connection_->silent_us() : 0,
           .out_of_memory = out_of_memory()};
+}
+
+const std::string& SourceLink::id() const {
+  return connection_.has_value() ? connection_->wire().id() : id_;
 }
 
 std::string SourceLink::trouble() const {
@@ -82,6 +90,7 @@ void SourceLink::received(std::string_view bytes) {
     copy_received_bytes_ += piece.size();
   } while (!bytes.empty() && !connection_->streams());
   const SourceWire& wire = connection_->wire();
+  logged_in_ |= wire.stage() != SourceWire::Stage::kGreeting;
   if (!begun_) {
     first_offset_ = wire.offset();
     copies_ = wire.copies();
@@ -116,6 +125,7 @@ void SourceLink::look_at_connection() {
 void SourceLink::change_address(const std::string& address) {
   CHECK(has_whole_copy());
   state_.address = address;
+  state_.redirected = true;
   lose_connection({.text = "its address has changed"});
 }
 
@@ -164,7 +174,9 @@ void SourceLink::tick() {
     return look_at_connection();
   }
   if (redial_us_.has_value() && node_.clock().patience_us() >= *redial_us_ && !is_full()) {
-    connection_.emplace(node_, state_.address, id_, received_offset(), /*takes_heirs_copy=*/false);
+    connection_.emplace(node_, state_.address,
+                        SourcePosition{id_, received_offset(), received_offset()},
+                        /*takes_new_copy=*/false);
   }
 }
 
@@ -222,7 +234,7 @@ bool SourceLink::load_copy() {
   if (!loader_.has_value()) {
     if (!copy_->written()) return false;
     remove_copy_of_source(node_);  // what an earlier attempt, or the earlier source, has left
-    state_ = {.address = state_.address};
+    state_ = {.address = state_.address, .redirected = state_.redirected};
     save_source_state(node_, state_);
     node_.log().seal();
     uncommitted_.clear();
@@ -268,8 +280,11 @@ bool SourceLink::run_commands(TimeSlice& time) {
 
 void SourceLink::seal_with_state() {
   state_.phase = SourcePhase::kFollowing;
+  if (connection_.has_value() && connection_->streams()) state_.redirected = false;
   state_.id = id_;
   state_.offset = commands_->offset();
+  state_.last_write_offset =
+      commands_->last_write_offset().value_or(copies_ ? first_offset_ : state_.last_write_offset);
   state_.database = session_->database();
   save_source_state(node_, state_);
   uncommitted_.emplace_back(node_.log().next().lsn, state_.offset);

@@ -27,15 +27,17 @@ class SourceLink {
   struct Figures {
     bool follows = false;  // the copy is loaded, and commands come
     bool copies = false;
-    bool stalled = false;  // something has come, and for seconds nothing was committed
+    bool logged_in = false;  // at any time
+    bool stalled = false;    // something has come, and for seconds nothing was committed
     uint64_t copy_bytes = 0, copy_received_bytes = 0;  // the first is 0 if the source has not said
     int64_t received_offset = 0, committed_offset = 0;
     int64_t silent_us = 0;
     bool out_of_memory = false;
   };
 
-  // Dials. `check` outlives this. REQUIRES: this node leads, and `state` is the keyspace's.
-  SourceLink(Node& node, SourceState state, SwitchCheck& check);
+  // Dials. `descendant`: see SourcePosition. `check` outlives this. REQUIRES: this node leads, and
+  // `state` is the keyspace's.
+  SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check);
   SourceLink(const SourceLink&) = delete;
   SourceLink& operator=(const SourceLink&) = delete;
 
@@ -46,6 +48,8 @@ class SourceLink {
   // Why it has no connection now; empty: it has one, or will have soon.
   [[nodiscard]] std::string trouble() const;
   [[nodiscard]] Figures figures() const;
+  // The source's replication id; "?" until it has begun a copy.
+  [[nodiscard]] const std::string& id() const;
   // All of a copy has arrived, and is not loaded yet.
   [[nodiscard]] bool has_whole_copy() const { return begun_ && copy_.has_value(); }
   // The commands after that copy are to come from another server. REQUIRES: has_whole_copy().
@@ -88,7 +92,7 @@ class SourceLink {
   bool begun_ = false;
   int64_t first_offset_;
   std::string id_;
-  bool copies_ = false;
+  bool logged_in_ = false, copies_ = false;
   uint64_t copy_bytes_ = 0, copy_received_bytes_ = 0, command_bytes_ = 0;
   std::optional<Spool> copy_;
   Spool input_;

@@ -1,5 +1,6 @@
 #include "server/migration/source/source_probe.h"
 
+#include <initializer_list>
 #include <utility>
 
 #include "base/text.h"
@@ -9,25 +10,34 @@
 
 namespace kvorum::server {
 
-SourceProbe::SourceProbe(Node& node, const std::string& address)
+SourceProbe::SourceProbe(Node& node, Dialler::Slot slot, const std::string& address)
     : node_(node),
+      slot_(slot),
       began_us_(node.clock().patience_us()),
-      reader_({.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 4096}) {
-  node.host().migration_dialler().dial(kProbeSlot, address);
+      reader_({.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 1 << 20}) {
+  node.host().migration_dialler().dial(slot_, address);
 }
 
 SourceProbe::~SourceProbe() {
-  if (has_socket_) node_.host().migration_dialler().hang_up(kProbeSlot);
+  if (has_socket_) node_.host().migration_dialler().hang_up(slot_);
 }
 
 void SourceProbe::connected() {
   const Options& options = node_.options().values();
   std::string commands;
-  replies_due_ = write_login(options.master_user, options.master_auth, commands) ? 3 : 2;
-  resp::write_command({"TIME"}, commands);
-  // Each Sentinel stays subscribed to this channel, also while the source's writers are paused.
-  resp::write_command({"PUBSUB", "NUMSUB", kSentinelHelloChannel}, commands);
-  node_.host().migration_dialler().send(kProbeSlot, std::move(commands));
+  replies_due_ = write_login(options.master_user, options.master_auth, commands) ? 1 : 0;
+  const auto ask = [&](std::initializer_list<std::string_view> words) {
+    resp::write_command(words, commands);
+    ++replies_due_;
+  };
+  if (slot_ == kNewMasterProbeSlot) {
+    ask({"INFO", "replication"});
+  } else {
+    ask({"TIME"});
+    // Each Sentinel stays subscribed to this channel, also while the source's writers are paused.
+    ask({"PUBSUB", "NUMSUB", kSentinelHelloChannel});
+  }
+  node_.host().migration_dialler().send(slot_, std::move(commands));
 }
 
 void SourceProbe::received(std::string_view bytes) {
@@ -42,6 +52,7 @@ void SourceProbe::received(std::string_view bytes) {
 
 void SourceProbe::take(const resp::Reply& reply) {
   answers_.denied |= reply.type == resp::Reply::Type::kError && reply.text.starts_with("NOPERM");
+  if (slot_ == kNewMasterProbeSlot) answers_.replication_info = reply.text;
   if (reply.elements.size() != 2) return;
   if (replies_due_ == 0) {
     const int64_t count = reply.elements[1].integer;

@@ -1,4 +1,5 @@
-// A short second connection to the source, which asks for its time and counts its Sentinels.
+// A short second connection to the source, which asks for its time and counts its Sentinels; or one
+// to the server that a Sentinel has named in its place, which asks where its data comes from.
 // Belongs to the loop.
 #pragma once
 
@@ -13,7 +14,7 @@
 
 namespace kvorum::server {
 
-inline constexpr Dialler::Slot kProbeSlot = 3;
+inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4;
 
 class SourceProbe {
  public:
@@ -22,11 +23,12 @@ class SourceProbe {
     std::optional<int64_t> time_of_day_us;  // the source's
     int64_t time_read_us = 0;               // monotonic: when that has arrived
     std::optional<uint64_t> sentinels;
-    bool denied = false;  // masteruser lacks a right
+    std::string replication_info;  // only on kNewMasterProbeSlot, which asks for nothing else
+    bool denied = false;           // masteruser lacks a right
   };
 
   // Dials.
-  SourceProbe(Node& node, const std::string& address);
+  SourceProbe(Node& node, Dialler::Slot slot, const std::string& address);
   SourceProbe(const SourceProbe&) = delete;
   SourceProbe& operator=(const SourceProbe&) = delete;
   ~SourceProbe();
@@ -44,6 +46,7 @@ class SourceProbe {
   void take(const resp::Reply& reply);
 
   Node& node_;
+  const Dialler::Slot slot_;
   const int64_t began_us_;  // TurnClock::patience_us()
   resp::ReplyReader reader_;
   bool has_socket_ = true;

@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 3> kSourcePhaseWords = {"ended", storage:
 
 std::optional<SourceState> parse_source_state(std::string_view text) {
   const std::vector<std::string_view> words = base::split(text, " ");
-  if (words.size() != 6) return std::nullopt;
+  if (words.size() != 6 && words.size() != 8) return std::nullopt;
   const auto* const phase = std::find(kSourcePhaseWords.begin(), kSourcePhaseWords.end(), words[0]);
   if (phase == kSourcePhaseWords.end()) return std::nullopt;
   return SourceState{
@@ -28,14 +28,20 @@ std::optional<SourceState> parse_source_state(std::string_view text) {
       .address = std::string(words[1]),
       .id = std::string(words[2]),
       .offset = base::parse_integer<int64_t>(words[3]).value_or(0),
+      .last_write_offset =
+          base::parse_integer<int64_t>(words[words.size() == 8 ? 6 : 3]).value_or(0),
+      .redirected = words.size() == 8 && words[7] == "1",
       .database = base::parse_integer<uint8_t>(words[4]).value_or(0) % storage::kDatabaseCount,
       .ended_at = storage::Lsn{base::parse_integer<uint64_t>(words[5]).value_or(0)}};
 }
 
 void save_source_state(Node& node, const SourceState& state) {
-  const std::string text =
+  std::string text =
       base::concat(kSourcePhaseWords[static_cast<size_t>(state.phase)], " ", state.address, " ",
                    state.id, " ", state.offset, " ", state.database, " ", state.ended_at.value());
+  if (node.cluster_status().version >= storage::kSourceChangedAtVersion) {
+    text += base::concat(" ", state.last_write_offset, state.redirected ? " 1" : " 0");
+  }
   node.keys().changes().apply_here(
       {.database = storage::kSystemDatabase, .key = storage::kSourceKey, .value = text});
   node.migration().keyspace_changed();

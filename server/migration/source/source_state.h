@@ -19,8 +19,10 @@ struct SourceState {
   // "?", as in PSYNC.
   std::string id = "?";
   int64_t offset = 0;
-  int database = 0;          // that its commands have selected there
-  storage::Lsn ended_at{0};  // the record that has ended following
+  int64_t last_write_offset = 0;  // after this offset only PINGs and messages have come
+  bool redirected = false;        // the address has changed, and the new one has sent nothing yet
+  int database = 0;               // that its commands have selected there
+  storage::Lsn ended_at{0};       // the record that has ended following
 };
 
 // nullopt: the cluster has never had a source.

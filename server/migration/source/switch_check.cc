@@ -51,7 +51,7 @@ void SwitchCheck::forget() {
 
 void SwitchCheck::ask(const std::string& address) {
   asked_us_ = node_.clock().monotonic_us();
-  probe_.emplace(node_, address);
+  probe_.emplace(node_, kSwitchProbeSlot, address);
 }
 
 bool SwitchCheck::finish_probe() {
@@ -80,18 +80,20 @@ std::string SwitchCheck::clock_obstacle() const {
          "correct the clock that is wrong";
 }
 
-std::string SwitchCheck::obstacle() const {
-  if (sentinels() > 0) {
-    std::string addresses;
-    for (const auto& [address, when] : heard_us_) {
-      addresses += base::concat(addresses.empty() ? " (" : " ", address);
-    }
-    return base::concat(
-        "Sentinels watch the source, and would promote a second master: send "
-        "SENTINEL REMOVE ",
-        master_name_.empty() ? "<name>" : master_name_, " to each of them", addresses,
-        addresses.empty() ? "" : ")", ", and wait for source_sentinels:0 in INFO replication");
+std::string SwitchCheck::sentinel_obstacle() const {
+  if (sentinels() == 0) return {};
+  std::string addresses;
+  for (const auto& [address, when] : heard_us_) {
+    addresses += base::concat(addresses.empty() ? " (" : " ", address);
   }
+  return base::concat(
+      "Sentinels watch the source, and would promote a second master: send SENTINEL REMOVE ",
+      master_name_.empty() ? "<name>" : master_name_, " to each of them", addresses,
+      addresses.empty() ? "" : ")", ", and wait for source_sentinels:0 in INFO replication");
+}
+
+std::string SwitchCheck::obstacle() const {
+  if (sentinels() > 0) return sentinel_obstacle();
   if (!answers_.sentinels.has_value() && listened_us_ < kOneHelloUs) {
     return "it is not known yet whether Sentinels watch the source: wait 3 s";
   }

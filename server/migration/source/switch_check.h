@@ -36,7 +36,8 @@ class SwitchCheck {
   [[nodiscard]] std::optional<int64_t> clock_ahead_ms() const;
   // Why the source must not become this cluster's replica now, and what to do; empty: it may.
   [[nodiscard]] std::string obstacle() const;
-  // Only the part that concerns the clock.
+  // Its parts that concern known Sentinels, and the clock.
+  [[nodiscard]] std::string sentinel_obstacle() const;
   [[nodiscard]] std::string clock_obstacle() const;
 
  private:

@@ -1,6 +1,7 @@
 #include "server/migration/source/visiting_sentinels.h"
 
 #include <tuple>
+#include <utility>
 
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/core/cluster_of.h"
@@ -24,8 +25,15 @@ bool VisitingSentinels::is_recent(const Order& order) const {
 }
 
 void VisitingSentinels::want(const std::string& address) {
+  if (refused_.has_value() && refused_->address == address && is_recent(*refused_)) return;
   wanted_ = {address, node_.clock().monotonic_us()};
   passed_on_us_ = 0;
+}
+
+bool VisitingSentinels::refuse() {
+  const bool is_new = !refused_.has_value() || refused_->address != wanted_->address;
+  refused_ = std::exchange(wanted_, std::nullopt);
+  return is_new;
 }
 
 std::optional<std::string> VisitingSentinels::pursue(const std::string& present) {

@@ -33,6 +33,9 @@ class VisitingSentinels {
 
   // The cluster is to follow that server in place of its present source.
   void want(const std::string& address);
+  // The wanted address is not followed, nor wanted again while that order is recent. False: it has
+  // been refused before.
+  bool refuse();
   // Call it at each tick. Returns the wanted address if this node leads, and else passes it on to
   // the leader. `present`: the source's address; empty: the cluster follows none.
   [[nodiscard]] std::optional<std::string> pursue(const std::string& present);
@@ -40,7 +43,7 @@ class VisitingSentinels {
  private:
   Node& node_;
   std::map<uint64_t, Order> orders_;  // by session
-  std::optional<Order> wanted_;
+  std::optional<Order> wanted_, refused_;
   int64_t passed_on_us_ = 0;  // monotonic
   bool visited_ = false;
 };
