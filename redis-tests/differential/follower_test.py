@@ -60,6 +60,13 @@ def as_master(reply: Reply) -> Reply:
 
 
 class FollowerPlayer(Player):
+    def close(self) -> None:
+        """A script that fails may leave a password set. The next player could not remove it, and
+        both servers would answer NOAUTH to all later tests, which most of them would pass."""
+        for side in self.sides:
+            side.control.command("CONFIG", "SET", "requirepass", side.endpoint.password or "")
+        super().close()
+
     def _same(self, step: Step, reference: List[Reply], subject: List[Reply]) -> bool:
         return reference == subject or super()._same(step, reference, [*map(as_master, subject)])
 
