@@ -87,7 +87,8 @@ def matching(reference: Reply, subject: Reply, argument: str) -> bool:
 
 
 def _map_except(reference: Reply, subject: Reply, ignored: Sequence[bytes]) -> bool:
-    if not same_type(reference, subject) or len(reference.children()) != len(subject.children()):
+    size = len(reference.children())
+    if not same_type(reference, subject) or not size or size != len(subject.children()):
         return reference == subject
     keys = [reply.body for reply in reference.body[::2]]
     if keys != [reply.body for reply in subject.body[::2]]:
@@ -218,7 +219,7 @@ def stream_info(reference: Reply, subject: Reply, _argument: str = "") -> bool:
     if reference.kind != subject.kind or list(first) != [n for n in second if n not in later]:
         return False
     special = {b"groups": stream_info, b"consumers": stream_info, b"pending": pending}
-    special |= {b"idle": _near_in_time, b"seen-time": _near_in_time}
+    special |= dict.fromkeys((b"idle", b"seen-time", b"inactive", b"active-time"), _near_in_time)
     for seen, active in (b"idle", b"inactive"), (b"seen-time", b"active-time"):
         if active in later and active in second:
             special[seen] = partial(
