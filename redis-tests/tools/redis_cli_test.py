@@ -18,6 +18,8 @@ from harness.servers import Endpoint
 from tools.program import environment, run_program, server_words, show
 
 PIPE_COMMANDS = 20_000
+# redis-cli 7.0 puts single quotes around the quoted name, 8.0 does not.
+BIGGEST = """found ('"the-biggest"'|"the-biggest")"""
 SCAN_KEYS = 3_000
 
 
@@ -123,7 +125,7 @@ class RedisCli:
         self.cli("setrange", "the-biggest", "9999", "x")
         result = self.cli("--bigkeys")
         text = result.stdout.decode()
-        good = "Sampled 201 keys" in text and '"the-biggest"\' has 10000 bytes' in text
+        good = "Sampled 201 keys" in text and re.search(f"{BIGGEST} has 10000 bytes", text)
         return None if good else show(result)
 
     def memory_keys(self) -> Optional[str]:
@@ -131,7 +133,7 @@ class RedisCli:
         self.cli("setrange", "the-biggest", "9999", "x")
         result = self.cli("--memkeys")
         text = result.stdout.decode()
-        good = "Sampled 51 keys" in text and re.search(r"\"the-biggest\"' has \d{5,} bytes", text)
+        good = "Sampled 51 keys" in text and re.search(rf"{BIGGEST} has \d{{5,}} bytes", text)
         return None if good else show(result)
 
     def stat(self) -> Optional[str]:
