@@ -3,12 +3,14 @@
 Each goes from redis-server to the subject and back, and has to be the same at each stop.
 """
 
+from pathlib import Path
 from typing import Callable, Dict, List, Optional
 
 from differential.contents import contents, difference
 from harness.connection import Connection
 from harness.player import Player
 from harness.report import Report
+from redis_8_differences import is_redis_8_0
 
 KEY = "value"
 
@@ -62,10 +64,15 @@ STREAMS = {
     "stream-of-many-fields": [f"XADD {KEY} * " + "f v " * 33_000],
 }
 NAMES = [*VALUES, *STREAMS]
+# What DUMP of redis-server 7.0 answers for "stream-set-back". Redis 8.0 can restore it.
+SET_BACK_DUMP = Path(__file__).with_name("saved") / "stream-set-back.dump"
 
 
 def create(connection: Connection, name: str) -> None:
-    for words in [VALUES[name]] if name in VALUES else map(str.split, STREAMS[name]):
+    commands = [VALUES[name]] if name in VALUES else map(str.split, STREAMS[name])
+    if name == "stream-set-back" and is_redis_8_0(connection):
+        commands = [["RESTORE", KEY, 0, SET_BACK_DUMP.read_bytes()]]
+    for words in commands:
         reply = connection.command(*words)
         assert not reply.is_error, reply.show()
 

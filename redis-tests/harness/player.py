@@ -11,6 +11,7 @@ from harness.connection import REPLY_TIMEOUT_S, Connection
 from harness.resp import CLOSED, TIMEOUT, Reply, encode_command, garbage, quote
 from harness.servers import Endpoint
 from harness.step import Step, substitute
+from redis_8_differences import command_for_8_0, is_redis_8_0, reply_of_7_0
 
 SUBSCRIPTION_COMMANDS = (b"subscribe", b"psubscribe", b"unsubscribe", b"punsubscribe")
 UNTIL_TIMEOUT_S = 15.0
@@ -123,6 +124,10 @@ class Player:
     def __init__(self, reference: Endpoint, subject: Endpoint) -> None:
         self.reference = Side(reference, reference.connect())
         self.subject = Side(subject, subject.connect())
+        # Two servers of version 8.0, as in the harness's own tests, need no translation.
+        self._translates = is_redis_8_0(self.reference.control) and not is_redis_8_0(
+            self.subject.control
+        )
         self._queued: Dict[str, List[Step]] = {}
         self._executed: Dict[str, List[Step]] = {}
         self._now_ms = 0
@@ -177,16 +182,28 @@ class Player:
                 data = data[size:]
             for index, step in enumerate(batch, start + 1):
                 replies = [self._read(side, step, 1) for side in self.sides]
+                if self._translates:
+                    replies[0] = [self._as_7_0(step, reply) for reply in replies[0]]
                 if not self._same(step, *replies):
                     return [Mismatch(index, step, *replies)]
         return []
 
     def play(self, index: int, step: Step) -> Optional[Mismatch]:
         reference, subject = getattr(self, f"_play_{step.verb}")(step)
+        if self._translates:
+            reference = [self._as_7_0(step, reply) for reply in reference]
         is_wrong_script = any(reply.kind in (TIMEOUT.kind, b"garbage") for reply in reference)
         if not is_wrong_script and self._same(step, reference, subject):
             return None
         return Mismatch(index, step, reference, subject)
+
+    def _as_7_0(self, step: Step, reply: Reply) -> Reply:
+        queued = self._executed.get(step.connection)
+        is_exec = step.args and step.args[0].lower() == b"exec"
+        if is_exec and queued and len(queued) == len(reply.children()):
+            commands = (each.args for each in queued)
+            return Reply(reply.kind, tuple(map(reply_of_7_0, commands, reply.children())))
+        return reply_of_7_0(step.args, reply)
 
     def _same(self, step: Step, reference: List[Reply], subject: List[Reply]) -> bool:
         if reference == subject:
@@ -205,11 +222,18 @@ class Player:
 
     def _play_command(self, step: Step):
         for side in self.sides:
-            side.connection(step.connection).send(*self._filled(side, step))
+            words = self._filled(side, step)
+            if self._translates and side is self.reference:
+                words = command_for_8_0(words)
+            side.connection(step.connection).send(*words)
         multi = self._queued.get(step.connection) is not None
         if step.args and step.args[0].lower() in SUBSCRIPTION_COMMANDS and not multi:
             return self._read_to_barrier(step)
         results = tuple(self._read(side, step, 1) for side in self.sides)
+        if self._translates and step.args and step.args[0].lower() == b"publish":
+            # A client's message to itself follows the reply in 8.0, and precedes it in 7.0.
+            publisher = self.reference.connection(step.connection)
+            results[0][:0] = [publisher.read() for _ in results[1][len(results[0]) :]]
         self._follow_transaction(step, results[0])
         return results
 

@@ -16,6 +16,7 @@ from harness.report import Report
 from harness.resp import Parser, ProtocolViolation, Reply, quote
 from harness.servers import Endpoint, StartedServer, start_reference
 from harness.step import parse_step, split_words
+from redis_8_differences import command_for_8_0, reply_of_7_0
 
 RUN = Path(__file__).parent.parent / "run"
 
@@ -100,6 +101,18 @@ def normalisers_still_compare() -> None:
     expect(allowed([b"get", b"k"], bulk, Reply(b"$", b"y")) is None, "GET may not differ")
 
 
+def redis_8_is_translated_narrowly() -> None:
+    def array(*children: Reply) -> Reply:
+        return Reply(b"*", children)
+
+    short, long = Reply(b"$", b"85.05112878"), Reply(b"$", b"85.0511287799999991")
+    found = reply_of_7_0([b"GEOSEARCH"], array(array(short, short, array(short, short))))
+    expect(found == array(array(short, short, array(long, long))), "only coordinates change")
+    expect(reply_of_7_0([b"MGET", b"k"], array(short)) == array(short), "MGET does not change")
+    for line in (b"BITCOUNT k 1 2", b"ZRANGEBYSCORE k -1 1 LIMIT 0 -1", b"LPUSH k a b LIMIT -1 1"):
+        expect(command_for_8_0(line.split()) == line.split(), f"{line!r} does not change")
+
+
 def minimiser_finds_the_pair() -> None:
     shorter = minimise(list(range(200)), lambda items: 17 in items and 151 in items, 10)
     expect(shorter == [17, 151], f"{shorter}")
@@ -120,6 +133,7 @@ UNIT_TESTS: Dict[str, Callable[[], None]] = {
     "parser-refuses-garbage": parser_refuses_garbage,
     "every-byte-counts": every_byte_counts,
     "normalisers-still-compare": normalisers_still_compare,
+    "redis-8-is-translated-narrowly": redis_8_is_translated_narrowly,
     "minimiser-finds-the-pair": minimiser_finds_the_pair,
     "scripts-are-read": scripts_are_read,
 }
