@@ -51,7 +51,9 @@ class Benchmark:
         """Without -t. The program ends at the first error reply."""
         result = self._run("-n", str(self._requests))
         rows = result.stdout.splitlines()[1:]
-        complete = result.returncode == 0 and not result.stderr and len(rows) == DEFAULT_LIST_ROWS
+        version = run_program(self._endpoint, ["redis-benchmark", "--version"]).stdout
+        expected = DEFAULT_LIST_ROWS + version.startswith(b"redis-benchmark 8.0.")  # it adds XADD
+        complete = result.returncode == 0 and not result.stderr and len(rows) == expected
         return None if complete else show(result)
 
     def pipelined(self) -> Optional[str]:
