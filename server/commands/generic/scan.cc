@@ -1,6 +1,5 @@
 // Commands that go through a database. Keys that have expired are not shown, and are deleted on the
 // way as by any command that meets them.
-#include <climits>
 #include <string>
 #include <vector>
 
@@ -73,19 +72,18 @@ void scan_command(CommandContext& context) {
 void randomkey_command(CommandContext& context) {
   Node& node = context.node;
   const int database = context.session.database;
-  // At a follower, while the disk is full, and outside their home region expired keys are not
-  // deleted. There may be no others, so limit the tries.
-  const bool deletes = node.log().leading() && !node.log().disk_full() &&
-                       !context.keys.regions().hides_due(database);
-  int tries_left = deletes ? INT_MAX : kMaxTriesWhereTheyStay;
-  while (tries_left-- > 0) {
+  // An expired key may stay: at a follower, on a full disk, outside its home region, or under an
+  // unconfirmed clock. There may be no others, so limit those tries.
+  for (int stayed = 0; stayed < kMaxTriesWhereTheyStay;) {
     const Entry* entry = node.keyspace().random_entry(database, node.host().random());
     if (entry == nullptr) break;
     if (!node.keys().expiry().gone(*entry)) {
       context.reply.bulk(entry->key());
       return;
     }
-    delete_expired(context, {std::string(entry->key())});
+    const std::string key(entry->key());
+    delete_expired(context, {key});
+    if (node.keyspace().find(database, key) != nullptr) ++stayed;
   }
   context.reply.null();
 }
