@@ -161,6 +161,7 @@ bool OwnWrites::changed_in_part(uint8_t database, std::string_view key,
 }
 
 bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) {
+  if (stamp <= dropped_until_) return false;  // the write that has overwritten it may be forgotten
   enter_waiting();
   const uint64_t hash = hash_of(database, key);
   auto& stamps = shard_of(hash).stamps;
@@ -173,7 +174,9 @@ bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) 
 }
 
 bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
-  while (!waiting_.empty() && waiting_.front().stamp <= horizon) waiting_.pop_front();
+  for (; !waiting_.empty() && waiting_.front().stamp <= horizon; waiting_.pop_front()) {
+    dropped_until_ = std::max(dropped_until_, waiting_.front().stamp);
+  }
   if (entries_ == 0) return false;
   const bool too_many = memory_bytes() > max_bytes;
   Shard& shard = shards_[next_shard_++ % kShards];

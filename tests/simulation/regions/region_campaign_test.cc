@@ -44,9 +44,11 @@ TEST(RegionSeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(run_region_seeds(1, 8).operations, 1000u);
 }
 
-// A removed node on a full disk kept links over which it sent nothing.
 TEST(RegionSeedTest, SeedsThatFailedOncePass) {
+  // A removed node on a full disk kept links over which it sent nothing.
   EXPECT_GT(run_region_seeds(64260, 1).operations, 0u);
+  // A rebuild listed a change as refused that its own region had overwritten.
+  EXPECT_GT(run_region_seeds(65559, 1).operations, 0u);
 }
 
 }  // namespace
