@@ -2,7 +2,8 @@
 
 #include <nettle/sha2.h>
 
-#include <algorithm>
+#include <charconv>
+#include <cstdint>
 
 #include "absl/strings/escaping.h"
 #include "base/long_work.h"
@@ -36,7 +37,11 @@ std::optional<PasswordHash> password_of_hex(std::string_view hex) {
       hex.find_first_not_of("0123456789abcdef") != std::string_view::npos) {
     return std::nullopt;
   }
-  std::ranges::copy(absl::HexStringToBytes({hex.data(), hex.size()}), hash.begin());
+  for (size_t i = 0; i < hash.size(); ++i) {
+    uint8_t byte = 0;
+    std::from_chars(&hex[2 * i], &hex[2 * i] + 2, byte, 16);
+    hash[i] = static_cast<char>(byte);
+  }
   return hash;
 }
 
