@@ -23,6 +23,8 @@ foreach(script IN ITEMS bench redis-suite)
   list(APPEND tests tidy.${script}_starts)
 endforeach()
 set_tests_properties(${tests} PROPERTIES LABELS tidy TIMEOUT 300)
+# Each version of clang-format writes some lines differently. Like the linters, it is Debian 12's.
+set_tests_properties(tidy.formatting PROPERTIES LABELS lint)
 
 foreach(linter IN ITEMS clang-tidy shellcheck flake8 mypy)
   add_test(NAME lint.${linter} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py

@@ -2,7 +2,8 @@
 require "sidekiq"
 require_relative "steps"
 
-Redis.silence_deprecations = true
+SIDEKIQ_6 = Sidekiq::VERSION.start_with?("6.")
+Redis.silence_deprecations = true if SIDEKIQ_6
 # Sending again after a lost connection would enqueue the job twice.
 retries = Steps::OWN_NODES_DIE ? { reconnect_attempts: 0 } : {}
 patient = { network_timeout: 30 } # elections are slow in the tests
@@ -10,8 +11,8 @@ Sidekiq.configure_client { |config| config.redis = { url: Steps::URLS[0], **pati
 Sidekiq.configure_server do |config|
   config.redis = { url: Steps::URLS[1], **patient }
   config.logger.level = Logger::WARN
-  config.options[:poll_interval_average] = 0.2
-  config.error_handlers << ->(error, _context) { Steps.note("error", error.inspect) }
+  (SIDEKIQ_6 ? config.options : config)[:poll_interval_average] = 0.2
+  config.error_handlers << ->(error, _context, _config = nil) { Steps.note("error", error.inspect) }
 end
 
 class Count
