@@ -48,6 +48,26 @@ TEST(RegionCacheTest, ConflictsAndRequestIdsDoNotCountTowardsMaxmemory) {
   EXPECT_EQ(story.figures(kA).conflicts, 6u);
 }
 
+TEST(RegionCacheTest, ALongListOfConflictsRefusesNoWrite) {
+  constexpr int kKeys = 20, kRounds = 8;
+  RegionScenario story({1, 1});
+  story.form();
+  const auto write_all = [&](size_t site, char letter) {
+    for (int key = 0; key < kKeys; ++key) {
+      ASSERT_EQ(story.ask(site, base::concat("SET ", key, " ", std::string(200, letter))), "OK");
+    }
+  };
+  write_all(kA, '-');
+  configure_cache(story, base::concat("maxmemory ", cache_bytes(story) + 10'000));
+  for (int round = 0; round < kRounds; ++round) {
+    story.isolate(kB);
+    ASSERT_NO_FATAL_FAILURE(write_all(kA, static_cast<char>('a' + round)));
+    ASSERT_NO_FATAL_FAILURE(write_all(kB, static_cast<char>('A' + round)));
+    story.expect_agreement();
+  }
+  EXPECT_EQ(story.figures(kA).conflicts, uint64_t{kKeys} * kRounds);
+}
+
 class RegionCachePolicyTest : public testing::TestWithParam<const char*> {};
 
 TEST_P(RegionCachePolicyTest, KeysStayThatAreReadOnlyAtAFollowerBehindAnotherRegion) {
