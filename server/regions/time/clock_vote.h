@@ -25,6 +25,8 @@ class ClockVote {
   // `agreed_us`: its confirmed time at that moment; 0: none.
   void hear(storage::RegionId region, int64_t asked_us, int64_t answered_us, int64_t own_us,
             int64_t agreed_us);
+  // A removed region has no vote: its machine may be back under a new id, with the same clock.
+  void forget(storage::RegionId region) { readings_.erase(region); }
   // No path leads to these regions. They count as votes against every majority, so that the smaller
   // side of a cut cannot move the time.
   void set_absent(std::vector<storage::RegionId> regions) { absent_ = std::move(regions); }

@@ -37,6 +37,9 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
     node_.keys().changes().regions().doubt = {};
     return log.set_time_offsets({});
   }
+  for (const storage::Region& each : table->regions) {
+    if (each.removed) vote_.forget(each.id);
+  }
   const int64_t monotonic_us = node_.clock().monotonic_us();
   const std::string_view bytes = system_string(node_.keyspace(), storage::kRegionTimeKey);
   const bool is_news = bytes != stored_;
