@@ -399,7 +399,12 @@ void Wal::note_segment(const WriteJob& job) {
       segments_.push_back(
           {empty.number, begun.first_lsn, begun.last_hlc, empty.end, empty.file_bytes});
     }
-    segments_.push_back(begun);
+    // The job's second segment may have found no room to begin.
+    if (!job.left_empty_.has_value() || job.left_empty_->number != begun.number) {
+      CHECK(segments_.empty() || segments_.back().number < begun.number)
+          << "a segment that is listed twice would be retired while it is in use";
+      segments_.push_back(begun);
+    }
   }
   if (writer_.open()) {
     segments_.back().end = writer_.end();

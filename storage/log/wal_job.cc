@@ -1,7 +1,6 @@
 #include "storage/log/wal_job.h"
 
 #include <array>
-#include <utility>
 
 #include "storage/log/segment.h"
 
@@ -31,8 +30,9 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
   if (begin_segment_) {
     const Empty before{writer_->segment(), writer_->end(), writer_->file_bytes()};
     absl::Status status = writer_->begin_segment(before_, spare, restart_ && !began_segment_);
+    if (began_segment_) left_empty_ = before;
     if (!status.ok()) return status;
-    if (std::exchange(began_segment_, true)) left_empty_ = before;
+    began_segment_ = true;
   }
   const bool all_synced = sync_ || records_.empty();
   if (absl::Status status = writer_->mark_segment(all_synced); !status.ok()) return status;

@@ -136,7 +136,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
 }
 
 absl::Status WalWriter::write_start(const LogState& state) {
-  segment_ = options_.next_segment;
+  const uint64_t last_begun = std::exchange(segment_, options_.next_segment);
   end_ = 0;
   synced_ = written_back_ = 0;
   std::array<char, frame_bytes(kSegmentStartBytes)> frame{};
@@ -169,6 +169,7 @@ absl::Status WalWriter::write_start(const LogState& state) {
   if (!status.ok()) {
     // Without its start nothing in the file counts: the next try writes it again.
     close_file();
+    segment_ = last_begun;
     return status;
   }
   synced_last_ = required_ = state.last;

@@ -49,6 +49,10 @@ TEST(RegionSeedTest, SeedsThatFailedOncePass) {
   EXPECT_GT(run_region_seeds(64260, 1).operations, 0u);
   // A rebuild listed a change as refused that its own region had overwritten.
   EXPECT_GT(run_region_seeds(65559, 1).operations, 0u);
+  // The clocks of removed regions had votes, so one machine that was replaced twice had three.
+  EXPECT_GT(run_region_seeds(66488, 1).operations, 0u);
+  // After a full disk the log retired the segment that it was writing.
+  EXPECT_GT(run_region_seeds(66307, 1).operations, 0u);
 }
 
 }  // namespace

@@ -120,6 +120,30 @@ TEST_F(WalFullDiskTest, ARecordThatFitsNowhereGivesNoBlocksAway) {
   EXPECT_EQ(log_->recovered().payloads.back(), "small");
 }
 
+// The record begins a segment and finds no room there, and then the start of the spare finds none.
+TEST_F(WalFullDiskTest, TheSegmentInUseOutlastsARetirementWhicheverWriteHasFoundNoRoom) {
+  ASSERT_EQ(start(), absl::OkStatus());
+  for (int good_writes = 0; good_writes < 6; ++good_writes) {
+    SCOPED_TRACE(good_writes);
+    make_spares();
+    int writes = 0;
+    disk_.set_fault([&](DiskOperation operation, const std::string& /*path*/) {
+      const bool fails = operation == DiskOperation::kWrite && writes++ >= good_writes;
+      return fails ? absl::ResourceExhaustedError("no room") : absl::OkStatus();
+    });
+    const absl::Status status = write(std::string(kSmallSegmentBytes - 1024, 'x'));
+    ASSERT_TRUE(status.ok() || absl::IsResourceExhausted(status)) << status;
+    disk_.set_fault(nullptr);
+    ASSERT_TRUE(write("in the snapshot").ok());
+    cut_ = wal().last();
+    cut_hlc_ = log_->hlc_of(cut_.lsn);
+    ASSERT_TRUE(write("acknowledged").ok());
+    ASSERT_TRUE(log_->retire_before(cut_.lsn.next()).ok());
+    ASSERT_EQ(start(), absl::OkStatus());
+    EXPECT_THAT(log_->recovered().payloads, Contains("acknowledged"));
+  }
+}
+
 TEST_F(WalFullDiskTest, AStartUsesASpare) {
   ASSERT_EQ(start(), absl::OkStatus());
   make_spares();
