@@ -157,7 +157,10 @@ def replace_primary(regions: Regions) -> None:
             assert str(refusal).startswith("LOADING"), refusal
     wait_for(lambda: second.ask("SET", "replaced", "yes"), "the others take a write")
     second.ask("REGION", "REMOVE", regions.all[0].name)
-    first.ask("CONFIG", "SET", "region-join", f"127.0.0.1:{second.port}")
+    others = {region.name: region.nodes[0] for region in regions.all[1:]}
+    wait_for(lambda: second.info()["region_primary"] in others, "another region is the primary")
+    primary = others[second.info()["region_primary"]]
+    first.ask("CONFIG", "SET", "region-join", f"127.0.0.1:{primary.port}")
     regions.all[0].wait_until_member()
     say(f"{first.name} was wiped, and has joined anew")
 
