@@ -83,6 +83,12 @@ class Sentinels(SourceTest):
                  "the Sentinel knows the replicas")
         return sentinel
 
+    def start_writer(self, servers):
+        writer = Writer("list", servers)
+        self.addCleanup(writer.ended.set)
+        writer.start()
+        return writer
+
     def test_the_switch_is_refused_until_the_sentinels_are_told_and_then_loses_nothing(self):
         source, replica = self.peer(), self.peer()
         cluster = self.cluster(3, "--sentinel-name", "app")
@@ -90,9 +96,7 @@ class Sentinels(SourceTest):
         self.follow(replica, source)
         self.follow(leader, source)
         sentinel = self.sentinel(source, 2)
-        writer = Writer("list", [source, replica, *cluster.nodes])
-        self.addCleanup(writer.ended.set)
-        writer.start()
+        writer = self.start_writer([source, replica, *cluster.nodes])
         self.check_switch_is_refused(source, leader, "Sentinels watch the source")
         wait_for(lambda: f"SENTINEL REMOVE app to each of them (127.0.0.1:{sentinel.port})"
                  in replication(leader).get("source_switch_obstacle", ""), "it names the step")
@@ -123,9 +127,7 @@ class Sentinels(SourceTest):
         self.follow(heir, source)
         self.follow(leader, source)
         sentinel = self.sentinel(source, 2)
-        writer = Writer("list", [source, heir, *cluster.nodes])
-        self.addCleanup(writer.ended.set)
-        writer.start()
+        writer = self.start_writer([source, heir, *cluster.nodes])
         writer.wait_for_more()
         sentinel.ask("SENTINEL", "FAILOVER", "app")
         for server in (source, leader):

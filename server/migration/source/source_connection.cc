@@ -32,14 +32,14 @@ SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int6
 
 }  // namespace
 
-SourceConnection::SourceConnection(Node& node, const std::string& address, SourcePosition place,
-                                   bool takes_new_copy)
+SourceConnection::SourceConnection(Node& node, const std::string& address, SourcePosition position,
+                                   bool allows_new_copy)
     : node_(node),
       dialler_(node.host().migration_dialler()),
-      place_(std::move(place)),
-      takes_new_copy_(takes_new_copy),
-      wire_(greeting_for_source(node, place_.id, place_.offset)),
-      takes_copy_(place_.id == "?"),
+      position_(std::move(position)),
+      allows_new_copy_(allows_new_copy),
+      wire_(greeting_for_source(node, position_.id, position_.offset)),
+      takes_copy_(position_.id == "?"),
       heard_us_(node.clock().patience_us()) {
   dialler_.dial(kSourceSlot, address);
 }
@@ -107,7 +107,7 @@ void SourceConnection::judge_history() {
   const auto stop = [this](std::string_view why) {
     fail(base::concat("it cannot give a partial resync: ", why, kHowToStartOver), kFinal);
   };
-  switch (judge_source_history(wire_.info(), place_, own_feed_prefix(node_))) {
+  switch (judge_source_history(wire_.info(), position_, own_feed_prefix(node_))) {
     case SourceHistory::kAsk:
       return;
     case SourceHistory::kFailingOver:
@@ -129,16 +129,16 @@ void SourceConnection::judge_history() {
             "set source-accept-loss yes on every node, and repeat REPLICAOF",
             kFinal);
       }
-      if (takes_new_copy_) {
+      if (allows_new_copy_) {
         node_.host().log(
             LogLevel::kWarning,
             base::concat("the new source lacks writes that this cluster has, up to offset ",
-                         place_.last_write_offset,
+                         position_.last_write_offset,
                          ": its copy replaces them, as source-accept-loss allows"));
       }
       [[fallthrough]];
     case SourceHistory::kPromoted:
-      takes_copy_ = takes_new_copy_;
+      takes_copy_ = allows_new_copy_;
       if (takes_copy_) return;
       return fail("it has to give a new copy", kFinal);  // only for this link: the next takes it
     case SourceHistory::kBacklogGone:
@@ -148,8 +148,8 @@ void SourceConnection::judge_history() {
 
 // Checks the reply to PSYNC, as INFO may have been inconclusive.
 void SourceConnection::judge_answer() {
-  if (place_.id == "?") return;
-  if (is_own_feed_id(node_, wire_.id()) && !is_own_feed_id(node_, place_.id)) {
+  if (position_.id == "?") return;
+  if (is_own_feed_id(node_, wire_.id()) && !is_own_feed_id(node_, position_.id)) {
     fail(std::string(kIsOurReplica), SourceFailure::Kind::kFinal);
   } else if (wire_.copies() && !takes_copy_) {
     fail(base::concat("it refuses a partial resync: it has restarted, or its repl-backlog-size is "

@@ -29,10 +29,10 @@ struct SourceFailure {
 
 class SourceConnection {
  public:
-  // Dials, and asks for what follows `place`, or for a first copy. `takes_new_copy`: a server
+  // Dials, and asks for what follows `position`, or for a first copy. `allows_new_copy`: a server
   // that has replaced the source may give a new copy.
-  SourceConnection(Node& node, const std::string& address, SourcePosition place,
-                   bool takes_new_copy);
+  SourceConnection(Node& node, const std::string& address, SourcePosition position,
+                   bool allows_new_copy);
   SourceConnection(const SourceConnection&) = delete;
   SourceConnection& operator=(const SourceConnection&) = delete;
   ~SourceConnection();
@@ -68,8 +68,8 @@ class SourceConnection {
 
   Node& node_;
   Dialler& dialler_;
-  const SourcePosition place_;
-  const bool takes_new_copy_;
+  const SourcePosition position_;
+  const bool allows_new_copy_;
   SourceWire wire_;
   Socket socket_ = Socket::kDialling;
   bool takes_copy_;

@@ -16,12 +16,15 @@ std::string_view field_of_info(std::string_view info, std::string_view name) {
   return rest.substr(0, rest.find_first_of("\r\n"));
 }
 
+// Another kvorum shows the ids and positions of its log, and not those of its replicas.
+bool is_kvorum(std::string_view info) { return !field_of_info(info, "commit_lsn").empty(); }
+
 }  // namespace
 
-SourceHistory judge_source_history(std::string_view info, const SourcePosition& place,
+SourceHistory judge_source_history(std::string_view info, const SourcePosition& position,
                                    std::string_view own_prefix) {
   using enum SourceHistory;
-  const auto& [id, offset, last_write_offset, redirected, descendant] = place;
+  const auto& [id, offset, last_write_offset, redirected, descendant] = position;
   const auto field = [info](std::string_view name) { return field_of_info(info, name); };
   const auto number = [&](std::string_view name) {
     return base::parse_integer<int64_t>(field(name));
@@ -29,9 +32,7 @@ SourceHistory judge_source_history(std::string_view info, const SourcePosition& 
   const std::optional<int64_t> end = number("master_repl_offset"),
                                second_begins = number("second_repl_offset"),
                                backlog_begins = number("repl_backlog_first_byte_offset");
-  // Another kvorum shows the positions of its log there, and not those of its replicas.
-  const bool is_kvorum = number("commit_lsn").has_value();
-  if (!end || !second_begins || !backlog_begins || is_kvorum || field("loading") == "1")
+  if (!end || !second_begins || !backlog_begins || is_kvorum(info) || field("loading") == "1")
     return kAsk;
   if (field("master_failover_state") == "failover-in-progress") return kFailingOver;
   const bool is_replica = field("role") == "slave";
@@ -42,7 +43,8 @@ SourceHistory judge_source_history(std::string_view info, const SourcePosition& 
   }
   if (is_replica && field("master_link_status") != "up") return kAsk;  // its history may change
   const SourceHistory lacks_writes = redirected ? kPromotedLacksWrites : kLacksWrites;
-  if (!same && !inherited) return shares_history(info, place) == true ? lacks_writes : kUnrelated;
+  if (!same && !inherited)
+    return shares_history(info, position) == true ? lacks_writes : kUnrelated;
   if (same && offset > *end) return is_replica ? kCatchesUp : kLacksWrites;
   if (!same && offset >= *second_begins)
     return last_write_offset < *second_begins ? kPromoted : lacks_writes;
@@ -51,18 +53,17 @@ SourceHistory judge_source_history(std::string_view info, const SourcePosition& 
 }
 
 std::string_view replication_id_in(std::string_view info) {
-  const bool is_kvorum = !field_of_info(info, "commit_lsn").empty();
-  return is_kvorum ? std::string_view() : field_of_info(info, "master_replid");
+  return is_kvorum(info) ? std::string_view() : field_of_info(info, "master_replid");
 }
 
-std::optional<bool> shares_history(std::string_view info, const SourcePosition& place) {
+std::optional<bool> shares_history(std::string_view info, const SourcePosition& position) {
   const std::string_view own = replication_id_in(info);
   if (own.empty()) return std::nullopt;
   const auto has = [&](std::string_view id) {
     return !id.empty() && (own == id || field_of_info(info, "master_replid2") == id);
   };
-  if (has(place.id) || has(place.descendant)) return true;
-  return place.id == "?" ? std::nullopt : std::optional(false);
+  if (has(position.id) || has(position.descendant)) return true;
+  return position.id == "?" ? std::nullopt : std::optional(false);
 }
 
 }  // namespace kvorum::server

@@ -27,19 +27,20 @@ struct SourcePosition {
   std::string id;  // "?": it has no copy yet
   int64_t offset = 0;
   int64_t last_write_offset = 0;  // after this offset only PINGs and messages have come
-  // A server that has restarted from an old dump looks like a promoted replica, but for its
-  // address.
+  // The source's address has changed. Only that tells a promoted replica from a source that has
+  // restarted from an old dump.
   bool redirected = false;
   std::string descendant = {};  // the id of a server that is known to descend from the source
 };
 
 // `own_prefix`: how the ids that this cluster gives to replicas begin.
-[[nodiscard]] SourceHistory judge_source_history(std::string_view info, const SourcePosition& place,
+[[nodiscard]] SourceHistory judge_source_history(std::string_view info,
+                                                 const SourcePosition& position,
                                                  std::string_view own_prefix);
 // Whether the server has, or has had, the source's id or its descendant's. nullopt: it cannot be
 // told.
 [[nodiscard]] std::optional<bool> shares_history(std::string_view info,
-                                                 const SourcePosition& place);
+                                                 const SourcePosition& position);
 // Empty: INFO does not tell.
 [[nodiscard]] std::string_view replication_id_in(std::string_view info);
 

@@ -33,7 +33,7 @@ SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, Sw
   connection_.emplace(node, state_.address,
                       SourcePosition{state_.id, state_.offset, state_.last_write_offset,
                                      state_.redirected, std::move(descendant)},
-                      /*takes_new_copy=*/true);
+                      /*allows_new_copy=*/true);
 }
 
 bool SourceLink::is_current() const {
@@ -176,7 +176,7 @@ void SourceLink::tick() {
   if (redial_us_.has_value() && node_.clock().patience_us() >= *redial_us_ && !is_full()) {
     connection_.emplace(node_, state_.address,
                         SourcePosition{id_, received_offset(), received_offset()},
-                        /*takes_new_copy=*/false);
+                        /*allows_new_copy=*/false);
   }
 }
 

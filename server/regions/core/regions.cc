@@ -374,7 +374,7 @@ std::string Regions::refusal_of_operator(const Session& session, const Command& 
     const bool has_own_data = has_keys_of_clients() && !has_lost_its_region();
     return has_own_data && !sets_users ? "" : refusal_without_table(session.regions);
   }
-  if (refusals_.of_all_keys().starts_with("LOADING")) return std::string(refusals_.of_all_keys());
+  if (table_->stage < RegionStage::kMember) return std::string(refusals_.of_all_keys());
   const bool unverified = leader() != nullptr && leader_->links().directory_unverified();
   return sets_users && unverified ? std::string(kDirectoryUnverified) : "";
 }

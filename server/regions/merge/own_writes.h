@@ -73,8 +73,8 @@ class OwnWrites {
 
   const storage::RegionId self_;
   const uint64_t hash_seed_;
-  storage::Hlc dropped_until_{
-      0};  // the newest write that has left `waiting_` without being entered
+  // The newest write that has left `waiting_` without entering the tables.
+  storage::Hlc dropped_until_{0};
   std::array<Shard, kShards> shards_;
   // They enter the tables only when those are needed, or after they have waited for long: many at a
   // time, so that the waits for memory overlap.
