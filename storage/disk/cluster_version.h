@@ -79,7 +79,7 @@ inline constexpr uint32_t kMigrationVersion = 12;
 // Since when the log says which server and version the source is.
 inline constexpr uint32_t kSourceServerVersion = 13;
 // Since when the log says at which offset the source has last changed data.
-inline constexpr uint32_t kSourceChangedAtVersion = 13;
+inline constexpr uint32_t kSourceFailoverVersion = 13;
 // Since when regions judge by the time that most of their clocks agree on.
 inline constexpr uint32_t kRegionTimeVersion = 13;
 // Since when regions send each other notices, and an eviction spares concurrent writes.

@@ -268,6 +268,20 @@ class Orders(SourceTest):
         self.wait_for_trouble(node, "The data here is kept")
         self.assertEqual(node.ask("DBSIZE"), 2)
 
+    def test_an_address_that_changes_and_changes_back_is_no_failover(self):
+        source, gone, node = self.peer(), self.peer(), self.node("--source-accept-loss", "yes")
+        self.follow(node, source)
+        source.ask("SET", "saved", 1)
+        wait_for(lambda: source.ask("SAVE"), "the fork of the copy has ended")
+        self.check_follows(node, source)
+        source.kill()
+        gone.kill()
+        for peer in (gone, source):
+            node.ask("REPLICAOF", "127.0.0.1", peer.port)
+        source.start()
+        self.wait_for_trouble(node, "The data here is kept")
+        self.assertEqual(node.ask("DBSIZE"), 2)
+
     def test_no_sentinel_replaces_a_source_that_has_never_answered(self):
         earlier, source, node = self.peer(), self.peer(), self.node("--masterauth", "wrong")
         node.ask("REPLICAOF", "127.0.0.1", source.port)

@@ -104,7 +104,6 @@ void Source::follow(const std::string& address) {
       "UNBLOCKED force unblock from blocking operation, instance state changed (master -> "
       "replica?)");
   SourceState state = node_.migration_status().follows_source() ? *state_ : SourceState();
-  state.redirected |= !state.address.empty() && state.address != address;
   state.address = address;
   has_logged_in_ = false;
   save_source_state(node_, state);

@@ -32,7 +32,7 @@ SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, Sw
   uncommitted_.emplace_back(node.log().last().lsn, state_.offset);
   connection_.emplace(node, state_.address,
                       SourcePosition{state_.id, state_.offset, state_.last_write_offset,
-                                     state_.redirected, std::move(descendant)},
+                                     state_.address != state_.id_address, std::move(descendant)},
                       /*allows_new_copy=*/true);
 }
 
@@ -125,7 +125,6 @@ void SourceLink::look_at_connection() {
 void SourceLink::change_address(const std::string& address) {
   CHECK(has_whole_copy());
   state_.address = address;
-  state_.redirected = true;
   lose_connection({.text = "its address has changed"});
 }
 
@@ -234,7 +233,7 @@ bool SourceLink::load_copy() {
   if (!loader_.has_value()) {
     if (!copy_->written()) return false;
     remove_copy_of_source(node_);  // what an earlier attempt, or the earlier source, has left
-    state_ = {.address = state_.address, .redirected = state_.redirected};
+    state_ = {.address = state_.address, .id_address = state_.id_address};
     save_source_state(node_, state_);
     node_.log().seal();
     uncommitted_.clear();
@@ -280,7 +279,7 @@ bool SourceLink::run_commands(TimeSlice& time) {
 
 void SourceLink::seal_with_state() {
   state_.phase = SourcePhase::kFollowing;
-  if (connection_.has_value() && connection_->streams()) state_.redirected = false;
+  if (connection_.has_value() && connection_->streams()) state_.id_address = state_.address;
   state_.id = id_;
   state_.offset = commands_->offset();
   state_.last_write_offset =

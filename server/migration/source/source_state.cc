@@ -30,7 +30,7 @@ std::optional<SourceState> parse_source_state(std::string_view text) {
       .offset = base::parse_integer<int64_t>(words[3]).value_or(0),
       .last_write_offset =
           base::parse_integer<int64_t>(words[words.size() == 8 ? 6 : 3]).value_or(0),
-      .redirected = words.size() == 8 && words[7] == "1",
+      .id_address = std::string(words[words.size() == 8 ? 7 : 1]),
       .database = base::parse_integer<uint8_t>(words[4]).value_or(0) % storage::kDatabaseCount,
       .ended_at = storage::Lsn{base::parse_integer<uint64_t>(words[5]).value_or(0)}};
 }
@@ -39,8 +39,9 @@ void save_source_state(Node& node, const SourceState& state) {
   std::string text =
       base::concat(kSourcePhaseWords[static_cast<size_t>(state.phase)], " ", state.address, " ",
                    state.id, " ", state.offset, " ", state.database, " ", state.ended_at.value());
-  if (node.cluster_status().version >= storage::kSourceChangedAtVersion) {
-    text += base::concat(" ", state.last_write_offset, state.redirected ? " 1" : " 0");
+  if (node.cluster_status().version >= storage::kSourceFailoverVersion) {
+    text += base::concat(" ", state.last_write_offset, " ",
+                         state.id_address.empty() ? state.address : state.id_address);
   }
   node.keys().changes().apply_here(
       {.database = storage::kSystemDatabase, .key = storage::kSourceKey, .value = text});

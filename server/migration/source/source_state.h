@@ -20,7 +20,7 @@ struct SourceState {
   std::string id = "?";
   int64_t offset = 0;
   int64_t last_write_offset = 0;  // after this offset only PINGs and messages have come
-  bool redirected = false;        // the address has changed, and the new one has sent nothing yet
+  std::string id_address = {};    // where that id was last heard; differs after a failover
   int database = 0;               // that its commands have selected there
   storage::Lsn ended_at{0};       // the record that has ended following
 };
