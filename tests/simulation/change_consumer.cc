@@ -113,6 +113,7 @@ void ChangeConsumer::ask() {
   if (!hurries_ && !random_.one_in(4)) words.insert(words.end(), {"COUNT", random_.pick(kCounts)});
   if (!hurries_ && random_.one_in(2)) words.insert(words.end(), {"BLOCK", random_.pick(kBlocks)});
   replaced_logs_ = world_.faults.of(Fault::kLogReplaced);
+  if (position_ == "SNAPSHOT") replaced_before_snapshot_ = replaced_logs_;
   std::string request;
   resp::append_request(request, words);
   world_.network.send(connection_, Side::kDialler, std::move(request));
@@ -153,7 +154,10 @@ void ChangeConsumer::take_changes(const resp::Reply& reply) {
     if (changes > 0) world_.faults.count(Fault::kChangesRead);
   } else {
     report(checker_.take_snapshot(reply));
-    if (end.has_value()) world_.faults.count(Fault::kChangesSnapshot);
+    if (end.has_value()) {
+      world_.faults.count(Fault::kChangesSnapshot);
+      replaced_logs_ = replaced_before_snapshot_;  // its last position is as old as its first key
+    }
   }
   position_ = next;
   promises_[node_] = {next, generation_, world_.now_us(), replaced_logs_};

@@ -66,7 +66,8 @@ class ChangeConsumer {
   };
   std::map<Endpoint, Promise> promises_;
   uint64_t replaced_logs_ = 0;  // when it last asked
-  uint64_t round_ = 0;          // a timer of an earlier one does nothing
+  uint64_t replaced_before_snapshot_ = 0;
+  uint64_t round_ = 0;  // a timer of an earlier one does nothing
   bool hurries_ = false;
 };
 
