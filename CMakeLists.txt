@@ -1,5 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvorum VERSION 0.4.0 LANGUAGES CXX)
+file(STRINGS server/engine/options/version.h version REGEX " kVersion = ")
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" version "${version}")
+project(kvorum VERSION ${version} LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

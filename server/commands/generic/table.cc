@@ -106,7 +106,7 @@ constexpr Command kCommands[] = {
      "request_policy:multi_shard response_policy:agg_sum"},
     {"wait", 3, kBlocking | kWaitsForFollowers, kNoKeys, wait_command, "generic", "3.0.0",
      "numreplicas<integer> timeout<integer>",
-     "Wait until enough replicas have this connection's writes",
+     "Wait until enough followers have this connection's writes",
      "request_policy:all_shards response_policy:agg_min", "connection"},
     {"waitaof", 4, kBlocking | kWaitsForFollowers, kNoKeys, waitaof_command, "generic", "7.2.0",
      "numlocal<integer> numreplicas<integer> timeout<integer>",

@@ -207,7 +207,7 @@ constexpr Command kCommands[] = {
      "admin dangerous"},
     container("latency", "server", "2.8.13", "What was slow, and when", kLatencySubcommands),
     {"lolwut", -1, kReadOnly | kFast, kNoKeys, lolwut_command, "server", "5.0.0",
-     "version<integer>=VERSION?", "The versions of kvorum and of the Redis that it follows"},
+     "version<integer>=VERSION?", "kvorum's release, and the Redis release that it announces"},
     container("member", "cluster", "7.0.0", "The cluster's members", kMemberSubcommands),
     container("memory", "server", "4.0.0", "What takes memory", kMemorySubcommands),
     container("module", "server", "4.0.0", "For tools that ask; there are no modules",

@@ -79,7 +79,7 @@ constexpr Command kStreamCommands[] = {
     {"xnack", -7, kStreamWrite | kFast, one_key("RW update"), xnack_command, "stream", "8.8.0",
      "key group mode(SILENT|FAIL|FATAL) ids{numids<integer> id*}=IDS count<integer>=RETRYCOUNT? "
      "FORCE?",
-     "Give pending entries back, for others to claim at once"},
+     "Release pending entries, so that other consumers can take them at once"},
     {"xpending", -3, kReadOnly, one_key("RO access"), xpending_command, "stream", "5.0.0",
      "key group filters{min-idle-time<integer>=IDLE? start end count<integer> consumer?}?",
      "What a group was given and has not acknowledged", "nondeterministic_output"},
