@@ -146,6 +146,7 @@ void copy_command(CommandContext& context) {
   }
   const HeldType type = held_type(node.keys().lookup(from, Lookup::kRead));
   if (!type) return context.reply.integer(0);
+  if (!node.keys().check_expiry_is_known(options.database, to)) return;
   const HeldType before = held_type(node.keys().lookup_in(options.database, to, Lookup::kWrite));
   if (before && !options.replace) return context.reply.integer(0);
   node.keys().change(Effect{.kind = EffectKind::kCopy,
@@ -170,6 +171,7 @@ void move_command(CommandContext& context) {
     context.reply.error(kSameObject);
     return;
   }
+  if (!node.keys().check_expiry_is_known(to, key)) return;
   if (node.keys().lookup(key, Lookup::kWrite) == nullptr ||
       node.keys().lookup_in(to, key, Lookup::kWrite) != nullptr) {
     context.reply.integer(0);

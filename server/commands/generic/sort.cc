@@ -50,8 +50,12 @@ class ElementPattern {
     if (is_element_) return element;
     if (!varies_) return std::nullopt;
     const std::string_view name = field_;
-    const Entry* entry = context.keys.lookup_fields(base::concat(before_, element, after_),
-                                                    Lookup::kRead, {&name, 1});
+    const std::string key = base::concat(before_, element, after_);
+    if ((context.command.flags & command_flag::kWrite) &&
+        !context.keys.check_expiry_is_known(context.session.database, key)) {
+      return std::nullopt;
+    }
+    const Entry* entry = context.keys.lookup_fields(key, Lookup::kRead, {&name, 1});
     if (entry == nullptr) return std::nullopt;
     if (field_.empty()) {
       return entry->type() == ValueType::kString ? std::optional(entry->string()) : std::nullopt;

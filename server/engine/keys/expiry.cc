@@ -89,12 +89,12 @@ bool Expiry::may_delete_expired() const {
 
 bool Expiry::doubted(const Entry& entry) const {
   const ClockDoubt& doubt = changes_.regions().doubt;
-  return doubt.refuses_keys() && entry.stamp().hlc <= doubt.changed_until &&
+  return doubt.refuses_keys() && entry.stamp().hlc <= doubt.refuses_up_to &&
          due_only_by_clock(entry);
 }
 
 bool Expiry::may_still_live(const Entry& entry) const {
-  const storage::Hlc until = changes_.regions().doubt.foreign_until;
+  const storage::Hlc until = changes_.regions().doubt.hides_up_to;
   return until != storage::Hlc{0} && entry.stamp().hlc <= until && due_only_by_clock(entry);
 }
 

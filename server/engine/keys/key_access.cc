@@ -49,6 +49,14 @@ const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mod
   return entry;
 }
 
+bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
+  if (changes_.regions().doubt.due_ms == INT64_MAX) return true;
+  const Entry* entry = keyspace().find(database, key);
+  if (entry == nullptr || !(expiry_.doubted(*entry) || expiry_.may_still_live(*entry))) return true;
+  refuse(kExpiryUnknown);
+  return false;
+}
+
 std::string_view KeyAccess::take_back() {
   if (log_.record_open()) log_.abandon();
   publications_.discard();

@@ -66,6 +66,9 @@ class KeyAccess {
     if (entry == nullptr || !entry->fields_expire()) return entry;
     return expiry_.without_pile(running_.session->database, *entry);
   }
+  // A write calls this before it looks up a key that its arguments do not name in the client's
+  // database. False: it is refused, as only an unconfirmed clock says that the key has expired.
+  [[nodiscard]] bool check_expiry_is_known(int database, std::string_view key);
   // Applies the effect now and adds it to the record of the command or transaction being executed.
   void change(const storage::Effect& effect) {
     running_.basis.changed = true;

@@ -35,16 +35,20 @@ struct RegionStatus {
   storage::Lsn backlog_from = storage::Lsn::max();
 };
 
+inline constexpr std::string_view kExpiryUnknown =
+    "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
+    "confirmed its clock since it started";
+
 // A region that has restarted and reaches no other one cannot tell whether its clock is right.
 struct ClockDoubt {
-  [[nodiscard]] bool refuses_keys() const { return changed_until != storage::Hlc{0}; }
+  [[nodiscard]] bool refuses_keys() const { return refuses_up_to != storage::Hlc{0}; }
 
   // What expires by then is certainly due. Nothing later is removed unless a write names it.
   int64_t due_ms = INT64_MAX;
   // Keys that were last changed by then may have got their expiry from another clock.
-  storage::Hlc foreign_until{0};
+  storage::Hlc hides_up_to{0};
   // The same if the gap is too long for an ordinary restart: then reads of them are refused too.
-  storage::Hlc changed_until{0};
+  storage::Hlc refuses_up_to{0};
 };
 
 class RegionInterface {

@@ -27,7 +27,11 @@ uint32_t read_own_databases(CommandContext& context, const RegionTable& table, i
   for (int database = first; database < count; ++database) {
     if (!table.is_shared(database)) databases |= 1U << database;
   }
-  const std::string_view refusal = regions_of(context.node).refusals().of_writing(databases);
+  Regions& regions = regions_of(context.node);
+  // An old copy of the directory may no longer be the home that it believes to be.
+  const std::string_view refusal = regions.leader()->links().directory_unverified()
+                                       ? kDirectoryUnverified
+                                       : regions.refusals().of_writing(databases);
   if (!refusal.empty()) {
     context.reply.error(refusal);
     return 0;

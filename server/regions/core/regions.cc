@@ -339,8 +339,7 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
   const Command& command = inner.command;
   if (&command != &outer && is_retry(node_.keyspace(), session, {outer, arguments})) return {};
   if (time_.is_range() && names_doubted_key(session, command, inner.arguments)) {
-    return "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
-           "confirmed its clock since it started";
+    return kExpiryUnknown;
   }
   if (session.inside.any() && leader_ != nullptr) {
     const std::string_view refusal = leader_->quorums().refusal_inside(session, inner);

@@ -87,8 +87,8 @@ void RegionTime::doubt_keys() {
   }
   node_.keys().changes().regions().doubt = {
       .due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
-      .foreign_until = doubted_until_.value_or(storage::Hlc{0}),
-      .changed_until = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
+      .hides_up_to = doubted_until_.value_or(storage::Hlc{0}),
+      .refuses_up_to = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
 }
 
 void RegionTime::note_link() {

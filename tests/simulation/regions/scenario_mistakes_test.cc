@@ -119,7 +119,9 @@ TEST(RegionMistakeTest, ACopyOfADataDirectoryTakesWritesOnlyOnceAnotherRegionHas
   story.node(kB).start();
   story.run_ms(3000);
   EXPECT_THAT(story.ask(kB, "INCR n"), StartsWith("-TRYAGAIN This data directory is a copy"));
-  EXPECT_THAT(story.ask(kB, "ACL SETUSER app on"), StartsWith("-TRYAGAIN This data directory"));
+  for (const char* command : {"ACL SETUSER app on", "REGION SHARE 2", "REGION HOME 2 a"}) {
+    EXPECT_THAT(story.ask(kB, command), StartsWith("-TRYAGAIN This data directory")) << command;
+  }
   story.reconnect();
   EXPECT_EQ(story.await(kB, "INCR n", "2"), "2");
   story.expect_agreement();

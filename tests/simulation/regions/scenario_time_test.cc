@@ -360,6 +360,33 @@ TEST(RegionTimeTest, AHomeThatStartsLessThanAMinuteAheadOnlyHidesItsKeys) {
   }
 }
 
+TEST(RegionTimeTest, AnUnconfirmedClockDropsNoKeyThatAWriteReachesWithoutNamingIt) {
+  for (const int64_t ahead_us : {50'000'000, 500'000'000}) {
+    RegionScenario story({1, 1});
+    story.form();
+    EXPECT_EQ(story.ask(kA, "SET weight:1 100 EX 40", 3), "OK");
+    EXPECT_EQ(story.ask(kA, "RPUSH list 1", 3), "1");
+    EXPECT_EQ(story.ask(kA, "SET weight:1 other", 5), "OK");
+    story.run_ms(1500);
+    story.isolate(kA);
+    restart_with_clock(story, kA, ahead_us);
+    EXPECT_EQ(story.await(kA, "LLEN list", "1", 3), "1");
+    for (const char* command : {"SORT list BY weight:* STORE sorted", "SORT list GET weight:*"}) {
+      EXPECT_THAT(story.ask(kA, command, 3), StartsWith("-TRYAGAIN")) << command;
+    }
+    for (const char* command : {"MOVE weight:1 3", "COPY weight:1 weight:1 DB 3"}) {
+      EXPECT_THAT(story.ask(kA, command, 5), StartsWith("-TRYAGAIN")) << command;
+    }
+    EXPECT_THAT(story.ask(kA, R"x(EVAL return(redis.call("move","weight:1",3)) 0)x", 5),
+                StartsWith("-TRYAGAIN"));
+    correct_clock(story, kA);
+    for (const size_t site : {kA, kB}) {
+      EXPECT_EQ(story.ask(site, "GET weight:1", 3), "100");
+      EXPECT_EQ(story.ask(site, "EXISTS sorted", 3), "0");
+    }
+  }
+}
+
 TEST(RegionTimeTest, TheSmallerSideOfACutCannotMoveTheTime) {
   for (const bool restarts : {false, true}) {
     RegionScenario story({1, 1, 1, 1, 1}, with_majorities);
