@@ -3,7 +3,7 @@ install(TARGETS kvorum-server kvorum-wal kvorum-compare RUNTIME DESTINATION bin)
 install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
 install(FILES ../README.md DESTINATION share/doc/kvorum)
 install(DIRECTORY ../docs DESTINATION share/doc/kvorum
-        FILES_MATCHING PATTERN *.md PATTERN *.svg)
+        FILES_MATCHING PATTERN *.md PATTERN *.svg PATTERN *.png)
 install(FILES container/Containerfile container/compose.yaml container/kubernetes.yaml
         DESTINATION share/doc/kvorum/packaging/container)
 install(FILES ../monitoring/alerts.yml ../monitoring/grafana-dashboard.json DESTINATION share/kvorum)

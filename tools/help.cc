@@ -17,11 +17,13 @@ constexpr std::array<CommandHelp, 7> kCommands = {{
      "Prints every frame, record and effect in a data directory's log, or in\n"
      "single files of it. Keys and values are escaped, and long ones are cut\n"
      "unless --json is given. It also prints orphaned-TERM-LSN.wal: the\n"
-     "uncommitted records that a former leader had to drop."},
+     "uncommitted records that a former leader had to drop. A frame is one\n"
+     "checksummed piece of the file, a record is one write or transaction,\n"
+     "and an effect is one change of a key."},
     {"verify", "DIR|FILE...", "data",
      "Checks every byte of a data directory as a start would, or of single\n"
      "files. Damage is reported with file, offset and reason. A torn end of\n"
-     "the log is no damage: a power cut leaves one, and it was never synced.\n"
+     "the log is not damage: a power cut leaves one, and it was never synced.\n"
      "Beside a running server the newest write may look torn."},
     {"stats", "DIR|FILE...", "data",
      "Counts files, frames, records and effects by kind, with their bytes,\n"
@@ -37,9 +39,9 @@ constexpr std::array<CommandHelp, 7> kCommands = {{
      "directory or a BACKUP, which stays unchanged. --until leaves out all\n"
      "after POINT: an LSN, a time with its zone, or Unix milliseconds.\n"
      "--snapshot adds snapshots that were kept elsewhere. A server started\n"
-     "on the result is standalone, or founds a new cluster with empty peers.\n"
-     "With --rejoin it returns to the cluster that --from belongs to, and\n"
-     "gets the later writes from there."},
+     "on the result is standalone, or founds a new cluster whose other nodes\n"
+     "start empty. With --rejoin it returns to the cluster that --from\n"
+     "belongs to, and gets the later writes from there."},
     {"import",
      "FILE DIR [--skip-unsupported] [--keep-expired]\n"
      "       kvorum-wal import --dry-run FILE",
@@ -57,12 +59,13 @@ constexpr std::array<CommandHelp, 7> kCommands = {{
      "Writes the keys and functions of a data directory or a BACKUP to the\n"
      "new file FILE, a dump that Redis and Valkey load. --until and\n"
      "--snapshot work as with restore. Valkey needs --valkey if hash fields\n"
-     "expire, or streams have idempotent IDs."},
+     "expire, or streams have idempotent IDs or entries released by XNACK."},
 }};
 
 constexpr std::string_view kOfAllCommands = R"(
---json   Prints JSON, one object on a line: one in all, one for each path with
-         verify, many with dump. An error is the member "error", and also goes
+--json   Prints JSON, one object per line. verify prints one for each path,
+         dump prints many, and the other commands print one.
+         An error is the member "error", and also goes
          to standard error. A byte outside ASCII is written as the character
          with that number.
 

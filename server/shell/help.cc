@@ -64,6 +64,7 @@ std::string option_entry(const Option& option) {
     }
     text.back() = '.';
   }
+  if (option.key() != option.name) text += base::concat(" In TOML: ", option.key(), ".");
   return base::concat("  --", option.name, " (", value.empty() ? "empty" : value, ")\n",
                       indented_lines(text));
 }

@@ -110,7 +110,7 @@ constexpr Command kCommands[] = {
      "request_policy:all_shards response_policy:agg_min", "connection"},
     {"waitaof", 4, kBlocking | kWaitsForFollowers, kNoKeys, waitaof_command, "generic", "7.2.0",
      "numlocal<integer> numreplicas<integer> timeout<integer>",
-     "Wait until this connection's writes are on disk, here and on replicas",
+     "Wait until this connection's writes are on disk, here and on followers",
      "request_policy:all_shards response_policy:agg_min", "connection"},
     // On databases.
     {"dbsize", 1, kReadOnly | kFast | kKeyspaceWide, kNoKeys, dbsize_command, "server", "1.0.0", "",

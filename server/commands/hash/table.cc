@@ -55,7 +55,7 @@ constexpr Command kCommands[] = {
      "The old name of HSET, which answers OK"},
     {"hpersist", -5, kWrite | kFast | kNeedsVersion5 | kSharable, one_key("RW update"),
      hpersist_command, "hash", "7.4.0", "key fields{numfields<integer> field*}=FIELDS",
-     "Let fields stay for good"},
+     "Remove the expiry of fields"},
     {"hpexpire", -6, kWrite | kFast | kNeedsVersion5, one_key("RW update"), hpexpire_command,
      "hash", "7.4.0",
      "key milliseconds<integer> condition(NX|XX|GT|LT)? "

@@ -30,7 +30,7 @@ constexpr Command kRegionSubcommands[] = {
     {"region|remove", 3, kWrite | kOfOperators, kNoKeys, region_remove_command, "cluster", "7.0.0",
      "name", "Go on without a region"},
     {"region|share", 3, kWrite | kOfOperators, kNoKeys, region_share_command, "cluster", "7.0.0",
-     "database", "Let all regions write a database, or ALL; for good"},
+     "database", "Let all regions write a database, or ALL; cannot be undone"},
     {"region|wait", 4, kBlocking | kNoScript | kNoMulti | kWaitsForFollowers | kOfRegions, kNoKeys,
      region_wait_command, "cluster", "7.0.0", "numregions<integer> timeout<integer>",
      "Wait until so many other regions have all that this one has", "", "connection"},

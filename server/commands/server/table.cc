@@ -120,7 +120,7 @@ constexpr Command kLatencySubcommands[] = {
 constexpr Command kMemberSubcommands[] = {
     {"member|add", -4, kWrite | kAdmin | kNoScript | kNoMulti | kOfMembers, kNoKeys,
      member_add_command, "cluster", "7.0.0", "id<integer> address LEARNER?",
-     "Let a node join: a voter once it has caught up, or a learner for good"},
+     "Let a node join: a voter once it has caught up, or a permanent learner"},
     help_row("member|help", "cluster", "7.0.0"),
     {"member|list", 2, kAdmin | kNoScript | kStale | kNoMulti | kOfMembers, kNoKeys,
      member_list_command, "cluster", "7.0.0", "", "Role, state and lag of every member"},
