@@ -19,18 +19,15 @@ def length(row):
 
 def axis(rows):
     """Its end, and the distance between its ticks."""
-    most = max(max(length(row).high, goal_on_axis(row) or 0) for row in rows)
+    most = max(length(row).high for row in rows)
     if rows[0].ratio is None:
         step = 10 ** math.floor(math.log10(most))
         return math.ceil(most * 1.05 / step) * step, step
     return min(6.0, max(1.25, math.ceil(most * 4 + 0.5) / 4)), 1 if most > 2 else 0.5
 
 
-def goal_on_axis(row):
-    if row.goal is None:
-        return None
-    limit = row.goal.at_most if row.goal.at_least is None else row.goal.at_least
-    return limit if row.goal.of == "ratio" or row.ratio is None else limit / row.theirs
+def is_ahead(row):
+    return None if row.ratio is None else (row.ratio.median >= 1) == row.higher_is_better
 
 
 def text(x, y, content, size=13, anchor="start", fill="#24292f", weight="normal"):
@@ -38,10 +35,9 @@ def text(x, y, content, size=13, anchor="start", fill="#24292f", weight="normal"
             f'fill="{fill}" font-weight="{weight}">{escape(content)}</text>')
 
 
-def line(x1, y1, x2, y2, stroke, width=1.0, dash=""):
-    dashes = f' stroke-dasharray="{dash}"' if dash else ""
+def line(x1, y1, x2, y2, stroke, width=1.0):
     return (f'<line x1="{x1:.1f}" y1="{y1:.1f}" x2="{x2:.1f}" y2="{y2:.1f}" '
-            f'stroke="{stroke}" stroke-width="{width}"{dashes}/>')
+            f'stroke="{stroke}" stroke-width="{width}"/>')
 
 
 def bar(row, y, top):
@@ -51,14 +47,11 @@ def bar(row, y, top):
     middle, base, size = y + BAR / 2, y + BAR - 3, length(row)
     out = [text(LEFT - 10, base, row.headline or f"{row.section}: {row.label}", 12, "end"),
            f'<rect x="{LEFT}" y="{y}" width="{at(size.median) - LEFT:.1f}" height="{BAR}" '
-           f'rx="2" fill="{COLOURS[row.reached]}"/>']
+           f'rx="2" fill="{COLOURS[is_ahead(row)]}"/>']
     if size.low != size.high:
         out.append(line(at(size.low), middle, at(size.high), middle, "#24292f", 1.5))
         out += [line(at(x), middle - 4, at(x), middle + 4, "#24292f", 1.5)
                 for x in (size.low, size.high)]
-    goal = goal_on_axis(row)
-    if goal is not None:
-        out.append(line(at(goal), y - 3, at(goal), y + BAR + 3, "#1f4fbf", 2, "3 2"))
     values = f"{number(row.ours)} {row.unit}"
     if row.ratio is not None:
         out.append(text(LEFT + PLOT + 52, base, f"{size.median:.2f}×", 12, "end", weight="bold"))
@@ -92,8 +85,8 @@ def draw(rows, subject, peers, subtitle):
     title = f"{subject} beside {'the best of ' if len(peers) > 1 else ''}{', '.join(peers)}"
     body = [text(16, 28, title, 18, weight="bold"),
             text(16, 48, subtitle, 12, fill="#57606a"),
-            text(16, 65, "Bar: median. Whisker: quartiles. Dashed: our goal (green: reached, "
-                 "orange: missed, grey: none). P16: a pipeline of 16.", 12, fill="#57606a")]
+            text(16, 65, "Bar: median. Whisker: quartiles. Green: ahead. Orange: behind. "
+                 "P16: a pipeline of 16.", 12, fill="#57606a")]
     y = TOP
     ratios = [row for row in rows if row.ratio and (row.goal or row.drawn or row.headline)]
     for title, part in (
