@@ -1,9 +1,10 @@
-"""Bare Debian 12 systems, each a directory and a network namespace, and the switch between them."""
+"""Bare Debian systems, each a directory and a network namespace, and the switch between them."""
 
 import contextlib
 import ctypes
 import functools
 import os
+import platform
 import shutil
 import subprocess
 import tempfile
@@ -19,10 +20,12 @@ CLONE_NEWNET = 0x40000000
 def bare_system():
     if "KVORUM_BARE_SYSTEM" in os.environ:
         return Path(os.environ["KVORUM_BARE_SYSTEM"]).resolve()
+    # A package needs the libraries of the release on which it was built.
+    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
     mirrors = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages",
-                  "Label: Debian", "Codename: bookworm").split()
-    assert mirrors, "apt knows no mirror of Debian 12: run apt-get update"
-    run("debootstrap", "--variant=minbase", "bookworm", work() / "bare", mirrors[0])
+                  "Label: Debian", f"Codename: {release}").split()
+    assert mirrors, f"apt knows no mirror of Debian {release}: run apt-get update"
+    run("debootstrap", "--variant=minbase", release, work() / "bare", mirrors[0])
     return work() / "bare"
 
 
