@@ -39,6 +39,10 @@ class Scale:
     cache_seconds: float = 20
     pause_rounds: int = 5
     io_threads: int = 2  # in the section about them
+    sweep_slices: int = 6
+    sweep_slice_ms: int = 60
+    sweep_jobs: int = 1000
+    sweep_rows: str = ""  # a regular expression
 
     @staticmethod
     def quick():
@@ -46,7 +50,8 @@ class Scale:
                      growth_keys=1_000_000, repeats=2, snapshot_pairs=2, baseline_ms=2_000,
                      counted_requests=50_000, failovers=5, missed_records=100_000,
                      election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1,
-                     type_requests=9_600, absence_writes=300_000)
+                     type_requests=9_600, absence_writes=300_000, sweep_slices=2,
+                     sweep_slice_ms=10, sweep_jobs=50)
 
 
 @dataclass

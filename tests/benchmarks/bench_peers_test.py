@@ -19,6 +19,7 @@ from main_table import SECTIONS, MainTable  # noqa: E402
 from report import Goal, table  # noqa: E402
 from sections import rotated  # noqa: E402
 from servers import BenchError, CannedServer, Workspace  # noqa: E402
+from sweep import summary  # noqa: E402
 
 LOAD = Path(sys.argv.pop(1)).resolve()
 CANNED = Path(sys.argv.pop(1)).resolve()
@@ -105,6 +106,16 @@ class KeepingResults(InFolder):
                          ["| get | 30 /s | Valkey 9.1.0 | 10 /s | 3.00× | ≥ 2× |",
                           "| set | 12 /s | Valkey 9.1.0 | 10 /s | 1.20× | ≥ 2× ✗ |"])
         self.assertIn(">3.00×<", main.plot())
+
+
+class SweepSummary(unittest.TestCase):
+    def test_reads_count_for_both_policies_and_a_latency_counts_inversely(self):
+        rows = [compare(section, section, "", {"ours": [ours], "peer": [1]}, higher_is_better=rate)
+                for section, ours, rate in (("reads", 2, True), ("everysec", 8, False),
+                                            ("always", 8, True))]
+        self.assertEqual([(row.label, round(row.ratio.median, 6)) for row in summary(rows)],
+                         [("geometric mean", 0.5), ("worst: everysec", 8),
+                          ("geometric mean", 4), ("worst: reads", 2)])
 
 
 class CannedReplies(InFolder):

@@ -74,6 +74,12 @@ void Connection::ask_for(const std::string& consistency) {
   }
 }
 
+void Connection::subscribe() {
+  subscribed_ = true;
+  output_ += "SUBSCRIBE channel\r\n";
+  flush();
+}
+
 Connection::~Connection() { close(socket_fd_); }
 
 void Connection::watch(int operation, bool writable) {
@@ -120,7 +126,8 @@ ReplyCounts Connection::receive() {
   ReplyCounts counts = scanner_.feed(tls_ != nullptr ? tls_->decrypt(received) : received);
   if (waits_for_replicas_) counts.replies = finish_batches(counts.replies);
   if (scanner_.malformed()) fail(name_ + " sent something that is no reply");
-  if (counts.replies > awaited()) fail(name_ + " sent more replies than it got requests");
+  if (!subscribed_ && counts.replies > awaited())
+    fail(name_ + " sent more replies than it got requests");
   return counts;
 }
 

@@ -38,6 +38,10 @@ class Connection {
   void expect_wait(uint64_t requests) { batches_.push_back(requests); }
   size_t awaited() const { return starts_ns_.size() - answered_; }
 
+  // From now on receive() counts messages. The first of them is the confirmation.
+  void subscribe();
+  bool subscribed() const { return subscribed_; }
+
   // Sends what the socket takes; the rest goes when epoll says so.
   void flush();
 
@@ -58,6 +62,7 @@ class Connection {
   const bool waits_for_replicas_;
   const int epoll_fd_;
   int socket_fd_ = -1;
+  bool subscribed_ = false;
   bool waits_for_room_ = false;
   std::unique_ptr<TlsSession> tls_;  // null: plain
   std::string output_;

@@ -17,7 +17,10 @@ constexpr std::string_view kUsage =
     "  --workload get|set|mset|incr   --order random|sequential   --seed N\n"
     "  --command 'WORD ...' instead of a workload. Each request draws a number below --keys; {N} "
     "in a\n"
-    "      word stands for that number plus N, with eight digits unless the word begins with it\n"
+    "      word stands for that number plus N, with eight digits unless the word begins with it.\n"
+    "      {value} is --value-size bytes. The word ; separates requests that are sent in turn,\n"
+    "      with the same number\n"
+    "  --subscribers N to 'channel'; a slice lasts until each has a message for each request\n"
     "  --inline 'WORD ...' instead of a workload: this line, in the inline protocol\n"
     "  --keys N  --key-prefix TEXT  --key-size BYTES  --value-size BYTES  --mset-keys N\n"
     "  --connections N  --pipeline N  --rate REQUESTS_PER_SECOND (0: closed loop)\n"
@@ -87,6 +90,7 @@ void check(const Options& options) {
 Options parse_options(int argc, char** argv) {
   Options options;
   const std::map<std::string, uint64_t*> numbers = {{"--connections", &options.connections},
+                                                    {"--subscribers", &options.subscribers},
                                                     {"--pipeline", &options.pipeline},
                                                     {"--rate", &options.rate},
                                                     {"--slices", &options.slices},

@@ -33,6 +33,8 @@ struct Options {
   std::string workload_name = "get";
   std::string command;  // of Workload::kCommand and kInline
   uint64_t connections = 50;
+  // Further connections, subscribed to "channel". Each request has to publish one message there.
+  uint64_t subscribers = 0;
   uint64_t pipeline = 1;
   uint64_t rate = 0;  // requests per second on one schedule; 0: closed loop
   uint64_t slices = 1;

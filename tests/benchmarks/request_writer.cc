@@ -2,7 +2,6 @@
 
 #include <cstdlib>
 #include <cstring>
-#include <iterator>
 #include <sstream>
 #include <utility>
 
@@ -60,30 +59,44 @@ RequestWriter::RequestWriter(const Options& options)
 
 void RequestWriter::parse_command(const std::string& command) {
   std::istringstream text(command);
-  const std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
-  shape_ = "*" + std::to_string(words.size()) + "\r\n";
+  std::vector<std::string> words;
+  for (std::string word; text >> word;) {
+    word == ";" ? add_step(std::exchange(words, {})) : words.push_back(word);
+  }
+  add_step(words);
+}
+
+void RequestWriter::add_step(const std::vector<std::string>& words) {
+  Step& step = steps_.emplace_back();
+  step.rest = "*" + std::to_string(words.size()) + "\r\n";
   for (const std::string& word : words) {
     const size_t open = word.find('{');
     const size_t close = word.find('}', open);
     if (close == std::string::npos) {
-      shape_ += bulk(word);
+      step.rest += bulk(word);
+    } else if (word == "{value}") {
+      step.rest += bulk(value_pool_.substr(0, value_size_));
     } else {
-      numbered_.push_back({std::exchange(shape_, {}), word.substr(0, open),
-                           std::strtoull(&word[open + 1], nullptr, 10), word.substr(close + 1)});
+      step.numbered.push_back({std::exchange(step.rest, {}), word.substr(0, open),
+                               std::strtoull(&word[open + 1], nullptr, 10),
+                               word.substr(close + 1)});
     }
   }
 }
 
-void RequestWriter::append_numbered_words(std::string& out) {
-  const uint64_t number = next_key();
-  for (const NumberedWord& word : numbered_) {
-    const std::string digits = std::to_string(number + word.offset);
+void RequestWriter::append_step(std::string& out) {
+  if (next_step_ == 0) number_ = next_key();
+  const Step& step = steps_[next_step_];
+  if (++next_step_ == steps_.size()) next_step_ = 0;
+  for (const NumberedWord& word : step.numbered) {
+    const std::string digits = std::to_string(number_ + word.offset);
     const bool padded = !word.prefix.empty() && digits.size() < kPaddedDigits;
     const size_t zeros = padded ? kPaddedDigits - digits.size() : 0;
     const size_t size = word.prefix.size() + zeros + digits.size() + word.suffix.size();
     out.append(word.before).append("$").append(std::to_string(size)).append("\r\n");
     out.append(word.prefix).append(zeros, '0').append(digits).append(word.suffix).append("\r\n");
   }
+  out.append(step.rest);
 }
 
 void RequestWriter::append_key_argument() {
@@ -111,7 +124,7 @@ uint64_t RequestWriter::next_key() {
 }
 
 void RequestWriter::append_request(std::string& out) {
-  if (!numbered_.empty()) append_numbered_words(out);
+  if (!steps_.empty()) return append_step(out);
   const size_t begin = out.size();
   out.append(shape_);
   char* request = out.data() + begin;

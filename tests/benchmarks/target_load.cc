@@ -56,11 +56,24 @@ TargetLoad::TargetLoad(const Options& options, const Endpoint& endpoint)
     const Endpoint replica{"a replica of " + endpoint.name, endpoint.host, port, 0, ""};
     replicas_.push_back(std::make_unique<Connection>(replica, epoll_fd_));
   }
+  for (; undelivered_ < options.subscribers; ++undelivered_) {
+    subscribers_.push_back(std::make_unique<Connection>(endpoint, epoll_fd_));
+    subscribers_.back()->subscribe();
+  }
+  await_messages();
+}
+
+void TargetLoad::await_messages() {
+  last_reply_ns_ = now_ns();
+  for (SliceResult unused; undelivered_ != 0; wait_and_receive(unused, kSecondNs)) {
+    if (target_is_dead()) fail(name() + " has not sent a message for each request");
+  }
 }
 
 TargetLoad::~TargetLoad() {
   connections_.clear();
   replicas_.clear();
+  subscribers_.clear();
   close(epoll_fd_);
 }
 
@@ -86,6 +99,7 @@ SliceResult TargetLoad::run_slice() {
   } else {
     run_fixed_rate(result);
   }
+  if (undelivered_ != 0) await_messages();
   result.elapsed_ns = now_ns() - result.start_ns;
   result.generator_cpu_ns = thread_cpu_ns() - cpu_ns;
   if (endpoint_.pid != 0) {
@@ -125,7 +139,8 @@ void TargetLoad::ask_replicas() {
 
 void TargetLoad::issue_batch(Connection& connection) {
   const int64_t now = now_ns();
-  if (!may_issue() || now >= deadline_ns_) return;
+  // A sequence is finished, as its first requests may wait for its last.
+  if (!may_issue() || (now >= deadline_ns_ && !writer_.inside_sequence())) return;
   const uint64_t left = options_.requests == 0 ? options_.pipeline : options_.requests - issued_;
   issue(connection, std::min(options_.pipeline, left), now);
 }
@@ -141,6 +156,7 @@ void TargetLoad::issue(Connection& connection, uint64_t requests, int64_t start_
   }
   issued_ += requests;
   outstanding_ += requests;
+  undelivered_ += requests * subscribers_.size();
   connection.flush();
 }
 
@@ -175,6 +191,10 @@ void TargetLoad::wait_and_receive(SliceResult& result, int64_t timeout_ns) {
   for (int i = 0; i < n; ++i) {
     Connection& connection = *static_cast<Connection*>(events[static_cast<size_t>(i)].data.ptr);
     if (events[static_cast<size_t>(i)].events & EPOLLOUT) connection.flush();
+    if (connection.subscribed()) {
+      undelivered_ -= connection.receive().replies;
+      continue;
+    }
     receive(result, connection);
     if (options_.rate == 0 && connection.awaited() == 0) issue_batch(connection);
   }

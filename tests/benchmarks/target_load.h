@@ -56,6 +56,8 @@ class TargetLoad {
   void run_closed(SliceResult& result);
   void run_fixed_rate(SliceResult& result);
 
+  void await_messages();
+
   bool may_issue() const;
   bool target_is_dead() const;
   void issue(Connection& connection, uint64_t requests, int64_t start_ns);
@@ -76,6 +78,8 @@ class TargetLoad {
   const std::string after_batch_;  // WAIT, or nothing
   std::vector<std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> replicas_;  // of Endpoint::replica_ports
+  std::vector<std::unique_ptr<Connection>> subscribers_;
+  uint64_t undelivered_ = 0;  // messages that they still have to get
   int64_t last_asked_ns_ = 0;
   // Of the current slice:
   uint64_t issued_ = 0;

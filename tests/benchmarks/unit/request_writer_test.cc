@@ -62,6 +62,28 @@ TEST(RequestWriter, MsetHoldsSeveralKeys) {
   EXPECT_NE(request.find("key:0001"), std::string::npos);
 }
 
+TEST(RequestWriter, TheRequestsOfASequenceShareOneNumber) {
+  Options options = small_options(Workload::kCommand);
+  options.command = "GET {0} ; DEL {0}";
+  RequestWriter writer(options);
+  for (const std::string number : {"0", "1"}) {
+    EXPECT_EQ(next(writer), "*2\r\n$3\r\nGET\r\n$1\r\n" + number + "\r\n");
+    EXPECT_TRUE(writer.inside_sequence());
+    EXPECT_EQ(next(writer), "*2\r\n$3\r\nDEL\r\n$1\r\n" + number + "\r\n");
+    EXPECT_FALSE(writer.inside_sequence());
+  }
+}
+
+TEST(RequestWriter, ACommandsValueHasTheGivenSize) {
+  Options options = small_options(Workload::kCommand);
+  options.command = "ECHO {value}";
+  options.value_size = 1000;
+  RequestWriter writer(options);
+  const std::string head = "*2\r\n$4\r\nECHO\r\n$1000\r\n", request = next(writer);
+  EXPECT_TRUE(request.starts_with(head));
+  EXPECT_EQ(request.size(), head.size() + 1002);
+}
+
 TEST(RequestWriter, RandomKeysReachTheWholeKeySpaceAndRepeatWithTheSeed) {
   Options options = small_options(Workload::kIncr);
   options.sequential = false;

@@ -1,0 +1,128 @@
+"""The section `sweep`: many short rows, with a sync each second and with a sync of every write."""
+
+import contextlib
+import re
+import resource
+import statistics
+import subprocess
+import sys
+from dataclasses import replace
+from pathlib import Path
+from typing import Iterator, Sequence
+
+from comparison import compare, latency_row, rate_row
+from load import Spread
+from report import Goal, Row, ratio_text
+from sections import Bench, rotated
+from servers import BenchError, Server
+from sweep_rows import DATA_SETS, SCRIPTS, DataSet, Workload
+
+POLICIES = ("everysec", "always")
+READS = "reads"  # they write no log, so they are measured once and count for both policies
+NOT_BEHIND = 0.95
+PROGRAMS = Path(__file__).resolve().parents[2] / "redis-tests/applications/programs"
+# Each takes a port and a number of jobs, and prints the jobs per second.
+APPLICATIONS = {"BullMQ": ["node", "bullmq_rate.mjs"],
+                "Sidekiq": ["/usr/bin/ruby", "sidekiq_rate.rb"]}
+
+
+def label_of(data: DataSet, load: Workload) -> str:
+    return f"{data.name}: {load.name} c={load.clients} P={load.pipeline}"
+
+
+def is_wanted(bench: Bench, section: str, label: str) -> bool:
+    return re.search(bench.scale.sweep_rows, f"{section} {label}") is not None
+
+
+def fill(bench: Bench, servers: Sequence[Server], data: DataSet) -> None:
+    for server in servers:
+        with contextlib.closing(server.client()) as client:
+            for source in SCRIPTS.values():
+                client.command("SCRIPT", "LOAD", source)
+    for command in data.fill:
+        bench.load(servers, command=command, order="sequential", keys=data.size, slice_ms=0,
+                   requests=data.size, value_size=data.value_bytes, connections=1,
+                   pipeline=5000).results()
+
+
+def measure(bench: Bench, servers: Sequence[Server], section: str, data: DataSet,
+            load: Workload) -> Row:
+    # A slice for latency has to be long enough to meet a sync.
+    slice_ms = bench.scale.sweep_slice_ms * (12 if load.rate else 1)
+    targets = bench.load(servers, command=load.command, keys=data.size, value_size=data.value_bytes,
+                         connections=load.clients, pipeline=load.pipeline, rate=load.rate,
+                         subscribers=load.subscribers, slices=bench.scale.sweep_slices,
+                         slice_ms=slice_ms, warmup_slices=1).results()
+    label = label_of(data, load)
+    if not load.writes and any(each["nils"] > each["requests"] / 100 for each in targets):
+        raise BenchError(f"{label} did not find what was written")
+    if load.rate:
+        return latency_row(section, label, targets, "p99.9",
+                           goal=Goal("ratio", at_most=1 / NOT_BEHIND))
+    return rate_row(section, label, targets, goal=Goal("ratio", at_least=NOT_BEHIND))
+
+
+def rows_of_data(bench: Bench, policy: str, data: DataSet) -> Iterator[Row]:
+    loads = [(READS, each) for each in data.workloads if not each.writes and policy == POLICIES[0]]
+    loads += [(policy, each) for each in data.workloads if each.writes]
+    loads = [(section, each) for section, each in loads
+             if is_wanted(bench, section, label_of(data, each))]
+    if loads:
+        with bench.running(policy) as servers:
+            fill(bench, servers, data)
+            for section, load in loads:
+                yield measure(bench, servers, section, data, load)
+
+
+def application_row(bench: Bench, policy: str, name: str) -> Row:
+    rates: dict[str, list[float]] = {each: [] for each in bench.names}
+    with bench.running(policy) as servers:
+        for turn in range(bench.scale.sweep_slices // 2):
+            for server in rotated(servers, turn):
+                command = [*APPLICATIONS[name], str(server.port), str(bench.scale.sweep_jobs)]
+                output = subprocess.check_output(command, cwd=PROGRAMS, timeout=120)
+                rates[server.name].append(float(output))
+    return compare(policy, f"jobs: {name}", "/s", rates, higher_is_better=True,
+                   goal=Goal("ratio", at_least=NOT_BEHIND))
+
+
+def all_rows(bench: Bench) -> Iterator[Row]:
+    for policy in POLICIES:
+        for data in DATA_SETS:
+            yield from rows_of_data(bench, policy, data)
+        for name in APPLICATIONS:
+            if is_wanted(bench, policy, f"jobs: {name}"):
+                yield application_row(bench, policy, name)
+
+
+def speed(row: Row) -> float:
+    """Above 1 if kvorum is ahead, also in a row of latencies."""
+    assert row.ratio is not None
+    return row.ratio.median if row.higher_is_better else 1 / row.ratio.median
+
+
+def summary(rows: Sequence[Row]) -> Iterator[Row]:
+    for policy in POLICIES:
+        counted = [row for row in rows if row.section in (READS, policy)]
+        if len(counted) < 2 or all(row.section == READS for row in counted):
+            continue
+        mean = statistics.geometric_mean(map(speed, counted))
+        behind = sum(speed(row) < NOT_BEHIND for row in counted)
+        yield Row(policy, "geometric mean", "", mean, 1, Spread.of([mean]), higher_is_better=True,
+                  goal=Goal("ratio", at_least=1.4),
+                  note=f"behind in {behind} of {len(counted)} rows")
+        worst = min(counted, key=speed)
+        yield replace(worst, section=policy, label=f"worst: {worst.label}", goal=None)
+
+
+def sweep(bench: Bench) -> list[Row]:
+    # The load generator has 1,000 connections to each server.
+    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    rows = []
+    for row in all_rows(bench):
+        print(f"bench: {row.section} {row.label}: {ratio_text(row.ratio)}", file=sys.stderr)
+        rows.append(row)
+    if not rows:
+        raise BenchError(f"no row matches '{bench.scale.sweep_rows}'")
+    return [*rows, *summary(rows)]

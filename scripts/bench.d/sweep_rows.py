@@ -1,0 +1,137 @@
+"""The rows of the sweep: which data the servers get, and which loads run on it.
+
+Commands are written as for `kvorum_load --command`. A write leaves its collection at the same size,
+so that a faster server does not give itself more work."""
+
+import hashlib
+from dataclasses import dataclass, replace
+from typing import Iterator
+
+from type_sections import ADD
+
+
+@dataclass(frozen=True)
+class Workload:
+    name: str
+    command: str
+    writes: bool
+    clients: int = 50
+    pipeline: int = 1
+    subscribers: int = 0
+    rate: int = 0  # requests per second; the row then compares the 99.9th percentile of latency
+
+
+@dataclass(frozen=True)
+class DataSet:
+    name: str
+    size: int  # the numbers in its commands are below this
+    fill: list[str]  # each runs once with every number
+    workloads: list[Workload]
+    value_bytes: int = 64
+
+
+SCRIPTS = {
+    "rate limiter": "redis.call('incr', KEYS[1]) return redis.call('pexpire', KEYS[1], 600000)",
+    "JSON": "local t = cjson.decode(cjson.encode({id = 7, tags = {'a', 'b'}, "
+            "text = redis.call('get', KEYS[1])})) return t.text",
+    "100 calls": "for i = 1, 100 do redis.call('get', KEYS[1]) end return 1",
+    "sort 2,000": "local t = {} for i = 1, 2000 do t[i] = i * 7919 % 2003 end "
+                  "table.sort(t) return t[1]",
+}
+
+
+def name_of(command: str) -> str:
+    return "+".join(dict.fromkeys(step.split()[0] for step in command.split(" ; ")))
+
+
+def read(command: str, name: str = "", **shape: int) -> Workload:
+    return Workload(name or name_of(command), command, False, **shape)
+
+
+def write(command: str, name: str = "", **shape: int) -> Workload:
+    return Workload(name or name_of(command), command, True, **shape)
+
+
+def pipelined(*workloads: Workload) -> list[Workload]:
+    return [replace(each, pipeline=16) for each in workloads]
+
+
+def script(name: str, key: str) -> tuple[str, str]:
+    return f"EVALSHA {hashlib.sha1(SCRIPTS[name].encode()).hexdigest()} 1 {key}", name
+
+
+GET, SET = "GET key:{0}", "SET key:{0} {value}"
+# For each type: the commands on a few elements, and those on all of them.
+COLLECTIONS = {
+    "hash": ([read("HGET c field:{0}"), write("HSET c field:{0} {0}")], [read("HGETALL c")]),
+    "list": ([read("LINDEX c {0}"), write("RPUSH c field:{0} ; LPOP c")],
+             [read("LRANGE c 0 -1")]),
+    "set": ([read("SISMEMBER c field:{0}"), write("SADD c new:{0} ; SREM c new:{0}")],
+            [read("SMEMBERS c"), read("SINTER c other"), write("SUNIONSTORE result c other")]),
+    "sorted set": ([read("ZRANGE c {0} {9} WITHSCORES"), write("ZINCRBY c 7 field:{0}")],
+                   [write("ZUNIONSTORE result 2 c other")]),
+    "stream": ([read("XRANGE c {1} + COUNT 5"), write("XADD c MAXLEN ~ SIZE * field 12ab56cd")],
+               [read("XREVRANGE c + -")]),
+}
+# Commands that are measured at one size only.
+FURTHER = {
+    "hash": [read("HSCAN c 0 COUNT 100"), read("HRANDFIELD c 10")],
+    "list": [read("LPOS c field:{0}"), read("SORT_RO c ALPHA LIMIT 0 10", clients=4)],
+    "set": [read("SDIFF c other", clients=4), read("SINTERCARD 2 c other", clients=4)],
+    "sorted set": [read("ZRANK c field:{0}"), read("ZINTER 2 c other", clients=4)],
+    "stream": [],
+}
+
+
+def collections() -> Iterator[DataSet]:
+    for kind, (on_few, on_all) in COLLECTIONS.items():
+        for size, clients in ((10, 50), (2000, 4), (200_000, 1)):
+            fill = [ADD[kind]]
+            if kind.endswith("set"):  # half of the other one's members are the same
+                fill.append(ADD[kind].replace(" c ", " other ").replace("{0}", f"{{{size // 2}}}"))
+            loads = pipelined(*on_few) + [replace(each, clients=clients) for each in on_all]
+            if size == 2000:
+                loads += on_few + FURTHER[kind]
+            yield DataSet(f"{kind} of {size:,}", size, fill, [
+                replace(each, command=each.command.replace("SIZE", str(size))) for each in loads])
+
+
+def strings() -> Iterator[DataSet]:
+    yield DataSet("64 B", 100_000, [SET], [
+        *(each for clients in (1, 50, 1000)
+          for each in (read(GET, clients=clients), write(SET, clients=clients))),
+        *pipelined(read(GET), write(SET), write("INCR n:{0}"), write("EXPIRE key:{0} 1000"),
+                   write("SET lock:{0} owner NX PX 30000 ; DEL lock:{0}")),
+        read("MGET" + "".join(f" key:{{{i}}}" for i in range(10))),
+        write("MSET" + "".join(f" key:{{{i}}} {{value}}" for i in range(10))),
+        read("SCAN 0 COUNT 100"),
+        write("MULTI ; INCR n:{0} ; EXPIRE n:{0} 1000 ; EXEC", "transaction", pipeline=4)])
+    yield DataSet("1 kB", 10_000, [SET], [
+        write(" ; ".join([GET] * 4 + [SET]), "4 GET+SET at 20,000/s", rate=20_000)], 1000)
+    for name, size, clients in (("4 kB", 4000, 50), ("100 kB", 100_000, 50), ("1 MB", 10**6, 4)):
+        yield DataSet(name, 20_000_000 // size, [SET],
+                      [read(GET, clients=clients), write(SET, clients=clients)], size)
+
+
+def other_families() -> Iterator[DataSet]:
+    yield DataSet("bitmap", 2000, ["SETBIT c {1}000 1", "SETBIT other {1}001 1"], [
+        read("BITCOUNT c"), write("BITOP OR result c other", clients=4),
+        *pipelined(write("SETBIT c {1}500 1 ; SETBIT c {1}500 0"))])
+    yield DataSet("HyperLogLog", 20_000, ["PFADD c a:{0}", "PFADD other b:{0}"], [
+        read("PFCOUNT c other"), *pipelined(write("PFADD c c:{0}"))])
+    yield DataSet("geo", 2000, ["GEOADD c {1000}e-3 {48000}e-3 place:{0}"], [
+        read("GEOSEARCH c FROMMEMBER place:{0} BYRADIUS 5 km ASC COUNT 10"),
+        *pipelined(write("GEOADD c {1000}e-3 47 new:{0} ; ZREM c new:{0}"))])
+    yield DataSet("script", 10_000, [SET], [
+        write(*script("rate limiter", "n:{0}")), read(*script("JSON", "key:{0}")),
+        read(*script("100 calls", "key:{0}")), read(*script("sort 2,000", "key:{0}"), clients=4)])
+    yield DataSet("queue", 1, ["XGROUP CREATE s group $ MKSTREAM"], [
+        write(" ; ".join(["BLPOP c 0"] * 20 + ["RPUSH c {value}"] * 20)),
+        write("XADD s MAXLEN ~ 1000 * job {value} ; "
+              "XREADGROUP GROUP group worker COUNT 1 NOACK STREAMS s >", pipeline=2)])
+    yield DataSet("pub/sub", 1, [], [
+        read("PUBLISH channel {value}", f"PUBLISH to {count}", subscribers=count)
+        for count in (10, 500)])
+
+
+DATA_SETS = [*strings(), *collections(), *other_families()]
