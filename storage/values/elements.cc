@@ -292,6 +292,15 @@ void Elements::find_each(std::span<const std::string_view> names,
   }
 }
 
+void Elements::visit_leaves_between(uint64_t lowest, uint64_t highest,
+                                    absl::FunctionRef<void(std::string_view)> visit) const {
+  const char* const last = leaf_for(highest, {}).begin_;
+  for (Place leaf = leaf_for(lowest, {}); !leaf.at_end(); leaf.next_leaf()) {
+    visit({leaf.begin_, leaf.end_});
+    if (leaf.begin_ == last) return;
+  }
+}
+
 Elements::Place Elements::sorted_place(double score, std::string_view name) const {
   const uint64_t key = order_ == Order::kScore ? ordered_bits(score) : prefix_bits(name);
   Place place = leaf_for(key, name);

@@ -96,6 +96,7 @@ class Elements {
 
   [[nodiscard]] Order order() const { return order_; }
   [[nodiscard]] RowTail tail() const { return tail_; }
+  [[nodiscard]] uint64_t seed() const { return seed_; }
   // Counts them where they lie in one run.
   [[nodiscard]] uint64_t size() const;
 
@@ -116,6 +117,10 @@ class Elements {
   // this is quicker, as it waits for the memory of several leaves at once.
   void find_each(std::span<const std::string_view> names,
                  absl::FunctionRef<bool(const Place&)> visit) const;
+  // Calls `visit` with the rows of each leaf that may have a hash in this range, ends included.
+  // REQUIRES: order kHash.
+  void visit_leaves_between(uint64_t lowest, uint64_t highest,
+                            absl::FunctionRef<void(std::string_view)> visit) const;
   // The first row that is not before (score, name), or (name). REQUIRES: order kScore or kName.
   [[nodiscard]] Place lower_bound(double score, std::string_view name) const;
   [[nodiscard]] Place lower_bound(std::string_view name) const { return lower_bound(0, name); }

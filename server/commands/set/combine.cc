@@ -1,6 +1,7 @@
 // Commands that combine sets: intersection, union and difference, to answer or to store.
 #include <algorithm>
 #include <climits>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "server/commands/set/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "storage/values/member_sieve.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::server {
@@ -17,6 +19,7 @@ namespace kvorum::server {
 using storage::CollectionEvent;
 using storage::Elements;
 using storage::Entry;
+using storage::MemberSieve;
 using storage::ValueType;
 
 namespace {
@@ -45,14 +48,14 @@ class NamedSets {
     uint64_t size = 0;
   };
 
-  bool has(const Elements& members, std::string_view name) {
-    loop_.step_over(name.size());
-    return !members.find(name).at_end();
-  }
   // False if it was there.
-  bool add(const Elements::Place& member, storage::Tree& members) {
-    if (has(members, member.row().name)) return false;
-    members.insert(member.bytes());
+  bool add(std::string_view name, storage::Tree& members) {
+    loop_.step_over(name.size());
+    const Elements::Place place = members.find(name);
+    if (!place.at_end()) return false;
+    row_.clear();
+    storage::append_row({.name = name}, storage::RowTail::kNothing, row_);
+    members.insert(place, row_);
     return true;
   }
   storage::Tree empty_tree() const {
@@ -62,6 +65,7 @@ class NamedSets {
 
   CommandContext& context_;
   std::vector<Set> sets_;
+  std::string row_;
   base::LongLoop loop_;
 };
 
@@ -83,14 +87,12 @@ uint64_t NamedSets::intersect_up_to(uint64_t limit, Visit visit) {
     return a.size < b.size;
   });
   uint64_t found = 0;
-  for (auto place = sets_[0].members.begin(); !place.at_end() && found < limit; place.next()) {
-    const std::string_view name = place.row().name;
-    loop_.step();
-    if (std::all_of(sets_.begin() + 1, sets_.end(),
-                    [&](const Set& other) { return has(other.members, name); })) {
-      visit(name);
-      ++found;
+  for (MemberSieve sieve(sets_[0].members, loop_); sieve.next_batch(limit - found);) {
+    for (size_t i = 1; i < sets_.size() && !sieve.members().empty(); ++i) {
+      sieve.keep_members_of(sets_[i].members);
     }
+    for (const auto& member : sieve.members()) visit(member.name());
+    found += sieve.members().size();
   }
   return found;
 }
@@ -108,9 +110,11 @@ void NamedSets::unite(Visit visit) {
   }
   storage::Tree seen = empty_tree();
   for (size_t i = 1; i < sets_.size(); ++i) {
-    for (auto place = sets_[i].members.begin(); !place.at_end(); place.next()) {
-      if (has(largest, place.row().name)) continue;
-      if (sets_.size() == 2 || add(place, seen)) visit(place.row().name);
+    for (MemberSieve sieve(sets_[i].members, loop_); sieve.next_batch();) {
+      sieve.drop_members_of(largest);
+      for (const auto& member : sieve.members()) {
+        if (sets_.size() == 2 || add(member.name(), seen)) visit(member.name());
+      }
     }
   }
 }
@@ -123,16 +127,16 @@ void NamedSets::subtract(Visit visit) {
   storage::Tree joined = empty_tree();
   const bool join = others.size() > 1 && excluded < sets_[0].size * others.size() / 2;
   for (size_t i = 0; join && i < others.size(); ++i) {
-    for (auto place = others[i].members.begin(); !place.at_end(); place.next()) add(place, joined);
+    for (auto place = others[i].members.begin(); !place.at_end(); place.next()) {
+      add(place.row().name, joined);
+    }
   }
-  for (auto place = sets_[0].members.begin(); !place.at_end(); place.next()) {
-    const std::string_view name = place.row().name;
-    loop_.step();
-    const bool found =
-        join ? has(joined, name) : std::any_of(others.begin(), others.end(), [&](const Set& other) {
-          return has(other.members, name);
-        });
-    if (!found) visit(name);
+  for (MemberSieve sieve(sets_[0].members, loop_); sieve.next_batch();) {
+    if (join) sieve.drop_members_of(joined);
+    for (size_t i = 0; !join && i < others.size() && !sieve.members().empty(); ++i) {
+      sieve.drop_members_of(others[i].members);
+    }
+    for (const auto& member : sieve.members()) visit(member.name());
   }
 }
 
