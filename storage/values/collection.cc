@@ -10,6 +10,7 @@
 #include "storage/values/digest.h"
 #include "storage/values/list_hash.h"
 #include "storage/values/stream_change.h"
+#include "storage/values/tree_builder.h"
 
 namespace kvorum::storage {
 
@@ -169,6 +170,7 @@ Collection::Reference Collection::create(ValueType type, uint64_t seed, std::str
   Reference collection(new Collection(type, seed, std::move(dropped)));
   Collection& result = *collection;
   result.set_outgrown(outgrown);
+  if (result.build(rows, outgrown)) return collection;
   for_each_row(rows, row_tail(type), [&result](std::string_view row) { result.insert(row); });
   if (type == ValueType::kList) result.hash_ = sum_of_run(rows, seed).hash;
   return collection;
@@ -181,8 +183,27 @@ Collection::Reference Collection::create_checked(ValueType type, uint64_t seed,
   Reference collection(new Collection(type, seed, std::move(dropped)));
   Collection& result = *collection;
   result.set_outgrown(outgrown);
+  if (result.build(rows, outgrown)) return collection;
   for_each_row(rows, row_tail(type), [&result](std::string_view row) { result.put(row, nullptr); });
   return collection;
+}
+
+bool Collection::build(std::string_view rows, bool outgrown) {
+  // Few rows, and those of a small hash, keep their order.
+  if (rows.size() <= 2 * Tree::kLeafBytes || (type_ == ValueType::kHash && !outgrown)) return false;
+  Tree ordered = rows_;
+  if (!build_tree(rows, ordered)) return false;
+  if (type_ == ValueType::kSortedSet && ordered.only_leaf().empty() && !build_tree(rows, index_)) {
+    return false;
+  }
+  rows_ = std::move(ordered);
+  row_bytes_ = rows.size();
+  hash_ = hash_rows(type_, seed_, rows).hash;
+  if (type_ != ValueType::kHash) return true;
+  for_each_row(rows, RowTail::kValue, [this](std::string_view row) {
+    if (row_expires(row)) expiry_tree::add(index_, row);
+  });
+  return true;
 }
 
 LargeValue::Reference Collection::clone() const {

@@ -106,6 +106,8 @@ class Collection final : public CompoundValue {
   Collection(const Collection& other);
   ~Collection() override;
 
+  // Takes all rows at once. False: it is still empty, and they have to be added one by one.
+  bool build(std::string_view rows, bool outgrown);
   void put(std::string_view row, std::string* undo);
   void take(std::string_view name, std::string* undo);
   void exchange(std::string_view change, std::string* undo);

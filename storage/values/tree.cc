@@ -113,6 +113,28 @@ void Tree::insert(Place place, std::string_view row) {
   splice(place, 0, row, 1);
 }
 
+void Tree::append_leaf(std::string_view rows, size_t row_count) {
+  CHECK(row_count == 1 || rows.size() <= kLeafBytes);
+  Node* leaf = allocate(rows.size(), 0);
+  base::copy_long(leaf->data(), rows);
+  leaf->bytes = static_cast<uint32_t>(rows.size());
+  leaf->count = static_cast<uint16_t>(row_count);
+  find_stride(*leaf);
+  if (root_ == nullptr) {
+    root_ = leaf;
+    rows_ = row_count;
+    return;
+  }
+  Place place = end();
+  if (place.levels_ == 1) raise_root(place);
+  --place.levels_;
+  make_writable(place);
+  count(place, leaf->count);
+  Row first;
+  load_row(rows.data(), tail_, first);
+  add_child(place, place.levels_ - 1, {leaf, key_of(first), row_count});
+}
+
 void Tree::replace(const Place& place, std::string_view row) {
   Place at = place;
   splice(at, place.bytes().size(), row, 0);

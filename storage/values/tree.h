@@ -20,6 +20,8 @@ namespace kvorum::storage {
 
 class Tree : public Elements {
  public:
+  static constexpr size_t kLeafBytes = 1008;  // with its header a size class of the allocator
+
   Tree(Order order, RowTail tail, uint64_t seed) : Elements(order, tail, seed) {}
   Tree(const Tree& other);
   Tree& operator=(const Tree&) = delete;
@@ -44,6 +46,9 @@ class Tree : public Elements {
   void insert(std::string_view row);
   // Before the place. In order kHash, that is what find() has returned for the row's name.
   void insert(Place place, std::string_view row);
+  // Adds a leaf of `row_count` rows at the end. REQUIRES: they are sorted, and belong after all
+  // others.
+  void append_leaf(std::string_view rows, size_t row_count);
   // Puts the row in the place of another. REQUIRES: the name stays, and in order kScore the score.
   void replace(const Place& place, std::string_view row);
   void erase(const Place& place);
@@ -61,7 +66,6 @@ class Tree : public Elements {
   // Where in the tree a row was put, which says how its leaf is best divided.
   enum class Side : uint8_t { kInside, kFirst, kLast };
 
-  static constexpr size_t kLeafBytes = 1008;        // with its header a size class of the allocator
   static constexpr size_t kOneLeafBytes = 120'000;  // fewer rows than a node can count
   static constexpr size_t kMaxChildren = 42;
 

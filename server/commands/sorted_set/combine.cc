@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <climits>
 #include <cmath>
-#include <deque>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -50,7 +49,15 @@ struct Combination {
   mutable base::LongLoop loop = {};  // one for all sources, which may be many and small
 };
 
-using Members = std::deque<Row>;  // grows without a pause, unlike a vector
+// Half the size of a Row, for sorting.
+struct ScoredName {
+  std::string_view name;
+  double score = 0;
+
+  [[nodiscard]] Row row() const { return {.name = name, .score = score}; }
+};
+// Reserve its room beforehand: moving millions of them would take too long between heartbeats.
+using Members = std::vector<ScoredName>;
 
 // --- Arguments.
 
@@ -194,6 +201,12 @@ class UnitedSources {
  public:
   UnitedSources(const Combination& combination, std::span<const Source> sources)
       : tables_(std::clamp<uint64_t>(total_size(sources) / kMembersPerTable, 1, kMaxTables)) {
+    uint64_t largest = 0;
+    for (const Source& source : sources) largest = std::max(largest, source.size);
+    for (auto& table : tables_) {
+      table.reserve(largest / tables_.size());
+      combination.loop.step(table.capacity());
+    }
     for (const Source& source : sources) {
       visit_members(combination, source, [&](const Row& member) {
         const double score = number_or_zero(source.weight * source.score_of(member));
@@ -208,7 +221,10 @@ class UnitedSources {
     return tables_[table_of(name)].contains(name);
   }
   [[nodiscard]] Members members() const {
+    size_t size = 0;
+    for (const auto& table : tables_) size += table.size();
     Members all;
+    all.reserve(size);
     base::LongLoop loop;
     for (const auto& table : tables_) {
       for (const auto& [name, score] : table) all.push_back({.name = name, .score = score});
@@ -248,6 +264,7 @@ bool intersect(const Combination& combination, const Row& member, double& score)
 
 Members intersection(const Combination& combination) {
   Members members;
+  members.reserve(combination.sources[0].size);
   visit_members(combination, combination.sources[0], [&](const Row& member) {
     double score = 0;
     if (intersect(combination, member, score)) {
@@ -265,6 +282,7 @@ Members difference(const Combination& combination) {
   const size_t joined = total_size(others) < first.size * others.size() / 2 ? others.size() : 0;
   const UnitedSources united(combination, others.first(joined));
   Members members;
+  members.reserve(first.size);
   visit_members(combination, first, [&](const Row& member) {
     if (united.has(member.name)) return true;
     for (const Source& other : others.subspan(joined)) {
@@ -282,7 +300,7 @@ Members combine(const Combination& combination) {
                     : combination.operation == Operation::kIntersection ? intersection(combination)
                                                                         : difference(combination);
   base::LongLoop loop;
-  std::sort(members.begin(), members.end(), [&loop](const Row& a, const Row& b) {
+  std::sort(members.begin(), members.end(), [&loop](const ScoredName& a, const ScoredName& b) {
     loop.step_over(std::min(a.name.size(), b.name.size()));
     return a.score != b.score ? a.score < b.score : a.name < b.name;
   });
@@ -297,8 +315,8 @@ void reply_combination(CommandContext& context, Operation operation) {
   const MemberForm form = combination.with_scores ? form_with_scores(context) : MemberForm::kAlone;
   const Members members = combine(combination);
   begin_members(context, members.size(), form);
-  for (const Row& member : members) {
-    reply_member(context, member, form);
+  for (const ScoredName& member : members) {
+    reply_member(context, member.row(), form);
     combination.loop.step();
   }
 }
@@ -307,8 +325,8 @@ void store_combination(CommandContext& context, Operation operation, CollectionE
   Combination combination{.operation = operation, .store = true};
   if (!read_combination(context, combination)) return;
   NewCollection result(context, ValueType::kSortedSet);
-  for (const Row& member : combine(combination)) {
-    result.add(member);
+  for (const ScoredName& member : combine(combination)) {
+    result.add(member.row());
     combination.loop.step();
   }
   result.store(context.arguments[1], event);
