@@ -1,6 +1,10 @@
 // The functions of `table` that write or loop. They count each step, since a table with 31 elements
 // can have the length 2^30.
+#include <algorithm>
+#include <bit>
 #include <climits>
+#include <cmath>
+#include <vector>
 
 #include "lua/buffer.h"
 #include "lua/libraries.h"
@@ -57,9 +61,33 @@ int compare_and_count(lua_State* state) {
   return 1;
 }
 
+// Sorts without a call into Lua for each comparison. False: the table is unchanged, as it is too
+// long, or has an element whose place would depend on the algorithm.
+bool sort_numbers(lua_State* state, int length) {
+  constexpr int kLongest = 1 << 15;  // takes 256 KiB, and a few ms in which no limit is checked
+  if (length > kLongest) return false;
+  std::vector<double> numbers;
+  for (int i = 1; i <= length; ++i) {
+    lua_rawgeti(state, 1, i);
+    const double number = lua_type(state, -1) == LUA_TNUMBER ? lua_tonumber(state, -1) : NAN;
+    lua_pop(state, 1);
+    if (std::isnan(number) || (number == 0 && std::signbit(number))) break;
+    numbers.push_back(number);
+  }
+  Supervisor::of(state).count_work(state, numbers.size() * std::bit_width(numbers.size()));
+  if (std::ssize(numbers) != length) return false;
+  std::sort(numbers.begin(), numbers.end());
+  for (int i = 1; i <= length; ++i) {
+    lua_pushnumber(state, numbers[i - 1]);
+    lua_rawseti(state, 1, i);
+  }
+  return true;
+}
+
 int table_sort(lua_State* state) {
-  length_of_writable(state);
+  const int length = length_of_writable(state);
   lua_settop(state, 2);
+  if (lua_isnil(state, 2) && sort_numbers(state, length)) return 0;
   if (!lua_isnil(state, 2)) luaL_checktype(state, 2, LUA_TFUNCTION);
   // The hook interrupts only a comparison function that is written in Lua.
   if (lua_isnil(state, 2) || lua_iscfunction(state, 2))

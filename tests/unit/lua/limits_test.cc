@@ -32,6 +32,18 @@ TEST_F(Limits, FunctionOfTheEmbedderCanStop) {
   EXPECT_EQ(run("pcall(stop) while true do end"), "<stopped>");
 }
 
+TEST_F(Limits, SortingNumbersGivesWhatAComparisonFunctionGives) {
+  for (const std::string list : {"{}", "{3, -1/0, 2.5, 1/0, 3, 0}", "{0, -1/(1/0), 1, 0, -1/(1/0)}",
+                                 "{2, 0/0, 1}", "{'10', '9'}", "{2, 1, '3'}"}) {
+    const auto sorted_by = [&](const char* function) {
+      return run("local t = " + list + " return tostring((pcall(table.sort, t, " + function +
+                 "))) .. table.concat(t, ' ')");
+    };
+    EXPECT_EQ(sorted_by("nil"), sorted_by("function(a, b) return a < b end")) << list;
+  }
+  EXPECT_EQ(run("local t = {3, 1, 2} table.sort(t) return table.concat(t)"), "123");
+}
+
 TEST_F(Limits, LibraryFunctionsCanBeStoppedAndKeepTheNodeAlive) {
   for (const char* source :
        {"('a'):rep(99):find(('a*'):rep(30) .. 'b')", "('a'):rep(99):match(('.-'):rep(30) .. 'b')",
