@@ -69,6 +69,36 @@ uint8_t dense_register(std::string_view sketch, size_t index) {
   return static_cast<uint8_t>(bits >> shift & kRegisterMask);
 }
 
+// Two loops, so that the compiler can vectorise the second.
+Registers unpack_dense(std::string_view sketch) {
+  std::array<uint64_t, kRegisters / 8> words;
+  // Eight registers fill six bytes. Each load ends with them, so none passes the sketch's end.
+  for (size_t i = 0; i < words.size(); ++i) {
+    words[i] = load_little_endian<uint64_t>(&sketch[kHeaderBytes + 6 * i - 2]);
+  }
+  for (uint64_t& word : words) {
+    word = (word >> 16 & 0x0000000000ffffff) | (word >> 8 & 0x00ffffff00000000);
+    word = (word & 0x00000fff00000fff) | (word << 4 & 0x0fff00000fff0000);
+    word = (word & 0x003f003f003f003f) | (word << 2 & 0x3f003f003f003f00);
+  }
+  return std::bit_cast<Registers>(words);
+}
+
+// How many registers have each value.
+using RegisterCounts = std::array<int, kRegisterMask + 1>;
+RegisterCounts count_values(const Registers& registers) {
+  // Neighbours often have the same value. In one table, each increment would wait for the last.
+  std::array<RegisterCounts, 8> tables = {};
+  for (size_t i = 0; i < kRegisters; i += tables.size()) {
+    for (size_t k = 0; k < tables.size(); ++k) ++tables[k][registers[i + k]];
+  }
+  RegisterCounts sum = {};
+  for (const RegisterCounts& table : tables) {
+    for (size_t value = 0; value < sum.size(); ++value) sum[value] += table[value];
+  }
+  return sum;
+}
+
 // Four registers fill three bytes.
 void append_dense(std::string& out, const Registers& registers) {
   for (size_t i = 0; i < kRegisters; i += 4) {
@@ -204,9 +234,8 @@ std::string make_empty() {
 
 bool raise(Registers& registers, std::string_view sketch) {
   if (is_dense(sketch)) {
-    for (size_t i = 0; i < kRegisters; ++i) {
-      registers[i] = std::max(registers[i], dense_register(sketch, i));
-    }
+    const Registers own = unpack_dense(sketch);
+    for (size_t i = 0; i < kRegisters; ++i) registers[i] = std::max(registers[i], own[i]);
     return true;
   }
   size_t done = 0;
@@ -227,8 +256,7 @@ bool raise(Registers& registers, std::string_view sketch) {
 uint64_t estimate(const Registers& registers) {
   constexpr double kCount = kRegisters;
   constexpr double kAlpha = std::numbers::log2e / 2;
-  std::array<int, kRegisterMask + 1> having = {};  // how many registers have each value
-  for (const uint8_t value : registers) ++having[value];
+  const RegisterCounts having = count_values(registers);
   double z = kCount * tau((kCount - having[kValueBits + 1]) / kCount);
   for (size_t value = kValueBits; value > 0; --value) z = (z + having[value]) * 0.5;
   z += kCount * sigma(having[0] / kCount);

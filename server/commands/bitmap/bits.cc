@@ -32,30 +32,30 @@ uint64_t first_bits(uint64_t count) {
   return count == 0 ? 0 : ~uint64_t{0} << (kWordBits - std::min(count, kWordBits));
 }
 
-// Bits set in whole words. Machines that count them in one instruction are not taken for granted,
-// and the library's function for the others is slow: so neighbouring counts are added up in ever
-// wider lanes, and those of many words together.
-uint64_t count_words(const char* bytes, size_t words) {
-  constexpr size_t kWordsInLanes = 31;  // their counts fit the bytes of one word
-  constexpr uint64_t kPairs = 0x5555555555555555, kNibbles = 0x3333333333333333;
-  constexpr uint64_t kBytes = 0x0f0f0f0f0f0f0f0f, kShorts = 0x00ff00ff00ff00ff;
+[[gnu::always_inline]] inline uint64_t sum_bit_counts(const char* bytes, size_t words) {
   uint64_t count = 0;
-  while (words > 0) {
-    const size_t now = std::min(words, kWordsInLanes);
-    uint64_t lanes = 0;
-    for (size_t i = 0; i < now; ++i) {
-      uint64_t word = 0;
-      std::memcpy(&word, bytes + i * sizeof(word), sizeof(word));
-      word -= word >> 1 & kPairs;
-      word = (word & kNibbles) + (word >> 2 & kNibbles);
-      lanes += (word + (word >> 4)) & kBytes;
-    }
-    lanes = (lanes & kShorts) + (lanes >> 8 & kShorts);
-    count += lanes * 0x0001000100010001 >> 48;
-    bytes += now * sizeof(uint64_t);
-    words -= now;
+#pragma GCC unroll 8
+  for (size_t i = 0; i < words; ++i) {
+    uint64_t word = 0;
+    std::memcpy(&word, bytes + i * sizeof(word), sizeof(word));
+    count += static_cast<uint64_t>(__builtin_popcountll(word));
   }
   return count;
+}
+
+#ifdef __x86_64__
+// The first x86-64 processors lack this instruction, so the compiler does not use it unasked.
+[[gnu::target("popcnt")]] uint64_t sum_with_popcnt(const char* bytes, size_t words) {
+  return sum_bit_counts(bytes, words);
+}
+#endif
+
+// Bits set in whole words.
+uint64_t count_words(const char* bytes, size_t words) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("popcnt")) return sum_with_popcnt(bytes, words);
+#endif
+  return sum_bit_counts(bytes, words);
 }
 
 }  // namespace

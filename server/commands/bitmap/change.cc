@@ -1,6 +1,5 @@
 // SETBIT and BITOP.
 #include <algorithm>
-#include <cstring>
 #include <functional>
 #include <span>
 #include <string>
@@ -65,22 +64,12 @@ bool read_operation(CommandContext& context, BitOperation& operation) {
   return fail_with(context, kSyntaxError);
 }
 
-// to[i] = operation(to[i], from[i]), eight bytes at a time.
+// to[i] = operation(to[i], from[i]). The compiler vectorises it.
 template <class Operation>
 void combine_bytes(char* to, std::string_view from, const Operation& operation) {
   base::in_stretches(from, [&](std::string_view piece) {
-    size_t i = 0;
-    for (uint64_t a = 0, b = 0; i + sizeof(a) <= piece.size(); i += sizeof(a)) {
-      std::memcpy(&a, to + i, sizeof(a));
-      std::memcpy(&b, &piece[i], sizeof(b));
-      a = operation(a, b);
-      std::memcpy(to + i, &a, sizeof(a));
-    }
-    for (; i < piece.size(); ++i) {
-      to[i] =
-          static_cast<char>(operation(static_cast<uint8_t>(to[i]), static_cast<uint8_t>(piece[i])));
-    }
-    to += piece.size();
+    to = std::transform(to, to + piece.size(), piece.begin(), to,
+                        [&](uint8_t a, uint8_t b) { return static_cast<char>(operation(a, b)); });
   });
 }
 
