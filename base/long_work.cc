@@ -52,6 +52,8 @@ void reserve_long(std::string& out, size_t more) {
 void append_long(std::string& out, std::string_view bytes) {
   const size_t before = out.size();
   if (before + bytes.size() <= kStretchBytes) {
+    // append() leaves no room after a long piece, so the CRLF that follows would copy it again.
+    if (bytes.size() >= 4 * kRoomBehind) reserve_long(out, bytes.size());
     out.append(bytes);
     return;
   }

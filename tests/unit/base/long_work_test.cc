@@ -13,6 +13,12 @@ namespace {
 
 using ::testing::HasSubstr;
 
+TEST(LongWorkTest, ALineEndAfterALongPieceCopiesNothing) {
+  std::string out = "$100000\r\n";
+  append_long(out, std::string(100'000, 'x'));
+  EXPECT_GE(out.capacity(), out.size() + 2);
+}
+
 TEST(LongWorkTest, KeepAliveCallsTheNewestCallbackOfTheThread) {
   keep_alive();  // no callback is set
   int outer = 0, inner = 0;
