@@ -37,14 +37,7 @@ inline constexpr size_t kValueChunkBytes = 4096;
 // Hash of the chunks of a long value that begin at or after `begin` and before `end`, so that a
 // change rehashes only the chunks it touches: the value's hash is the sum over all of them.
 // REQUIRES: begin is a multiple of kValueChunkBytes.
-[[nodiscard]] inline uint64_t hash_chunks(std::string_view value, size_t begin, size_t end) {
-  uint64_t sum = 0;
-  for (size_t at = begin; at < std::min(end, value.size()); at += kValueChunkBytes) {
-    const std::string_view chunk = value.substr(at, kValueChunkBytes);
-    sum += XXH3_64bits_withSeed(chunk.data(), chunk.size(), at / kValueChunkBytes + 1);
-  }
-  return sum;
-}
+[[nodiscard]] uint64_t hash_chunks(std::string_view value, size_t begin, size_t end);
 
 // Everything of an entry that its hash covers besides the bytes of key and value.
 struct EntryTraits {

@@ -15,6 +15,14 @@ void expect_is(const LargeString& string, const std::string& expected) {
   ASSERT_EQ(string.hash(), LargeString::create(expected)->hash());
 }
 
+// The hash is stored, so it must not depend on which vectors the processor has.
+TEST(ChunkHashTest, IsThatOfThePortableFunction) {
+  for (std::string chunk = "x"; chunk.size() <= kValueChunkBytes;
+       chunk += static_cast<char>(chunk.size() * 31)) {
+    ASSERT_EQ(hash_chunks(chunk, 0, chunk.size()), hash_key(chunk, 1)) << chunk.size();
+  }
+}
+
 TEST(LargeStringTest, SplicesKeepTheHashAndCanBeTakenBack) {
   std::mt19937 random(1);
   std::string expected(10'000, 'a');
