@@ -24,6 +24,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION
   add_compile_options(-fsized-deallocation)  # part of C++14; clang has it on since 19
 endif()
 
+# Scores and distances have to come out alike on all nodes. On arm64 the compiler would otherwise
+# fuse a product and a sum, and round once instead of twice.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-ffp-contract=off)
+endif()
+
 # __FILE__ (CHECK messages) and debug information are relative to the repository, wherever that
 # lies. The second form is how the compiler sees the repository through ccache.
 file(RELATIVE_PATH source_from_build ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
