@@ -164,6 +164,8 @@ TEST_F(IoThreadsTest, NoReplyIsLostBeforeAnErrorOrAStop) {
 TEST_F(IoThreadsTest, AWaiterThatHasLeftGetsNoElement) {
   ASSERT_NO_FATAL_FAILURE(start());
   const auto pusher = moved_client();  // the waiters get the other thread
+  // Only at a node that leads already does the PONG show that the BLPOP has begun to wait.
+  ASSERT_EQ(pusher->ask({"SET", "leads", "yes"}), "OK");
   for (int round = 1; round <= 200; ++round) {
     auto waiter = moved_connection();
     const std::string key = base::concat("queue", round);
