@@ -51,10 +51,13 @@ bool MemberSieve::reading_is_quicker(const Elements& other) const {
 }
 
 void MemberSieve::find_by_reading(const Elements& other) {
+  CHECK(other.seed() == seed_);
   // Open addressing. A slot has a member's index plus 1.
   constexpr size_t kSlots = 16 * kBatch;
   std::array<uint16_t, kSlots> slots{};
+  size_t longest = 0;
   for (size_t i = 0; i < count_; ++i) {
+    longest = std::max(longest, members_[i].size);
     uint64_t at = members_[i].hash;
     while (slots[at % kSlots] != 0) ++at;
     slots[at % kSlots] = static_cast<uint16_t>(i + 1);
@@ -70,7 +73,6 @@ void MemberSieve::find_by_reading(const Elements& other) {
   };
   other.visit_leaves_between(
       lowest_hash_, highest_hash_, [&](std::string_view leaf) __attribute__((flatten)) {
-        CHECK(other.seed() == seed_);
         for (const char* at = leaf.begin(); at < leaf.end();) {
           // Whether a row is in the batch cannot be predicted, so candidates are picked without a
           // branch.
@@ -78,6 +80,7 @@ void MemberSieve::find_by_reading(const Elements& other) {
           size_t count = 0;
           for (Row row; at < leaf.end() && count < candidates.size();) {
             at = load_row(at, RowTail::kNothing, row);
+            if (row.name.size() > longest) continue;  // it may have megabytes to hash
             const uint64_t hash = hash_key(row.name, seed_);
             candidates[count] = {row.name.data(), row.name.size(), hash};
             count += slots[hash % kSlots] != 0 ? 1 : 0;

@@ -9,8 +9,8 @@
 namespace kvorum::storage {
 
 // False, with the tree still empty, if the rows have to be inserted one by one: in order kHash
-// because a name may be there twice or they are too many, in order kScore because they are not
-// sorted. REQUIRES: the tree is empty, and its order is not kName.
+// because a name may be there twice, their hashes cluster or they are too many, in order kScore
+// because they are not sorted. REQUIRES: the tree is empty, and its order is not kName.
 [[nodiscard]] bool build_tree(std::string_view rows, Tree& tree);
 
 }  // namespace kvorum::storage
