@@ -74,7 +74,7 @@ COLLECTIONS = {
                [read("XREVRANGE c + -")]),
 }
 # Commands that are measured at one size only.
-FURTHER = {
+FURTHER: dict[str, list[Workload]] = {
     "hash": [read("HSCAN c 0 COUNT 100"), read("HRANDFIELD c 10")],
     "list": [read("LPOS c field:{0}"), read("SORT_RO c ALPHA LIMIT 0 10", clients=4)],
     "set": [read("SDIFF c other", clients=4), read("SINTERCARD 2 c other", clients=4)],
