@@ -47,7 +47,7 @@ def fill(bench: Bench, servers: Sequence[Server], data: DataSet) -> None:
 
 def measure(bench: Bench, servers: Sequence[Server], section: str, data: DataSet,
             load: Workload) -> Row:
-    # A slice for latency has to be long enough to meet a sync.
+    # A 99.9th percentile needs more requests than a rate does.
     slice_ms = bench.scale.sweep_slice_ms * (12 if load.rate else 1)
     targets = bench.load(servers, command=load.command, keys=data.size, value_size=data.value_bytes,
                          connections=load.clients, pipeline=load.pipeline, rate=load.rate,

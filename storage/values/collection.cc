@@ -191,12 +191,11 @@ Collection::Reference Collection::create_checked(ValueType type, uint64_t seed,
 bool Collection::build(std::string_view rows, bool outgrown) {
   // Few rows, and those of a small hash, keep their order.
   if (rows.size() <= 2 * Tree::kLeafBytes || (type_ == ValueType::kHash && !outgrown)) return false;
-  Tree ordered = rows_;
-  if (!build_tree(rows, ordered)) return false;
-  if (type_ == ValueType::kSortedSet && ordered.only_leaf().empty() && !build_tree(rows, index_)) {
-    return false;
-  }
-  rows_ = std::move(ordered);
+  // The names come first: a sorted set with too many of them is declined before anything is built.
+  Tree names(Order::kHash, row_tail(type_), seed_);
+  if (type_ == ValueType::kSortedSet && !build_tree(rows, names)) return false;
+  if (!build_tree(rows, rows_)) return false;
+  if (type_ == ValueType::kSortedSet && rows_.only_leaf().empty()) index_ = std::move(names);
   row_bytes_ = rows.size();
   hash_ = hash_rows(type_, seed_, rows).hash;
   if (type_ != ValueType::kHash) return true;

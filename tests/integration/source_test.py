@@ -257,30 +257,26 @@ class Orders(SourceTest):
         reconfigure(self.connect(node), "127.0.0.1", second.port)
         self.check_follows(node, second)
 
-    def test_a_source_that_restarts_from_an_old_dump_replaces_nothing(self):
+    def check_old_dump_replaces_nothing(self, other=None):
         source, node = self.peer(), self.node("--source-accept-loss", "yes")
         self.follow(node, source)
         source.ask("SET", "saved", 1)
         wait_for(lambda: source.ask("SAVE"), "the fork of the copy has ended")
         self.check_follows(node, source)
         source.kill()
+        if other is not None:
+            other.kill()
+            for peer in (other, source):
+                node.ask("REPLICAOF", "127.0.0.1", peer.port)
         source.start()
         self.wait_for_trouble(node, "The data here is kept")
         self.assertEqual(node.ask("DBSIZE"), 2)
 
+    def test_a_source_that_restarts_from_an_old_dump_replaces_nothing(self):
+        self.check_old_dump_replaces_nothing()
+
     def test_an_address_that_changes_and_changes_back_is_no_failover(self):
-        source, gone, node = self.peer(), self.peer(), self.node("--source-accept-loss", "yes")
-        self.follow(node, source)
-        source.ask("SET", "saved", 1)
-        wait_for(lambda: source.ask("SAVE"), "the fork of the copy has ended")
-        self.check_follows(node, source)
-        source.kill()
-        gone.kill()
-        for peer in (gone, source):
-            node.ask("REPLICAOF", "127.0.0.1", peer.port)
-        source.start()
-        self.wait_for_trouble(node, "The data here is kept")
-        self.assertEqual(node.ask("DBSIZE"), 2)
+        self.check_old_dump_replaces_nothing(other=self.peer())
 
     def test_no_sentinel_replaces_a_source_that_has_never_answered(self):
         earlier, source, node = self.peer(), self.peer(), self.node("--masterauth", "wrong")
