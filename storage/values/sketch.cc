@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <cstring>
 #include <limits>
 #include <numbers>
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "base/wide_vectors.h"
 #include "storage/disk/byte_order.h"
 
 namespace kvorum::storage::sketch {
@@ -69,34 +71,50 @@ uint8_t dense_register(std::string_view sketch, size_t index) {
   return static_cast<uint8_t>(bits >> shift & kRegisterMask);
 }
 
-// Two loops, so that the compiler can vectorise the second.
-Registers unpack_dense(std::string_view sketch) {
-  std::array<uint64_t, kRegisters / 8> words;
-  // Eight registers fill six bytes. Each load ends with them, so none passes the sketch's end.
-  for (size_t i = 0; i < words.size(); ++i) {
-    words[i] = load_little_endian<uint64_t>(&sketch[kHeaderBytes + 6 * i - 2]);
+// No wider: the compiler works byte by byte if the processor's vectors are narrower, as on arm64.
+using RegisterVector [[gnu::vector_size(16)]] = uint8_t;
+
+void raise_to_dense(Registers& registers, std::string_view sketch) {
+  using Words [[gnu::vector_size(sizeof(RegisterVector))]] = uint32_t;
+  // 16 registers fill 12 bytes. Each load ends with them, so none passes the sketch's end.
+  const char* packed = &sketch[kHeaderBytes - 4];
+  for (size_t i = 0; i < kRegisters; i += sizeof(RegisterVector), packed += 12) {
+    RegisterVector own, other;
+    std::memcpy(&own, packed, sizeof(own));
+    // Each word gets the three bytes of four registers.
+    auto words = std::bit_cast<Words>(
+        __builtin_shufflevector(own, own, 4, 5, 6, 6, 7, 8, 9, 9, 10, 11, 12, 12, 13, 14, 15, 15));
+    words = (words & 0x00000fff) | (words << 4 & 0x0fff0000);
+    own = std::bit_cast<RegisterVector>((words & 0x003f003f) | (words << 2 & 0x3f003f00));
+    std::memcpy(&other, &registers[i], sizeof(other));
+    own = own > other ? own : other;
+    std::memcpy(&registers[i], &own, sizeof(own));
   }
-  for (uint64_t& word : words) {
-    word = (word >> 16 & 0x0000000000ffffff) | (word >> 8 & 0x00ffffff00000000);
-    word = (word & 0x00000fff00000fff) | (word << 4 & 0x0fff00000fff0000);
-    word = (word & 0x003f003f003f003f) | (word << 2 & 0x3f003f003f003f00);
-  }
-  return std::bit_cast<Registers>(words);
 }
 
-// How many registers have each value.
+// How many registers have each value. They have few different ones, so a pass with vectors for each
+// value is quicker than one pass that counts register by register.
 using RegisterCounts = std::array<int, kRegisterMask + 1>;
 RegisterCounts count_values(const Registers& registers) {
-  // Neighbours often have the same value. In one table, each increment would wait for the last.
-  std::array<RegisterCounts, 8> tables = {};
-  for (size_t i = 0; i < kRegisters; i += tables.size()) {
-    for (size_t k = 0; k < tables.size(); ++k) ++tables[k][registers[i + k]];
+  constexpr size_t kBlock = 64 * sizeof(RegisterVector);  // so that a byte holds each count
+  RegisterCounts having = {};
+  for (size_t begin = 0; begin < kRegisters; begin += kBlock) {
+    uint8_t value = kRegisterMask;
+    for (size_t i = 0; i < kBlock; ++i) value = std::min(value, registers[begin + i]);
+    for (size_t counted = 0; counted < kBlock; ++value) {
+      RegisterVector counts = {}, some;
+#pragma GCC unroll 8
+      for (size_t i = 0; i < kBlock; i += sizeof(some)) {
+        std::memcpy(&some, &registers[begin + i], sizeof(some));
+        counts -= std::bit_cast<RegisterVector>(some == value);  // true is -1
+      }
+      uint16_t sum = 0;
+      for (size_t i = 0; i < sizeof(counts); ++i) sum += counts[i];
+      having[value] += sum;
+      counted += sum;
+    }
   }
-  RegisterCounts sum = {};
-  for (const RegisterCounts& table : tables) {
-    for (size_t value = 0; value < sum.size(); ++value) sum[value] += table[value];
-  }
-  return sum;
+  return having;
 }
 
 // Four registers fill three bytes.
@@ -234,8 +252,7 @@ std::string make_empty() {
 
 bool raise(Registers& registers, std::string_view sketch) {
   if (is_dense(sketch)) {
-    const Registers own = unpack_dense(sketch);
-    for (size_t i = 0; i < kRegisters; ++i) registers[i] = std::max(registers[i], own[i]);
+    base::with_wide_vectors([&] { raise_to_dense(registers, sketch); });
     return true;
   }
   size_t done = 0;
@@ -256,7 +273,7 @@ bool raise(Registers& registers, std::string_view sketch) {
 uint64_t estimate(const Registers& registers) {
   constexpr double kCount = kRegisters;
   constexpr double kAlpha = std::numbers::log2e / 2;
-  const RegisterCounts having = count_values(registers);
+  const RegisterCounts having = base::with_wide_vectors([&] { return count_values(registers); });
   double z = kCount * tau((kCount - having[kValueBits + 1]) / kCount);
   for (size_t value = kValueBits; value > 0; --value) z = (z + having[value]) * 0.5;
   z += kCount * sigma(having[0] / kCount);

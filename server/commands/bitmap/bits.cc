@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/long_work.h"
+#include "base/wide_vectors.h"
 
 namespace kvorum::server {
 
@@ -32,30 +33,65 @@ uint64_t first_bits(uint64_t count) {
   return count == 0 ? 0 : ~uint64_t{0} << (kWordBits - std::min(count, kWordBits));
 }
 
-[[gnu::always_inline]] inline uint64_t sum_bit_counts(const char* bytes, size_t words) {
-  uint64_t count = 0;
-#pragma GCC unroll 8
-  for (size_t i = 0; i < words; ++i) {
+// Counts bits as Harley and Seal do: each of a vector's 256 places has a binary counter, and only
+// what overflows it is counted word by word.
+class BitTally {
+ public:
+  static constexpr size_t kDigits = 4, kVectorBytes = 32, kBlockBytes = kVectorBytes << kDigits;
+
+  void add_block(const char* bytes) {
+    Vector carry;
+    add<kDigits>(bytes, carry);
+    overflows_ += ones_in(carry);
+  }
+
+  uint64_t total() const {
+    uint64_t sum = overflows_ << kDigits;
+    for (size_t digit = 0; digit < kDigits; ++digit) sum += ones_in(digits_[digit]) << digit;
+    return sum;
+  }
+
+ private:
+  using Vector [[gnu::vector_size(kVectorBytes)]] = uint64_t;
+
+  static uint64_t ones_in(const Vector& vector) {
+    int ones = 0;
+    for (size_t i = 0; i < kVectorBytes / sizeof(uint64_t); ++i) ones += std::popcount(vector[i]);
+    return static_cast<uint64_t>(ones);
+  }
+
+  // Adds 2^kLevel vectors to the lowest kLevel digits.
+  template <size_t kLevel>
+  void add(const char* bytes, Vector& carry) {
+    if constexpr (kLevel == 0) {
+      std::memcpy(&carry, bytes, kVectorBytes);
+    } else {
+      Vector first, second;
+      add<kLevel - 1>(bytes, first);
+      add<kLevel - 1>(bytes + (kVectorBytes << (kLevel - 1)), second);
+      Vector& digit = digits_[kLevel - 1];
+      carry = (first & second) | (digit & (first ^ second));
+      digit ^= first ^ second;
+    }
+  }
+
+  Vector digits_[kDigits] = {};
+  uint64_t overflows_ = 0;
+};
+
+// REQUIRES: whole words.
+uint64_t count_words(std::string_view bytes) {
+  BitTally tally;
+  for (; bytes.size() >= BitTally::kBlockBytes; bytes.remove_prefix(BitTally::kBlockBytes)) {
+    tally.add_block(bytes.data());
+  }
+  uint64_t count = tally.total();
+  for (; !bytes.empty(); bytes.remove_prefix(sizeof(uint64_t))) {
     uint64_t word = 0;
-    std::memcpy(&word, bytes + i * sizeof(word), sizeof(word));
-    count += static_cast<uint64_t>(__builtin_popcountll(word));
+    std::memcpy(&word, bytes.data(), sizeof(word));
+    count += static_cast<uint64_t>(std::popcount(word));
   }
   return count;
-}
-
-#ifdef __x86_64__
-// The first x86-64 processors lack this instruction, so the compiler does not use it unasked.
-[[gnu::target("popcnt")]] uint64_t sum_with_popcnt(const char* bytes, size_t words) {
-  return sum_bit_counts(bytes, words);
-}
-#endif
-
-// Bits set in whole words.
-uint64_t count_words(const char* bytes, size_t words) {
-#ifdef __x86_64__
-  if (__builtin_cpu_supports("popcnt")) return sum_with_popcnt(bytes, words);
-#endif
-  return sum_bit_counts(bytes, words);
 }
 
 }  // namespace
@@ -68,7 +104,7 @@ uint64_t count_bits(std::string_view bytes, BitRange range) {
   range.begin += head;
   const uint64_t whole = (range.end - range.begin) / kWordBits * sizeof(uint64_t);
   base::in_stretches(bytes.substr(range.begin / 8, whole), [&count](std::string_view piece) {
-    count += count_words(piece.data(), piece.size() / sizeof(uint64_t));
+    count += base::with_wide_vectors([piece] { return count_words(piece); });
   });
   range.begin += whole * 8;
   const uint64_t tail = first_bits(range.end - range.begin);

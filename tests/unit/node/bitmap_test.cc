@@ -40,6 +40,16 @@ TEST(Bits, CountAndFindInEveryRange) {
   }
 }
 
+TEST(Bits, CountsLongRanges) {
+  std::string bytes(1500, '\xff');
+  for (int i = 0; i < 3000; ++i) bytes += static_cast<char>(i * i / 7);
+  uint64_t set = 0;
+  for (uint64_t end = 3; end < bytes.size() * 8; ++end) {
+    ASSERT_EQ(count_bits(bytes, {3, end}), set) << end;
+    set += bit_at(bytes, end) ? 1 : 0;
+  }
+}
+
 TEST(Bits, AFieldReadsBackAndLeavesTheOthersAlone) {
   for (int bits = 1; bits <= 64; ++bits) {
     for (uint64_t offset = 0; offset < 16; ++offset) {

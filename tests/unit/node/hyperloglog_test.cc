@@ -1,6 +1,7 @@
 // HyperLogLogs: what recorded replies cannot show. Those are in golden/hyperloglog.txt.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "storage/values/sketch.h"
@@ -50,6 +51,17 @@ TEST(Sketch, AddingOneByOneAndAllAtOnceGivesTheSameRegisters) {
   sketch::set_registers(again, one, true, kMaxSparseBytes);
   EXPECT_FALSE(sketch::is_dense(again));
   EXPECT_EQ(count_of(again), count_of(sparse));
+}
+
+TEST(Sketch, EveryValueIsReadAndCountedWhereverItStands) {
+  sketch::Registers written, read = {};
+  for (size_t i = 0; i < written.size(); ++i) written[i] = static_cast<uint8_t>(i % 67 % 64);
+  std::string text = sketch::make_empty();
+  sketch::set_registers(text, written, false, 0);
+  ASSERT_TRUE(sketch::raise(read, text));
+  EXPECT_EQ(read, written);
+  std::ranges::sort(read);
+  EXPECT_EQ(sketch::estimate(read), sketch::estimate(written));
 }
 
 // Clients can write any bytes behind a valid header.
