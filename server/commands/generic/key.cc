@@ -171,9 +171,9 @@ void move_command(CommandContext& context) {
     context.reply.error(kSameObject);
     return;
   }
+  if (node.keys().lookup(key, Lookup::kWrite) == nullptr) return context.reply.integer(0);
   if (!node.keys().check_expiry_is_known(to, key)) return;
-  if (node.keys().lookup(key, Lookup::kWrite) == nullptr ||
-      node.keys().lookup_in(to, key, Lookup::kWrite) != nullptr) {
+  if (node.keys().lookup_in(to, key, Lookup::kWrite) != nullptr) {
     context.reply.integer(0);
     return;
   }

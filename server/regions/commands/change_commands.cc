@@ -28,7 +28,7 @@ uint32_t read_own_databases(CommandContext& context, const RegionTable& table, i
     if (!table.is_shared(database)) databases |= 1U << database;
   }
   Regions& regions = regions_of(context.node);
-  // An old copy of the directory may no longer be the home that it believes to be.
+  // If this data directory is an old copy, the database's home may have moved since.
   const std::string_view refusal = regions.leader()->links().directory_unverified()
                                        ? kDirectoryUnverified
                                        : regions.refusals().of_writing(databases);

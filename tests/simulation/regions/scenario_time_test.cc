@@ -374,6 +374,9 @@ TEST(RegionTimeTest, AnUnconfirmedClockDropsNoKeyThatAWriteReachesWithoutNamingI
     for (const char* command : {"SORT list BY weight:* STORE sorted", "SORT list GET weight:*"}) {
       EXPECT_THAT(story.ask(kA, command, 3), StartsWith("-TRYAGAIN")) << command;
     }
+    EXPECT_EQ(story.ask(kA, "MOVE weight:1 3", 6), "0");
+    EXPECT_EQ(story.ask(kA, "SORT_RO list GET weight:*", 3).starts_with("-TRYAGAIN"),
+              story.ask(kA, "GET weight:1", 3).starts_with("-TRYAGAIN"));
     for (const char* command : {"MOVE weight:1 3", "COPY weight:1 weight:1 DB 3"}) {
       EXPECT_THAT(story.ask(kA, command, 5), StartsWith("-TRYAGAIN")) << command;
     }
