@@ -118,6 +118,8 @@ TEST(CheckDeathTest, AFailedCheckEndsTheProcessThoughNobodyReadsItsMessage) {
   EXPECT_EXIT(
       {
         let_nobody_read_standard_error();
+        // qemu-user writes a line of its own there before a signal ends the process.
+        ::signal(SIGABRT, [](int) { ::close(STDERR_FILENO); });
         CHECK(false);
       },
       testing::KilledBySignal(SIGABRT), "");

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <limits>
 #include <sstream>
 #include <utility>
 
@@ -12,6 +13,9 @@
 namespace kvorum::server::golden {
 
 namespace {
+
+constexpr std::string_view kArm64Reply = "# arm64: ";
+constexpr bool kHasDigitsOfArm64 = std::numeric_limits<long double>::digits == 113;
 
 // The byte that stands behind the backslash at line[at]; moves `at` to the last character read.
 char unescape(std::string_view line, size_t& at) {
@@ -61,6 +65,9 @@ std::vector<Exchange> Section::exchanges() const {
   std::istringstream stream(text);
   std::string line;
   for (int number = first_line; std::getline(stream, line); ++number) {
+    if (kHasDigitsOfArm64 && line.starts_with(kArm64Reply)) {
+      all.back().reply = line.substr(kArm64Reply.size());
+    }
     if (is_comment(line)) continue;
     const size_t mark = line.find("> ");
     Exchange exchange{number, line.substr(0, mark), split_arguments(line.substr(mark + 2)), {}};
