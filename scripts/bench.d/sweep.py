@@ -47,8 +47,8 @@ def fill(bench: Bench, servers: Sequence[Server], data: DataSet) -> None:
 
 def measure(bench: Bench, servers: Sequence[Server], section: str, data: DataSet,
             load: Workload) -> Row:
-    # A 99.9th percentile needs more requests than a rate does.
-    slice_ms = bench.scale.sweep_slice_ms * (12 if load.rate else 1)
+    # A slice of latencies lasts over a second, so that it has a sync with everysec too.
+    slice_ms = bench.scale.sweep_slice_ms * (20 if load.rate else 1)
     targets = bench.load(servers, command=load.command, keys=data.size, value_size=data.value_bytes,
                          connections=load.clients, pipeline=load.pipeline, rate=load.rate,
                          subscribers=load.subscribers, slices=bench.scale.sweep_slices,

@@ -35,6 +35,7 @@ SCRIPTS = {
     "JSON": "local t = cjson.decode(cjson.encode({id = 7, tags = {'a', 'b'}, "
             "text = redis.call('get', KEYS[1])})) return t.text",
     "100 calls": "for i = 1, 100 do redis.call('get', KEYS[1]) end return 1",
+    "loop of 10,000": "local sum = 0 for i = 1, 10000 do sum = sum + i % 7 end return sum",
     "sort 2,000": "local t = {} for i = 1, 2000 do t[i] = i * 7919 % 2003 end "
                   "table.sort(t) return t[1]",
 }
@@ -91,9 +92,22 @@ def collections() -> Iterator[DataSet]:
                 fill.append(ADD[kind].replace(" c ", " other ").replace("{0}", f"{{{size // 2}}}"))
             loads = pipelined(*on_few) + [replace(each, clients=clients) for each in on_all]
             if size == 2000:
-                loads += on_few + FURTHER[kind]
+                # On two connections, a removal could overtake the addition that it undoes.
+                loads += [replace(each, pipeline=len(each.command.split(" ; "))) for each in on_few]
+                loads += FURTHER[kind]
             yield DataSet(f"{kind} of {size:,}", size, fill, [
                 replace(each, command=each.command.replace("SIZE", str(size))) for each in loads])
+
+
+def sets_of_other_members() -> Iterator[DataSet]:
+    """The members above all have one length. Peers keep up to 512 integers in a sorted array."""
+    mixed = ["{0}", "id:{0}", "{0}@mail.example", "session:{0}:visits"]
+    for name, members in (("500 integers", ["{0}"]), ("2,000 mixed", mixed)):
+        add = " ".join(members)
+        fill = [f"SADD c {add}", f"SADD other {add.replace('{0}', '{250}')}"]
+        yield DataSet(f"set of {name}", 500, fill, [
+            read(f"SISMEMBER c {members[-1]}", pipeline=16), read("SINTER c other", clients=4),
+            write("SUNIONSTORE result c other", clients=4)])
 
 
 def strings() -> Iterator[DataSet]:
@@ -124,7 +138,8 @@ def other_families() -> Iterator[DataSet]:
         *pipelined(write("GEOADD c {1000}e-3 47 new:{0} ; ZREM c new:{0}"))])
     yield DataSet("script", 10_000, [SET], [
         write(*script("rate limiter", "n:{0}")), read(*script("JSON", "key:{0}")),
-        read(*script("100 calls", "key:{0}")), read(*script("sort 2,000", "key:{0}"), clients=4)])
+        read(*script("100 calls", "key:{0}")), read(*script("sort 2,000", "key:{0}"), clients=4),
+        read(*script("loop of 10,000", "key:{0}"), clients=4)])
     yield DataSet("queue", 1, ["XGROUP CREATE s group $ MKSTREAM"], [
         write(" ; ".join(["BLPOP c 0"] * 20 + ["RPUSH c {value}"] * 20)),
         write("XADD s MAXLEN ~ 1000 * job {value} ; "
@@ -134,4 +149,4 @@ def other_families() -> Iterator[DataSet]:
         for count in (10, 500)])
 
 
-DATA_SETS = [*strings(), *collections(), *other_families()]
+DATA_SETS = [*strings(), *collections(), *sets_of_other_members(), *other_families()]
