@@ -119,6 +119,7 @@ def strings() -> Iterator[DataSet]:
         read("MGET" + "".join(f" key:{{{i}}}" for i in range(10))),
         write("MSET" + "".join(f" key:{{{i}}} {{value}}" for i in range(10))),
         read("SCAN 0 COUNT 100"),
+        write(" ; ".join([GET] * 4 + [SET]), "4 GET+SET", pipeline=5),
         write("MULTI ; INCR n:{0} ; EXPIRE n:{0} 1000 ; EXEC", "transaction", pipeline=4)])
     yield DataSet("1 kB", 10_000, [SET], [
         write(" ; ".join([GET] * 4 + [SET]), "4 GET+SET at 20,000/s", rate=20_000)], 1000)

@@ -1,5 +1,6 @@
 #include "server/shell/connection.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -25,6 +26,8 @@ constexpr size_t kPeerReadBytes = 64 * 1024;
 constexpr size_t kReadAheadBytes = 1 << 20;
 // At most this much is copied into one write request when the socket is full.
 constexpr size_t kWriteBytes = 1 << 20;
+// This many bytes of replies are worth a system call of their own.
+constexpr size_t kMaxDeferredBytes = 16 * 1024;
 
 // A client that has closed its half of the connection and waits for replies is probed after this
 // many idle seconds.
@@ -398,8 +401,26 @@ void Connection::execute_queued() {
   queued_ = false;
   queued_bytes_ = 0;
   session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
+  // Older replies are not deferred again, or a client that keeps sending would keep them back.
+  const bool none_older = session_->output.size() == 0;
   execute_waiting();
+  if (none_older && replies_can_join_later_ones()) {
+    deferred_bytes_ = session_->output.sendable().size();
+    if (!std::exchange(awaits_tick_, true)) server_.input_queue().defer(*this);
+  }
   if (input_ended_) end_wait_for_key();  // before the next client in the queue pushes an element
+}
+
+// Sending costs more than most commands do, so +QUEUED, for example, leaves with the reply of EXEC.
+bool Connection::replies_can_join_later_ones() const {
+  const size_t sendable = session_->output.sendable().size();
+  return sendable > 0 && sendable < std::min(session_->output.size(), kMaxDeferredBytes) &&
+         session_->open() && !server_.script_busy();
+}
+
+void Connection::send_deferred() {
+  awaits_tick_ = false;
+  if (std::exchange(deferred_bytes_, 0) != 0) session_->make_ready();
 }
 
 void Connection::finish_queued(size_t clients_in_turn) {
@@ -511,6 +532,8 @@ void Connection::flush() {
   }
   watch_for_hang_up();
   OutputQueue& output = session_->output;
+  if (output.sendable().size() == deferred_bytes_ && replies_can_join_later_ones()) return;
+  deferred_bytes_ = 0;
   while (!gone_ && writing_bytes_ == 0 && !output.sendable().empty()) {
     const Transfer sent = transport_->write_now(output.sendable());
     if (sent.outcome == Transfer::Outcome::kNotNow) {

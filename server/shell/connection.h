@@ -43,8 +43,10 @@ class Connection final : private TransportEvents {
   // See resp::Parser::look_ahead().
   size_t next_keys(std::span<std::string_view> keys);
   void execute_queued();
-  // Sends the replies.
+  // Sends the replies. If later ones wait for their gates, it may defer them until a gate opens.
   void finish_queued(size_t clients_in_turn);
+  // Stops waiting for that gate.
+  void send_deferred();
 
   // See Host::serve_while_busy.
   void serve_while_busy(Readiness readiness);
@@ -104,6 +106,7 @@ class Connection final : private TransportEvents {
   void end_wait_for_key();
   void execute_waiting();
   void answer_and_go_on();
+  bool replies_can_join_later_ones() const;
   void execute_buffered();
   bool execute_command();
   bool execute_checked();
@@ -137,6 +140,8 @@ class Connection final : private TransportEvents {
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
   bool said_hello_ = false;     // it has greeted as another node or region
   bool queued_ = false;         // its input waits in the InputQueue
+  bool awaits_tick_ = false;    // the InputQueue will call send_deferred()
+  size_t deferred_bytes_ = 0;   // sendable, but waiting for later replies
   size_t queued_bytes_ = 0;     // received since its input was last executed
   size_t room_bytes_ = 0;       // of the last input_room()
   size_t writing_bytes_ = 0;    // of the write_later() that is under way; 0: none is

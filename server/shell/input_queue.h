@@ -26,6 +26,9 @@ class InputQueue {
 
   // Connections get execute_queued() in the order in which they were added, then finish_queued().
   void add(Connection& connection) { queue_.push_back(&connection); }
+  // It gets send_deferred() at the next tick(): a stuck write must not keep earlier replies back.
+  void defer(Connection& connection) { deferred_.push_back(&connection); }
+  void tick();
   void forget(Connection& connection);
 
   // Reads the clock and looks for blocked clients that have left. Call it before executing input
@@ -45,7 +48,8 @@ class InputQueue {
   IoThreads& threads_;
   uv_idle_t turning_;               // while it is active, the loop does not block
   std::vector<Connection*> queue_;  // null: closed since
-  int64_t turn_input_us_ = 0;       // when the first input of this turn was executed; 0: not yet
+  std::vector<Connection*> deferred_;
+  int64_t turn_input_us_ = 0;  // when the first input of this turn was executed; 0: not yet
 };
 
 }  // namespace kvorum::server

@@ -286,6 +286,7 @@ void Server::serve_while_busy(const Session& running) {
 
 void Server::tick() {
   io_threads_.post();  // replies do not wait for the work below
+  input_queue_->tick();
   listeners_.tick();
   certificates_.tick();
   handshakes_.tick();

@@ -195,5 +195,18 @@ TEST_F(DiskFailureTest, AStartThatCannotReadOrWriteSaysWhy) {
   ASSERT_TRUE(server_.start()) << server_.log() << server_.error();
 }
 
+TEST(StuckDiskTest, RepliesBeforeAStuckWriteArrive) {
+  ServerProcess server;
+  ASSERT_TRUE(server.start({"--write-timeout-ms", "3600000"}, "wal.sync:after:10=delay-3600000"))
+      << server.error();
+  ASSERT_EQ(server.ask({"SET", "old", "1"}), "OK");
+  const std::string expected = "$1\r\n1\r\n+OK\r\n+QUEUED\r\n";
+  for (int i = 0; i < 50; ++i) {
+    RawConnection connection(server.port());
+    ASSERT_TRUE(connection.send("GET old\r\nMULTI\r\nINCR new\r\nEXEC\r\n"));
+    ASSERT_EQ(connection.read(expected.size()), expected) << "in round " << i;
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::integration
