@@ -59,8 +59,10 @@ TEST_F(WalGrowthTest, LongerFramesMakeItGrowFurther) {
   EXPECT_EQ(ahead(), 128u << 10);
   for (int i = 0; i < 9; ++i) ASSERT_TRUE(write(std::string(16'000, 'a')).ok());
   EXPECT_EQ(ahead(), 32u * 16'384);
-  ASSERT_TRUE(write(std::string(600'000, 'a')).ok());
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(write(std::string(200'000, 'a')).ok());
   EXPECT_EQ(ahead(), 1u << 20);
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(write(std::string(300'000, 'a')).ok());
+  EXPECT_EQ(ahead(), 0u) << "zeros do not pay for writes this long";
   EXPECT_THAT(disk_.written_back(), IsEmpty()) << "all is synced";
 }
 
