@@ -97,6 +97,10 @@ def draw(rows, subject, peers, subtitle):
         if part:
             elements, y = panel(title, part, y)
             body += elements
+    return picture(body, y)
+
+
+def picture(body, y):
     return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {y}" width="{WIDTH}" '
             f'height="{y}" font-family="system-ui, sans-serif">\n'
             f'<rect width="{WIDTH}" height="{y}" rx="6" fill="#ffffff"/>\n'

@@ -20,6 +20,7 @@ from sweep_rows import DATA_SETS, SCRIPTS, DataSet, Workload
 POLICIES = ("everysec", "always")
 READS = "reads"  # they write no log, so they are measured once and count for both policies
 NOT_BEHIND = 0.95
+MEAN, WORST = "geometric mean", "worst: "  # how the labels of the summary begin
 PROGRAMS = Path(__file__).resolve().parents[2] / "redis-tests/applications/programs"
 # Each takes a port and a number of jobs, and prints the jobs per second.
 APPLICATIONS = {"BullMQ": ["node", "bullmq_rate.mjs"],
@@ -101,18 +102,24 @@ def speed(row: Row) -> float:
     return row.ratio.median if row.higher_is_better else 1 / row.ratio.median
 
 
+def loads_of(policy: str, rows: Sequence[Row]) -> list[Row]:
+    """The rows that count in the mean of `policy`."""
+    return [row for row in rows if row.section in (READS, policy)
+            and not row.label.startswith((MEAN, WORST))]
+
+
 def summary(rows: Sequence[Row]) -> Iterator[Row]:
     for policy in POLICIES:
-        counted = [row for row in rows if row.section in (READS, policy)]
+        counted = loads_of(policy, rows)
         if len(counted) < 2 or all(row.section == READS for row in counted):
             continue
         mean = statistics.geometric_mean(map(speed, counted))
         behind = sum(speed(row) < NOT_BEHIND for row in counted)
-        yield Row(policy, "geometric mean", "", mean, 1, Spread.of([mean]), higher_is_better=True,
+        yield Row(policy, MEAN, "", mean, 1, Spread.of([mean]), higher_is_better=True,
                   goal=Goal("ratio", at_least=1.4),
                   note=f"behind in {behind} of {len(counted)} rows")
         worst = min(counted, key=speed)
-        yield replace(worst, section=policy, label=f"worst: {worst.label}", goal=None)
+        yield replace(worst, section=policy, label=WORST + worst.label, goal=None)
 
 
 def sweep(bench: Bench) -> list[Row]:

@@ -12,6 +12,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts" / "bench.d"))
 
 import peers  # noqa: E402
+import sweep_chart  # noqa: E402
 from comparison import compare  # noqa: E402
 from kept import KeptResults, Result  # noqa: E402
 from load import Load, Spread  # noqa: E402
@@ -116,6 +117,9 @@ class SweepSummary(unittest.TestCase):
         self.assertEqual([(row.label, round(row.ratio.median, 6)) for row in summary(rows)],
                          [("geometric mean", 0.5), ("worst: everysec", 8),
                           ("geometric mean", 4), ("worst: reads", 2)])
+        plot = sweep_chart.draw([*rows, *summary(rows)], "ours", ["peer"], "")
+        self.assertIn("everysec: 2 loads, geometric mean 0.50×", plot)
+        self.assertIn("slowest, 0.12×: everysec", plot)
 
 
 class CannedReplies(InFolder):
