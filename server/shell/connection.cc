@@ -1,6 +1,5 @@
 #include "server/shell/connection.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -401,8 +400,8 @@ void Connection::execute_queued() {
   queued_ = false;
   queued_bytes_ = 0;
   session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
-  // Older replies are not deferred again, or a client that keeps sending would keep them back.
-  const bool none_older = session_->output.size() == 0;
+  // Defer only if no reply was due: a client that keeps sending must not delay one repeatedly.
+  const bool none_older = session_->output.size() == 0 && session_->forwarding.commands == 0;
   execute_waiting();
   if (none_older && replies_can_join_later_ones()) {
     deferred_bytes_ = session_->output.sendable().size();
@@ -414,11 +413,12 @@ void Connection::execute_queued() {
 // Sending costs more than most commands do, so +QUEUED, for example, leaves with the reply of EXEC.
 bool Connection::replies_can_join_later_ones() const {
   const size_t sendable = session_->output.sendable().size();
-  return sendable > 0 && sendable < std::min(session_->output.size(), kMaxDeferredBytes) &&
-         session_->open() && !server_.script_busy();
+  const bool more_follow = sendable < session_->output.size() || session_->forwarding.commands != 0;
+  return more_follow && sendable > 0 && sendable < kMaxDeferredBytes && session_->open() &&
+         !session_->blocked_anywhere() && !server_.script_busy();
 }
 
-void Connection::send_deferred() {
+void Connection::stop_deferring() {
   awaits_tick_ = false;
   if (std::exchange(deferred_bytes_, 0) != 0) session_->make_ready();
 }
@@ -532,7 +532,8 @@ void Connection::flush() {
   }
   watch_for_hang_up();
   OutputQueue& output = session_->output;
-  if (output.sendable().size() == deferred_bytes_ && replies_can_join_later_ones()) return;
+  const bool nothing_new = output.sendable().size() == deferred_bytes_;
+  if (nothing_new && replies_can_join_later_ones()) return;
   deferred_bytes_ = 0;
   while (!gone_ && writing_bytes_ == 0 && !output.sendable().empty()) {
     const Transfer sent = transport_->write_now(output.sendable());

@@ -43,10 +43,10 @@ class Connection final : private TransportEvents {
   // See resp::Parser::look_ahead().
   size_t next_keys(std::span<std::string_view> keys);
   void execute_queued();
-  // Sends the replies. If later ones wait for their gates, it may defer them until a gate opens.
+  // Sends the replies. It may defer them to join later ones, which wait for the log or the leader.
   void finish_queued(size_t clients_in_turn);
-  // Stops waiting for that gate.
-  void send_deferred();
+  // Lets deferred replies leave at the end of this turn.
+  void stop_deferring();
 
   // See Host::serve_while_busy.
   void serve_while_busy(Readiness readiness);
@@ -140,7 +140,7 @@ class Connection final : private TransportEvents {
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
   bool said_hello_ = false;     // it has greeted as another node or region
   bool queued_ = false;         // its input waits in the InputQueue
-  bool awaits_tick_ = false;    // the InputQueue will call send_deferred()
+  bool awaits_tick_ = false;    // the InputQueue will call stop_deferring()
   size_t deferred_bytes_ = 0;   // sendable, but waiting for later replies
   size_t queued_bytes_ = 0;     // received since its input was last executed
   size_t room_bytes_ = 0;       // of the last input_room()

@@ -29,7 +29,7 @@ InputQueue::InputQueue(uv_loop_t* loop, Node& node, IoThreads& threads)
 void InputQueue::close() { uv_close(reinterpret_cast<uv_handle_t*>(&turning_), nullptr); }
 
 void InputQueue::tick() {
-  for (Connection* connection : deferred_) connection->send_deferred();
+  for (Connection* connection : deferred_) connection->stop_deferring();
   deferred_.clear();
 }
 

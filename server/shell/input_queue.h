@@ -26,7 +26,7 @@ class InputQueue {
 
   // Connections get execute_queued() in the order in which they were added, then finish_queued().
   void add(Connection& connection) { queue_.push_back(&connection); }
-  // It gets send_deferred() at the next tick(): a stuck write must not keep earlier replies back.
+  // Ends its deferral at the next tick(), so that a stuck write does not delay earlier replies.
   void defer(Connection& connection) { deferred_.push_back(&connection); }
   void tick();
   void forget(Connection& connection);

@@ -286,11 +286,11 @@ void Server::serve_while_busy(const Session& running) {
 
 void Server::tick() {
   io_threads_.post();  // replies do not wait for the work below
-  input_queue_->tick();
   listeners_.tick();
   certificates_.tick();
   handshakes_.tick();
   metrics_port_->tick();
+  input_queue_->tick();
   // A member does not wait: the other nodes may be started only when this one is ready.
   if (node_->loaded() || options().peers.size() > 1) settings_.service->begin(ServicePhase::kReady);
   if (node_->shut_down().in_progress()) settings_.service->begin(ServicePhase::kStopping);

@@ -91,7 +91,7 @@ endif()
 list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE source_classes)
 set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules
                     operating.Alpn operating.HugePages operating.Signals operating.SlowSyncs
-                    operating.AtAnyNode directives.Honoured)
+                    operating.Packets operating.AtAnyNode directives.Honoured)
 foreach(test IN ITEMS ${operating_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer

@@ -4,6 +4,7 @@ import contextlib
 import signal
 import socket
 import ssl
+import struct
 import subprocess
 import unittest
 
@@ -180,6 +181,21 @@ class SlowSyncs(MigrationTest):
             cluster.start()
         for cluster in clusters:
             wait_for(lambda: cluster.ask("SET", "k", "v"), f"{cluster.name} takes writes")
+
+
+class Packets(MigrationTest):
+    def packets_of_a_transaction(self, node):
+        expected = b"+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n"
+        with socket.create_connection(("127.0.0.1", node.port), 20) as link:
+            link.sendall(b"MULTI\r\nSET k v\r\nEXEC\r\n")
+            with link.makefile("rb") as replies:
+                self.assertEqual(replies.read(len(expected)), expected)
+            info = link.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 256)
+        return struct.unpack_from("I", info, 152)[0]  # tcpi_data_segs_in
+
+    def test_a_transaction_is_answered_in_one_packet_unless_a_tick_comes_between(self):
+        for node in self.cluster(3, "--fsync", "never").nodes:
+            wait_for(lambda: self.packets_of_a_transaction(node) == 1, "one packet has all replies")
 
 
 class AtAnyNode(MigrationTest):
