@@ -11,7 +11,7 @@ template <class Work>
 }
 #endif
 
-// Returns work(). It is compiled twice, with all that it calls in its own file.
+// Calls work(), compiled with and without AVX2. Only code that can be inlined gets AVX2.
 template <class Work>
 auto with_wide_vectors(const Work& work) {
 #ifdef __x86_64__

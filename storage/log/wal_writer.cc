@@ -274,7 +274,8 @@ absl::Status WalWriter::write_zeros(uint64_t begin, uint64_t end) {
 absl::Status WalWriter::grow_ahead(uint64_t written) {
   constexpr uint64_t kLeastGrowthSectors = 256;
   constexpr uint64_t kWritesPerGrowth = 32;
-  constexpr uint64_t kLongWriteBytes = 256 * 1024;  // as many zeros cost more than the journal
+  // From this size on, writing zeros ahead costs more than journalling the new size.
+  constexpr uint64_t kLongWriteBytes = 256 * 1024;
   if (end_ <= file_bytes_) return absl::OkStatus();
   file_bytes_ = end_;
   if (written >= kLongWriteBytes) return absl::OkStatus();

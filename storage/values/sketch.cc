@@ -74,7 +74,7 @@ uint8_t dense_register(std::string_view sketch, size_t index) {
 // No wider: the compiler works byte by byte if the processor's vectors are narrower, as on arm64.
 using RegisterVector [[gnu::vector_size(16)]] = uint8_t;
 
-void raise_to_dense(Registers& registers, std::string_view sketch) {
+void merge_dense(Registers& registers, std::string_view sketch) {
   using Words [[gnu::vector_size(sizeof(RegisterVector))]] = uint32_t;
   // 16 registers fill 12 bytes. Each load ends with them, so none passes the sketch's end.
   const char* packed = &sketch[kHeaderBytes - 4];
@@ -252,7 +252,7 @@ std::string make_empty() {
 
 bool raise(Registers& registers, std::string_view sketch) {
   if (is_dense(sketch)) {
-    base::with_wide_vectors([&] { raise_to_dense(registers, sketch); });
+    base::with_wide_vectors([&] { merge_dense(registers, sketch); });
     return true;
   }
   size_t done = 0;
