@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/mman.h>
 
 #include <cstdint>
 #include <cstdio>
@@ -91,10 +92,20 @@ std::string flags_at(const void* address) {
   return {};
 }
 
+// Not if the kernel has no large pages, nor under qemu-user, which drops the advice.
+bool system_takes_advice() {
+  void* memory = mmap(nullptr, kStretchBytes, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  madvise(memory, kStretchBytes, MADV_HUGEPAGE);
+  const bool taken = flags_at(memory).find(" hg ") != std::string::npos;
+  munmap(memory, kStretchBytes);
+  return taken;
+}
+
 TEST(LongWorkTest, ManyBytesGetLargePages) {
-  if (!std::ifstream("/sys/kernel/mm/transparent_hugepage/enabled")) return;  // there are none
   const std::string out = copy_of_long(std::string(size_t{32} << 20, 'x'));
-  EXPECT_THAT(flags_at(out.data() + out.size() / 2), HasSubstr(" hg "));
+  const std::string flags = flags_at(out.data() + out.size() / 2);
+  ASSERT_THAT(flags, HasSubstr(" wr "));
+  EXPECT_EQ(flags.find(" hg ") != std::string::npos, system_takes_advice()) << flags;
 }
 
 TEST(LongWorkTest, ALongLoopCallsKeepAliveNowAndThen) {
