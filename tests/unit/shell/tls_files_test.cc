@@ -78,6 +78,7 @@ TEST_F(TlsFiles, ChainMayBeInAnyOrder) {
   EXPECT_EQ(error_with(middle.certificate + leaf.certificate, leaf.key), "");
   const std::string unended = leaf.certificate.substr(0, leaf.certificate.size() - 1);
   EXPECT_EQ(error_with(unended + "\xef\xbb\xbf" + middle.certificate, leaf.key), "");
+  EXPECT_EQ(error_with(unended + "\xc2\xa0\n" + middle.certificate, leaf.key), "");
 }
 
 TEST_F(TlsFiles, EncryptedKeyNeedsItsPassword) {

@@ -50,8 +50,11 @@ absl::StatusOr<std::string> read_pem_or_der(const std::string& path) {
   absl::StatusOr<std::string> text = read_open_file(file, path);
   ::close(file);
   if (!text.ok() || !is_pem(*text)) return text;
-  // OpenSSL skips a block whose first line has anything before it: a byte order mark, or the end of
-  // a file without a last line break that `cat` has put in front.
+  // Byte order marks and no-break spaces: OpenSSL ignores them at a line's end on x86-64, but not
+  // on arm64.
+  std::erase_if(*text, [](unsigned char byte) { return byte >= 0x80; });
+  // OpenSSL skips a block whose first line has anything before it, such as the end of a file
+  // without a last line break that `cat` has put in front.
   return absl::StrReplaceAll(*text, {{"-----BEGIN ", "\n-----BEGIN "}});
 }
 
