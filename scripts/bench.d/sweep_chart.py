@@ -8,8 +8,8 @@ from chart import COLOURS, WIDTH, line, picture, text
 from report import Row
 from sweep import NOT_BEHIND, POLICIES, loads_of, speed
 
-TICKS = (0.25, 0.5, 1, 2, 4, 8)  # a bar ends at the first or last of them
-DOUBLING = 36  # its height
+TICKS = (0.25, 0.5, 1, 2, 4, 8)  # longer bars are cut off
+DOUBLING = 36  # pixels from one tick to the next
 LEFT, RIGHT, TOP, PANEL = 60, WIDTH - 16, 80, 230
 GREY = "#57606a"
 
