@@ -1,5 +1,6 @@
 // SETBIT and BITOP.
 #include <algorithm>
+#include <cstring>
 #include <functional>
 #include <span>
 #include <string>
@@ -64,12 +65,22 @@ bool read_operation(CommandContext& context, BitOperation& operation) {
   return fail_with(context, kSyntaxError);
 }
 
-// to[i] = operation(to[i], from[i]). The compiler vectorises it.
+// to[i] = operation(to[i], from[i]). The vectors are explicit, as a build with a profile does not
+// vectorise the loops that its training has seldom run.
 template <class Operation>
 void combine_bytes(char* to, std::string_view from, const Operation& operation) {
+  using Vector [[gnu::vector_size(16)]] = uint64_t;
   base::in_stretches(from, [&](std::string_view piece) {
-    to = std::transform(to, to + piece.size(), piece.begin(), to,
-                        [&](uint8_t a, uint8_t b) { return static_cast<char>(operation(a, b)); });
+    char* const out = std::exchange(to, to + piece.size());
+    size_t i = 0;
+    for (; i + sizeof(Vector) <= piece.size(); i += sizeof(Vector)) {
+      Vector a, b;
+      std::memcpy(&a, out + i, sizeof a);
+      std::memcpy(&b, piece.data() + i, sizeof b);
+      a = operation(a, b);
+      std::memcpy(out + i, &a, sizeof a);
+    }
+    for (; i < piece.size(); ++i) out[i] = static_cast<char>(operation(out[i], piece[i]));
   });
 }
 
@@ -136,9 +147,9 @@ std::string combine_sources(BitOperation operation, BitSources sources) {
     case BitOperation::kInOneOnly:
       return bits_in_one_only(sources);
     case BitOperation::kInFirstOnly:
-      return first_and_others([](uint64_t others, uint64_t first) { return first & ~others; });
+      return first_and_others([](auto others, auto first) { return first & ~others; });
     case BitOperation::kInOthersOnly:
-      return first_and_others([](uint64_t others, uint64_t first) { return others & ~first; });
+      return first_and_others([](auto others, auto first) { return others & ~first; });
     case BitOperation::kInFirstAndOthers:
       return first_and_others(std::bit_and<>());
     case BitOperation::kNot:
@@ -146,7 +157,7 @@ std::string combine_sources(BitOperation operation, BitSources sources) {
   }
   std::string result;
   fill_up(result, sources[0].size());
-  combine_bytes(result.data(), sources[0], [](uint64_t, uint64_t bits) { return ~bits; });
+  combine_bytes(result.data(), sources[0], [](auto, auto bits) { return ~bits; });
   return result;
 }
 
