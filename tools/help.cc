@@ -64,10 +64,9 @@ constexpr std::array<CommandHelp, 7> kCommands = {{
 
 constexpr std::string_view kOfAllCommands = R"(
 --json   Prints JSON, one object per line. verify prints one for each path,
-         dump prints many, and the other commands print one.
-         An error is the member "error", and also goes
-         to standard error. A byte outside ASCII is written as the character
-         with that number.
+         dump prints many, and the other commands print one. An error is the
+         member "error", and also goes to standard error. A byte outside ASCII
+         is written as the character with that number.
 
 kvorum-wal takes no lock and changes no existing data. On a terminal it shows a
 progress bar; dump does so only if its output goes to a file.
