@@ -159,14 +159,7 @@ class ClusterAdapter final : public ClusterOwner {
     cluster_.session_closed(session);
     forwarding_.session_closed(session);
   }
-  void peer_connected(NodeId peer) override { cluster_.peer_links().connected(peer); }
-  void peer_received(NodeId peer, std::string_view bytes) override {
-    cluster_.peer_links().received(peer, bytes);
-  }
-  void peer_sent(NodeId peer) override { cluster_.peer_links().sent(peer); }
-  void peer_closed(NodeId peer, std::string_view reason) override {
-    cluster_.peer_links().closed(peer, reason);
-  }
+  Dialler::Events& dialler_events() override { return cluster_.peer_links(); }
   bool may_stop(bool patient) override { return clean_stop_.may_stop(patient); }
 
  private:

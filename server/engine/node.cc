@@ -262,18 +262,9 @@ void Node::on_fatal(const absl::Status& reason) {
   host_.stopped(1);
 }
 
-// --- Peers.
-
-void Node::peer_connected(storage::NodeId peer) { cluster_interface_->peer_connected(peer); }
-
-void Node::peer_received(storage::NodeId peer, std::string_view bytes) {
-  cluster_interface_->peer_received(peer, bytes);
-}
-
-void Node::peer_sent(storage::NodeId peer) { cluster_interface_->peer_sent(peer); }
-
-void Node::peer_closed(storage::NodeId peer, std::string_view reason) {
-  cluster_interface_->peer_closed(peer, reason);
+Dialler::Events& Node::dialler_events(LinkKind kind) {
+  if (kind == LinkKind::kPeer) return cluster_interface_->dialler_events();
+  return kind == LinkKind::kRegion ? regions_->dialler_events() : migration_->dialler_events();
 }
 
 // --- Time.

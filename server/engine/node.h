@@ -86,11 +86,9 @@ class Node {
   // soon as its commands are answered, so that client libraries connect to another node.
   void dismiss_clients() { dismissed_before_ = next_session_id_; }
 
-  // --- Peers: what the host reports of the connections it dialled (Host::dial).
-  void peer_connected(storage::NodeId peer);
-  void peer_received(storage::NodeId peer, std::string_view bytes);
-  void peer_sent(storage::NodeId peer);  // some of the unsent bytes were sent
-  void peer_closed(storage::NodeId peer, std::string_view reason);
+  // Where the host reports what happens on the connections of Host::dialler(). Call refresh_clock()
+  // first: what arrives must not be judged by a time before its arrival.
+  Dialler::Events& dialler_events(LinkKind kind);
 
   // --- Time.
   // Reads the clocks: once when a batch of input has arrived, before it is executed.

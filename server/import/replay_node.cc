@@ -54,13 +54,6 @@ class ReplayHost final : public Host {
   void run(Lane /*lane*/, std::function<void()> /*work*/, std::function<void()> /*done*/) override {
     never();
   }
-  void dial(storage::NodeId /*peer*/, const std::string& /*address*/) override { never(); }
-  void send_to_peer(storage::NodeId /*peer*/, std::string /*head*/,
-                    std::shared_ptr<const std::string> /*body*/) override {
-    never();
-  }
-  size_t peer_unsent_bytes(storage::NodeId /*peer*/) override { never(); }
-  void hang_up(storage::NodeId /*peer*/) override { never(); }
   absl::Status rewrite_configuration() override { never(); }
   void stopped(int /*exit_code*/) override { never(); }
 

@@ -64,11 +64,9 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
                   [this](int socket, std::unique_ptr<TlsStream> stream) {
                     Connection::open(*this, socket, SocketKind::kTcp, std::move(stream));
                   }),
-      peer_events_(node_),
-      peers_(&loop_, peer_events_),
-      regions_(&loop_, node_, options.values(), certificates_, DialledSockets::Purpose::kRegions),
-      migration_(&loop_, node_, options.values(), certificates_,
-                 DialledSockets::Purpose::kMigration),
+      diallers_{{{&loop_, node_, options.values(), certificates_, LinkKind::kPeer},
+                 {&loop_, node_, options.values(), certificates_, LinkKind::kRegion},
+                 {&loop_, node_, options.values(), certificates_, LinkKind::kMigration}}},
       io_threads_(&loop_),
       thread_choice_(options, *this, io_threads_) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
@@ -159,9 +157,10 @@ void Server::upgrade_to_tls(const Session& session) {
 }
 
 std::string_view Server::refuse_as(Speaker speaker, const Session& session, const TlsStream* tls) {
-  const std::string_view reason = speaker == Speaker::kRegion
-                                      ? region_refusal(options(), tls)
-                                      : peer_refusal(options(), tls, peers_.dialled_hosts());
+  const std::string_view reason =
+      speaker == Speaker::kRegion
+          ? region_refusal(options(), tls)
+          : peer_refusal(options(), tls, dialler(LinkKind::kPeer).dialled_hosts());
   if (!reason.empty()) handshakes_.log_failure(session.connection.address, reason);
   return reason;
 }
@@ -224,8 +223,7 @@ void Server::end_turn() {
     serve_ready();
     node_->end_turn();
   } while (!ready_.empty());
-  peers_.end_turn();
-  for (DialledSockets* sockets : {&regions_, &migration_}) sockets->connections().end_turn();
+  for (DialledSockets& sockets : diallers_) sockets.end_turn();
   io_threads_.post();
   metrics_port_->end_turn();
   ++node_->statistics().loop_turns;
@@ -385,10 +383,9 @@ void Server::close_everything() {
       connection->close();
     }
     if (standing == Standing::kClient) node_->pubsub().report_now();
-    peers_.flush_now();
+    dialler(LinkKind::kPeer).flush_now();
   }
-  peers_.close();
-  for (DialledSockets* sockets : {&regions_, &migration_}) sockets->connections().close();
+  for (DialledSockets& sockets : diallers_) sockets.close();
   io_threads_.close();
   input_queue_->close();
   metrics_port_->close();
@@ -510,26 +507,11 @@ void Server::run(Lane lane, std::function<void()> work, std::function<void()> do
   lanes_[static_cast<size_t>(lane)]->run(std::move(work), std::move(done));
 }
 
-void Server::dial(storage::NodeId peer, const std::string& address) {
-  peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
-  peers_.dial_from(options().bind_source_addr);
-  peers_.dial(peer, address);
-}
-
-void Server::send_to_peer(storage::NodeId peer, std::string head,
-                          std::shared_ptr<const std::string> body) {
-  peers_.send(peer, std::move(head), std::move(body));
-}
-
-size_t Server::peer_unsent_bytes(storage::NodeId peer) { return peers_.unsent_bytes(peer); }
-
-void Server::hang_up(storage::NodeId peer) { peers_.hang_up(peer); }
-
 NetworkBytes Server::network_bytes() const {
   NetworkBytes bytes{input_bytes_, output_bytes_};
-  for (const auto* dialled : {&peers_, &regions_.connections(), &migration_.connections()}) {
-    bytes.input += dialled->received_bytes();
-    bytes.output += dialled->sent_bytes();
+  for (const DialledSockets& dialled : diallers_) {
+    bytes.input += dialled.received_bytes();
+    bytes.output += dialled.sent_bytes();
   }
   return bytes;
 }
@@ -550,8 +532,7 @@ ProcessFigures Server::process_figures() {
 void Server::options_changed() {
   oom_score_.follow(options()).IgnoreError();  // CONFIG SET or the start has reported it
   look_at_open_files();
-  peers_.use_tls(dials_with_tls(options()) ? certificates_.contexts() : nullptr);
-  for (DialledSockets* sockets : {&regions_, &migration_}) sockets->follow_options();
+  for (DialledSockets& sockets : diallers_) sockets.follow_options();
   if (options().tls_refuse_plain_peers || options().region_tls) {
     for (const auto& [id, session] : node_->sessions()) {
       const bool needs_tls = session->regions.is_link ? options().region_tls

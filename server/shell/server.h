@@ -28,11 +28,9 @@
 #include "server/shell/lane.h"
 #include "server/shell/loading_report.h"
 #include "server/shell/net/listener.h"
-#include "server/shell/net/peer_connection.h"
 #include "server/shell/net/threads/io_threads.h"
 #include "server/shell/net/tls/certificate_watch.h"
 #include "server/shell/net/tls/handshakes.h"
-#include "server/shell/node_peer_events.h"
 #include "server/shell/oom_score.h"
 #include "server/shell/peer_admission.h"
 #include "server/shell/service.h"
@@ -93,14 +91,7 @@ class Server : public SystemHost {
   storage::FileSystem& file_system() override { return files_; }
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override;
   void session_ready(Session& session) override { ready_.push_back(&session); }
-  void dial(storage::NodeId peer, const std::string& address) override;
-  void send_to_peer(storage::NodeId peer, std::string head,
-                    std::shared_ptr<const std::string> body) override;
-  size_t peer_unsent_bytes(storage::NodeId peer) override;
-  void flush_peers() override { peers_.flush_now(); }
-  void hang_up(storage::NodeId peer) override;
-  Dialler& region_dialler() override { return regions_; }
-  Dialler& migration_dialler() override { return migration_; }
+  DialledSockets& dialler(LinkKind kind) override { return diallers_[static_cast<size_t>(kind)]; }
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
   NetworkBytes network_bytes() const override;
@@ -151,9 +142,7 @@ class Server : public SystemHost {
   Listeners listeners_;
   CertificateWatch certificates_;
   TlsHandshakes handshakes_;
-  NodePeerEvents peer_events_;
-  PeerConnections peers_;
-  DialledSockets regions_, migration_;
+  std::array<DialledSockets, 3> diallers_;  // by LinkKind
   IoThreads io_threads_;
   ThreadChoice thread_choice_;
   std::vector<Session*> ready_;

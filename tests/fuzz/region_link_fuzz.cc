@@ -35,10 +35,7 @@ constexpr std::string_view kRegionClientCommands[] = {
 constexpr std::string_view kRegionWireWords[] = {"HELLO", "PROOF", "DATA", "1", "100", "us", ""};
 
 // It has one connection at most.
-struct FuzzedRegion final : TestHost, Dialler {
-  using TestHost::dial;
-  using TestHost::hang_up;
-
+struct FuzzedRegion final : TestHost {
   FuzzedRegion(std::string_view name, std::string_view joins, uint64_t seed) {
     random_state = seed;
     for (const auto& [option, value] : {std::pair{"region-name", name},
@@ -52,12 +49,13 @@ struct FuzzedRegion final : TestHost, Dialler {
     run_jobs();
   }
 
-  Dialler& region_dialler() override { return *this; }
+  Dialler& dialler(LinkKind /*kind*/) override { return *this; }
   void dial(Slot dialled, const std::string& /*address*/) override {
     slot = dialled;
     dialling = true;
   }
   void send(Slot /*slot*/, std::string bytes) override { sent += bytes; }
+  size_t unsent_bytes(Slot /*slot*/) override { return 0; }
   void hang_up(Slot /*slot*/) override {
     slot = 0;
     dialling = false;

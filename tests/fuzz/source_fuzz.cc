@@ -54,7 +54,7 @@ class FakeDialler final : public server::Dialler {
 
 class DiallingHost final : public server::TestHost {
  public:
-  server::Dialler& migration_dialler() override { return dialler; }
+  server::Dialler& dialler(server::LinkKind /*kind*/) override { return link; }
   void log(server::LogLevel /*level*/, std::string_view message) override {
     if (traces) std::printf("%s\n", std::string(message).c_str());
   }
@@ -62,7 +62,7 @@ class DiallingHost final : public server::TestHost {
   void serve_while_busy(const server::Session& /*running*/) override { node->scripts().kill(); }
 
   server::Node* node = nullptr;
-  FakeDialler dialler;
+  FakeDialler link;
   const bool traces = std::getenv("KVORUM_TRACE") != nullptr;
 };
 
@@ -76,23 +76,23 @@ class Follower {
   // Returns the last offset that it has acknowledged.
   int64_t follow(std::string_view bytes, size_t piece_bytes) {
     constexpr int kLastTurns = 20;
-    FakeDialler& dialler = host_.dialler;
+    FakeDialler& link = host_.link;
     CHECK(ask({"REPLICAOF", "source.invalid", "6379"}) == "+OK\r\n");
     turn();
-    CHECK(dialler.slot != 0) << "does not dial";
+    CHECK(link.slot != 0) << "does not dial";
     server::Dialler::Events& events = node_->migration().dialler_events();
-    events.connected(dialler.slot);
-    while (!bytes.empty() && dialler.slot != 0 && dialler.dials == 1) {
+    events.connected(link.slot);
+    while (!bytes.empty() && link.slot != 0 && link.dials == 1) {
       const std::string piece(bytes.substr(0, piece_bytes));
       bytes.remove_prefix(piece.size());
-      events.received(dialler.slot, piece);
+      events.received(link.slot, piece);
       turn();
     }
     for (int i = 0; i < kLastTurns; ++i) turn();
     CHECK(ask({"PING"}) == "+PONG\r\n");
     const std::string info = ask({"INFO", "replication", "keyspace"});
     if (host_.traces) std::printf("%s\n", info.c_str());
-    return dialler.acknowledged;
+    return link.acknowledged;
   }
 
   void restart() {

@@ -3,16 +3,20 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/engine/node.h"
 #include "tests/simulation/simulated_node.h"
 #include "tests/simulation/world.h"
 
 namespace kvorum::simulation {
 
-using storage::NodeId;
+using server::LinkKind;
 
 SimulatedHost::SimulatedHost(World& world, SimulatedNode& machine, uint64_t seed)
-    : world_(world), machine_(machine), random_(seed), region_dialler_(world, machine) {
+    : world_(world),
+      machine_(machine),
+      random_(seed),
+      diallers_{{{world, machine, LinkKind::kPeer},
+                 {world, machine, LinkKind::kRegion},
+                 {world, machine, LinkKind::kMigration}}} {
   newest = machine.build();
 }
 
@@ -65,86 +69,6 @@ void SimulatedHost::finish(server::Lane lane) {
   state.busy = false;
   job.done();
   if (!state.busy && !state.jobs.empty()) start_job(lane);
-}
-
-// --- Links.
-
-void SimulatedHost::tell(NodeId peer, SimulatedNetwork::ConnectionId id,
-                         std::function<void()> event) {
-  machine_.post([this, peer, id, event = std::move(event)] {
-    const auto link = links_.find(peer);
-    if (link == links_.end() || link->second != id) return;
-    node_->refresh_clock();
-    event();
-  });
-}
-
-void SimulatedHost::dial(NodeId peer, const std::string&) {
-  CHECK(!links_.contains(peer)) << "dialled twice";
-  auto id = std::make_shared<SimulatedNetwork::ConnectionId>(0);
-  ConnectionEnd end;
-  end.connected = [this, peer, id] {
-    tell(peer, *id, [this, peer] { node_->peer_connected(peer); });
-  };
-  end.received = [this, peer, id](std::string bytes) {
-    tell(peer, *id, [this, peer, bytes = std::move(bytes)] { node_->peer_received(peer, bytes); });
-  };
-  end.taken = [this, peer, id] { tell(peer, *id, [this, peer] { node_->peer_sent(peer); }); };
-  end.closed = [this, peer, id](std::string_view reason) {
-    tell(peer, *id, [this, peer, reason = std::string(reason)] {
-      links_.erase(peer);
-      node_->peer_closed(peer, reason);
-    });
-  };
-  *id = world_.network.dial(machine_.id(), machine_.cluster_offset + peer.value(), std::move(end));
-  links_[peer] = *id;
-}
-
-// Prints a message to a peer for readers of the trace: words and numbers, not the records.
-void SimulatedHost::print_messages(NodeId peer, std::string_view bytes) {
-  std::string_view word;
-  while (const size_t size = whole_message(bytes, word)) {
-    std::string line = base::concat("  ", machine_.id(), " > ", peer.value(), " ");
-    bool value = false;
-    for (size_t at = bytes.find("REPLCONF") + 10; at < size;) {
-      const size_t end = bytes.find("\r\n", at);
-      const std::string_view text = bytes.substr(at, std::min(end, size) - at);
-      if (value && text.size() < 24) line += base::concat(text, " ");
-      value = !value;
-      at = end + 2;
-      if (line.size() > 120) break;
-    }
-    world_.print(line);
-    bytes.remove_prefix(size);
-  }
-}
-
-void SimulatedHost::send_to_peer(NodeId peer, std::string head,
-                                 std::shared_ptr<const std::string> body) {
-  const auto link = links_.find(peer);
-  CHECK(link != links_.end()) << "sends without a connection";
-  if (body != nullptr) head += *body;
-  const bool hello = head.starts_with("*10\r\n$8\r\nREPLCONF\r\n$5\r\nHELLO\r\n");
-  if (hello && node_->cluster_status().version >= storage::kChallengeVersion &&
-      head.find(kClusterSecret) != std::string::npos) {
-    world_.fail("node ", machine_.id(), " sends the cluster's secret");
-  }
-  world_.trace.add(head);
-  if (world_.trace.printing()) print_messages(peer, head);
-  world_.network.send(link->second, Side::kDialler, std::move(head));
-}
-
-size_t SimulatedHost::peer_unsent_bytes(NodeId peer) {
-  const auto link = links_.find(peer);
-  return link == links_.end() ? 0 : world_.network.unsent_bytes(link->second, Side::kDialler);
-}
-
-void SimulatedHost::hang_up(NodeId peer) {
-  const auto link = links_.find(peer);
-  if (link == links_.end()) return;
-  const auto id = link->second;
-  links_.erase(link);
-  world_.network.close(id, Side::kDialler);
 }
 
 }  // namespace kvorum::simulation

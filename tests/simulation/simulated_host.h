@@ -7,20 +7,15 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "tests/simulation/simulated_dialler.h"
 #include "tests/simulation/simulated_network.h"
-#include "tests/simulation/simulated_region_dialler.h"
 #include "tests/support/random.h"
 #include "tests/support/test_host.h"
-
-namespace kvorum::server {
-class Node;
-}
 
 namespace kvorum::simulation {
 
@@ -38,16 +33,10 @@ class SimulatedHost final : public server::TestHost {
   void log(server::LogLevel level, std::string_view message) override;
   storage::FileSystem& file_system() override;
   void run(server::Lane lane, std::function<void()> work, std::function<void()> done) override;
-  void dial(storage::NodeId peer, const std::string& address) override;
-  void send_to_peer(storage::NodeId peer, std::string head,
-                    std::shared_ptr<const std::string> body) override;
-  size_t peer_unsent_bytes(storage::NodeId peer) override;
-  void hang_up(storage::NodeId peer) override;
-  server::Dialler& region_dialler() override { return region_dialler_; }
+  Dialler& dialler(server::LinkKind kind) override { return diallers_[static_cast<size_t>(kind)]; }
   int64_t soon_us() const override;
 
   // --- For the machine.
-  void set_node(server::Node* node) { node_ = node; }
   std::vector<server::Session*> take_ready() { return std::exchange(ready, {}); }
   bool any_ready() const { return !ready.empty(); }
   void forget(server::Session& session) { std::erase(ready, &session); }
@@ -64,18 +53,12 @@ class SimulatedHost final : public server::TestHost {
   void start_job(server::Lane lane);
   void perform(server::Lane lane);
   void finish(server::Lane lane);
-  void print_messages(storage::NodeId peer, std::string_view bytes);
-  // Passes an event about the connection to the peer on to the node, unless that connection is gone
-  // by then.
-  void tell(storage::NodeId peer, SimulatedNetwork::ConnectionId id, std::function<void()> event);
 
   World& world_;
   SimulatedNode& machine_;
   Random random_;
-  server::Node* node_ = nullptr;
   std::array<LaneState, server::kLanes> lanes_;
-  std::map<storage::NodeId, SimulatedNetwork::ConnectionId> links_;
-  SimulatedRegionDialler region_dialler_;
+  std::array<SimulatedDialler, 3> diallers_;  // by LinkKind
 };
 
 }  // namespace kvorum::simulation

@@ -96,7 +96,6 @@ void SimulatedNode::start() {
   set_options(process_->options);
   process_->node =
       std::make_unique<server::Node>(process_->options, process_->host, server::whole_node());
-  process_->host.set_node(node());
   const uint64_t writes = disk_->calls(storage::DiskOperation::kWrite);
   const absl::Status status = node()->start();
   if (lose_power_if_due()) return;

@@ -19,11 +19,11 @@
 
 namespace kvorum::server {
 
-class TestHost : public Host {
+class TestHost : public Host, public Dialler {
  public:
   struct Connection {
     std::string address;
-    std::string bytes;                                       // given to send_to_peer
+    std::string bytes;                                       // that were sent
     std::vector<std::shared_ptr<const std::string>> bodies;  // shared ones among them
     size_t unsent = 0;                                       // of them, still in the host
   };
@@ -45,24 +45,28 @@ class TestHost : public Host {
     lanes_[static_cast<size_t>(lane)].push_back({std::move(work), std::move(done)});
   }
   void session_ready(Session& session) override { ready.push_back(&session); }
-  void dial(storage::NodeId peer, const std::string& address) override {
+  Dialler& dialler(LinkKind kind) override {
+    return kind == LinkKind::kPeer ? *this : Host::dialler(kind);
+  }
+  void dial(Slot peer, const std::string& address) override {
     ++dials;
-    connections[peer] = {.address = address, .bytes = {}, .bodies = {}, .unsent = 0};
+    connections[storage::NodeId{peer}] = {
+        .address = address, .bytes = {}, .bodies = {}, .unsent = 0};
   }
-  void send_to_peer(storage::NodeId peer, std::string head,
-                    std::shared_ptr<const std::string> body) override {
-    Connection& connection = connections.at(peer);
-    const size_t before = connection.bytes.size();
-    connection.bytes += head;
-    if (body != nullptr) {
-      connection.bytes += *body;
-      connection.bodies.push_back(std::move(body));
-    }
+  void send(Slot peer, std::string bytes) override {
+    Connection& connection = connections.at(storage::NodeId{peer});
+    connection.bytes += bytes;
     ++writes;
-    if (!socket_takes_all) connection.unsent += connection.bytes.size() - before;
+    if (!socket_takes_all) connection.unsent += bytes.size();
   }
-  size_t peer_unsent_bytes(storage::NodeId peer) override { return connections.at(peer).unsent; }
-  void hang_up(storage::NodeId peer) override { connections.erase(peer); }
+  void send_shared(Slot peer, std::string head,
+                   const std::shared_ptr<const std::string>& body) override {
+    const auto found = connections.find(storage::NodeId{peer});
+    if (found != connections.end()) found->second.bodies.push_back(body);
+    Dialler::send_shared(peer, std::move(head), body);
+  }
+  size_t unsent_bytes(Slot peer) override { return connections.at(storage::NodeId{peer}).unsent; }
+  void hang_up(Slot peer) override { connections.erase(storage::NodeId{peer}); }
   void serve_while_busy(const Session&) override { while_busy(); }
   ProcessFigures process_figures() override { return figures; }
   NetworkBytes network_bytes() const override { return network; }

@@ -328,7 +328,7 @@ void ReplicaDriver::keep_alive() {
   for (const replication::Message& sign : replica_->signs_of_life(now_us, host_.wall_us())) {
     send(sign);
   }
-  host_.flush_peers();
+  host_.dialler(LinkKind::kPeer).flush_now();
 }
 
 // --- Questions.

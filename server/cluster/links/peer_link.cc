@@ -26,12 +26,13 @@ constexpr size_t kCopiedBytes = 4096;
 
 PeerLink::PeerLink(Host& host, Identity identity, Events events)
     : host_(host),
+      dialler_(host.dialler(LinkKind::kPeer)),
       identity_(std::move(identity)),
       events_(std::move(events)),
       logged_(identity_.addresses.size()) {}
 
 PeerLink::~PeerLink() {
-  if (state_ != State::kDown) host_.hang_up(identity_.peer);
+  if (state_ != State::kDown) dialler_.hang_up(slot());
 }
 
 void PeerLink::tick(int64_t now_us) {
@@ -56,7 +57,7 @@ void PeerLink::dial(int64_t now_us) {
   state_ = State::kDialling;
   deadline_us_ = now_us + kConnectTimeoutUs;
   reader_ = resp::ReplyReader(kAnswerLimits);
-  host_.dial(identity_.peer, address());
+  dialler_.dial(slot(), address());
 }
 
 void PeerLink::set_addresses(std::vector<std::string> addresses) {
@@ -74,7 +75,7 @@ void PeerLink::set_addresses(std::vector<std::string> addresses) {
 void PeerLink::set_hello(const peer::Hello& hello) {
   identity_.hello = hello;
   if (state_ == State::kDown) return;
-  host_.hang_up(identity_.peer);
+  dialler_.hang_up(slot());
   go_down("");
   backoff_us_ = kMinBackoffUs;
   dial_at_us_ = 0;
@@ -95,9 +96,8 @@ void PeerLink::connected() {
   identity_.hello.secret = valid[refused_secrets_ % valid.size()];
   const bool shows = may_show_secret();
   step_ = shows ? Step::kShowedSecret : Step::kAskedForChallenge;
-  host_.send_to_peer(
-      identity_.peer,
-      shows ? peer::encode(identity_.hello) : peer::encode_hello_answer(identity_.hello), nullptr);
+  dialler_.send(slot(),
+                shows ? peer::encode(identity_.hello) : peer::encode_hello_answer(identity_.hello));
 }
 
 // An older build needs the secret itself. Anybody can answer like one, so the peer has to show the
@@ -145,7 +145,7 @@ void PeerLink::prove(std::string_view challenge) {
   proof_ = peer::Proof::make(identity_.hello, identity_.peer, challenge, peer::draw_nonce(host_));
   peer::Hello proving = identity_.hello;
   proving.secret = proof_->field();
-  host_.send_to_peer(identity_.peer, peer::encode(proving), nullptr);
+  dialler_.send(slot(), peer::encode(proving));
 }
 
 void PeerLink::refused(std::string_view error) {
@@ -155,7 +155,7 @@ void PeerLink::refused(std::string_view error) {
       return wait_for_older_build();
     }
     if (error.ends_with(peer::kWrongSecret) && ++refused_secrets_ % secrets().size() != 0) {
-      host_.hang_up(identity_.peer);
+      dialler_.hang_up(slot());
       state_ = State::kDown;
       dial_at_us_ = 0;
       return;
@@ -183,7 +183,7 @@ void PeerLink::wait_for_older_build() {
   }
   constexpr std::string_view kReason = "it has an older build, which has to connect first";
   const size_t address = address_;
-  host_.hang_up(identity_.peer);
+  dialler_.hang_up(slot());
   log_once(kReason, LogLevel::kInfo);
   go_down(kReason);
   // With several addresses, it may be another node that has answered at this one.
@@ -234,7 +234,7 @@ void PeerLink::closed(std::string_view reason) {
 }
 
 void PeerLink::fail(std::string_view reason) {
-  host_.hang_up(identity_.peer);
+  dialler_.hang_up(slot());
   log_once(reason);
   go_down(reason);
 }
@@ -318,7 +318,7 @@ void PeerLink::sent() {
 // there is room.
 void PeerLink::pump() {
   while (!control_.empty() || !bulk_.empty() || !replies_.empty()) {
-    const size_t unsent = host_.peer_unsent_bytes(identity_.peer);
+    const size_t unsent = dialler_.unsent_bytes(slot());
     if (unsent >= kHostBytes) return;
     pump_once(kHostBytes - unsent);
   }
@@ -345,7 +345,7 @@ void PeerLink::pump_once(size_t room) {
       break;
     }
   }
-  if (!batch.empty()) host_.send_to_peer(identity_.peer, std::move(batch), nullptr);
+  if (!batch.empty()) dialler_.send(slot(), std::move(batch));
 }
 
 // One message, or one part of it, behind what the batch has. Records are shared where they are
@@ -362,7 +362,7 @@ void PeerLink::send_next_bulk(std::string& batch, size_t& given) {
   } else if (bulk.records != nullptr && bulk.records->size() > kCopiedBytes) {
     batch += bulk.head;
     given += batch.size() + bulk.records->size();
-    host_.send_to_peer(identity_.peer, std::move(batch), std::move(bulk.records));
+    dialler_.send_shared(slot(), std::move(batch), bulk.records);
     batch = bulk.tail;
   } else {
     bulk.copy(0, all, batch);

@@ -134,6 +134,7 @@ class PeerLink {
     void copy(size_t from, size_t bytes, std::string& out) const;
   };
 
+  Dialler::Slot slot() const { return identity_.peer.value(); }
   void dial(int64_t now_us);
   bool may_show_secret() const;
   bool needs_proof() const;
@@ -157,6 +158,7 @@ class PeerLink {
   void send_next_bulk(std::string& batch, size_t& given);
 
   Host& host_;
+  Dialler& dialler_;
   Identity identity_;
   size_t address_ = 0;  // index of the one in use
   Events events_;

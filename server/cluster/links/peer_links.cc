@@ -50,20 +50,20 @@ void PeerLinks::note_incarnation(const peer::Hello& theirs) {
   }
 }
 
-void PeerLinks::connected(NodeId peer) {
-  if (PeerLink* link = find(peer)) link->connected();
+void PeerLinks::connected(Dialler::Slot peer) {
+  if (PeerLink* link = find(NodeId{peer})) link->connected();
 }
 
-void PeerLinks::received(NodeId peer, std::string_view bytes) {
-  if (PeerLink* link = find(peer)) link->received(bytes);
+void PeerLinks::received(Dialler::Slot peer, std::string_view bytes) {
+  if (PeerLink* link = find(NodeId{peer})) link->received(bytes);
 }
 
-void PeerLinks::sent(NodeId peer) {
-  if (PeerLink* link = find(peer)) link->sent();
+void PeerLinks::sent(Dialler::Slot peer) {
+  if (PeerLink* link = find(NodeId{peer})) link->sent();
 }
 
-void PeerLinks::closed(NodeId peer, std::string_view reason) {
-  if (PeerLink* link = find(peer)) link->closed(reason);
+void PeerLinks::closed(Dialler::Slot peer, std::string_view reason) {
+  if (PeerLink* link = find(NodeId{peer})) link->closed(reason);
 }
 
 }  // namespace kvorum::server

@@ -17,7 +17,7 @@
 
 namespace kvorum::server {
 
-class PeerLinks {
+class PeerLinks final : public Dialler::Events {
  public:
   using Map = std::map<storage::NodeId, std::unique_ptr<PeerLink>>;
   // See PeerLink::Events.
@@ -58,10 +58,10 @@ class PeerLinks {
   void note_incarnation(const peer::Hello& theirs);
 
   // What the host reports.
-  void connected(storage::NodeId peer);
-  void received(storage::NodeId peer, std::string_view bytes);
-  void sent(storage::NodeId peer);
-  void closed(storage::NodeId peer, std::string_view reason);
+  void connected(Dialler::Slot peer) override;
+  void received(Dialler::Slot peer, std::string_view bytes) override;
+  void sent(Dialler::Slot peer) override;
+  void closed(Dialler::Slot peer, std::string_view reason) override;
 
  private:
   void lost(storage::NodeId peer);

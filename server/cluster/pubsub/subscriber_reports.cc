@@ -63,7 +63,7 @@ void SubscriberReports::changed(Subscription kind, std::string_view name, size_t
 }
 
 void SubscriberReports::report_now() {
-  if (send()) host_.flush_peers();
+  if (send()) host_.dialler(LinkKind::kPeer).flush_now();
 }
 
 bool SubscriberReports::send() {

@@ -27,7 +27,7 @@ void BusyNodes::tell(const peer::Busy& busy) {
   for (const auto& [peer, link] : cluster_.links()) {
     if (takes_requests(peer)) link->send(busy);
   }
-  host_.flush_peers();
+  host_.dialler(LinkKind::kPeer).flush_now();
 }
 
 void BusyNodes::receive(const Session& from, const peer::Busy& busy) {

@@ -96,7 +96,7 @@ void NodeRequests::look_while_busy(const Session& from, resp::Arguments message)
   const absl::StatusOr<peer::Message> request = peer::decode({}, message);
   if (!request.ok()) return;  // the loop will close the connection
   serve(from, std::get<peer::Request>(*request), /*busy=*/true);
-  node_.host().flush_peers();
+  node_.host().dialler(LinkKind::kPeer).flush_now();
 }
 
 void NodeRequests::serve(const Session& from, const peer::Request& request, bool busy) {

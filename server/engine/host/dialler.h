@@ -1,15 +1,23 @@
-// Connections that a node opens to servers outside its cluster. They are apart from those to its
-// peers: ids of nodes repeat between regions, and TLS is chosen separately. Belongs to the loop.
+// The connections that a node opens to other servers. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace kvorum::server {
 
-// The functions behave as Host's for peers. A host without a network keeps these, which do nothing.
+// Each kind has a Dialler of its own, with its own slots and its own choice of TLS.
+enum class LinkKind : uint8_t {
+  kPeer,       // to a node of this cluster; the slot is its id
+  kRegion,     // to a node of another region
+  kMigration,  // to a source (REPLICAOF), or a target of MIGRATE
+};
+
+// A host without a network uses this class as it is: nothing ever connects.
 class Dialler {
  public:
   // Names a connection; chosen by the caller, not 0.
@@ -20,7 +28,8 @@ class Dialler {
    public:
     virtual void connected(Slot slot) = 0;
     virtual void received(Slot slot, std::string_view bytes) = 0;
-    virtual void sent(Slot slot) = 0;
+    virtual void sent(Slot slot) = 0;  // the socket has taken some of the unsent bytes
+    // The connection has ended, or could not be opened. The slot is free.
     virtual void closed(Slot slot, std::string_view reason) = 0;
 
    protected:
@@ -28,12 +37,22 @@ class Dialler {
   };
 
   virtual ~Dialler() = default;
+  // Begins to connect to "host:port"; connected() or closed() follows. REQUIRES: the slot is free.
   virtual void dial(Slot /*slot*/, const std::string& /*address*/) {}
+  // The bytes leave at the end of the turn. REQUIRES: the slot is connected.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it keep the bytes
   virtual void send(Slot /*slot*/, std::string /*bytes*/) {}
+  // Sends `head`, then `body`, which need not be copied while it waits for the socket.
+  virtual void send_shared(Slot slot, std::string head,
+                           const std::shared_ptr<const std::string>& body) {
+    send(slot, std::move(head) + *body);
+  }
   virtual size_t unsent_bytes(Slot /*slot*/) { return 0; }
+  // Writes to the sockets now, as the turn may take long. Errors are reported at its end.
+  virtual void flush_now() {}
   // Leaves what arrives in the socket, or reads again. REQUIRES: it is connected.
   virtual void pause_input(Slot /*slot*/, bool /*pause*/) {}
+  // Frees the slot. No event of its connection follows.
   virtual void hang_up(Slot /*slot*/) {}
 };
 

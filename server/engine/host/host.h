@@ -98,23 +98,7 @@ class Host : public SessionOwner {
   virtual storage::FileSystem& file_system() = 0;
   // Runs `work` on that background thread, then `done` on the loop.
   virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
-  // Begins to connect to a peer's client port ("host:port"). In a later turn of the loop the node's
-  // peer_connected or peer_closed is called. REQUIRES: no connection to it is open or being opened.
-  virtual void dial(storage::NodeId peer, const std::string& address) = 0;
-  // Appends to what is sent to the peer: `head`, then `body` (may be null; shared with others and
-  // never copied while it waits for the socket). REQUIRES: connected to it.
-  virtual void send_to_peer(storage::NodeId peer, std::string head,
-                            std::shared_ptr<const std::string> body) = 0;
-  // Bytes given to send_to_peer that the socket has not taken yet. When some of them have been
-  // sent, the node's peer_sent is called.
-  virtual size_t peer_unsent_bytes(storage::NodeId peer) = 0;
-  // Writes to the sockets now, and not only at the end of the turn, which may take long.
-  virtual void flush_peers() {}
-  // Closes the connection (or stops opening one); the node is told nothing more about it.
-  virtual void hang_up(storage::NodeId peer) = 0;
-  virtual Dialler& region_dialler() { return no_dialler_; }
-  // For a source (REPLICAOF), and the targets of MIGRATE.
-  virtual Dialler& migration_dialler() { return no_dialler_; }
+  virtual Dialler& dialler(LinkKind /*kind*/) { return no_dialler_; }
   // Called while the session `running` runs a long script. Passes the commands of other clients to
   // execute_while_busy(), and sends the replies. It may connect sessions, disconnect those
   // that Node::execute has never seen, and show the messages of peers to

@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "replication/membership.h"
 #include "resp/parser.h"
+#include "server/engine/host/dialler.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/output_queue.h"
 #include "server/engine/session/session.h"
@@ -147,10 +148,7 @@ class ClusterInterface {
   virtual void end_turn() = 0;
   virtual void options_changed() = 0;
   virtual void session_closed(Session& session) = 0;
-  virtual void peer_connected(storage::NodeId peer) = 0;
-  virtual void peer_received(storage::NodeId peer, std::string_view bytes) = 0;
-  virtual void peer_sent(storage::NodeId peer) = 0;
-  virtual void peer_closed(storage::NodeId peer, std::string_view reason) = 0;
+  virtual Dialler::Events& dialler_events() = 0;
   // See ShutDown::MayStop.
   virtual bool may_stop(bool patient) = 0;
 };

@@ -35,7 +35,7 @@ SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int6
 SourceConnection::SourceConnection(Node& node, const std::string& address, SourcePosition position,
                                    bool allows_new_copy)
     : node_(node),
-      dialler_(node.host().migration_dialler()),
+      dialler_(node.host().dialler(LinkKind::kMigration)),
       position_(std::move(position)),
       allows_new_copy_(allows_new_copy),
       wire_(greeting_for_source(node, position_.id, position_.offset)),

@@ -15,11 +15,11 @@ SourceProbe::SourceProbe(Node& node, Dialler::Slot slot, const std::string& addr
       slot_(slot),
       began_us_(node.clock().patience_us()),
       reader_({.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 1 << 20}) {
-  node.host().migration_dialler().dial(slot_, address);
+  node.host().dialler(LinkKind::kMigration).dial(slot_, address);
 }
 
 SourceProbe::~SourceProbe() {
-  if (has_socket_) node_.host().migration_dialler().hang_up(slot_);
+  if (has_socket_) node_.host().dialler(LinkKind::kMigration).hang_up(slot_);
 }
 
 void SourceProbe::connected() {
@@ -37,7 +37,7 @@ void SourceProbe::connected() {
     // Each Sentinel stays subscribed to this channel, also while the source's writers are paused.
     ask({"PUBSUB", "NUMSUB", kSentinelHelloChannel});
   }
-  node_.host().migration_dialler().send(slot_, std::move(commands));
+  node_.host().dialler(LinkKind::kMigration).send(slot_, std::move(commands));
 }
 
 void SourceProbe::received(std::string_view bytes) {

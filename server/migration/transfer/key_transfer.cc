@@ -15,7 +15,7 @@ constexpr std::string_view kTargetSilent = "IOERR error or timeout reading to ta
 
 KeyTransfer::KeyTransfer(Node& node, Order order)
     : node_(node),
-      dialler_(node.host().migration_dialler()),
+      dialler_(node.host().dialler(LinkKind::kMigration)),
       order_(std::move(order)),
       term_(node.log().term()),
       undone_records_(node.log().undone_records()),

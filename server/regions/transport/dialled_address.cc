@@ -78,7 +78,7 @@ void DialledAddress::tick() {
   begin(Step::kConnecting);
   reader_ = resp::ReplyReader(kLinkUnitLimits);
   has_socket_ = true;
-  setting_.host.region_dialler().dial(slot_, address_);
+  setting_.host.dialler(LinkKind::kRegion).dial(slot_, address_);
 }
 
 void DialledAddress::begin(Step step) {
@@ -96,7 +96,7 @@ void DialledAddress::connected() {
   } else {
     append_unit(End::kDialler, {kHello, link_wire::kVersion, members}, unit);
   }
-  setting_.host.region_dialler().send(slot_, std::move(unit));
+  setting_.host.dialler(LinkKind::kRegion).send(slot_, std::move(unit));
 }
 
 void DialledAddress::received(std::string_view bytes) {
@@ -148,7 +148,7 @@ void DialledAddress::prove(std::string_view challenge) {
       proof_of_dialler(valid[refused_secrets_ % valid.size()], challenge, nonce, setting_.name);
   std::string unit;
   append_unit(End::kDialler, {kProof, nonce, setting_.name, proof_}, unit);
-  setting_.host.region_dialler().send(slot_, std::move(unit));
+  setting_.host.dialler(LinkKind::kRegion).send(slot_, std::move(unit));
 }
 
 void DialledAddress::check_answer(resp::Arguments unit) {
@@ -177,7 +177,7 @@ void DialledAddress::check_answer(resp::Arguments unit) {
 
 void DialledAddress::open() {
   step_ = Step::kOpen;
-  Dialler* dialler = &setting_.host.region_dialler();
+  Dialler* dialler = &setting_.host.dialler(LinkKind::kRegion);
   ProvenChannel::Socket socket = {
       .unsent_bytes = [dialler, slot = slot_] { return dialler->unsent_bytes(slot); },
       .write = [dialler,
@@ -229,7 +229,7 @@ void DialledAddress::fail(std::string reason) {
 }
 
 void DialledAddress::rest() {
-  if (std::exchange(has_socket_, false)) setting_.host.region_dialler().hang_up(slot_);
+  if (std::exchange(has_socket_, false)) setting_.host.dialler(LinkKind::kRegion).hang_up(slot_);
   step_ = Step::kIdle;
   channel_.reset();
   const int64_t now_us = setting_.clock.patience_us();

@@ -15,8 +15,6 @@
 
 namespace kvorum::server {
 
-using storage::NodeId;
-
 namespace {
 
 // How many pieces one system call gets. Each has a head and a body.
@@ -92,13 +90,13 @@ struct PeerConnections::Socket final : TransportEvents {
 };
 
 struct PeerConnections::Peer {
-  NodeId id{0};
+  Slot id{0};
   std::vector<sockaddr_storage> addresses;  // still to be tried, the last one first
   sockaddr_storage trying{};                // that of `socket`
   NameLookups* lookups = nullptr;           // null: its name is not being looked up
   size_t lookup = 0;
   Socket* socket = nullptr;
-  bool took = false;  // peer_sent() has to be called
+  bool took = false;  // sent() has to be called
   bool failed = false;
   std::string reason;
 
@@ -109,18 +107,18 @@ struct PeerConnections::Peer {
   }
 };
 
-PeerConnections::PeerConnections(uv_loop_t* loop, PeerEvents& events, NameLookups::Resolver resolve)
+PeerConnections::PeerConnections(uv_loop_t* loop, Events& events, NameLookups::Resolver resolve)
     : loop_(loop), events_(events), resolve_(resolve) {}
 
 PeerConnections::~PeerConnections() = default;
 
-PeerConnections::Peer* PeerConnections::find(NodeId id) {
+PeerConnections::Peer* PeerConnections::find(Slot id) {
   const auto found = peers_.find(id);
   return found == peers_.end() ? nullptr : found->second.get();
 }
 
-void PeerConnections::dial(NodeId id, const std::string& address) {
-  CHECK(find(id) == nullptr) << "peer " << id.value() << " is dialled already";
+void PeerConnections::dial(Slot id, const std::string& address) {
+  CHECK(find(id) == nullptr) << "peer " << id << " is dialled already";
   Peer& peer = *(peers_[id] = std::make_unique<Peer>());
   peer.id = id;
   const std::optional<HostAndPort> where = split_address(address);
@@ -221,7 +219,7 @@ void PeerConnections::connected(Socket& socket, absl::Status status) {
   }
   socket.established = true;
   peer.addresses.clear();
-  events_.peer_connected(peer.id);
+  events_.connected(peer.id);
 }
 
 void PeerConnections::received(Socket& socket, Transfer transfer) {
@@ -231,27 +229,28 @@ void PeerConnections::received(Socket& socket, Transfer transfer) {
     return;
   }
   received_bytes_ += transfer.bytes;
-  events_.peer_received(socket.peer.id, {buffer_.data(), transfer.bytes});
+  events_.received(socket.peer.id, {buffer_.data(), transfer.bytes});
 }
 
-void PeerConnections::send(NodeId id, std::string head, std::shared_ptr<const std::string> body) {
+void PeerConnections::send_shared(Slot id, std::string head,
+                                  const std::shared_ptr<const std::string>& body) {
   Peer* peer = find(id);
-  CHECK(peer != nullptr) << "peer " << id.value() << " is not connected";
+  CHECK(peer != nullptr) << "peer " << id << " is not connected";
   if (peer->failed) return;  // the node is about to be told
   CHECK(peer->socket != nullptr && peer->socket->established);
-  Piece piece{std::move(head), std::move(body)};
+  Piece piece{std::move(head), body};
   if (piece.size() == 0) return;
   peer->socket->unsent += piece.size();
   peer->socket->pieces.push_back(std::move(piece));
 }
 
-size_t PeerConnections::unsent_bytes(NodeId id) const {
+size_t PeerConnections::unsent_bytes(Slot id) {
   const auto found = peers_.find(id);
   if (found == peers_.end() || found->second->socket == nullptr) return 0;
   return found->second->socket->unsent;
 }
 
-void PeerConnections::hang_up(NodeId id) {
+void PeerConnections::hang_up(Slot id) {
   const Peer* peer = find(id);
   if (peer != nullptr && peer->socket != nullptr && !peer->socket->established) {
     remove_address(silent_[id], peer->trying);
@@ -260,7 +259,7 @@ void PeerConnections::hang_up(NodeId id) {
   peers_.erase(id);
 }
 
-void PeerConnections::pause_input(NodeId id, bool pause) {
+void PeerConnections::pause_input(Slot id, bool pause) {
   Peer* peer = find(id);
   if (peer == nullptr || peer->socket == nullptr) return;
   if (pause) return peer->socket->transport.stop_reading();
@@ -300,28 +299,28 @@ void PeerConnections::taken(Peer& peer, size_t bytes) {
   sent_bytes_ += bytes;
 }
 
-bool PeerConnections::tell(NodeId id) {
+bool PeerConnections::tell(Slot id) {
   Peer* peer = find(id);
   if (peer == nullptr) return false;
   if (peer->failed) {
     const std::string reason = std::move(peer->reason);
     peers_.erase(id);
-    events_.peer_closed(id, reason);
+    events_.closed(id, reason);
     return true;
   }
   if (!std::exchange(peer->took, false)) return false;
-  events_.peer_sent(id);
+  events_.sent(id);
   return true;
 }
 
 void PeerConnections::end_turn() {
-  std::vector<NodeId> ids;
+  std::vector<Slot> ids;
   bool told = true;
   for (int round = 0; told && round < kRoundsPerTurn; ++round) {
     ids.clear();
     for (const auto& [id, peer] : peers_) ids.push_back(id);
     told = false;
-    for (const NodeId id : ids) {
+    for (const Slot id : ids) {
       if (Peer* peer = find(id)) flush(*peer);
       told |= tell(id);
     }

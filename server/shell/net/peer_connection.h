@@ -16,61 +16,47 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "server/engine/host/dialler.h"
 #include "server/shell/net/name_lookups.h"
 #include "server/shell/net/tls/tls_contexts.h"
 #include "server/shell/net/transport.h"
-#include "storage/disk/types.h"
 
 namespace kvorum::server {
 
-// Called in a turn of the loop, never from inside a call to PeerConnections. All of these functions
-// may call PeerConnections.
-class PeerEvents {
- public:
-  virtual ~PeerEvents() = default;
-  virtual void peer_connected(storage::NodeId peer) = 0;
-  virtual void peer_received(storage::NodeId peer, std::string_view bytes) = 0;
-  // The socket has taken some of the data that waited.
-  virtual void peer_sent(storage::NodeId peer) = 0;
-  // The connection has ended, or could not be opened. It does not exist any more.
-  virtual void peer_closed(storage::NodeId peer, std::string_view reason) = 0;
-};
-
-class PeerConnections {
+class PeerConnections : public Dialler {
  public:
   // Both outlive this object, which is destroyed only when the loop has run after close().
-  PeerConnections(uv_loop_t* loop, PeerEvents& events, NameLookups::Resolver resolve = getaddrinfo);
-  ~PeerConnections();
+  PeerConnections(uv_loop_t* loop, Events& events, NameLookups::Resolver resolve = getaddrinfo);
+  ~PeerConnections() override;
   PeerConnections(const PeerConnections&) = delete;
   PeerConnections& operator=(const PeerConnections&) = delete;
 
-  // See Host::dial, send_to_peer, peer_unsent_bytes and hang_up. The addresses of a name are tried
-  // in turn. One that has not answered when hang_up() is called comes last in later attempts.
-  void dial(storage::NodeId peer, const std::string& address);
-  void send(storage::NodeId peer, std::string head, std::shared_ptr<const std::string> body);
-  size_t unsent_bytes(storage::NodeId peer) const;
-  void hang_up(storage::NodeId peer);
-  // See Dialler::pause_input.
-  void pause_input(storage::NodeId peer, bool pause);
+  // The addresses of a name are tried in turn. One that has not answered when hang_up() is called
+  // comes last in later attempts.
+  void dial(Slot peer, const std::string& address) override;
+  void send(Slot peer, std::string bytes) override { send_shared(peer, std::move(bytes), nullptr); }
+  void send_shared(Slot peer, std::string head,
+                   const std::shared_ptr<const std::string>& body) override;
+  size_t unsent_bytes(Slot peer) override;
+  void flush_now() override;
+  void pause_input(Slot peer, bool pause) override;
+  void hang_up(Slot peer) override;
+
   // What later connections use; null: no TLS. A change between the two ends the present ones,
   // for this reason.
-  void use_tls(std::shared_ptr<const TlsContexts> contexts,
-               std::string_view reason = "tls-replication has changed");
+  void use_tls(std::shared_ptr<const TlsContexts> contexts, std::string_view reason);
   // The local address of later connections; see Transport::connect().
   void dial_from(const std::string& address) { source_ = address; }
   // For servers that are not nodes: a TLS proxy refuses an ALPN protocol that it does not know.
   void offer_no_protocol() { offers_protocol_ = false; }
   // The caller has a timeout of its own for this peer, which may leave its input unread for long.
-  void leave_timeout_to_caller(storage::NodeId peer) { timed_by_caller_ = peer; }
+  void leave_timeout_to_caller(Slot peer) { timed_by_caller_ = peer; }
   // For each peer that was ever dialled, the host of the last attempt.
   std::vector<std::string> dialled_hosts() const;
 
   // At the end of each turn of the loop, not from inside the node: sends what was collected, and
   // calls `events` for what has happened meanwhile.
   void end_turn();
-  // Sends what was collected at once, as far as the sockets take it, even in the middle of the
-  // node's work. Errors are reported at the end of the turn.
-  void flush_now();
   // Closes all connections. The loop can be closed when it has nothing left to do.
   void close();
 
@@ -82,7 +68,7 @@ class PeerConnections {
   struct Socket;
   struct Peer;
 
-  Peer* find(storage::NodeId id);
+  Peer* find(Slot id);
   Transport& make_transport(const Peer& peer, TransportEvents& events);
   void look_up(Peer& peer, const std::string& host, uint16_t port);
   void looked_up(Peer& peer, int error, const NameLookups::Addresses& addresses);
@@ -95,20 +81,20 @@ class PeerConnections {
   // Ends the connection; the node is told at the end of the turn.
   void fail(Peer& peer, std::string reason);
   // Calls `events` if there is news of this peer; returns whether there was.
-  bool tell(storage::NodeId id);
+  bool tell(Slot id);
 
   uv_loop_t* loop_;
-  PeerEvents& events_;
+  Events& events_;
   const NameLookups::Resolver resolve_;
   std::unique_ptr<NameLookups> lookups_;  // made when the first name is looked up
-  absl::btree_map<storage::NodeId, std::unique_ptr<Peer>> peers_;
+  absl::btree_map<Slot, std::unique_ptr<Peer>> peers_;
   // The addresses of each peer that have not answered in time, the latest one last.
-  absl::btree_map<storage::NodeId, NameLookups::Addresses> silent_;
-  absl::btree_map<storage::NodeId, std::string> hosts_;
+  absl::btree_map<Slot, NameLookups::Addresses> silent_;
+  absl::btree_map<Slot, std::string> hosts_;
   std::shared_ptr<const TlsContexts> tls_;
   std::string source_;
   bool offers_protocol_ = true;
-  std::optional<storage::NodeId> timed_by_caller_;
+  std::optional<Slot> timed_by_caller_;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes
   uint64_t sent_bytes_ = 0, received_bytes_ = 0;

@@ -68,10 +68,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   }
   void options_changed() override {}
   void session_closed(Session&) override {}
-  void peer_connected(storage::NodeId) override {}
-  void peer_received(storage::NodeId, std::string_view) override {}
-  void peer_sent(storage::NodeId) override {}
-  void peer_closed(storage::NodeId, std::string_view) override {}
+  Dialler::Events& dialler_events() override { std::abort(); }
   bool may_stop(bool) override { return node_.log().idle(); }
 
  private:

@@ -29,20 +29,16 @@ class ClusterHost : public TestHost {
  public:
   explicit ClusterHost(uint64_t seed) { random_state = seed; }
 
-  void dial(NodeId peer, const std::string& address) override {
-    dialling.push_back(peer);
-    dialled[peer] = address;
+  void dial(Slot peer, const std::string& address) override {
+    dialling.emplace_back(peer);
+    dialled[NodeId{peer}] = address;
   }
-  void send_to_peer(NodeId peer, std::string head,
-                    std::shared_ptr<const std::string> body) override {
-    unsent[peer] += head;
-    if (body != nullptr) unsent[peer] += *body;
-  }
-  size_t peer_unsent_bytes(NodeId peer) override { return unsent[peer].size(); }
-  void hang_up(NodeId peer) override {
-    std::erase(dialling, peer);
-    unsent.erase(peer);
-    hung_up.push_back(peer);
+  void send(Slot peer, std::string bytes) override { unsent[NodeId{peer}] += bytes; }
+  size_t unsent_bytes(Slot peer) override { return unsent[NodeId{peer}].size(); }
+  void hang_up(Slot peer) override {
+    std::erase(dialling, NodeId{peer});
+    unsent.erase(NodeId{peer});
+    hung_up.emplace_back(peer);
   }
 
   std::array<uint8_t, 16> kernel_boot() override { return {boots}; }
@@ -196,7 +192,7 @@ class ClusterFixture : public testing::Test {
     if (Member* accepted = find(to)) accepted->node->disconnect(*session);
     if (Member* dialled = find(from)) {
       dialled->host.unsent.erase(to);
-      dialled->node->peer_closed(to, "cut");
+      dialled->node->dialler_events(LinkKind::kPeer).closed(to.value(), "cut");
     }
   }
   // Nothing passes between the two any more, until healed.
@@ -237,13 +233,13 @@ class ClusterFixture : public testing::Test {
       const bool elsewhere =
           place != moved_to.end() && place->second != member.host.dialled.at(peer);
       if (other == nullptr || elsewhere || is_in(separated, member.id, peer)) {
-        member.node->peer_closed(peer, "refused");
+        member.node->dialler_events(LinkKind::kPeer).closed(peer.value(), "refused");
         continue;
       }
       Connection& connection = connections[{member.id, peer}];
       connection.session = &other->node->connect();
       connection.session->connection.address = base::concat("node-", member.id.value());
-      member.node->peer_connected(peer);
+      member.node->dialler_events(LinkKind::kPeer).connected(peer.value());
     }
     return moved;
   }
@@ -267,7 +263,7 @@ class ClusterFixture : public testing::Test {
       const std::span<char> room = connection.parser->reserve(bytes.size());
       std::copy(bytes.begin(), bytes.end(), room.begin());
       connection.parser->commit(bytes.size());
-      from.node->peer_sent(to.id);
+      from.node->dialler_events(LinkKind::kPeer).sent(to.id.value());
     }
     to.node->refresh_clock();
     while (!session.closing() && connection.parser->next() == resp::Parser::Result::kCommand) {
@@ -277,7 +273,7 @@ class ClusterFixture : public testing::Test {
     session.output.sent(reply.size());
     session.looked_at();
     const bool closed = session.closing();
-    if (!reply.empty()) from.node->peer_received(to.id, reply);
+    if (!reply.empty()) from.node->dialler_events(LinkKind::kPeer).received(to.id.value(), reply);
     if (closed) cut(from.id, to.id);
     return !bytes.empty() || !reply.empty();
   }

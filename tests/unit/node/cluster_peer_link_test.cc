@@ -473,7 +473,7 @@ TEST_F(PeerLinkTest, QueuedMessagesAreDroppedWithTheConnection) {
   come_up();
   for (int i = 0; i < 40; ++i) link.send_bulk(published(50 * 1024));
   link.send_bulk(published(200 * 1024));
-  host.hang_up(kPeer);
+  host.hang_up(kPeer.value());
   link.closed("reset");
   EXPECT_EQ(link.queued_bytes(), 0u);
   EXPECT_FALSE(link.full());

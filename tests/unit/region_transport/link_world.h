@@ -34,16 +34,14 @@ struct TestWire {
   size_t units = 0;                      // that the acceptor has executed
 };
 
-struct LinkNode final : TestHost, Dialler {
+struct LinkNode final : TestHost {
   LinkNode(std::deque<TestWire>& all_wires, std::string region);
 
-  Dialler& region_dialler() override { return *this; }
+  Dialler& dialler(LinkKind /*kind*/) override { return *this; }
   void dial(Slot slot, const std::string& address) override;
   void send(Slot slot, std::string bytes) override { wire(slot).unsent += bytes; }
   size_t unsent_bytes(Slot slot) override { return wire(slot).unsent.size(); }
   void hang_up(Slot slot) override { wire(slot).hung_up = true; }
-  using TestHost::dial;
-  using TestHost::hang_up;
 
   TestWire& wire(Slot slot);
   void set(std::string_view option, std::string_view value);

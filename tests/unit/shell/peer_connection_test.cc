@@ -20,13 +20,13 @@
 namespace kvorum::server {
 namespace {
 
-using storage::NodeId;
+using Slot = Dialler::Slot;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::StartsWith;
 
-constexpr NodeId kPeer{2};
+constexpr Slot kPeer{2};
 
 // A listening socket of 127.0.0.1, with blocking calls for what it accepts.
 class FakePeer {
@@ -91,7 +91,7 @@ int resolve_ports(const char* host, const char* port, const addrinfo* hints, add
   return 0;
 }
 
-class PeerConnectionTest : public testing::Test, protected PeerEvents {
+class PeerConnectionTest : public testing::Test, protected Dialler::Events {
  protected:
   PeerConnectionTest() {
     EXPECT_EQ(uv_loop_init(&loop_), 0);
@@ -113,19 +113,19 @@ class PeerConnectionTest : public testing::Test, protected PeerEvents {
     EXPECT_EQ(uv_loop_close(&loop_), 0);
   }
 
-  void peer_connected(NodeId peer) override { note(peer, "connected"); }
-  void peer_received(NodeId, std::string_view bytes) override { received_ += bytes; }
-  void peer_sent(NodeId peer) override {
+  void connected(Slot peer) override { note(peer, "connected"); }
+  void received(Slot, std::string_view bytes) override { received_ += bytes; }
+  void sent(Slot peer) override {
     ++sent_events_;
     if (on_sent_) on_sent_(peer);
   }
-  void peer_closed(NodeId peer, std::string_view reason) override {
+  void closed(Slot peer, std::string_view reason) override {
     note(peer, base::concat("closed: ", reason));
     if (on_closed_) on_closed_(peer);
   }
-  void note(NodeId peer, std::string_view what) {
+  void note(Slot peer, std::string_view what) {
     EXPECT_FALSE(inside_call_) << what;
-    events_.push_back(base::concat(peer.value(), " ", what));
+    events_.push_back(base::concat(peer, " ", what));
   }
 
   // Runs the loop until the condition holds.
@@ -140,7 +140,7 @@ class PeerConnectionTest : public testing::Test, protected PeerEvents {
   bool turn_until_events(size_t count) {
     return turn_until([&] { return events_.size() >= count; });
   }
-  void dial(NodeId peer, const std::string& address) {
+  void dial(Slot peer, const std::string& address) {
     inside_call_ = true;
     connections_.dial(peer, address);
     inside_call_ = false;
@@ -180,16 +180,16 @@ class PeerConnectionTest : public testing::Test, protected PeerEvents {
   std::string received_;
   int sent_events_ = 0;
   bool inside_call_ = false;
-  std::function<void(NodeId)> on_sent_, on_closed_;
+  std::function<void(Slot)> on_sent_, on_closed_;
 };
 
 TEST_F(PeerConnectionTest, HeadsAndBodiesArriveInTheOrderTheyWereSent) {
   connect();
   EXPECT_THAT(events_, ElementsAre("2 connected"));
   const auto body = std::make_shared<const std::string>("BODY");
-  connections_.send(kPeer, "head ", body);
-  connections_.send(kPeer, " alone ", nullptr);
-  connections_.send(kPeer, "", body);
+  connections_.send_shared(kPeer, "head ", body);
+  connections_.send(kPeer, " alone ");
+  connections_.send_shared(kPeer, "", body);
   EXPECT_EQ(connections_.unsent_bytes(kPeer), 20u);
   EXPECT_EQ(read(20), "head BODY alone BODY");
   EXPECT_EQ(connections_.unsent_bytes(kPeer), 0u);
@@ -230,7 +230,7 @@ TEST_F(PeerConnectionTest, ABodyThatWaitsForTheSocketIsSharedAndNotCopied) {
   connect();
   const auto body = std::make_shared<const std::string>(std::string(1 << 20, 'x'));
   constexpr size_t kBodies = 32;  // far more than the kernel buffers
-  for (size_t i = 0; i < kBodies; ++i) connections_.send(kPeer, "", body);
+  for (size_t i = 0; i < kBodies; ++i) connections_.send_shared(kPeer, "", body);
   for (int i = 0; i < 10; ++i) uv_run(&loop_, UV_RUN_ONCE);
   const size_t unsent = connections_.unsent_bytes(kPeer);
   EXPECT_GT(unsent, 0u);
@@ -244,11 +244,11 @@ TEST_F(PeerConnectionTest, ABodyThatWaitsForTheSocketIsSharedAndNotCopied) {
 TEST_F(PeerConnectionTest, FlushNowSendsAmidATurn) {
   connect();
   constexpr size_t kBytes = 16 << 20;
-  connections_.send(kPeer, std::string(kBytes, 'x'), nullptr);
+  connections_.send(kPeer, std::string(kBytes, 'x'));
   for (int i = 0; i < 5; ++i) uv_run(&loop_, UV_RUN_ONCE);
   ASSERT_GT(connections_.unsent_bytes(kPeer), 0u);
   const int told = sent_events_;
-  connections_.send(kPeer, "alive", nullptr);
+  connections_.send(kPeer, "alive");
   std::string received;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   while (received.size() < kBytes + 5 && std::chrono::steady_clock::now() < deadline) {
@@ -264,13 +264,13 @@ TEST_F(PeerConnectionTest, FlushNowSendsAmidATurn) {
 TEST_F(PeerConnectionTest, RefillingTheBufferAsItEmptiesSendsEverything) {
   connect();
   size_t left = 3000;
-  on_sent_ = [&](NodeId peer) {
+  on_sent_ = [&](Slot peer) {
     while (left > 0 && connections_.unsent_bytes(peer) < 4096) {
-      connections_.send(peer, std::string(1024, 'y'), nullptr);
+      connections_.send(peer, std::string(1024, 'y'));
       --left;
     }
   };
-  connections_.send(kPeer, "first", nullptr);
+  connections_.send(kPeer, "first");
   EXPECT_EQ(read(5 + 3000 * 1024).substr(0, 6), "firsty");
   EXPECT_TRUE(turn_until([&] { return connections_.unsent_bytes(kPeer) == 0; }));
 }
@@ -289,7 +289,7 @@ TEST_F(PeerConnectionTest, APeerThatIsNotThereIsReportedOnceAndOutsideOfTheCall)
 }
 
 TEST_F(PeerConnectionTest, APeerThatClosedMayBeDialledAgainAtOnce) {
-  on_closed_ = [&](NodeId peer) {
+  on_closed_ = [&](Slot peer) {
     on_closed_ = nullptr;
     dial(peer, peer_.address());
   };
@@ -303,7 +303,7 @@ TEST_F(PeerConnectionTest, APeerThatClosedMayBeDialledAgainAtOnce) {
 TEST_F(PeerConnectionTest, NothingIsHeardOfAConnectionThatWasHungUp) {
   connect();
   peer_.send("late");
-  connections_.send(kPeer, "never read", nullptr);
+  connections_.send(kPeer, "never read");
   connections_.hang_up(kPeer);
   dial(kPeer, peer_.address());
   ASSERT_TRUE(turn_until_events(2));
@@ -314,9 +314,9 @@ TEST_F(PeerConnectionTest, NothingIsHeardOfAConnectionThatWasHungUp) {
 TEST_F(PeerConnectionTest, WhatIsSentToALostConnectionIsDropped) {
   connect();
   peer_.hang_up();
-  on_closed_ = [&](NodeId peer) { EXPECT_EQ(connections_.unsent_bytes(peer), 0u); };
+  on_closed_ = [&](Slot peer) { EXPECT_EQ(connections_.unsent_bytes(peer), 0u); };
   EXPECT_TRUE(turn_until([&] {
-    if (events_.size() < 2) connections_.send(kPeer, std::string(65536, 'z'), nullptr);
+    if (events_.size() < 2) connections_.send(kPeer, std::string(65536, 'z'));
     return events_.size() == 2;
   }));
   EXPECT_THAT(events_[1], StartsWith("2 closed: "));
@@ -331,7 +331,7 @@ TEST_F(PeerConnectionTest, AHostNameIsLookedUpAndEachOfItsAddressesTried) {
 
 TEST_F(PeerConnectionTest, AnInvalidAddressIsReported) {
   dial(kPeer, "no-port");
-  dial(NodeId{3}, "no.such.host.invalid:7000");
+  dial(Slot{3}, "no.such.host.invalid:7000");
   ASSERT_TRUE(turn_until_events(2));
   EXPECT_THAT(events_[0], HasSubstr("not an address: no-port"));
   EXPECT_THAT(events_[1], StartsWith("3 closed: its name cannot be looked up: "));
@@ -339,7 +339,7 @@ TEST_F(PeerConnectionTest, AnInvalidAddressIsReported) {
 
 TEST_F(PeerConnectionTest, ClosingDuringALookupOrConnectReportsNothing) {
   dial(kPeer, "localhost:1");
-  dial(NodeId{3}, peer_.address());
+  dial(Slot{3}, peer_.address());
   connections_.close();
   for (int i = 0; i < 10; ++i) uv_run(&loop_, UV_RUN_ONCE);
   EXPECT_THAT(events_, IsEmpty());

@@ -1,4 +1,4 @@
-// The connections that a simulated process opens to other regions.
+// The connections that a simulated process opens.
 #pragma once
 
 #include <cstddef>
@@ -17,11 +17,12 @@ struct World;
 // "host:port" of a machine.
 [[nodiscard]] std::string address_of(Endpoint machine);
 
-class SimulatedRegionDialler final : public server::Dialler {
+class SimulatedDialler final : public server::Dialler {
  public:
-  SimulatedRegionDialler(World& world, SimulatedNode& machine) : world_(world), machine_(machine) {}
+  SimulatedDialler(World& world, SimulatedNode& machine, server::LinkKind kind)
+      : world_(world), machine_(machine), kind_(kind) {}
 
-  // REQUIRES: address_of() has given the address.
+  // A peer is found by its slot. REQUIRES, for others: address_of() has given the address.
   void dial(Slot slot, const std::string& address) override;
   void send(Slot slot, std::string bytes) override;
   size_t unsent_bytes(Slot slot) override;
@@ -30,9 +31,13 @@ class SimulatedRegionDialler final : public server::Dialler {
  private:
   // At the node's next turn, unless the connection is gone by then.
   void tell(Slot slot, SimulatedNetwork::ConnectionId id, std::function<void(Events&)> event);
+  [[nodiscard]] Endpoint target_of(Slot slot, const std::string& address) const;
+  [[nodiscard]] bool shows_secret(std::string_view bytes) const;
+  void print_messages(Slot peer, std::string_view bytes);
 
   World& world_;
   SimulatedNode& machine_;
+  const server::LinkKind kind_;
   std::map<Slot, SimulatedNetwork::ConnectionId> connections_;
 };
 
