@@ -82,6 +82,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
   keys_.changes().regions().implementation = regions_.get();
+  participants_ = {regions_.get(), migration_.get()};
+  std::erase(participants_, nullptr);
   next_session_id_ = first_client_id(options.values(), run_id_);
   refresh_clock();
   started_us_ = clock_.monotonic_us();
@@ -144,8 +146,7 @@ void Node::connection_known(Session& session) {
 void Node::disconnect(Session& session) {
   session.detach_owner();  // what is ended below may still write replies
   cluster_interface_->session_closed(session);
-  if (regions_ != nullptr) regions_->session_closed(session);
-  if (migration_ != nullptr) migration_->session_closed(session);
+  for (LoopParticipant* each : participants_) each->session_closed(session);
   transactions_.discard(session);
   pubsub_.forget(session);
   monitors_.remove(session);
@@ -276,8 +277,7 @@ void Node::refresh_clock() {
 }
 
 void Node::end_turn() {
-  if (region_status().active) regions_->end_turn();
-  if (migration_ != nullptr) migration_->end_turn();
+  for (LoopParticipant* each : participants_) each->end_turn();
   cluster_interface_->end_turn();
   access_->logins().end_turn();
   log_.turn_ended();
@@ -286,8 +286,7 @@ void Node::end_turn() {
 
 bool Node::tick_wanted() const {
   return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted() ||
-         (region_status().active && regions_->tick_wanted()) ||
-         (migration_ != nullptr && migration_->tick_wanted());
+         std::ranges::any_of(participants_, &LoopParticipant::tick_wanted);
 }
 
 bool Node::tick() {
@@ -303,8 +302,7 @@ bool Node::tick() {
   more |= active_expiry_.tick();
   statistics_.active_expiry_us += host_.monotonic_us() - expiry_begin_us;
   more |= eviction_->tick();
-  if (regions_ != nullptr) more |= regions_->tick();
-  if (migration_ != nullptr) more |= migration_->tick();
+  for (LoopParticipant* each : participants_) more |= each->tick();
   if (scripts_ != nullptr) scripts_->tick();
   if (scripts_ == nullptr || !scripts_->delays_waiters()) {
     key_waiters_.note_passed_over();
@@ -337,7 +335,7 @@ bool Node::may_make_records() const {
 }
 
 bool Node::may_remove_keys() const {
-  return may_make_records() && !migration_status_.holds_writes &&
+  return may_make_records() && !keys_.changes().migration().holds_writes &&
          log_.uncommitted_bytes() <= options_.values().max_uncommitted_bytes &&
          client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
 }

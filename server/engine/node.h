@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "resp/parser.h"
@@ -32,7 +33,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_lookup.h"
-#include "server/engine/session/migration_interface.h"
+#include "server/engine/session/migration_status.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/transactions.h"
 #include "server/engine/stats/latency.h"
@@ -56,7 +57,7 @@ struct NodeParts {
   std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
   std::string (*describe_client)(const Node& node, const Session& session) = nullptr;
   std::unique_ptr<RegionInterface> (*make_regions)(Node& node) = nullptr;
-  std::unique_ptr<MigrationInterface> (*make_migration)(Node& node) = nullptr;
+  std::unique_ptr<LoopParticipant> (*make_migration)(Node& node) = nullptr;
 };
 
 class Node {
@@ -164,8 +165,8 @@ class Node {
   const RegionStatus& region_status() const { return keys_.regions(); }
 
   // --- Sources and replicas. REQUIRES, for the first: NodeParts::make_migration was given.
-  MigrationInterface& migration() { return *migration_; }
-  MigrationStatus& migration_status() { return migration_status_; }
+  LoopParticipant& migration() { return *migration_; }
+  MigrationStatus& migration_status() { return keys_.changes().migration(); }
 
   // --- Facts.
   // What CLIENT CONSISTENCY has set, or the option.
@@ -233,8 +234,8 @@ class Node {
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
   std::unique_ptr<RegionInterface> regions_;
-  MigrationStatus migration_status_;
-  std::unique_ptr<MigrationInterface> migration_;
+  std::unique_ptr<LoopParticipant> migration_;
+  std::vector<LoopParticipant*> participants_;  // those of the two that exist
 
   decltype(NodeParts::describe_client) describe_client_;
 

@@ -78,7 +78,7 @@ inline bool any_due(Node& node, int database) {
   const storage::Entry* hash = node.keyspace().next_with_expiring_field(database);
   const bool due =
       (key != nullptr && may_be_due(node, *key)) || (hash != nullptr && may_be_due(node, *hash));
-  return due && !(node.keys().regions().hides_due(database) && knows_time(cluster_of(node)) &&
+  return due && !(node.keys().changes().hides_due(database) && knows_time(cluster_of(node)) &&
                   !node.keys().changes().regions().doubt.refuses_keys());
 }
 

@@ -50,8 +50,7 @@ bool raise_to_keys(CommandContext& context, resp::Arguments keys, sketch::Regist
 // only in the database's home region.
 void keep_count(CommandContext& context, const Entry& entry, uint64_t count) {
   if (!context.node.log().leading() || context.node.log().disk_full()) return;
-  const RegionStatus& regions = context.keys.regions();
-  if (context.keys.shared() || regions.is_foreign(context.session.database)) return;
+  if (context.keys.shared() || context.keys.changes().is_foreign(context.session.database)) return;
   std::string bytes(entry.string());
   sketch::store_count(bytes, count);
   // All its bytes are logged, also unchanged ones: a replica may have cached another count.

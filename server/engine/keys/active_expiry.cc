@@ -17,7 +17,7 @@ size_t count_expiring(const KeyChanges& changes) {
   const storage::Keyspace& keyspace = changes.keyspace();
   size_t count = 0;
   for (int database = 0; database < storage::kFirstBaseTable; ++database) {
-    if (changes.regions().status.hides_due(database)) continue;
+    if (changes.hides_due(database)) continue;
     count += keyspace.expires(database) + keyspace.hashes_with_expiring_fields(database);
   }
   return count;

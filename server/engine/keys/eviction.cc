@@ -29,12 +29,12 @@ constexpr size_t kHeadroomPart = 1024;
 // of clients queue behind these records, and a commit frees all their entries at once.
 constexpr uint64_t kEvictionBacklogBytes = 4 << 20;
 
-std::vector<SampledKey> soonest_to_expire(const storage::Keyspace& keyspace,
-                                          const RegionStatus& regions) {
+std::vector<SampledKey> soonest_to_expire(const KeyChanges& changes) {
+  const storage::Keyspace& keyspace = changes.keyspace();
   SampledKey soonest;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     const Entry* entry = keyspace.next_to_expire(database);
-    if (entry == nullptr || regions.is_foreign(database)) continue;
+    if (entry == nullptr || changes.is_foreign(database)) continue;
     if (soonest.entry == nullptr || entry->expiry_ms() < soonest.entry->expiry_ms()) {
       soonest = {database, entry};
     }
@@ -123,16 +123,17 @@ size_t Eviction::used_bytes() const {
   size_t bytes = order_ == Order::kNone
                      ? keyspace.kept_bytes() - bytes_of_ids_and_conflicts(keyspace)
                      : keyspace.live_bytes();
-  if (keys_.regions().foreign == 0) return bytes;
+  if (keys_.changes().foreign_databases() == 0) return bytes;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    if (keys_.regions().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
+    if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
   }
   return bytes;
 }
 
 bool Eviction::has_candidates() const {
-  return order_ != Order::kNone && storage::KeySampler::population(keys_.keyspace(), only_expiring_,
-                                                                   keys_.regions().foreign) > 0;
+  return order_ != Order::kNone &&
+         storage::KeySampler::population(keys_.keyspace(), only_expiring_,
+                                         keys_.changes().foreign_databases()) > 0;
 }
 
 bool Eviction::out_of_memory() const {
@@ -257,12 +258,13 @@ void Eviction::evict(int database, const Entry& entry) {
 
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
-  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.keyspace(), keys_.regions());
+  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.changes());
   std::vector<SampledKey> due = due_shared_key(keys_.keyspace(), keys_.regions(), clock_.now_ms());
   if (!due.empty()) return due;
   const auto samples = static_cast<size_t>(options_.maxmemory_samples);
-  const std::vector<SampledKey> sample = sampler_.draw(
-      keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord, keys_.regions().foreign);
+  const uint32_t foreign = keys_.changes().foreign_databases();
+  const std::vector<SampledKey> sample =
+      sampler_.draw(keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord, foreign);
   std::vector<std::pair<uint64_t, size_t>> ranks(sample.size());
   for (size_t i = 0; i < sample.size(); ++i) ranks[i] = {score(*sample[i].entry), i};
   std::vector<SampledKey> victims((sample.size() + samples - 1) / samples);

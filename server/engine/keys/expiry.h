@@ -94,7 +94,7 @@ class Expiry {
  private:
   storage::Keyspace& keyspace() const { return changes_.keyspace(); }
   void expire(int database, const storage::Entry& entry);
-  bool hides_due(int database) const { return changes_.regions().status.hides_due(database); }
+  bool hides_due(int database) const { return changes_.hides_due(database); }
   bool due_only_by_clock(const storage::Entry& entry) const;
   // What is due of it is not removed now.
   bool only_hides(int database, const storage::Entry& entry) const;

@@ -22,7 +22,7 @@ bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Ar
 
 template <class Arguments>
 bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Arguments& arguments) {
-  if (changes_.regions().status.hides_due(database)) return false;  // no slice would come
+  if (changes_.hides_due(database)) return false;  // no slice would come
   if (command.flags & command_flag::kRandomKey) {
     // No slice takes what only an unconfirmed clock calls expired.
     if (changes_.regions().doubt.due_ms != INT64_MAX || !mostly_expired(database)) return false;

@@ -36,6 +36,7 @@ class KeyAccess {
   storage::Keyspace& keyspace() { return changes_.keyspace(); }
   const storage::Keyspace& keyspace() const { return changes_.keyspace(); }
   KeyChanges& changes() { return changes_; }
+  const KeyChanges& changes() const { return changes_; }
   Expiry& expiry() { return expiry_; }
   // `usage` is told of each use of a key. Null: a use only sets the access time.
   void set_usage(KeyUsage* usage) { usage_ = usage; }

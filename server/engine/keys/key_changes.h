@@ -14,6 +14,7 @@
 #include "server/engine/replies/publications.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/key_waiters.h"
+#include "server/engine/session/migration_status.h"
 #include "server/engine/session/multi.h"
 #include "server/engine/session/region_interface.h"
 #include "server/engine/session/transactions.h"
@@ -43,6 +44,19 @@ class KeyChanges {
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
   RegionHandle& regions() { return regions_; }
   const RegionHandle& regions() const { return regions_; }
+  MigrationStatus& migration() { return migration_; }
+  const MigrationStatus& migration() const { return migration_; }
+  // Bit n: another region or a source writes database n, so nothing in it is evicted here.
+  uint32_t foreign_databases() const {
+    return migration_.follows_source() ? (1U << storage::kDatabaseCount) - 1
+                                       : regions_.status.foreign;
+  }
+  bool is_foreign(int database) const { return (foreign_databases() >> database & 1) != 0; }
+  // Due keys and fields of this database are hidden, and no look-up removes them: a renewal may be
+  // on its way from whoever else writes it.
+  bool hides_due(int database) const {
+    return regions_.status.is_shared(database) || is_foreign(database);
+  }
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
 
   // Applies the effect now and adds it to the open record. True if it has emptied a collection.
@@ -75,6 +89,7 @@ class KeyChanges {
   const RunningCommand& running_;
   const ChangeListeners listeners_;
   RegionHandle regions_;
+  MigrationStatus migration_;
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
 };
 

@@ -7,8 +7,8 @@
 #include <span>
 #include <string_view>
 
-#include "server/engine/host/dialler.h"
 #include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/loop_participant.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/shared_change.h"
 
@@ -18,14 +18,9 @@ namespace kvorum::server {
 struct RegionStatus {
   [[nodiscard]] bool is_shared(int database) const { return (shared >> database & 1) != 0; }
   [[nodiscard]] bool is_foreign(int database) const { return (foreign >> database & 1) != 0; }
-  // Due keys and fields of this database are hidden, and no look-up removes them: a renewal may be
-  // on its way from another region.
-  [[nodiscard]] bool hides_due(int database) const {
-    return ((shared | foreign) >> database & 1) != 0;
-  }
 
   bool active = false;  // this cluster is a region, or is becoming one
-  // Bit n stands for the clients' database n. Foreign: another region writes it, or a source.
+  // Bit n stands for the clients' database n. Foreign: another region writes it.
   uint32_t shared = 0, foreign = 0;
   bool writes_users = true;  // and functions: it is the primary, or no region
   // Every region has this format version or a later one, so records may use it. 0: not known.
@@ -51,10 +46,8 @@ struct ClockDoubt {
   storage::Hlc refuses_up_to{0};
 };
 
-class RegionInterface {
+class RegionInterface : public LoopParticipant {
  public:
-  virtual ~RegionInterface() = default;
-
   // --- Commands. REQUIRES: RegionStatus::active.
   // For a command that is about to run at this node: whether it may, now. Never kForwarded.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
@@ -80,18 +73,6 @@ class RegionInterface {
   // The time of day that the region goes by, if its own clocks show `own_us`. Called whenever the
   // clocks are read. REQUIRES: RegionStatus::active.
   virtual int64_t judge_time(int64_t /*monotonic_us*/, int64_t own_us) { return own_us; }
-
-  // --- Events.
-  // See RecordLog::Events::keyspace_changed.
-  virtual void keyspace_changed() = 0;
-  // True: there is more to do at once.
-  virtual bool tick() = 0;
-  [[nodiscard]] virtual bool tick_wanted() const = 0;
-  // Before the cluster ends its turn, so that records made here leave with it.
-  virtual void end_turn() = 0;
-  virtual void session_closed(Session& session) = 0;
-  // Who is to hear of the connections that Host::region_dialler() has opened.
-  virtual Dialler::Events& dialler_events() = 0;
 };
 
 struct RegionHandle {

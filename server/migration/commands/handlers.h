@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "server/engine/session/command.h"
-#include "server/engine/session/migration_interface.h"
+#include "server/engine/session/loop_participant.h"
 
 namespace kvorum::server {
 
@@ -18,7 +18,7 @@ class InfoLines;
 struct QueuedCommand;
 
 // For NodeParts.
-std::unique_ptr<MigrationInterface> make_migration(Node& node);
+std::unique_ptr<LoopParticipant> make_migration(Node& node);
 
 // replicaof_command.cc
 void replicaof_command(CommandContext& context);

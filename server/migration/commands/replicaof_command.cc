@@ -64,7 +64,7 @@ void take_sentinels_order(CommandContext& context) {
 
 }  // namespace
 
-std::unique_ptr<MigrationInterface> make_migration(Node& node) {
+std::unique_ptr<LoopParticipant> make_migration(Node& node) {
   return std::make_unique<Migration>(node);
 }
 

@@ -15,7 +15,7 @@
 
 namespace kvorum::server {
 
-class Migration final : public MigrationInterface, private Dialler::Events {
+class Migration final : public LoopParticipant, private Dialler::Events {
  public:
   explicit Migration(Node& node) : node_(node), source_(node), replicas_(node), readers_(node) {}
 

@@ -10,7 +10,6 @@
 #include "server/engine/stats/info_lines.h"
 #include "server/migration/source/source_history.h"
 #include "server/regions/state/stored_state.h"
-#include "server/regions/writes/travelling_keys.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/log/segment.h"
 
@@ -34,13 +33,7 @@ void Source::keyspace_changed() {
   if (stored == stored_) return;
   stored_ = stored;
   state_ = parse_source_state(stored_);
-  MigrationStatus& status = node_.migration_status();
-  const bool followed = status.follows_source();
-  status.source = state_.has_value() ? state_->phase : SourcePhase::kNone;
-  // As in a database of another region: due keys are hidden, and nothing is removed or evicted.
-  if (followed != status.follows_source()) {
-    node_.keys().changes().regions().status.foreign = followed ? 0 : kTablesOfClients;
-  }
+  node_.migration_status().source = state_.has_value() ? state_->phase : SourcePhase::kNone;
 }
 
 SourceLink* Source::link() {

@@ -96,7 +96,7 @@ void KeyTransfer::work() {
   const RecordLog& log = node_.log();
   const bool leads =
       log.leading() && log.term() == term_ && log.undone_records() == undone_records_;
-  if (!leads || (!released() && node_.region_status().is_foreign(order_.database))) {
+  if (!leads || (!released() && node_.keys().changes().is_foreign(order_.database))) {
     const bool sent_keys = step_ >= Step::kRestoring;
     if (std::exchange(has_socket_, false)) dialler_.hang_up(kTransferSlot);
     error_ = sent_keys

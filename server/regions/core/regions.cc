@@ -513,10 +513,11 @@ bool Regions::tick() {
 }
 
 bool Regions::tick_wanted() const {
-  return leader_ != nullptr && (leader_->busy() || leader_->pausing());
+  return table_.has_value() && leader_ != nullptr && (leader_->busy() || leader_->pausing());
 }
 
 void Regions::end_turn() {
+  if (!table_.has_value()) return;
   if (leader() != nullptr) leader_->end_turn();
   const bool news = leader() != nullptr && leader_->quorums().follow_links();
   connections_->end_turn();

@@ -56,11 +56,6 @@ class ListingRegions final : public RegionInterface {
   void extend_gate(const Session&, bool, std::optional<Gate>&) override {}
   std::span<const storage::Lsn> confirmed() const override { return {}; }
   void record_ends(bool) override {}
-  void keyspace_changed() override {}
-  bool tick() override { return false; }
-  bool tick_wanted() const override { return false; }
-  void end_turn() override {}
-  void session_closed(Session&) override {}
   Dialler::Events& dialler_events() override {
     CHECK(false) << "it dials nobody";
     std::abort();

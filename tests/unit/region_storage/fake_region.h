@@ -35,10 +35,6 @@ class FakeRegion final : public RegionInterface {
   std::span<const storage::Lsn> confirmed() const override { return {}; }
   bool change_shared(storage::SharedChange) override { return false; }
   void record_ends(bool) override {}
-  bool tick() override { return false; }
-  bool tick_wanted() const override { return false; }
-  void end_turn() override {}
-  void session_closed(Session&) override {}
   Dialler::Events& dialler_events() override { std::abort(); }
 
  private:

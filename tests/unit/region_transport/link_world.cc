@@ -36,14 +36,11 @@ class OnlyTransport final : public RegionInterface {
   bool change(const storage::Effect&) override { return false; }
   bool change_shared(storage::SharedChange) override { return false; }
   void record_ends(bool) override {}
-  void keyspace_changed() override {}
   bool tick() override {
     transport_->tick(owner_.name, owner_.leads, owner_.addresses);
     transport_->end_turn();
     return false;
   }
-  [[nodiscard]] bool tick_wanted() const override { return false; }
-  void end_turn() override {}
   void session_closed(Session& session) override { transport_->session_closed(session); }
   Dialler::Events& dialler_events() override { return transport_->dialler_events(); }
 

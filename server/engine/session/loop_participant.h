@@ -1,0 +1,27 @@
+// A feature that is built on the engine and has work of its own on the loop, such as regions or
+// migration. The node calls all of them in the order in which it has made them.
+#pragma once
+
+#include "server/engine/host/dialler.h"
+
+namespace kvorum::server {
+
+class Session;
+
+class LoopParticipant {
+ public:
+  virtual ~LoopParticipant() = default;
+
+  // See RecordLog::Events::keyspace_changed.
+  virtual void keyspace_changed() {}
+  // See Node::tick() and Node::tick_wanted().
+  virtual bool tick() { return false; }
+  [[nodiscard]] virtual bool tick_wanted() const { return false; }
+  // Called before the cluster ends its turn, so that records made here leave with it.
+  virtual void end_turn() {}
+  virtual void session_closed(Session& /*session*/) {}
+  // Receives the events of the connections that this feature has dialled.
+  virtual Dialler::Events& dialler_events() = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,22 @@
+// What the engine knows of a source and of MIGRATE. server/migration/ keeps it up to date.
+#pragma once
+
+#include <cstdint>
+
+namespace kvorum::server {
+
+// What the log says of the source, the Redis or Valkey that REPLICAOF has named.
+enum class SourcePhase : uint8_t {
+  kNone,
+  kLoading,    // the data is a part of its copy
+  kFollowing,  // only its commands change the data
+};
+
+struct MigrationStatus {
+  [[nodiscard]] bool follows_source() const { return source != SourcePhase::kNone; }
+
+  SourcePhase source = SourcePhase::kNone;
+  bool holds_writes = false;  // MIGRATE is under way, and its keys must not change
+};
+
+}  // namespace kvorum::server
