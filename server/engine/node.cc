@@ -340,6 +340,10 @@ bool Node::may_remove_keys() const {
          client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
 }
 
+bool Node::may_write_in_background(uint64_t bytes) {
+  return may_remove_keys() && !persistence_->must_wait_for_room(bytes);
+}
+
 // True: more of it is due.
 bool Node::use_spare_time() {
   const uint64_t commands = std::exchange(seen_commands_, statistics_.commands_processed);

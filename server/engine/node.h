@@ -184,7 +184,9 @@ class Node {
   }
   // This node may now make records that no command has asked for.
   bool may_remove_keys() const;
-  // The same, but also while clients' writes are paused or held back.
+  // The same, and the disk has room for a record of that size. If it has not, a snapshot is due.
+  bool may_write_in_background(uint64_t bytes);
+  // Like may_remove_keys(), but also while clients' writes are paused or held back.
   bool may_make_records() const;
   // What counts for `maxmemory`.
   size_t used_bytes() const;

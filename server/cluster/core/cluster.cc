@@ -58,12 +58,8 @@ Cluster::Cluster(Node& node)
                  node.keys(), node.persistence(),
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
                   .installed = std::bind_front(&Cluster::snapshot_installed, this)}),
-      orphan_merge_(*this, node.options().values(), clock_, log_, node.keys(), node.client_pause(),
-                    {.writes_held =
-                         [&node] {
-                           return node.shut_down().in_progress() ||
-                                  node.migration_status().holds_writes;
-                         },
+      orphan_merge_(*this, clock_, log_, node.keys(),
+                    {.writes_held = [&node] { return !node.may_remove_keys(); },
                      .out_of_memory = [&node] { return node.eviction().out_of_memory(); }}),
       orphan_offer_(*this, node.host(), clock_, log_, orphan_merge_),
       subscriber_reports_(*this, node.host(), clock_, node.pubsub()),

@@ -46,14 +46,8 @@ Verdict judge_orphan(const storage::Keyspace& keyspace, const OrphanRecord& orph
 }  // namespace
 
 bool OrphanMerge::may_write() const {
-  if (!cluster_.leads() || !cluster_.replica().settled() || cluster_.replica().transferring() ||
-      cluster_.being_removed() || obstacles_.writes_held() || !cluster_.merges() ||
-      keys_.keyspace().tombstones() == nullptr) {
-    return false;
-  }
-  return !log_.record_open() && !log_.disk_full() && !cluster_.time_unknown() &&
-         log_.uncommitted_bytes() <= options_.max_uncommitted_bytes &&
-         client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
+  return !obstacles_.writes_held() && cluster_.replica().settled() && cluster_.merges() &&
+         keys_.keyspace().tombstones() != nullptr && !log_.record_open();
 }
 
 bool OrphanMerge::has_room() const { return !obstacles_.out_of_memory(); }

@@ -16,8 +16,6 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/log/record_log.h"
-#include "server/engine/options/options.h"
-#include "server/engine/session/client_pause.h"
 #include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
@@ -38,14 +36,12 @@ class OrphanMerge {
     std::function<bool()> out_of_memory;
   };
 
-  OrphanMerge(const ClusterView& cluster, const Options& options, const TurnClock& clock,
-              RecordLog& log, KeyAccess& keys, const ClientPause& client_pause, Obstacles obstacles)
+  OrphanMerge(const ClusterView& cluster, const TurnClock& clock, RecordLog& log, KeyAccess& keys,
+              Obstacles obstacles)
       : cluster_(cluster),
-        options_(options),
         clock_(clock),
         log_(log),
         keys_(keys),
-        client_pause_(client_pause),
         obstacles_(std::move(obstacles)) {}
 
   // `records`: whole and verified, in log order, at least one. nullopt: not now.
@@ -82,11 +78,9 @@ class OrphanMerge {
   bool everybody_has_offered_all() const;
 
   const ClusterView& cluster_;
-  const Options& options_;
   const TurnClock& clock_;
   RecordLog& log_;
   KeyAccess& keys_;
-  const ClientPause& client_pause_;
   const Obstacles obstacles_;
   std::map<storage::NodeId, Stated> stated_;
   std::deque<Waiting> waiting_;

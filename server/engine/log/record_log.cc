@@ -104,6 +104,7 @@ void RecordLog::lead(storage::Term term, uint64_t now_ms) {
   if (!keep_recent_) recent_.reset(last_);
   newest_removal_ = newest_swap_ = last_.lsn;
   leading_ = true;
+  ++epoch_;
   add(RecordKind::kNoop, {}, now_ms);
   events_.keyspace_changed();
 }
@@ -213,6 +214,7 @@ void RecordLog::stop_leading() {
   told_effects_ = last_.lsn;
   applied_ = commit_;
   applied_hlc_ = commit_hlc_;
+  ++epoch_;
 }
 
 void RecordLog::undo_above(Lsn kept) {
@@ -221,6 +223,7 @@ void RecordLog::undo_above(Lsn kept) {
     keyspace_->undo(std::move(uncommitted_.back().inverse));
     uncommitted_.pop_back();
     ++undone_records_;
+    epoch_of_last_undo_ = ++epoch_;
   }
   newest_removal_ = std::min(newest_removal_, kept);
   newest_swap_ = std::min(newest_swap_, kept);

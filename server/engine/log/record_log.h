@@ -242,6 +242,9 @@ class RecordLog {
   const storage::HardState& hard_state() const { return hard_state_; }
   bool hard_state_saved() const { return hard_state_ == saved_hard_state_; }
   const storage::Identity& identity() const { return identity_; }
+  // For LogFence. Rises when leadership begins or ends, and with each record that is undone.
+  uint64_t epoch() const { return epoch_; }
+  uint64_t epoch_of_last_undo() const { return epoch_of_last_undo_; }
   uint64_t undone_records() const { return undone_records_; }
   uint64_t orphaned_records() const { return orphaned_records_; }
 
@@ -316,6 +319,7 @@ class RecordLog {
 
   base::Ring<Uncommitted> uncommitted_;  // leading: oldest first; the open record is the last
   size_t uncommitted_bytes_ = 0, uncommitted_record_bytes_ = 0;
+  uint64_t epoch_ = 0, epoch_of_last_undo_ = 0;
   uint64_t undone_records_ = 0, orphaned_records_ = 0;
   std::unique_ptr<storage::WriteJob> job_;  // the one that is out
   std::unique_ptr<storage::SyncJob> sync_job_;

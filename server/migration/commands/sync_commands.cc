@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/log/log_fence.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/refusals.h"
@@ -110,14 +111,14 @@ void feed_old_source(CommandContext& context, int64_t offset, storage::Lsn after
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->try_finish = [&node, offset, after, how,
-                         undone = node.log().undone_records()](Session& session) {
+                         fence = LogFence(node.log())](Session& session) {
     const bool switches = how == OldSource::kSwitches;
     Source& source = migration_of(node).source();
     const auto refuse = [&](std::string_view error) {
       session.writer().error(how == OldSource::kResumes ? ask_again_later(error) : error);
       return true;
     };
-    if (node.log().undone_records() != undone || (switches && !node.log().leading())) {
+    if (!fence.nothing_undone() || (switches && !node.log().leading())) {
       return refuse("TRYAGAIN The leader has changed.");
     }
     if (const std::string error = refusal_to_feed(node, session); !error.empty()) {

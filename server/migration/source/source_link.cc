@@ -21,8 +21,7 @@ constexpr int64_t kLinkGivenUpUs = 5'000'000;
 SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check)
     : node_(node),
       check_(check),
-      term_(node.log().term()),
-      undone_records_(node.log().undone_records()),
+      fence_(node.log()),
       state_(std::move(state)),
       first_offset_(state_.offset),
       id_(state_.id),
@@ -34,11 +33,6 @@ SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, Sw
                       SourcePosition{state_.id, state_.offset, state_.last_write_offset,
                                      state_.address != state_.id_address, std::move(descendant)},
                       /*allows_new_copy=*/true);
-}
-
-bool SourceLink::is_current() const {
-  const RecordLog& log = node_.log();
-  return log.leading() && log.term() == term_ && log.undone_records() == undone_records_;
 }
 
 void SourceLink::fail(std::string text, SourceFailure::Kind kind) {
@@ -189,9 +183,9 @@ bool SourceLink::out_of_memory() const {
 bool SourceLink::may_log() const {
   // More would only keep this cluster's own records waiting.
   constexpr size_t kMostUncommittedBytes = size_t{16} << 20, kUsualRecordBytes = size_t{1} << 20;
-  return !failure_.has_value() && node_.may_remove_keys() && !out_of_memory() &&
+  return !failure_.has_value() && !out_of_memory() &&
          node_.log().uncommitted_record_bytes() < kMostUncommittedBytes &&
-         !node_.persistence().must_wait_for_room(kUsualRecordBytes);
+         node_.may_write_in_background(kUsualRecordBytes);
 }
 
 bool SourceLink::work() {

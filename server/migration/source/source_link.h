@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/engine/log/log_fence.h"
 #include "server/migration/source/copy_loader.h"
 #include "server/migration/source/source_commands.h"
 #include "server/migration/source/source_connection.h"
@@ -42,7 +43,7 @@ class SourceLink {
   SourceLink& operator=(const SourceLink&) = delete;
 
   // False after a change of leader, or if its records were taken back.
-  [[nodiscard]] bool is_current() const;
+  [[nodiscard]] bool is_current() const { return fence_.holds(); }
   // After one it does nothing more.
   [[nodiscard]] const std::optional<SourceFailure>& failure() const { return failure_; }
   // Why it has no connection now; empty: it has one, or will have soon.
@@ -82,8 +83,7 @@ class SourceLink {
 
   Node& node_;
   SwitchCheck& check_;
-  const storage::Term term_;
-  const uint64_t undone_records_;
+  const LogFence fence_;
   SourceState state_;
   std::optional<SourceConnection> connection_;
   std::string lost_;                  // why the last connection has ended, until one streams

@@ -17,8 +17,7 @@ KeyTransfer::KeyTransfer(Node& node, Order order)
     : node_(node),
       dialler_(node.host().dialler(LinkKind::kMigration)),
       order_(std::move(order)),
-      term_(node.log().term()),
-      undone_records_(node.log().undone_records()),
+      fence_(node.log()),
       record_(node.log().last()),
       heard_us_(node.clock().patience_us()),
       reader_({.max_depth = 1, .max_elements = 16, .max_bulk_bytes = 4096}) {
@@ -94,9 +93,7 @@ void KeyTransfer::delete_taken() {
 void KeyTransfer::work() {
   if (step_ == Step::kEnded) return;
   const RecordLog& log = node_.log();
-  const bool leads =
-      log.leading() && log.term() == term_ && log.undone_records() == undone_records_;
-  if (!leads || (!released() && node_.keys().changes().is_foreign(order_.database))) {
+  if (!fence_.holds() || (!released() && node_.keys().changes().is_foreign(order_.database))) {
     const bool sent_keys = step_ >= Step::kRestoring;
     if (std::exchange(has_socket_, false)) dialler_.hang_up(kTransferSlot);
     error_ = sent_keys

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "resp/reply_reader.h"
+#include "server/engine/log/log_fence.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
@@ -68,8 +69,7 @@ class KeyTransfer {
   Node& node_;
   Dialler& dialler_;
   Order order_;
-  const storage::Term term_;
-  const uint64_t undone_records_;
+  const LogFence fence_;
   storage::Position record_;
   Step step_ = Step::kSettling;
   bool has_socket_ = false;

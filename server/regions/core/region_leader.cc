@@ -22,10 +22,8 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       alarms_(alarms),
       time_(time),
       reserve_(reserve),
-      term_(node.log().term()),
-      undone_records_(node.log().undone_records()),
+      fence_(node.log()),
       began_copying_(table.stage == RegionStage::kCopying),
-      began_leading_(node.log().leading()),
       ledger_(node, std::move(table), std::move(saved)),
       note_(node, ledger_),
       merger_(node, ledger_, note_, alarms),
@@ -36,10 +34,7 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       room_(node, ledger_, reserve) {}
 
 bool RegionLeader::is_current() const {
-  const RecordLog& log = node_.log();
-  return log.leading() == began_leading_ && log.term() == term_ &&
-         log.undone_records() == undone_records_ &&
-         began_copying_ == (ledger_.table.stage == RegionStage::kCopying);
+  return fence_.holds() && began_copying_ == (ledger_.table.stage == RegionStage::kCopying);
 }
 
 bool RegionLeader::awaits_first_links() const {
@@ -64,7 +59,7 @@ void RegionLeader::remove(RegionId region) {
 
 bool RegionLeader::may_write() const {
   constexpr uint64_t kUsualRecordBytes = 4096;
-  return node_.may_remove_keys() && !node_.persistence().must_wait_for_room(kUsualRecordBytes);
+  return node_.may_write_in_background(kUsualRecordBytes);
 }
 
 // Clients and regions share the loop: work goes on for as long as the clients' last turn took,

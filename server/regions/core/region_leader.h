@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 
+#include "server/engine/log/log_fence.h"
 #include "server/regions/backlog/backlog_room.h"
 #include "server/regions/backlog/own_record_search.h"
 #include "server/regions/core/intake.h"
@@ -74,9 +75,8 @@ class RegionLeader {
   RegionAlarms& alarms_;
   RegionTime& time_;
   DiskReserve& reserve_;
-  const storage::Term term_;
-  const uint64_t undone_records_;
-  const bool began_copying_, began_leading_;
+  const LogFence fence_;
+  const bool began_copying_;
   const int64_t began_us_ = node_.clock().patience_us();
   Ledger ledger_;
   OwnNote note_;
