@@ -9,6 +9,7 @@
 #include "server/cluster/members/birth_file.h"
 #include "server/cluster/members/growth.h"
 #include "server/cluster/members/last_copy.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
@@ -190,7 +191,7 @@ void Admission::begin_with_founding_record(ClusterStart& start) {
   start.membership_lsn = position.lsn;
   // A node that has a record has entered the record's term.
   start.hard_state.term = std::max(start.hard_state.term, position.term);
-  log_.save_hard_state(start.hard_state);
+  log_.disk().save_hard_state(start.hard_state);
 }
 
 std::optional<SnapshotLabel> Admission::snapshot_label(bool another_node) const {

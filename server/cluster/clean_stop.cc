@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/engine/log/disk_writer.h"
+
 namespace kvorum::server {
 
 using storage::NodeId;
@@ -34,7 +36,7 @@ bool CleanStop::may_stop(bool patient) {
   const bool overdue = now_us - patient_us_ >= 1000 * options_.write_timeout_ms;
   if (!leader_known || (owes && !overdue) || (patient && !remote.streams_ended())) return false;
   cluster_.message_sender().give_up();
-  return log_.quiet() && !log_.wal().truncation_pending();
+  return log_.disk().quiet() && !log_.wal().truncation_pending();
 }
 
 }  // namespace kvorum::server

@@ -21,6 +21,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/flush_mode.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
@@ -110,7 +111,7 @@ class ClusterAdapter final : public ClusterOwner {
     return cluster_.replica().committed(record);
   }
   bool offers_cut_records() const override {
-    return cluster_.merges() || node_.log().cut_mergeable();
+    return cluster_.merges() || node_.log().disk().cut_mergeable();
   }
   std::optional<storage::Term> term_at(Lsn lsn) const override {
     return cluster_.replica().log().term_at(lsn);

@@ -10,6 +10,7 @@
 #include "server/engine/gate_choice.h"
 #include "server/engine/holds.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
@@ -132,7 +133,7 @@ void take_back(CommandContext& context, size_t reply_begin) {
   // Without a lease another leader may have changed what was read. A message can only wait for a
   // record, and the commit of a new one proves that there was no such change.
   if (gate.has_value() && gate->read_us != INT64_MIN && node.publications().any_message() &&
-      !log.disk_full() && node.cluster_status().version >= storage::kSystemDatabaseVersion) {
+      !log.disk().full() && node.cluster_status().version >= storage::kSystemDatabaseVersion) {
     node.keys().change({.kind = storage::EffectKind::kSet,
                         .database = storage::kSystemDatabase,
                         .key = storage::kScriptRanKey});

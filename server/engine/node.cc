@@ -8,6 +8,8 @@
 #include "server/engine/host/random_hex.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/log/disk_writer.h"
+#include "server/engine/log/record_applier.h"
 #include "server/engine/options/client_ids.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/persistence/persistence.h"
@@ -32,7 +34,9 @@ constexpr int64_t kProbeIntervalUs = 1'000'000;
 Node::Node(OptionTable& options, Host& host, NodeParts parts)
     : options_(options),
       host_(host),
-      log_(host, log_events()),
+      disk_(make_disk_writer()),
+      applier_(make_applier()),
+      log_(*disk_, *applier_, log_events()),
       gates_(host, options.values(), clock_, log_, statistics_,
              [this] { return client_eviction_.evict_for_output(); }),
       pubsub_(gates_,
@@ -92,13 +96,19 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
 
 Node::~Node() = default;
 
-RecordLog::Events Node::log_events() {
-  return {
-      [this](Position durable, const storage::HardState& saved) {
-        cluster_interface_->log_persisted(durable, saved);
+std::unique_ptr<DiskWriter> Node::make_disk_writer() {
+  DiskWriter::Events events = {
+      [this](const storage::WriteResult& result, const storage::HardState& saved) {
+        if (!result.status.ok()) log_.lose_tail(result.written, result.status);
+        cluster_interface_->log_persisted(std::min(result.durable, log_.last()), saved);
       },
-      [this](Position kept, const absl::Status& reason) { on_tail_lost(kept, reason); },
-      [this](Lsn lsn, storage::Digest digest) { cluster_interface_->digest_reached(lsn, digest); },
+      [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
+      [this](const absl::Status& reason) { on_fatal(reason); }};
+  return std::make_unique<DiskWriter>(host_, std::move(events));
+}
+
+std::unique_ptr<RecordApplier> Node::make_applier() {
+  RecordApplier::Events events = {
       [this](const storage::RecordView& record) { tracking_.applying(record, keyspace()); },
       [this](const storage::Effect& effect, uint64_t unix_ms, Position record) {
         notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
@@ -109,15 +119,20 @@ RecordLog::Events Node::log_events() {
         publications_.publish(record);
       },
       [this](const storage::RecordView& record) { cluster_interface_->command_applied(record); },
-      [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
-      [this](const absl::Status& reason) { on_fatal(reason); },
+      [this] { access_->refresh(); }};
+  return std::make_unique<RecordApplier>(std::move(events));
+}
+
+RecordLog::Events Node::log_events() {
+  return {
+      [this](Position kept, const absl::Status& reason) { on_tail_lost(kept, reason); },
+      [this](Lsn lsn, storage::Digest digest) { cluster_interface_->digest_reached(lsn, digest); },
       [this] {
         if (regions_ != nullptr) regions_->keyspace_changed();
         if (migration_ != nullptr) migration_->keyspace_changed();
         shared_options_->refresh();
         access_->refresh();
       },
-      [this] { access_->refresh(); },
       [this](bool sealed) { regions_->record_ends(sealed); }};
 }
 
@@ -181,7 +196,7 @@ void Node::apply_options() {
   dispatch_.options_changed();
   keys_.set_looks_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
   publications_.set_wanted_events(events);
-  log_.tell_effects(events != 0);
+  log_.applier().tell_effects(events != 0);
   default_consistency_ = *parse_consistency(options.read_consistency);
 }
 
@@ -312,10 +327,10 @@ bool Node::tick() {
   }
   waits_.check();
   waits_.wake_all();
-  if (log_.waits_for_room() && clock_.monotonic_us() - last_probe_us_ >= kProbeIntervalUs &&
+  if (log_.disk().waits_for_room() && clock_.monotonic_us() - last_probe_us_ >= kProbeIntervalUs &&
       !persistence_->snapshot_may_free_room()) {
     last_probe_us_ = clock_.monotonic_us();
-    log_.probe();
+    log_.disk().probe();
   }
   if (gates_.any() && gates_.expire()) open_gates();
   if (dismissed_before_ != 0) close_dismissed();
@@ -329,7 +344,7 @@ const std::string& Node::replication_id() const { return persistence_->replicati
 size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 
 bool Node::may_make_records() const {
-  return log_.leading() && !log_.disk_full() && !shut_down_->in_progress() &&
+  return log_.leading() && !log_.disk().full() && !shut_down_->in_progress() &&
          !cluster_status().being_removed && !cluster_status().time_unknown &&
          !cluster_status().transferring;
 }

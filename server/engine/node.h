@@ -195,6 +195,8 @@ class Node {
   int64_t started_us() const { return started_us_; }     // monotonic
 
  private:
+  std::unique_ptr<DiskWriter> make_disk_writer();
+  std::unique_ptr<RecordApplier> make_applier();
   RecordLog::Events log_events();
   void apply_options();
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
@@ -208,6 +210,8 @@ class Node {
   TurnClock clock_;
   Statistics statistics_;
   Transactions transactions_;
+  const std::unique_ptr<DiskWriter> disk_;
+  const std::unique_ptr<RecordApplier> applier_;
   RecordLog log_;
   ReplyGates gates_;
   PubSub pubsub_;

@@ -6,6 +6,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/gate_choice.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/rule_table.h"
 #include "server/engine/shared_options.h"
@@ -81,15 +82,15 @@ constexpr Refusal kRefusals[] = {
 
     // A script may turn out to only read: it asks write_refusal() itself.
     {[](const Attempt& a) {
-       return a.node.log().disk_full() && a.leads() && a.does(kWrite) && !a.is(kScript) &&
+       return a.node.log().disk().full() && a.leads() && a.does(kWrite) && !a.is(kScript) &&
               !is_retry(a.node.keyspace(), a.session, {a.command, a.arguments});
      },
      kDiskFull},
 
     // The only voter cannot begin a term, and there is no other leader to ask.
     {[](const Attempt& a) {
-       return a.node.log().disk_full() && !a.leads() && a.cluster().only_voter && a.does(kWrite) &&
-              !(a.session.multi.open && a.is(kScript));
+       return a.node.log().disk().full() && !a.leads() && a.cluster().only_voter &&
+              a.does(kWrite) && !(a.session.multi.open && a.is(kScript));
      },
      kDiskFull},
 
@@ -194,7 +195,7 @@ std::string needs_version(Node& node, std::string_view what, uint32_t version) {
 std::string_view write_refusal(Node& node, const Session& session) {
   if (node.clock().replays()) return {};
   if (node.migration_status().follows_source()) return kFollowsSource;
-  if (node.log().disk_full()) return kDiskFull;
+  if (node.log().disk().full()) return kDiskFull;
   return lacks_voters(node, session) ? kNoReplicas : std::string_view();
 }
 

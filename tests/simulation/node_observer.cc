@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/node.h"
 #include "tests/simulation/earlier_readers.h"
@@ -83,8 +84,9 @@ void NodeObserver::turn_ended(SimulatedNode& machine) {
     hard_states_.recovered(machine.id(), replica.hard_state());
     recovered(machine, seen);
   }
-  hard_states_.now(machine.id(), replica.hard_state(),
-                   log.hard_state_saved() && log.hard_state() == replica.hard_state());
+  hard_states_.now(
+      machine.id(), replica.hard_state(),
+      log.disk().hard_state_saved() && log.disk().hard_state() == replica.hard_state());
   if (replica.leading() && leaders_.leads(machine.id(), replica.term())) {
     world_.faults.count(Fault::kElection);
   }

@@ -9,6 +9,7 @@
 #include "server/cluster/cluster_adapter.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "tests/simulation/simulated_node.h"
 
@@ -82,7 +83,7 @@ void SimulatedConnection::execute_buffered() {
           node.loaded() && !leading &&
           (cluster_of(node).outage() || cluster_of(node).leader() == storage::NodeId{0});
       const bool full_and_alone =
-          leading && node.log().disk_full() && cluster_of(node).only_voter();
+          leading && node.log().disk().full() && cluster_of(node).only_voter();
       facts_.push_back({.leading = leading,
                         .knows_time = knows_time,
                         .cannot_log = leaderless || full_and_alone});

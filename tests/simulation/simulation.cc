@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/log/disk_writer.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/log/orphan_file.h"
 #include "tests/simulation/backup_checker.h"
@@ -208,8 +209,8 @@ std::string Simulation::what_is_missing() {
         " in term ", replica.term().value(), ", last ", node.log().last().lsn.value(), " commit ",
         node.log().commit().lsn.value(), " applied ", node.log().applied().lsn.value(),
         replica.is_voter() ? "" : ", no voter", replica.doubtful() ? ", doubtful" : "",
-        node.log().disk_full() ? ", disk full:" : "");
-    if (node.log().disk_full()) text += each->files();
+        node.log().disk().full() ? ", disk full:" : "");
+    if (node.log().disk().full()) text += each->files();
   }
   return text;
 }

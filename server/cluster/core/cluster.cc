@@ -9,6 +9,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/key_usage.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
@@ -210,7 +211,7 @@ void Cluster::tick() {
   const bool leaves = node_.shut_down().in_progress() && voters_ > 1;
   const bool second_cluster = handshake_.hears_other_cluster();
   if (second_cluster && leads()) driver_.step_down();
-  driver_.replica().set_may_campaign(!log_.disk_full() && !keyspace_differs() &&
+  driver_.replica().set_may_campaign(!log_.disk().full() && !keyspace_differs() &&
                                      !snapshots_.receiving() && !leaves && !second_cluster &&
                                      own_membership_.may_campaign());
   // Wait until the boot counter is on disk, which a full disk prevents. Otherwise an earlier
@@ -218,7 +219,7 @@ void Cluster::tick() {
   if (!read_index_.started() && log_.wal().begun()) read_index_.start(identity_.boot);
   // No other node can change the only voter's log. So all of it may be read, though a full disk
   // keeps this node from leading again.
-  if (log_.disk_full() && !leads() && leads_alone()) {
+  if (log_.disk().full() && !leads() && leads_alone()) {
     log_.commit_to(log_.last());
   }
   driver_.advance_time();
@@ -275,7 +276,7 @@ void Cluster::end_turn() {
   message_sender_.end_turn();
   log_.recent().trim(node_.options().values().backlog_size + snapshots_.wanted_record_bytes(),
                      std::min({log_.commit().lsn, log_.applied().lsn, log_.wal().written().lsn}));
-  log_.start_write();
+  log_.disk().start_write();
 }
 
 // --- What the log reports.

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/members/last_copy.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
@@ -119,7 +120,7 @@ void ReplicaDriver::propose_sealed() {
 }
 
 void ReplicaDriver::receive(const Session& from, Message& message) {
-  if (replica_ == nullptr || log_.closing() || replica_->has_last_copy()) return;
+  if (replica_ == nullptr || log_.disk().closing() || replica_->has_last_copy()) return;
   message.from = from.peer;
   message.to = cluster_.identity().node;
   if (const auto told = members_before_vote_.find(from.id); told != members_before_vote_.end()) {
@@ -135,7 +136,7 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   // answered, the leader would at once send more.
   uint64_t bytes = 0;
   for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
-  if (bytes > 0 && (log_.disk_full() || node_.persistence().must_wait_for_room(bytes))) {
+  if (bytes > 0 && (log_.disk().full() || node_.persistence().must_wait_for_room(bytes))) {
     replica_->heard_from_leader(message.from, message.term);
     return;
   }
@@ -223,7 +224,7 @@ void ReplicaDriver::do_ready() {
 void ReplicaDriver::update_status() {
   node_.set_cluster_status(cluster_.status());
   if (!cluster_.started()) return;
-  log_.set_tail_mergeable(cluster_.tail_is_mergeable());
+  log_.disk().set_tail_mergeable(cluster_.tail_is_mergeable());
   node_.keyspace().keep_tombstones(cluster_.keeps_tombstones(), log_.applied_hlc());
   // As with keys, only a leader shows what is not committed, and its replies wait for the commit.
   const replication::Membership& shown =
@@ -242,7 +243,7 @@ void ReplicaDriver::do_log_changes(const Ready& ready) {
   }
   log_.accept(ready.append);
   if (cuts) node_.drop_gates_above(ready.truncate->lsn, /*for_good=*/false);
-  if (ready.save.has_value()) log_.save_hard_state(*ready.save);
+  if (ready.save.has_value()) log_.disk().save_hard_state(*ready.save);
 }
 
 void ReplicaDriver::begin_leading() {
@@ -313,7 +314,7 @@ void ReplicaDriver::report_sync() {
 
 // Votes and other promises are sent when the term and vote are on disk.
 void ReplicaDriver::send_held() {
-  if (!log_.hard_state_saved()) return;
+  if (!log_.disk().hard_state_saved()) return;
   for (const Message& message : std::exchange(held_, {})) send(message);
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 
 namespace kvorum::server {
 
@@ -81,14 +82,14 @@ void Succession::hand_over_if_disk_is_bad() {
   const int64_t now_us = clock_.monotonic_us();
   if (cluster_.voters() < 2 || handing_over() || cluster_.replica().transferring()) return;
   if (hand_over_.pausing(now_us)) return;
-  const int64_t started_us = log_.write_started_us();
+  const int64_t started_us = log_.disk().write_started_us();
   const bool slow = disk_watch_.look(
       {.now_us = now_us,
        .election_timeout_us = int64_t{1000} * cluster_.membership().election_timeout_ms,
        .write_started_us = started_us,
        .last = log_.last().lsn,
        .elsewhere = durable_elsewhere(driver_.replica(), cluster_.voters() / 2 + 1)});
-  if (!slow && !log_.disk_full()) return;
+  if (!slow && !log_.disk().full()) return;
   if (!hand_over_.begin(driver_.replica(), {}, snapshots_.receivers(), now_us).ok()) return;
   standings_.choose_next_leader();
   if (slow) disk_watch_.handed_over(now_us);

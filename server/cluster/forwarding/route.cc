@@ -10,6 +10,7 @@
 #include "server/cluster/forwarding/forwarder.h"
 #include "server/cluster/links/peer_link.h"
 #include "server/engine/access/access.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/named_keys.h"
@@ -43,7 +44,7 @@ Route route_of_local_read(Node& node, Session& session) {
   const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
                        cluster.read_index().ready(session);
   if (indexed && session.reads.seen <= node.log().applied()) return Route::kHere;
-  const bool can_catch_up = cluster.read_index().started() && !node.log().disk_full();
+  const bool can_catch_up = cluster.read_index().started() && !node.log().disk().full();
   if (!can_catch_up && cluster.leader() != storage::NodeId{0}) return Route::kLeader;
   if (cluster.read_index().behind() && cluster.ready_link(cluster.leader()) != nullptr) {
     return Route::kLeader;
@@ -135,7 +136,7 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   // The only voter has just started. Its reads wait until it leads again, or, with a full disk,
   // until it has applied its log. If damage has taken records that nobody else has, it will never
   // lead, and its reads do not wait.
-  const bool has_all = node.log().disk_full() && node.log().applied() == node.log().last();
+  const bool has_all = node.log().disk().full() && node.log().applied() == node.log().last();
   if (cluster.leads_alone() && !has_all) return Route::kLater;
   if (cluster.keyspace_check().reads_refused()) {
     if (cluster.leader() != storage::NodeId{0}) return Route::kLeader;
@@ -299,7 +300,7 @@ Route route_to_catch_up(Node& node, Session& session) {
     return Route::kHere;
   if (index.users_current_us() > node.clock().monotonic_us() - waited_us) return Route::kHere;
   if (!index.started()) return Route::kBehind;
-  if (node.log().disk_full() || index.behind() || too_long) return lagging;
+  if (node.log().disk().full() || index.behind() || too_long) return lagging;
   if (indexed || cluster.leads()) return Route::kLater;
   index.ask(session);
   return Route::kIndexed;

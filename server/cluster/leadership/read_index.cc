@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "server/engine/access/users.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
@@ -132,7 +133,7 @@ void ReadIndex::update_current() {
     applied_us_ = std::max(applied_us_, answer_->asked_us);
     answer_.reset();
   }
-  if (!log_.disk_full()) current_us_ = applied_us_;  // else keys expire without a record
+  if (!log_.disk().full()) current_us_ = applied_us_;  // else keys expire without a record
 }
 
 bool ReadIndex::has_writes_until(int64_t time_us) {

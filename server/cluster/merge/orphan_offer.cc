@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "storage/keyspace/orphan_record.h"
 #include "storage/log/orphan_file.h"
 
@@ -14,14 +15,14 @@ using storage::kNobody;
 using storage::NodeId;
 
 bool OrphanOffer::active() const {
-  return cluster_.started() && listed_ && cluster_.merges() && !log_.closing();
+  return cluster_.started() && listed_ && cluster_.merges() && !log_.disk().closing();
 }
 
 void OrphanOffer::start() {
   auto found = std::make_shared<absl::StatusOr<std::vector<std::string>>>();
   host_.run(
       Lane::kBackground,
-      [this, found, directory = log_.directory()] {
+      [this, found, directory = log_.disk().directory()] {
         *found = storage::list_orphan_files(host_.file_system(), directory);
       },
       [this, found] {
@@ -185,7 +186,7 @@ void OrphanOffer::file_done() {
   auto renamed = std::make_shared<absl::StatusOr<std::string>>();
   host_.run(
       Lane::kBackground,
-      [this, renamed, directory = log_.directory(), path = files_.front()] {
+      [this, renamed, directory = log_.disk().directory(), path = files_.front()] {
         *renamed = storage::mark_offered(host_.file_system(), directory, path);
       },
       [this, renamed] {

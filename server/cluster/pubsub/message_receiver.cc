@@ -4,6 +4,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/access/access.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {
@@ -35,7 +36,7 @@ bool MessageReceiver::doubts_users(int64_t came_us) const {
 bool MessageReceiver::may_wait() const {
   const bool observed = publications_.wants_events() || tracking_.anyone();
   if (!observed || !cluster_.started()) return false;
-  return !log_.leading() && !log_.disk_full() && !read_index_.behind();
+  return !log_.leading() && !log_.disk().full() && !read_index_.behind();
 }
 
 std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,

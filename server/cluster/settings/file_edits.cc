@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
@@ -113,7 +114,7 @@ const SettingValues& FileEdits::of_files(SettingKind kind) const {
 }
 
 std::string FileEdits::path() const {
-  return storage::join_path(node_.log().directory(), storage::kSettingsReadName);
+  return storage::join_path(node_.log().disk().directory(), storage::kSettingsReadName);
 }
 
 void FileEdits::start() {
@@ -198,7 +199,7 @@ void FileEdits::tick() {
     settled &= !pending.has_value();
   }
   if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
-  if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk_full()) save();
+  if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk().full()) save();
   if (compared_ || !settled || cluster_.leader() == storage::kNobody ||
       node_.log().applied().term != cluster_.term()) {
     return;

@@ -10,6 +10,7 @@
 #include "server/commands/shared_writes.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "storage/regions/change_values.h"
 #include "storage/values/sketch.h"
@@ -49,7 +50,7 @@ bool raise_to_keys(CommandContext& context, resp::Arguments keys, sketch::Regist
 // Redis keeps the count in the value, and its tests look there. Only the leader can change it, and
 // only in the database's home region.
 void keep_count(CommandContext& context, const Entry& entry, uint64_t count) {
-  if (!context.node.log().leading() || context.node.log().disk_full()) return;
+  if (!context.node.log().leading() || context.node.log().disk().full()) return;
   if (context.keys.shared() || context.keys.changes().is_foreign(context.session.database)) return;
   std::string bytes(entry.string());
   sketch::store_count(bytes, count);

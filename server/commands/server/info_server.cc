@@ -6,6 +6,7 @@
 #include "server/commands/server/info_sections.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/host/host.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/options/version.h"
@@ -233,7 +234,7 @@ void write_persistence_section(Node& node, InfoLines& lines) {
   lines.add("aof_base_size", figures.wal_base_bytes);
   lines.add("aof_pending_rewrite", 0);
   lines.add("aof_buffer_length", figures.wal_pending_bytes);
-  lines.add("aof_pending_bio_fsync", node.log().syncs_beside_writes() ? 1 : 0);
+  lines.add("aof_pending_bio_fsync", node.log().disk().syncs_beside_writes() ? 1 : 0);
   lines.add("aof_delayed_fsync", node.statistics().delayed_syncs);
   write_wal(figures, lines);
   lines.add("disk_free_bytes", figures.disk_free_bytes);

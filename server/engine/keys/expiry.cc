@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/session/command.h"
 #include "storage/keyspace/changed_fields.h"
 #include "storage/values/collection.h"
@@ -79,7 +80,7 @@ void Expiry::depend_on_expiry_of(const Entry& entry) {
 // False: an expired key is only hidden. During CLIENT PAUSE a read deletes nothing, unless another
 // node could become the leader and, with a clock that is behind, show the key again.
 bool Expiry::may_delete_expired() const {
-  if (!log_.leading() || log_.disk_full()) return false;
+  if (!log_.leading() || log_.disk().full()) return false;
   if (pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone) return true;
   const Session* session = running_.session;
   const bool reads =

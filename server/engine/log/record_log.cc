@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/text.h"
-#include "storage/keyspace/users_key.h"
-#include "storage/log/orphan_file.h"
+#include "server/engine/log/disk_writer.h"
+#include "server/engine/log/record_applier.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 
@@ -55,17 +55,14 @@ void clear_scratch(std::string& scratch) {
 
 }  // namespace
 
-RecordLog::RecordLog(Host& host, Events events) : host_(host), events_(std::move(events)) {}
+RecordLog::RecordLog(DiskWriter& disk, RecordApplier& applier, Events events)
+    : disk_(disk), applier_(applier), events_(std::move(events)) {}
 
-void RecordLog::start(storage::Keyspace& keyspace, std::unique_ptr<storage::Wal> wal,
-                      LogStart start) {
-  CHECK(wal_ == nullptr);
+void RecordLog::start(storage::Keyspace& keyspace, LogStart start) {
+  CHECK(!started());
   keyspace_ = &keyspace;
-  wal_ = std::move(wal);
-  disk_full_ = !wal_->begun();
-  directory_ = std::move(start.directory);
-  identity_ = start.identity;
-  hard_state_ = saved_hard_state_ = job_hard_state_ = start.hard_state;
+  wal_ = &disk_.wal();
+  node_ = disk_.identity().node;
   last_ = start.last;
   last_hlc_ = start.last_hlc;
   applied_ = commit_ = start.applied;
@@ -74,11 +71,6 @@ void RecordLog::start(storage::Keyspace& keyspace, std::unique_ptr<storage::Wal>
   recent_ = std::move(start.recent);
   clock_.observe(start.last_hlc);
   events_.keyspace_changed();
-}
-
-void RecordLog::save_hard_state(const storage::HardState& state) {
-  hard_state_ = state;
-  wal_->save_hard_state(state);
 }
 
 // --- Leading.
@@ -96,7 +88,8 @@ void RecordLog::lead(storage::Term term, uint64_t now_ms) {
       Uncommitted& each = uncommitted_.emplace_back();
       each.lsn = record.header.lsn;
       each.hlc = record.header.stamp.hlc;
-      if (record.header.kind == RecordKind::kEffects) apply_effects(record, each.inverse);
+      if (record.header.kind == RecordKind::kEffects)
+        applier_.apply(record, commit_.lsn, *keyspace_, each.inverse);
       count(each, record.bytes.size());
       return true;
     });
@@ -155,7 +148,7 @@ void RecordLog::open_record(uint64_t now_ms) {
   const auto shifted = [now_ms](int64_t offset_ms) {
     return static_cast<uint64_t>(std::max<int64_t>(static_cast<int64_t>(now_ms) + offset_ms, 0));
   };
-  open_stamp_ = {clock_.next(shifted(offsets_.stamp_ms)), identity_.node};
+  open_stamp_ = {clock_.next(shifted(offsets_.stamp_ms)), node_};
   time_ms_ = shifted(offsets_.time_ms);
   storage::begin_record(record_);
   Uncommitted& record = uncommitted_.emplace_back();
@@ -169,7 +162,7 @@ void RecordLog::close_record(RecordKind kind, storage::RecordSource source,
   last_ = next();
   storage::RecordHeader header{last_.lsn, last_.term, open_stamp_, kind, 0, source};
   if (tells_time_ && header.unix_ms() != time_ms_) header.time_ms = time_ms_;
-  storage::seal_record(identity_.incarnation, header, record_, output);
+  storage::seal_record(disk_.identity().incarnation, header, record_, output);
   count(uncommitted_.back(), record_.size());
   last_hlc_ = open_stamp_.hlc;
   if (record_.size() > base::kStretchBytes) {
@@ -211,7 +204,7 @@ void RecordLog::stop_leading() {
   CHECK(leading_ && !open_);
   undo_above(commit_.lsn);
   leading_ = false;
-  told_effects_ = last_.lsn;
+  applier_.told_until(last_.lsn);
   applied_ = commit_;
   applied_hlc_ = commit_hlc_;
   ++epoch_;
@@ -235,7 +228,7 @@ void RecordLog::undo_above(Lsn kept) {
 void RecordLog::lead_unlogged(storage::Keyspace& keyspace, storage::NodeId node, Hlc hlc) {
   CHECK(!started() && !leading_);
   keyspace_ = &keyspace;
-  identity_.node = node;
+  node_ = node;
   last_hlc_ = commit_hlc_ = hlc;
   clock_.observe(hlc);
   leading_ = true;
@@ -281,67 +274,23 @@ std::optional<Hlc> RecordLog::hlc_of(Lsn lsn) const {
 void RecordLog::truncate(Position kept) {
   CHECK(!leading_ && kept.lsn >= commit_.lsn && kept.lsn <= last_.lsn);
   if (kept.lsn == last_.lsn) return;
-  const Lsn first = kept.lsn.next();
-  const Position first_dropped{recent_.header_of(first).term, first};
   last_hlc_ = hlc_at(kept);
-  orphaned_records_ += last_.lsn.value() - kept.lsn.value();
+  orphan_above(kept.lsn);
   last_ = kept;
-  told_effects_ = std::min(told_effects_, kept.lsn);
-  ++saving_;
-  save_orphans(
-      {first_dropped, std::make_shared<std::string>(recent_.truncate(kept.lsn)), tail_mergeable_});
+  applier_.log_cut(kept.lsn);
   wal_->truncate(kept, last_hlc_);
 }
 
-// Meanwhile the log writes nothing: the records are safe in their file before the log drops them.
-void RecordLog::save_orphans(Orphans orphans) {
-  cut_mergeable_ = orphans.mergeable;
-  auto path = std::make_shared<absl::StatusOr<std::string>>();
-  host_.run(
-      Lane::kBackground,
-      [this, orphans, path] {
-        *path = storage::write_orphan_file(host_.file_system(), directory_, identity_,
-                                           orphans.first, *orphans.bytes, orphans.mergeable);
-      },
-      [this, orphans, path] { orphans_written(orphans, *path); });
-}
-
-void RecordLog::orphans_written(const Orphans& orphans, const absl::StatusOr<std::string>& path) {
-  const std::string which = base::concat(
-      "records from lsn ", orphans.first.lsn.value(), " of term ", orphans.first.term.value(),
-      " on are not known to be committed, the leader has others in "
-      "their place: ");
-  if (absl::IsResourceExhausted(path.status())) {
-    if (unsaved_.empty()) {
-      host_.log(LogLevel::kError,
-                base::concat(which, "this node waits for room to keep them in a file: ",
-                             path.status().message()));
-    }
-    unsaved_.push_back(orphans);
-    return;
-  }
-  if (!path.ok()) {
-    // End the process, as after a failed write. The log on disk still has the records, so the next
-    // start tries again.
-    host_.log(LogLevel::kError, base::concat(which, "they cannot be kept in a file"));
-    failed_ = true;
-    return events_.fatal(path.status());
-  }
-  --saving_;
-  host_.log(LogLevel::kWarning, base::concat(which, "they are kept in ", *path));
-  events_.orphans_saved(*path);
-  start_write();
+void RecordLog::orphan_above(Lsn kept) {
+  const Position first{recent_.header_of(kept.next()).term, kept.next()};
+  orphaned_records_ += last_.lsn.value() - kept.value();
+  disk_.keep_orphans(first, recent_.truncate(kept));
 }
 
 void RecordLog::install(storage::Keyspace& keyspace, Position cut, Hlc hlc, bool keep_log) {
   CHECK(!leading_);
   if (!keep_log && last_.lsn > commit_.lsn && commit_.lsn >= recent_.base().lsn) {
-    const Lsn first = commit_.lsn.next();
-    const Position first_dropped{recent_.header_of(first).term, first};
-    orphaned_records_ += last_.lsn.value() - commit_.lsn.value();
-    ++saving_;
-    save_orphans({first_dropped, std::make_shared<std::string>(recent_.truncate(commit_.lsn)),
-                  tail_mergeable_});
+    orphan_above(commit_.lsn);
   }
   keyspace_ = &keyspace;
   if (cut.lsn > applied_.lsn) {
@@ -425,34 +374,10 @@ bool RecordLog::apply_some(size_t budget) {
   return applied_.lsn < end;
 }
 
-void RecordLog::apply_effects(const RecordView& record, storage::Inverse& inverse) {
-  const storage::RecordHeader& header = record.header;
-  if (header.source.stream != 0 || !storage::output_of(record).messages.empty()) {
-    events_.command_applied(record);
-  }
-  if (tell_records_) events_.applying_record(record);
-  if (!tell_effects_ || header.lsn <= told_effects_) {
-    keyspace_->apply_record(record.payload, header.stamp, inverse);
-    return;
-  }
-  told_effects_ = header.lsn;
-  const Position gate = header.lsn <= commit_.lsn ? Position{} : Position{header.term, header.lsn};
-  std::string_view payload = record.payload;
-  Effect effect;
-  bool has_users = false;
-  for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
-    CHECK(storage::decode_effect(payload, effect));
-    events_.applying(effect, header.unix_ms(), gate);
-    if (keyspace_->apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
-    has_users |= effect.database == storage::kSystemDatabase && effect.key == storage::kUsersKey;
-  }
-  if (has_users) events_.users_changed();
-}
-
 void RecordLog::apply(const RecordView& record) {
   if (record.header.kind == RecordKind::kEffects) {
     storage::Inverse inverse;
-    apply_effects(record, inverse);
+    applier_.apply(record, commit_.lsn, *keyspace_, inverse);
     keyspace_->commit(inverse);
   }
   applied_ = Position{record.header.term, record.header.lsn};
@@ -465,56 +390,8 @@ void RecordLog::apply(const RecordView& record) {
 
 // --- The disk.
 
-void RecordLog::start_write() {
-  if (wal_ == nullptr || job_ != nullptr || closed_ != nullptr || failed_ || disk_full_ ||
-      saving_ > 0) {
-    return;
-  }
-  run_job(wal_->take_job(monotonic_ms()));
-}
-
-void RecordLog::run_job(std::unique_ptr<storage::WriteJob> job) {
-  if (job == nullptr) return;
-  job_ = std::move(job);
-  job_hard_state_ = hard_state_;
-  job_started_us_ = host_.monotonic_us();
-  host_.run(
-      Lane::kWal, [job = job_.get()] { job->run(); }, [this] { write_finished(); });
-}
-
-void RecordLog::run_sync(std::unique_ptr<storage::SyncJob> job) {
-  if (job == nullptr) return;
-  sync_job_ = std::move(job);
-  sync_started_us_ = host_.monotonic_us();
-  host_.run(
-      Lane::kSync, [job = sync_job_.get()] { job->run(); },
-      [this] {
-        wal_->finish(std::move(sync_job_));
-        start_write();
-      });
-}
-
-void RecordLog::write_finished() {
-  const storage::WriteResult result = wal_->finish(std::move(job_));
-  if (!result.status.ok() && !absl::IsResourceExhausted(result.status)) {
-    // Nobody knows what reached the disk: never write or sync again.
-    failed_ = true;
-    events_.fatal(result.status);
-    return;
-  }
-  run_sync(wal_->take_sync_job());
-  disk_full_ = !result.status.ok();
-  if (!disk_full_) saved_hard_state_ = job_hard_state_;
-  if (disk_full_ && last_.lsn > result.written.lsn) lose_tail(result.written, result.status);
-  events_.persisted(std::min(result.durable, last_), saved_hard_state_);
-  if (closed_ != nullptr) {
-    continue_closing();
-  } else {
-    start_write();
-  }
-}
-
 void RecordLog::lose_tail(Position kept, const absl::Status& reason) {
+  if (last_.lsn <= kept.lsn) return;
   CHECK(!open_);
   if (leading_) undo_above(std::max(kept.lsn, commit_.lsn));
   if (kept.lsn >= recent_.base().lsn && recent_.last().lsn > kept.lsn) {
@@ -523,7 +400,7 @@ void RecordLog::lose_tail(Position kept, const absl::Status& reason) {
     recent_.reset(kept);
   }
   last_ = kept;
-  told_effects_ = std::min(told_effects_, kept.lsn);
+  applier_.log_cut(kept.lsn);
   const bool held = recent_.last() == kept && kept.lsn > recent_.base().lsn;
   last_hlc_ = held                   ? recent_.header_of(kept.lsn).stamp.hlc
               : uncommitted_.empty() ? commit_hlc_
@@ -531,36 +408,6 @@ void RecordLog::lose_tail(Position kept, const absl::Status& reason) {
   events_.tail_lost(kept, reason);
 }
 
-void RecordLog::close_cleanly(std::function<void(const absl::Status&)> done) {
-  CHECK(quiet());
-  closed_ = std::move(done);
-  continue_closing();
-}
-
-void RecordLog::continue_closing() {
-  if (disk_full_) {
-    closed_(absl::ResourceExhaustedError("the disk is full: the log could not be marked as ended"));
-  } else if (wal_->queued_bytes() > 0) {  // a node alone has deleted what expired
-    marked_ = false;
-    run_job(wal_->take_job(monotonic_ms()));
-  } else if (!std::exchange(marked_, true)) {
-    run_job(wal_->take_stop_job(monotonic_ms()));
-  } else {
-    closed_(absl::OkStatus());
-  }
-}
-
-void RecordLog::probe() {
-  for (Orphans& orphans : std::exchange(unsaved_, {})) save_orphans(std::move(orphans));
-  if (job_ != nullptr || closed_ != nullptr || failed_ || saving_ > 0) return;
-  wal_->save_hard_state(hard_state_);
-  run_job(wal_->take_job(monotonic_ms()));
-}
-
-uint64_t RecordLog::monotonic_ms() const {
-  return static_cast<uint64_t>(host_.monotonic_us()) / 1000;
-}
-
-bool RecordLog::idle() const { return quiet() && commit_ == last_; }
+bool RecordLog::idle() const { return disk_.quiet() && commit_ == last_; }
 
 }  // namespace kvorum::server

@@ -1,4 +1,4 @@
-// Makes records of effects and writes them to disk. At the leader: collects what a command (or a
+// Keeps the log and the keyspace in step. At the leader: collects what a command (or a
 // transaction) changes into one record, applies it at once, stamps and encodes it, queues it for
 // the WAL and keeps its inverse until it is committed. At a follower: queues the leader's records
 // and applies them when they are committed. The cluster tells what is committed. Belongs to the
@@ -8,34 +8,32 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <span>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "base/long_work.h"
 #include "base/ring.h"
-#include "server/engine/host/host.h"
 #include "server/engine/log/recent_records.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/keyspace.h"
-#include "storage/log/identity.h"
 #include "storage/log/record.h"
-#include "storage/log/wal.h"
 #include "storage/values/digest.h"
+
+namespace kvorum::storage {
+class Wal;
+}
 
 namespace kvorum::server {
 
+class DiskWriter;
+class RecordApplier;
+
 // Where a recovered log ends. The keyspace has the records up to `applied`.
 struct LogStart {
-  std::string directory;
-  storage::Identity identity;
-  storage::HardState hard_state;
   storage::Position last;  // newest record recovered
   storage::Hlc last_hlc{0};
   storage::Position applied;  // and committed
@@ -47,55 +45,29 @@ struct LogStart {
 class RecordLog {
  public:
   struct Events {
-    // A write has ended. `saved`: the newest hard state on disk.
-    std::function<void(storage::Position durable, const storage::HardState& saved)> persisted;
     // The disk was full: every record above `kept` was removed from this log.
     std::function<void(storage::Position kept, const absl::Status& reason)> tail_lost;
     // A digest record was applied; the keyspace's digest with everything up to it.
     std::function<void(storage::Lsn lsn, storage::Digest digest)> digest_reached;
-    // If tell_records() has asked for it: a record of effects from the log is about to be applied,
-    // perhaps again after an undo. Not called while the leader makes a record.
-    std::function<void(const storage::RecordView& record)> applying_record;
-    // At a follower, if tell_effects() has asked for it: the effect is about to be applied.
-    // `record`: its record, if that is not committed yet. `unix_ms`: the time of day when that was
-    // made.
-    std::function<void(const storage::Effect& effect, uint64_t unix_ms, storage::Position record)>
-        applying;
-    // After `applying`: the effect has taken the last element of its key.
-    std::function<void(const storage::Effect& effect, storage::Position record)> emptied;
-    // A record from the log is applied that names a forwarded command or has published messages. It
-    // is committed, or this node begins to lead. Not called while the leader makes a record.
-    std::function<void(const storage::RecordView& record)> command_applied;
-    // What was dropped from the log is in this file (orphan_file.h).
-    std::function<void(const std::string& path)> orphans_saved;
-    // The log cannot go on (failed fsync, I/O error): the process has to end.
-    std::function<void(const absl::Status& reason)> fatal;
     // The keyspace has changed other than by change(): it was loaded or replaced, or records were
     // applied or undone.
     std::function<void()> keyspace_changed;
-    // After `applying`: the record has changed users. Whoever has lost a right must not get the
-    // events of later records.
-    std::function<void()> users_changed;
     // If tell_record_ends() has asked for it: the open record is about to be sealed, and may still
     // get effects; or it was abandoned.
     std::function<void(bool sealed)> record_ends;
   };
 
-  RecordLog(Host& host, Events events);
+  RecordLog(DiskWriter& disk, RecordApplier& applier, Events events);
+
+  DiskWriter& disk() const { return disk_; }
+  RecordApplier& applier() { return applier_; }
 
   // Takes over a recovered log, as a follower. `keyspace` outlives this or is replaced.
-  void start(storage::Keyspace& keyspace, std::unique_ptr<storage::Wal> wal, LogStart start);
+  // REQUIRES: the DiskWriter has started.
+  void start(storage::Keyspace& keyspace, LogStart start);
   bool started() const { return wal_ != nullptr; }
-  void save_hard_state(const storage::HardState& state);
   // Whether to keep the newest records in memory, to send them to other members.
   void set_keep_recent(bool keep) { keep_recent_ = keep; }
-  // Whether uncommitted records may be merged if they are cut off. Their file says so.
-  void set_tail_mergeable(bool mergeable) { tail_mergeable_ = mergeable; }
-  // The same of the records that were cut off last.
-  bool cut_mergeable() const { return cut_mergeable_; }
-
-  void tell_effects(bool tell) { tell_effects_ = tell; }
-  void tell_records(bool tell) { tell_records_ = tell; }
   void tell_record_ends(bool tell) { tell_record_ends_ = tell; }
 
   // --- Leading.
@@ -213,35 +185,12 @@ class RecordLog {
   // Call it now and then. Empties the keyspace's pool. If no record has come since the last call,
   // frees the buffers too, which are as large as the largest records were.
   void release_idle_buffers();
-  // Starts the next WAL job if none is out and something is queued or due.
-  void start_write();
   // Nothing queued and nothing out, and everything in the log is committed.
   bool idle() const;
-  // When the write that is out was started, monotonic; 0: none is out.
-  int64_t write_started_us() const { return job_ == nullptr ? 0 : job_started_us_; }
-  // The same, but a sync that runs beside the writes counts too.
-  int64_t disk_busy_since_us() const {
-    return syncs_beside_writes() ? sync_started_us_ : write_started_us();
-  }
-  bool syncs_beside_writes() const { return sync_job_ != nullptr; }
-  // The last write found no room: no new records may be made until probe() has succeeded.
-  bool disk_full() const { return disk_full_; }
-  // probe() is worth a try.
-  bool waits_for_room() const { return disk_full_ || !unsaved_.empty(); }
-  // Queues a small frame, to see whether there is room again.
-  void probe();
-  // Syncs what is left and marks the log as cleanly ended, then calls `done` on the loop. Nothing
-  // may be changed any more. REQUIRES: nothing queued and nothing out.
-  void close_cleanly(std::function<void(const absl::Status&)> done);
-  bool closing() const { return closed_ != nullptr; }
-  bool quiet() const { return job_ == nullptr && wal_->queued_bytes() == 0 && saving_ == 0; }
+  // The disk was full: removes the records above `kept`, if there are any.
+  void lose_tail(storage::Position kept, const absl::Status& reason);
+  storage::Wal& wal() const { return *wal_; }
 
-  const std::string& directory() const { return directory_; }
-  storage::Wal& wal() { return *wal_; }
-  const storage::Wal& wal() const { return *wal_; }
-  const storage::HardState& hard_state() const { return hard_state_; }
-  bool hard_state_saved() const { return hard_state_ == saved_hard_state_; }
-  const storage::Identity& identity() const { return identity_; }
   // For LogFence. Rises when leadership begins or ends, and with each record that is undone.
   uint64_t epoch() const { return epoch_; }
   uint64_t epoch_of_last_undo() const { return epoch_of_last_undo_; }
@@ -257,42 +206,26 @@ class RecordLog {
     storage::Inverse inverse;
   };
 
-  // Dropped records, from `first` on.
-  struct Orphans {
-    storage::Position first;
-    std::shared_ptr<const std::string> bytes;
-    bool mergeable = false;
-  };
-
   void open_record(uint64_t now_ms);
   void close_record(storage::RecordKind kind, storage::RecordSource source,
                     const storage::RecordOutput* output);
   void queue_long(const storage::RecordHeader& header, std::string record);
   void apply(const storage::RecordView& record);
-  void apply_effects(const storage::RecordView& record, storage::Inverse& inverse);
   storage::Hlc hlc_at(storage::Position position) const;
   void count(Uncommitted& record, size_t record_bytes);
   void discount(const Uncommitted& record);
   void forget_committed();
+  void orphan_above(storage::Lsn kept);
   void undo_above(storage::Lsn kept);
-  void save_orphans(Orphans orphans);
-  void orphans_written(const Orphans& orphans, const absl::StatusOr<std::string>& path);
-  void run_job(std::unique_ptr<storage::WriteJob> job);
-  void write_finished();
-  void run_sync(std::unique_ptr<storage::SyncJob> job);
-  void lose_tail(storage::Position kept, const absl::Status& reason);
-  void continue_closing();
-  uint64_t monotonic_ms() const;
 
   storage::Keyspace* keyspace_ = nullptr;
-  Host& host_;
+  DiskWriter& disk_;
+  RecordApplier& applier_;
   const Events events_;
-  std::unique_ptr<storage::Wal> wal_;
+  storage::Wal* wal_ = nullptr;  // the DiskWriter's
   storage::HybridLogicalClock clock_;
   TimeOffsets offsets_;
-  std::string directory_;
-  storage::Identity identity_;
-  storage::HardState hard_state_, job_hard_state_, saved_hard_state_;
+  storage::NodeId node_{0};
   storage::Term term_{0};  // of the records made here
   storage::Position last_, commit_, applied_;
   storage::Hlc commit_hlc_{0}, last_hlc_{0}, applied_hlc_{0};
@@ -302,12 +235,10 @@ class RecordLog {
   storage::Lsn oldest_reader_ = storage::Lsn::max();
   RecentRecords recent_;
   bool keep_recent_ = false;
-  bool tail_mergeable_ = false, cut_mergeable_ = false;
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
   bool leading_ = false;
-  bool tell_effects_ = false, tell_records_ = false, tell_record_ends_ = false;
+  bool tell_record_ends_ = false;
   uint64_t due_fields_in_turn_ = 0;
-  storage::Lsn told_effects_{0};  // newest record whose effects were told, or made here as leader
 
   bool open_ = false;
   bool open_removes_ = false, open_swaps_ = false;
@@ -321,15 +252,6 @@ class RecordLog {
   size_t uncommitted_bytes_ = 0, uncommitted_record_bytes_ = 0;
   uint64_t epoch_ = 0, epoch_of_last_undo_ = 0;
   uint64_t undone_records_ = 0, orphaned_records_ = 0;
-  std::unique_ptr<storage::WriteJob> job_;  // the one that is out
-  std::unique_ptr<storage::SyncJob> sync_job_;
-  int64_t job_started_us_ = 0, sync_started_us_ = 0;
-  int saving_ = 0;                // orphan files that are not written yet: the log waits
-  std::vector<Orphans> unsaved_;  // of these, those that found no room
-  std::function<void(const absl::Status&)> closed_;  // set: closing
-  bool marked_ = false;                              // as cleanly ended, by the last job
-  bool disk_full_ = false;
-  bool failed_ = false;  // a sync or a write failed for good
 };
 
 }  // namespace kvorum::server

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/dump.h"
 #include "server/engine/persistence/region_fsync.h"
@@ -232,12 +233,10 @@ absl::Status Persistence::start_log(Loader::Result result) {
     host_.log(LogLevel::kError,
               "the disk is full: writes are refused until there is room, reads are answered");
   }
-  LogStart start;
-  start.directory = directory_.path;
-  start.identity = directory_.identity;
+  storage::Identity identity = directory_.identity;
   // note_log() has cleared this. A region has to know: it may lack records that it has sent.
-  start.identity.copied = found.copied && holds_region(changes_.keyspace());
-  start.hard_state = result.log.hard_state;
+  identity.copied = found.copied && holds_region(changes_.keyspace());
+  LogStart start;
   start.last = result.log.last;
   start.last_hlc = result.log.last_hlc;
   start.applied = result.applied;
@@ -245,7 +244,8 @@ absl::Status Persistence::start_log(Loader::Result result) {
   start.time_ms = result.time_ms;
   start.recent = std::move(result.recent);
   events_.refresh_clock();
-  log_.start(changes_.keyspace(), *std::move(wal), std::move(start));
+  log_.disk().start(*std::move(wal), directory_.path, std::move(identity), result.log.hard_state);
+  log_.start(changes_.keyspace(), std::move(start));
   retention_.start(std::move(result.snapshots), std::move(result.spare),
                    static_cast<int64_t>(result.time_ms));
   dump_->find_file();
@@ -291,7 +291,8 @@ bool Persistence::step(SpareTime& time) {
     return false;
   last_check_us_ = clock_.monotonic_us();
   if (events_.stopping()) return false;
-  if (dump_->due() && may_try_snapshot() && !backlog_needs_the_room() && !log_.waits_for_room()) {
+  if (dump_->due() && may_try_snapshot() && !backlog_needs_the_room() &&
+      !log_.disk().waits_for_room()) {
     dump_->begin();
     return true;
   }
@@ -342,7 +343,7 @@ bool Persistence::snapshot_due() const {
   if (!may_try_snapshot()) return false;
   if (writes_need_snapshot_) return true;
   if (backlog_needs_the_room()) return false;
-  if (log_.waits_for_room()) {
+  if (log_.disk().waits_for_room()) {
     return snapshot_may_free_room() || clock_.monotonic_us() - failed_us_ >= kMaxRetryUs;
   }
   const uint64_t last_bytes = retention_.newest() == nullptr ? 0 : retention_.newest()->bytes;
@@ -362,7 +363,7 @@ bool Persistence::snapshot_due() const {
 // stays beside it. That is not worth most of the room that is left.
 bool Persistence::backlog_needs_the_room() const {
   return retention_.backlog_bytes() > retention_.bytes_to_free() &&
-         room_.log_left() / 2 < room_.snapshot_bytes() && !log_.waits_for_room() &&
+         room_.log_left() / 2 < room_.snapshot_bytes() && !log_.disk().waits_for_room() &&
          retention_.bytes_to_free() < room_.snapshot_bytes();
 }
 
@@ -568,7 +569,7 @@ PersistenceFigures Persistence::figures() const {
   if (!cluster_.status.started) return figures;
   figures.changes_since_snapshot = changes_since_snapshot();
   const storage::WalStats wal = log_.wal().stats();
-  figures.wal_last_write_ok = !log_.disk_full();
+  figures.wal_last_write_ok = !log_.disk().full();
   figures.wal_last_error = figures.wal_last_write_ok ? "" : "No space left on device";
   figures.disk_free_bytes = room_.free_bytes();
   figures.wal_room_bytes = room_.log_left();

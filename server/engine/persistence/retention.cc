@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/recovery_aside.h"
@@ -240,18 +241,19 @@ void Retention::run(Job& job) const {
   storage::FileSystem& files = host_.file_system();
   if (job.log != nullptr) job.log->run();
   if (job.held_bytes > 0) {
-    auto spare = storage::grow_spare_snapshot(files, log_.directory(), job.spare, job.held_bytes);
+    auto spare =
+        storage::grow_spare_snapshot(files, log_.disk().directory(), job.spare, job.held_bytes);
     job.status.Update(spare.status());
     if (spare.ok()) job.spare = *std::move(spare);
   }
   for (const std::string& path : job.removed) job.status.Update(files.remove(path));
   if (job.copy_bytes > 0) {
-    auto copies = storage::remove_copies(files, log_.directory(), job.copy_bytes);
+    auto copies = storage::remove_copies(files, log_.disk().directory(), job.copy_bytes);
     job.status.Update(copies.status());
     if (copies.ok()) job.removed_copies = *std::move(copies);
   }
   if (job.reused.empty()) return;
-  auto spare = storage::make_spare_snapshot(files, log_.directory(), job.reused);
+  auto spare = storage::make_spare_snapshot(files, log_.disk().directory(), job.reused);
   job.status.Update(spare.status());
   if (spare.ok()) job.spare = *std::move(spare);
 }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "server/engine/log/disk_writer.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
@@ -36,7 +37,7 @@ bool RoomKeeper::tick() {
     auto deleted = std::make_shared<bool>();
     host_.run(
         Lane::kBackground,
-        [&files = host_.file_system(), directory = log_.directory(), free, deleted] {
+        [&files = host_.file_system(), directory = log_.disk().directory(), free, deleted] {
           *free = files.free_bytes(directory);
           *deleted =
               absl::IsNotFound(files

@@ -1,6 +1,7 @@
 #include "server/engine/persistence/shut_down.h"
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/dump.h"
 
 namespace kvorum::server {
@@ -45,7 +46,7 @@ void ShutDown::tick() {
     host_.stopped(0);
     return;
   }
-  if (log_.waits_for_room()) {
+  if (log_.disk().waits_for_room()) {
     // Nothing is queued: what did not fit was undone and refused, or is still in the log on disk.
     closing_log_ = true;
     host_.log(LogLevel::kWarning,
@@ -56,7 +57,7 @@ void ShutDown::tick() {
   constexpr int64_t kPatienceUs = 2'000'000;
   if (!may_stop_(clock_.monotonic_us() - begun_us_ < kPatienceUs)) return;  // on to the next tick
   closing_log_ = true;
-  log_.close_cleanly([this](const absl::Status& status) {
+  log_.disk().close_cleanly([this](const absl::Status& status) {
     if (!status.ok()) host_.log(LogLevel::kError, base::view(status.message()));
     host_.stopped(status.ok() ? 0 : 1);
   });

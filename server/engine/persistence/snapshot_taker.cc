@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "server/engine/log/disk_writer.h"
 
 namespace kvorum::server {
 
@@ -122,11 +123,11 @@ void SnapshotTaker::sync_file() {
 void SnapshotTaker::publish_when_logged() {
   const storage::Lsn cut = writer_->info().position.lsn;
   // If a full disk has cost the log these records, the snapshot has them: the log goes on after it.
-  const bool replaces_log = log_.disk_full() && log_.last().lsn < cut;
+  const bool replaces_log = log_.disk().full() && log_.last().lsn < cut;
   const bool logged = replaces_log || log_.wal().synced().lsn >= cut;
   if (log_.commit().lsn < cut || !logged) {
     log_.wal().request_sync();
-    log_.start_write();
+    log_.disk().start_write();
     return;  // looked at again with the next step
   }
   stage_ = Stage::kPublishing;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "server/engine/log/record_applier.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
@@ -85,7 +86,7 @@ Tracking::Client* Tracking::find(uint64_t id) {
 
 void Tracking::enable(Session& session, TrackingSettings settings) {
   if (!anyone()) {
-    log_.tell_records(true);
+    log_.applier().tell_records(true);
     flushed_us_ = clock_.monotonic_us();
     term_ = log_.commit().term;
   }
@@ -107,7 +108,7 @@ void Tracking::disable(const Session& session) {
   }
   clients_.erase(session.id);
   if (anyone()) return;
-  log_.tell_records(false);
+  log_.applier().tell_records(false);
   table_.clear();
   changes_.clear();
   recent_.reset();

@@ -1,6 +1,7 @@
 #include "server/migration/changes/change_cursor.h"
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/session/session_token.h"
 #include "storage/changes/effect_commands.h"
 
@@ -29,11 +30,11 @@ std::string record_is_malformed(Lsn lsn) {
 
 ChangePosition newest_change_position(const RecordLog& log) {
   const SettledRecord settled = newest_settled(log);
-  return {cluster_number(log.identity().incarnation), settled.position, settled.hlc};
+  return {cluster_number(log.disk().identity().incarnation), settled.position, settled.hlc};
 }
 
 ChangePosition oldest_change_position(const RecordLog& log) {
-  return {cluster_number(log.identity().incarnation),
+  return {cluster_number(log.disk().identity().incarnation),
           {Term{0}, log.wal().oldest_lsn().previous()},
           storage::Hlc{0}};
 }
@@ -48,7 +49,8 @@ bool ChangeCursor::confirm(Term term, std::optional<storage::Hlc> stamp) {
 bool ChangeCursor::begin(const SettledRecord& settled) {
   RecordLog& log = node_.log();
   const auto [term, lsn] = position_.record;
-  if (position_.cluster != cluster_number(log.identity().incarnation)) error_ = kPositionIsForeign;
+  if (position_.cluster != cluster_number(log.disk().identity().incarnation))
+    error_ = kPositionIsForeign;
   if (lsn > settled.position.lsn) {
     // A leader has all that was committed in its term or before.
     const bool never = log.leading() && term <= log.term() && lsn > log.last().lsn;

@@ -7,6 +7,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
@@ -22,7 +23,7 @@ bool may_change_source(CommandContext& context) {
     return fail_with(context, "ERR Command not allowed inside a transaction");
   }
   if (node.may_make_records()) return true;
-  if (node.log().leading() && node.log().disk_full()) {
+  if (node.log().leading() && node.log().disk().full()) {
     return fail_with(context, "TRYAGAIN This node cannot write its log now. Ask again.");
   }
   auto blocked = std::make_unique<Blocked>();
@@ -30,7 +31,7 @@ bool may_change_source(CommandContext& context) {
   blocked->elsewhere.assign(context.arguments.begin(), context.arguments.end());
   blocked->unblockable = false;
   blocked->try_finish = [&node](Session& /*session*/) {
-    return !node.log().leading() || node.log().disk_full() || node.may_make_records();
+    return !node.log().leading() || node.log().disk().full() || node.may_make_records();
   };
   node.waits().block(context.session, std::move(blocked));
   return false;

@@ -5,6 +5,7 @@
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/options/tls_options.h"
 #include "storage/disk/crc32c.h"
 
@@ -17,7 +18,7 @@ constexpr size_t kClusterDigits = 16, kRandomDigits = 16;
 std::string digits_of_place(Node& node) {
   const Options& options = node.options().values();
   const std::string place =
-      base::concat(options.id, " ", main_port(options), " ", node.log().directory());
+      base::concat(options.id, " ", main_port(options), " ", node.log().disk().directory());
   return absl::StrFormat("%08x", storage::crc32c(place));
 }
 

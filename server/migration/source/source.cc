@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/refusals.h"
 #include "server/engine/stats/info_lines.h"
@@ -195,7 +196,7 @@ void Source::take_failure() {
         /*alarm=*/true);
   }
   if (failure.kind == SourceFailure::Kind::kNoRoom) {
-    room_.emplace(node_, storage::join_path(node_.log().directory(), kSourceFiles[0]),
+    room_.emplace(node_, storage::join_path(node_.log().disk().directory(), kSourceFiles[0]),
                   figures.copy_received_bytes);
     failure.text += ". The disk is full: the move waits until there is room";
   } else if (figures.copies) {
@@ -221,7 +222,7 @@ void Source::tick() {
   if (state_.has_value() && !std::exchange(cleaned_, true)) {
     node_.host().run(
         Lane::kBackground,
-        [&files = node_.host().file_system(), directory = node_.log().directory()] {
+        [&files = node_.host().file_system(), directory = node_.log().disk().directory()] {
           for (const std::string_view name : kSourceFiles) {
             files.remove(storage::join_path(directory, name)).IgnoreError();
           }
@@ -243,7 +244,7 @@ void Source::tick() {
 
 void Source::dial() {
   if (stopped_in_ == node_.log().term()) return;
-  if (node_.log().disk_full()) note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
+  if (node_.log().disk().full()) note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
   if (!node_.may_make_records() || node_.clock().monotonic_us() < dial_at_us_) return;
   if (room_.has_value() && !room_->found()) return;
   room_.reset();
@@ -307,7 +308,8 @@ void Source::report_progress() {
     return note_trouble("the source has more than maxmemory: the move waits until that is raised",
                         /*alarm=*/true);
   }
-  if (node_.log().disk_full()) return note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
+  if (node_.log().disk().full())
+    return note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
   if (const std::string why = link_->trouble(); !why.empty()) {
     note_lost_link(why);
   } else if (const std::string clock = check_.clock_obstacle(); !clock.empty()) {

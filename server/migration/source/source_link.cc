@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/segment.h"
 
@@ -25,7 +26,7 @@ SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, Sw
       state_(std::move(state)),
       first_offset_(state_.offset),
       id_(state_.id),
-      input_(node.host(), storage::join_path(node.log().directory(), kSourceFiles[1]),
+      input_(node.host(), storage::join_path(node.log().disk().directory(), kSourceFiles[1]),
              kSourceInputBytes),
       progress_us_(node.clock().patience_us()) {
   uncommitted_.emplace_back(node.log().last().lsn, state_.offset);
@@ -78,7 +79,8 @@ void SourceLink::received(std::string_view bytes) {
     if (connection_->failure().has_value()) return look_at_connection();
     if (piece.empty()) continue;
     if (!copy_.has_value()) {
-      copy_.emplace(node_.host(), storage::join_path(node_.log().directory(), kSourceFiles[0]), 0);
+      copy_.emplace(node_.host(),
+                    storage::join_path(node_.log().disk().directory(), kSourceFiles[0]), 0);
     }
     copy_->add(piece);
     copy_received_bytes_ += piece.size();

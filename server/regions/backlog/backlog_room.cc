@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "replication/membership.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/regions/state/quorum_members.h"
 
@@ -83,7 +84,7 @@ bool BacklogRoom::disk_is_low() const {
 }
 
 bool BacklogRoom::writes_wait() const {
-  return disk_is_low() && !stalled_ && !node_.log().disk_full() &&
+  return disk_is_low() && !stalled_ && !node_.log().disk().full() &&
          node_.clock().patience_us() < waits_until_us_;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/segment.h"
 
@@ -59,7 +60,7 @@ void DiskReserve::keep() {
   released_bytes_ = 0;
   node_.host().run(
       Lane::kBackground,
-      [&files = node_.host().file_system(), directory = node_.log().directory(), after_start,
+      [&files = node_.host().file_system(), directory = node_.log().disk().directory(), after_start,
        bytes = node_.options().values().segment_size / kPartOfSegment] {
         make_reserve_file(files, directory, bytes, after_start);
       },
@@ -73,7 +74,7 @@ void DiskReserve::release() {
   auto bytes = std::make_shared<uint64_t>(0);
   node_.host().run(
       Lane::kBackground,
-      [&files = node_.host().file_system(), directory = node_.log().directory(), bytes] {
+      [&files = node_.host().file_system(), directory = node_.log().disk().directory(), bytes] {
         *bytes = remove_reserve_file(files, directory);
       },
       [this, bytes] {

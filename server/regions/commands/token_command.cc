@@ -8,6 +8,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/session/session_token.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
@@ -98,7 +99,7 @@ bool reply_any_token(Node& node, Session& session) {
   if (!node.region_status().active) return reply_cluster_token(node, session);
   const storage::RegionTable* const table = serving_table(node, session);
   if (table == nullptr) return true;
-  const std::string local = encode_token(log.identity().incarnation, shown);
+  const std::string local = encode_token(log.disk().identity().incarnation, shown);
   RegionToken token{local, federation_number(*table), stored_progress(node.keyspace()).logged};
   const Hlc own = node.keyspace().newest_own_note();
   const Hlc committed = log.leading() ? log.commit_hlc() : log.applied_hlc();
@@ -153,7 +154,7 @@ void take_region_token(CommandContext& context) {
   const std::optional<RegionToken> token = decode_region_token(context.arguments[2]);
   if (!token.has_value())
     return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
-  if (decode_token(context.node.log().identity().incarnation, token->local).ok()) {
+  if (decode_token(context.node.log().disk().identity().incarnation, token->local).ok()) {
     return take_cluster_token(context, token->local);
   }
   await_token(context, TokenWait(context.node, *token));
@@ -178,7 +179,7 @@ bool take_early_token(Node& node, Session& session, std::string_view token) {
 bool may_be_early_token(Node& node, std::string_view token) {
   return !node.options().values().region_name.empty() &&
          absl::IsFailedPrecondition(
-             decode_token(node.log().identity().incarnation, token).status());
+             decode_token(node.log().disk().identity().incarnation, token).status());
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/disk/cluster_version.h"
@@ -240,7 +241,7 @@ void RegionLeader::note_absent_clocks() {
 void RegionLeader::tend_reserve(bool writes) {
   if (!node_.cluster_status().only_voter) return;
   if (writes) return reserve_.keep();
-  if (node_.log().disk_full() && room_.stalled()) reserve_.release();
+  if (node_.log().disk().full() && room_.stalled()) reserve_.release();
 }
 
 // Only the primary knows of every region that is admitted. While it is alone, it lets older ones
@@ -281,7 +282,7 @@ void RegionLeader::watch_others() {
   constexpr int64_t kLastsUs = 600'000;
   time_.raise_alarms(ledger_.table, alarms_);
   // The others are silent then, but not to blame.
-  if (node_.log().disk_full()) {
+  if (node_.log().disk().full()) {
     return alarms_.raise("disk",
                          "this region's disk is full, so it takes no records of the others: make "
                          "room for about twice what it has missed",

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/named_keys.h"
@@ -151,7 +152,7 @@ void Regions::refresh() {
   }
   const storage::Region* const self = table_ ? table_->find(table_->self) : nullptr;
   const bool restored =
-      self != nullptr && (self->incarnation != node_.log().identity().incarnation ||
+      self != nullptr && (self->incarnation != node_.log().disk().identity().incarnation ||
                           (node_.cluster_status().only_voter && lacks_backlog()));
   RegionStatus& status = node_.keys().changes().regions().status;
   if (std::exchange(restored_, restored) != restored || table_changed) {
@@ -180,7 +181,7 @@ bool Regions::lacks_backlog() const {
 // can deliver it.
 bool Regions::speaks_for_region() const {
   const RecordLog& log = node_.log();
-  return log.leading() || (log.disk_full() && node_.cluster_status().only_voter &&
+  return log.leading() || (log.disk().full() && node_.cluster_status().only_voter &&
                            log.applied() == log.last() && table_->stage == RegionStage::kMember);
 }
 
@@ -210,7 +211,7 @@ void Regions::create() {
   table.stage = RegionStage::kMember;
   table.regions.push_back({.id = table.self,
                            .name = node_.options().values().region_name,
-                           .incarnation = node_.log().identity().incarnation,
+                           .incarnation = node_.log().disk().identity().incarnation,
                            .admitted = {}});
   table.homes.fill(table.self);
   const storage::Hlc now = node_.log().open(node_.clock().now_ms());

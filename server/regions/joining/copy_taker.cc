@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/regions/writes/travelling_keys.h"
 
 namespace kvorum::server {
@@ -78,7 +79,8 @@ std::optional<link::Refusal> CopyTaker::step() {
 bool CopyTaker::finish(link::CopyEnd end) {
   const storage::Region* const self = end.table.find(name_);
   if (end.table.stage != storage::RegionStage::kMember || self == nullptr ||
-      self->id == end.table.self || self->incarnation != node_.log().identity().incarnation) {
+      self->id == end.table.self ||
+      self->incarnation != node_.log().disk().identity().incarnation) {
     return false;
   }
   storage::RegionTable& table = ledger_.table;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/regions/state/quorum_members.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/disk/cluster_version.h"
@@ -24,7 +25,7 @@ DirectoryCheck::DirectoryCheck(Node& node, const Ledger& ledger, RegionAlarms& a
       passed_(passed),
       pending_in_log_(!system_string(node.keyspace(), kDirectoryCheckKey).empty()),
       began_us_(node.clock().patience_us()) {
-  const bool is_copy = node.log().identity().copied || pending_in_log_;
+  const bool is_copy = node.log().disk().identity().copied || pending_in_log_;
   passed_ |= !is_copy || !node.cluster_status().only_voter || !ledger.is_member() ||
              awaited({}, false).empty();
 }

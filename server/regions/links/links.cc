@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/regions/links/greeting.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/users_key.h"
@@ -96,7 +97,7 @@ void Links::opened(std::shared_ptr<RegionChannel> channel) {
                    .name = table.stage == RegionStage::kCopying
                                ? node.options().values().region_name
                                : std::string(table.name_of(table.self)),
-                   .incarnation = node.log().identity().incarnation,
+                   .incarnation = node.log().disk().identity().incarnation,
                    .term = node.log().term(),
                    .lot = node.host().random(),
                    .has_users = node.access().users().in_files() ||

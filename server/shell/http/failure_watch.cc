@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/log/log_scan.h"
 #include "server/engine/node.h"
 #include "server/migration/core/migration.h"
@@ -30,7 +31,7 @@ void FailureWatch::tick() {
 void FailureWatch::watch_write(int64_t now_us) {
   constexpr int64_t kDelayedUs = 2'000'000;  // as for Redis's aof_delayed_fsync
   constexpr int64_t kHungUs = 5'000'000;
-  const int64_t id = node_.log().disk_busy_since_us();
+  const int64_t id = node_.log().disk().busy_since_us();
   if (std::exchange(write_id_, id) != id || id == 0) write_seen_us_ = now_us;
   const int64_t before_us = std::exchange(findings_.write_us, now_us - write_seen_us_);
   if (before_us < kDelayedUs && findings_.write_us >= kDelayedUs) {

@@ -6,6 +6,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
@@ -64,7 +65,7 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (!node.access().users().known()) return "loading";
   if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;
   // The only voter still serves reads, and there is no other node to send clients to.
-  if (node.log().disk_full()) return cluster.leads_alone() ? "" : "the disk is full";
+  if (node.log().disk().full()) return cluster.leads_alone() ? "" : "the disk is full";
   if (!cluster.leads() && cluster.ready_link(cluster.leader()) == nullptr) return "no leader";
   if (cluster.snapshots().receiving()) return "receiving a snapshot";
   if (cluster.keyspace_differs()) return "its keyspace differs from the majority's";

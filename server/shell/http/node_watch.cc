@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/shell/http/log_counts.h"
 
@@ -53,7 +54,7 @@ void NodeWatch::watch_commits() {
 
 // The log has one write out at a time, and a turn ends at most one.
 void NodeWatch::watch_fsyncs() {
-  const int64_t started_us = node_.log().write_started_us();
+  const int64_t started_us = node_.log().disk().write_started_us();
   const int64_t before_us = std::exchange(write_started_us_, started_us);
   if (before_us == started_us) return;
   const storage::WalStats wal = node_.log().wal().stats();

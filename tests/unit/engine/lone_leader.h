@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/session/cluster_interface.h"
@@ -64,7 +65,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   void tick() override {}
   bool tick_wanted() const override { return false; }
   void end_turn() override {
-    if (node_.log().started()) node_.log().start_write();
+    if (node_.log().started()) node_.log().disk().start_write();
   }
   void options_changed() override {}
   void session_closed(Session&) override {}
@@ -80,7 +81,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   void start(Loader::Result result, bool) override {
     storage::HardState state = result.log.hard_state;
     state.term = storage::Term{state.term.value() + 1};
-    node_.log().save_hard_state(state);
+    node_.log().disk().save_hard_state(state);
     node_.log().lead(state.term, static_cast<uint64_t>(node_.clock().now_ms()));
     node_.set_cluster_status({.started = true, .only_voter = true, .voters = 1});
   }

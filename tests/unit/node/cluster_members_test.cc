@@ -1,5 +1,6 @@
 // MEMBER: nodes join, are promoted, and leave, while the rest goes on.
 #include "server/cluster/members/membership_change.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -187,7 +188,7 @@ TEST_F(MembersTest, TheOnlyVoterAnswersReadsWithAFullDisk) {
   TestClient& writer = connect(voter);
   // More than the room by which the log's file has grown ahead.
   writer.send({"SET", "k", std::string(400'000, 'x')});
-  ASSERT_TRUE(wait_for([&] { return voter.node->log().disk_full(); }));
+  ASSERT_TRUE(wait_for([&] { return voter.node->log().disk().full(); }));
   run_ms(100);
   EXPECT_FALSE(cluster_of(*voter.node).leads()) << "the learner may have what was lost";
   EXPECT_EQ(say(voter, {"GET", "k"}), "$4\r\nkept\r\n");
@@ -386,7 +387,7 @@ TEST_F(MembersTest, WritesLostByALeavingLeadersFullDiskAreOfUnknownOutcome) {
   run_ms(10);
   ASSERT_TRUE(cluster_of(*leaving.node).being_removed());
   leaving.disk_stuck = false;
-  ASSERT_TRUE(wait_for([&] { return leaving.node->log().disk_full(); }, 100));
+  ASSERT_TRUE(wait_for([&] { return leaving.node->log().disk().full(); }, 100));
   EXPECT_EQ(writer.take(), "");
   held.clear();
   ASSERT_TRUE(wait_for([&] { return leader() == &stays; }));
@@ -413,7 +414,7 @@ TEST_F(MembersTest, WritesLostByAFullDiskWithAPromotionAreOfUnknownOutcome) {
   run_ms(10);
   held = {{learner.id, alone.id}};
   alone.disk_stuck = false;
-  ASSERT_TRUE(wait_for([&] { return alone.node->log().disk_full(); }, 100));
+  ASSERT_TRUE(wait_for([&] { return alone.node->log().disk().full(); }, 100));
   EXPECT_THAT(writer.take(), Not(HasSubstr("not executed")));
 }
 

@@ -1,4 +1,5 @@
 // What a write waits for, and what a cluster reports about itself: CLIENT QUORUM, WAIT, INFO, ROLE.
+#include "server/engine/log/disk_writer.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -61,7 +62,7 @@ TEST_F(QuorumTest, AWriteLostByTheLeadersFullDiskIsAnsweredIfOthersCommitIt) {
   full.host.disk.set_capacity(full.host.disk.used_bytes());
   // More than the room by which the log's file has grown ahead.
   client.send({"SET", "k", std::string(400'000, 'x')});
-  ASSERT_TRUE(wait_for([&] { return full.node->log().disk_full(); }));
+  ASSERT_TRUE(wait_for([&] { return full.node->log().disk().full(); }));
   EXPECT_TRUE(wait_for([&] { return !client.output().empty(); }));
   EXPECT_EQ(client.take(), "+OK\r\n");
   EXPECT_NE(leader(), &full);
@@ -232,7 +233,7 @@ TEST_F(QuorumTest, AFollowerWithAFullDiskLetsTheLeaderRead) {
   reader.send({"STRLEN", "k"});
   run_ms(20);
   EXPECT_EQ(reader.take(), ":400000\r\n");
-  EXPECT_TRUE(full.node->log().disk_full());
+  EXPECT_TRUE(full.node->log().disk().full());
 }
 
 }  // namespace

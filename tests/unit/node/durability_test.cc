@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/node_fixture.h"
@@ -345,25 +346,25 @@ TEST_F(PendingSync, InfoShowsItAndDoesNotCountWrites) {
   EXPECT_THAT(info(), HasSubstr("aof_pending_bio_fsync:0\r"));
   execute(connect(), {"SET", "k", "w"});
   node->end_turn();
-  ASSERT_NE(node->log().write_started_us(), 0);
+  ASSERT_NE(node->log().disk().write_started_us(), 0);
   EXPECT_THAT(info(), HasSubstr("aof_pending_bio_fsync:0\r"));
 }
 
 TEST_F(PendingSync, WritesAreAnsweredMeanwhileAndTheDiskCountsAsBusy) {
   const int64_t started_us = host.monotonic_now_us;
-  EXPECT_EQ(node->log().disk_busy_since_us(), started_us);
+  EXPECT_EQ(node->log().disk().busy_since_us(), started_us);
   advance_ms(100);
   Session& session = connect();
   execute(session, {"SET", "k", "w"});
   node->end_turn();
-  EXPECT_EQ(node->log().write_started_us(), host.monotonic_now_us);
-  EXPECT_EQ(node->log().disk_busy_since_us(), started_us);
+  EXPECT_EQ(node->log().disk().write_started_us(), host.monotonic_now_us);
+  EXPECT_EQ(node->log().disk().busy_since_us(), started_us);
   run_writes();
   EXPECT_EQ(take(session), kOk);
-  EXPECT_EQ(node->log().disk_busy_since_us(), started_us);
+  EXPECT_EQ(node->log().disk().busy_since_us(), started_us);
   ASSERT_TRUE(host.run_one(Lane::kSync));
   run_writes();
-  EXPECT_EQ(node->log().disk_busy_since_us(), 0);
+  EXPECT_EQ(node->log().disk().busy_since_us(), 0);
 }
 
 TEST_F(PendingSync, ItsFailureEndsTheProcessWithoutAnotherCommand) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "tests/unit/node/node_fixture.h"
 
@@ -27,7 +28,7 @@ class LoneClockTest : public NodeFixture {
   void fill_disk() {
     host.disk.set_capacity(host.disk.used_bytes());
     run({"SET", "k", std::string(400'000, 'x')});
-    ASSERT_TRUE(node->log().disk_full());
+    ASSERT_TRUE(node->log().disk().full());
   }
   // The clock is ahead while "seen" is read, and is corrected then. Nobody has read "other".
   void see_a_key_expire_on_a_full_disk() {
@@ -40,7 +41,7 @@ class LoneClockTest : public NodeFixture {
   }
   void make_room(uint64_t bytes = UINT64_MAX) {
     host.disk.set_capacity(bytes);
-    while (node->log().disk_full()) {
+    while (node->log().disk().full()) {
       advance_ms(1100);
       node->tick();
       settle();
@@ -93,7 +94,7 @@ TEST_F(LoneClockTest, KeysReadAsExpiredAreDeletedThoughTheDiskFillsUpAgain) {
   EXPECT_EQ(run({"SET", name(0), "again"}), kOk);
   tick();
   settle();
-  ASSERT_TRUE(node->log().disk_full());
+  ASSERT_TRUE(node->log().disk().full());
   make_room();
   for (int i = 0; i < 3; ++i) tick();
   settle();

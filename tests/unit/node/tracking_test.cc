@@ -2,6 +2,7 @@
 // redis-tests/differential/scripts/tracking.txt.
 #include "server/engine/replies/tracking.h"
 
+#include "server/engine/log/disk_writer.h"
 #include "tests/unit/node/invalidations.h"
 #include "tests/unit/node/node_fixture.h"
 
@@ -89,7 +90,7 @@ TEST_F(TrackingAlone, FullDiskEmptiesCachesAsExpiryCannotBeLogged) {
   run(reader, {"GET", "k"});
   host.disk.set_capacity(host.disk.used_bytes());
   run({"SET", "long", std::string(400'000, 'x')});
-  ASSERT_TRUE(node->log().disk_full());
+  ASSERT_TRUE(node->log().disk().full());
   advance_ms(900);
   tick();
   EXPECT_EQ(take(reader), kInvalidateAll);

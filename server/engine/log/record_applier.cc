@@ -1,0 +1,37 @@
+#include "server/engine/log/record_applier.h"
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "storage/keyspace/users_key.h"
+
+namespace kvorum::server {
+
+using storage::Effect;
+using storage::Position;
+
+void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit,
+                          storage::Keyspace& keyspace, storage::Inverse& inverse) {
+  const storage::RecordHeader& header = record.header;
+  if (header.source.stream != 0 || !storage::output_of(record).messages.empty()) {
+    events_.command_applied(record);
+  }
+  if (tell_records_) events_.applying_record(record);
+  if (!tell_effects_ || header.lsn <= told_effects_) {
+    keyspace.apply_record(record.payload, header.stamp, inverse);
+    return;
+  }
+  told_effects_ = header.lsn;
+  const Position gate = header.lsn <= commit ? Position{} : Position{header.term, header.lsn};
+  std::string_view payload = record.payload;
+  Effect effect;
+  bool has_users = false;
+  for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
+    CHECK(storage::decode_effect(payload, effect));
+    events_.applying(effect, header.unix_ms(), gate);
+    if (keyspace.apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
+    has_users |= effect.database == storage::kSystemDatabase && effect.key == storage::kUsersKey;
+  }
+  if (has_users) events_.users_changed();
+}
+
+}  // namespace kvorum::server
