@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/log/segment_reader.h"
 
 namespace kvorum::server {
 
@@ -53,11 +54,11 @@ bool Shipper::ship_recent(Replica& replica, NodeId follower, PeerLink& link,
 
 bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
                              const Shipment& shipment) {
-  std::shared_ptr<Catchup>& catchup = catchups_[follower];
-  if (catchup == nullptr) catchup = std::make_shared<Catchup>();
-  if (catchup->busy) return false;
-  if (!catchup->status.ok()) {
-    const absl::Status status = catchup->status;
+  std::shared_ptr<SegmentReader>& catchup = catchups_[follower];
+  if (catchup == nullptr) catchup = std::make_shared<SegmentReader>();
+  if (catchup->busy()) return false;
+  if (!catchup->status().ok()) {
+    const absl::Status status = catchup->status();
     catchups_.erase(follower);
     // kAborted: the log was cut meanwhile, and the next try will see that. After other errors the
     // follower needs a snapshot.
@@ -69,38 +70,14 @@ bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
     replica.need_snapshot(follower);
     return false;
   }
-  if (!catchup->more || catchup->slice.first != shipment.first ||
-      catchup->slice.last.lsn > shipment.last) {
-    read_on(catchup, shipment.first);
+  storage::LogReader::Slice* const slice = catchup->take_slice();
+  if (slice == nullptr || slice->first != shipment.first || slice->last.lsn > shipment.last) {
+    catchup->begin(host_, log_.wal(), shipment.first, kSliceBytes, read_);
     return false;
   }
-  const Message message = replica.append_message(follower, shipment, catchup->slice.last.lsn);
-  link.send_append(message, std::make_shared<const std::string>(std::move(catchup->slice.bytes)));
-  catchup->more = false;
+  const Message message = replica.append_message(follower, shipment, slice->last.lsn);
+  link.send_append(message, std::make_shared<const std::string>(std::move(slice->bytes)));
   return true;
-}
-
-void Shipper::read_on(const std::shared_ptr<Catchup>& catchup, Lsn first) {
-  storage::LogPlan plan = log_.wal().plan(first);
-  if (catchup->reader != nullptr && catchup->reader->next() == first) {
-    catchup->reader->extend(std::move(plan));
-  } else {
-    catchup->reader =
-        std::make_unique<storage::LogReader>(host_.file_system(), std::move(plan), first);
-  }
-  catchup->busy = true;
-  catchup->more = false;
-  host_.run(
-      Lane::kBackground,
-      [catchup] {
-        const absl::StatusOr<bool> read = catchup->reader->read_some(kSliceBytes, catchup->slice);
-        catchup->status = read.status();
-        catchup->more = read.ok() && *read;
-      },
-      [this, catchup] {
-        catchup->busy = false;
-        read_();
-      });
 }
 
 }  // namespace kvorum::server

@@ -14,9 +14,10 @@
 #include "server/cluster/links/peer_link.h"
 #include "server/engine/host/host.h"
 #include "server/engine/log/record_log.h"
-#include "storage/log/log_reader.h"
 
 namespace kvorum::server {
+
+class SegmentReader;
 
 class Shipper {
  public:
@@ -31,29 +32,19 @@ class Shipper {
   void stop();
 
  private:
-  // A follower that is fed from the segments.
-  struct Catchup {
-    std::unique_ptr<storage::LogReader> reader;  // used by the background thread while busy
-    storage::LogReader::Slice slice;
-    bool busy = false;
-    bool more = false;  // the slice holds records that were not sent yet
-    absl::Status status;
-  };
-
   void ship_to(replication::Replica& replica, storage::NodeId follower, PeerLink& link);
   // True if something was sent.
   bool ship_recent(replication::Replica& replica, storage::NodeId follower, PeerLink& link,
                    const replication::Shipment& shipment);
   bool ship_from_disk(replication::Replica& replica, storage::NodeId follower, PeerLink& link,
                       const replication::Shipment& shipment);
-  void read_on(const std::shared_ptr<Catchup>& catchup, storage::Lsn first);
 
   Host& host_;
   RecordLog& log_;
   const std::function<PeerLink*(storage::NodeId)> link_;
   const std::function<void()> read_;
-  // Shared with the job on the background thread.
-  std::map<storage::NodeId, std::shared_ptr<Catchup>> catchups_;
+  // For the followers that are fed from the segments.
+  std::map<storage::NodeId, std::shared_ptr<SegmentReader>> catchups_;
 };
 
 }  // namespace kvorum::server

@@ -3,19 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/log/log_reader.h"
+#include "server/engine/log/segment_reader.h"
 
 namespace kvorum::server {
 
 using storage::Lsn;
-
-struct LogScan::DiskJob {
-  std::unique_ptr<storage::LogReader> reader;
-  storage::LogReader::Slice slice;
-  absl::Status status;
-  bool busy = false;
-  bool has_slice = false;
-};
 
 LogScan::Stop LogScan::read(Lsn last, absl::FunctionRef<bool(const storage::RecordView&)> visit) {
   // What was read ahead may not have been committed, and may be gone from the log by now.
@@ -34,7 +26,7 @@ LogScan::Stop LogScan::read(Lsn last, absl::FunctionRef<bool(const storage::Reco
       slice_read_ += record.bytes.size();
       take(record);
     } else if (position_ >= recent.base().lsn && position_ < recent.last().lsn) {
-      if (job_ != nullptr) forget_disk();
+      if (reader_ != nullptr) forget_disk();
       recent.for_each(position_, std::min(last, recent.last().lsn), std::ref(take));
     } else if (!take_slice()) {
       return status_.ok() ? Stop::kWaits : Stop::kFailed;
@@ -45,25 +37,24 @@ LogScan::Stop LogScan::read(Lsn last, absl::FunctionRef<bool(const storage::Reco
 }
 
 void LogScan::forget_disk() {
-  job_ = nullptr;
+  reader_ = nullptr;
   std::string().swap(slice_);
   slice_read_ = 0;
 }
 
 bool LogScan::take_slice() {
-  if (job_ != nullptr && job_->busy) return false;
-  if (job_ != nullptr && !job_->status.ok()) {
-    status_ = std::exchange(job_->status, absl::OkStatus());
-    return false;
-  }
-  if (job_ == nullptr || !job_->has_slice) {
+  if (reader_ == nullptr) reader_ = std::make_shared<SegmentReader>();
+  if (reader_->busy()) return false;
+  status_ = reader_->status();
+  if (!status_.ok()) return false;
+  storage::LogReader::Slice* const slice = reader_->take_slice();
+  if (slice == nullptr) {
     if (position_ < log_.wal().written().lsn) read_from_disk(position_.next());
     return false;
   }
-  slice_.swap(job_->slice.bytes);
+  slice_.swap(slice->bytes);
   slice_read_ = 0;
-  job_->has_slice = false;
-  const Lsn end = job_->slice.last.lsn;
+  const Lsn end = slice->last.lsn;
   if (end < std::min(log_.recent().base().lsn, log_.wal().written().lsn))
     read_from_disk(end.next());
   return true;
@@ -71,23 +62,7 @@ bool LogScan::take_slice() {
 
 void LogScan::read_from_disk(Lsn first) {
   constexpr size_t kSliceBytes = size_t{1} << 20;
-  storage::LogPlan plan = log_.wal().plan(first);
-  if (job_ == nullptr) {
-    job_ = std::make_shared<DiskJob>();
-    job_->reader =
-        std::make_unique<storage::LogReader>(host_.file_system(), std::move(plan), first);
-  } else {
-    job_->reader->extend(std::move(plan));
-  }
-  job_->busy = true;
-  host_.run(
-      Lane::kBackground,
-      [job = job_] {
-        const absl::StatusOr<bool> read = job->reader->read_some(kSliceBytes, job->slice);
-        job->status = read.status();
-        job->has_slice = read.ok() && *read;
-      },
-      [job = job_] { job->busy = false; });
+  reader_->begin(host_, log_.wal(), first, kSliceBytes, [] {});
 }
 
 }  // namespace kvorum::server

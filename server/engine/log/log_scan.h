@@ -14,6 +14,8 @@
 
 namespace kvorum::server {
 
+class SegmentReader;
+
 class LogScan {
  public:
   enum class Stop : uint8_t {
@@ -37,8 +39,6 @@ class LogScan {
   [[nodiscard]] const absl::Status& status() const { return status_; }
 
  private:
-  struct DiskJob;
-
   // False: there is none yet.
   bool take_slice();
   void read_from_disk(storage::Lsn first);
@@ -50,7 +50,7 @@ class LogScan {
   absl::Status status_;
   std::string slice_;
   size_t slice_read_ = 0;  // bytes; the record there is the next one
-  std::shared_ptr<DiskJob> job_;
+  std::shared_ptr<SegmentReader> reader_;
   uint64_t dropped_records_ = 0;  // by the log, at the last read()
 };
 

@@ -1,0 +1,55 @@
+// Reads records that are no longer in memory from the log's files, one slice at a time, on the
+// background thread. Belongs to the loop, and may be destroyed while a read is under way.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "server/engine/host/host.h"
+#include "storage/log/log_reader.h"
+#include "storage/log/wal.h"
+
+namespace kvorum::server {
+
+class SegmentReader {
+ public:
+  // Reads about `bytes` from the record `first` on, then calls `done`. REQUIRES: !busy().
+  void begin(Host& host, storage::Wal& wal, storage::Lsn first, size_t bytes,
+             std::function<void()> done) {
+    if (job_->reader != nullptr && job_->reader->next() == first) {
+      job_->reader->extend(wal.plan(first));
+    } else {
+      job_->reader =
+          std::make_unique<storage::LogReader>(host.file_system(), wal.plan(first), first);
+    }
+    job_->busy = true;
+    host.run(
+        Lane::kBackground,
+        [job = job_, bytes] { job->found = job->reader->read_some(bytes, job->slice); },
+        [job = job_, done = std::move(done)] {
+          job->busy = false;
+          done();
+        });
+  }
+  [[nodiscard]] bool busy() const { return job_->busy; }
+
+  // --- The result of the last read. REQUIRES: !busy().
+  [[nodiscard]] const absl::Status& status() const { return job_->found.status(); }
+  // Null: nothing was read, or it has been taken already. Valid until begin().
+  storage::LogReader::Slice* take_slice() {
+    return job_->found.ok() && std::exchange(*job_->found, false) ? &job_->slice : nullptr;
+  }
+
+ private:
+  struct Job {
+    std::unique_ptr<storage::LogReader> reader;
+    storage::LogReader::Slice slice;
+    absl::StatusOr<bool> found = false;
+    bool busy = false;  // the other fields belong to the background thread meanwhile
+  };
+
+  const std::shared_ptr<Job> job_ = std::make_shared<Job>();
+};
+
+}  // namespace kvorum::server
