@@ -186,10 +186,79 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   const std::string error =
       use_table_names(node_.commands(), node_.options().values(), session, arguments, copy);
   if (error.empty()) return execute_now(session, arguments);
-  if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
   session.activity.last_interaction_us = node_.clock().monotonic_us();
-  refuse(session, nullptr, error);
+  return refuse_when_there_is_room(session, nullptr, error);
+}
+
+// --- The stages. Each check in them begins with a test that is cheap for a usual command.
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::authorise(Session& session,
+                                                                    const Command& command,
+                                                                    resp::Arguments arguments) {
+  if (may_meet_uncommitted_settings(node_, session, command)) [[unlikely]] {
+    const Placement placement = place_by_committed_settings(node_, session, command);
+    if (const auto waits = follow(placement, session, command)) return waits;
+  }
+  if (plainly_allowed(session, command, arguments)) return std::nullopt;
+  return deny_without_right(session, command, arguments);
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::classify(Session& session,
+                                                                   const Command*& command,
+                                                                   resp::Arguments arguments) {
+  if (!(command->flags & kRowMayDiffer)) return std::nullopt;
+  if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().delays_scripts())
+    return come_again(session);
+  command = &choose_row(node_, session, *command, arguments);
+  return std::nullopt;
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::admit(Session& session,
+                                                                const Command& command,
+                                                                resp::Arguments arguments,
+                                                                std::string& error) {
+  if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, command)) {
+    return come_again(session);
+  }
+  find_refusal(node_, session, command, arguments, error);
+  if (!error.empty()) {
+    // The forwarded commands before it may remove the reason.
+    if (session.forwarding.commands != 0) return come_again(session);
+    return refuse_when_there_is_room(session, &command, error);
+  }
+  if (is_held(node_, session, command, arguments)) return come_again(session);
+  return std::nullopt;
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::route(Session& session,
+                                                                const Command& command,
+                                                                resp::Arguments arguments) {
+  if ((command.flags & kMayNeedNewestUsers) &&
+      needs_newest_users(node_, session, command, arguments)) {
+    if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
+      return waits;
+  }
+  if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
+    if (const auto elsewhere = send_elsewhere(session, command, arguments)) return elsewhere;
+  }
+  if (!session.multi.open || runs_inside_multi(command)) return std::nullopt;
+  queue_in_transaction(session, command, arguments);
   return Execution::kDone;
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::await_current_data(
+    Session& session, const Command& command, resp::Arguments arguments) {
+  if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
+    if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
+  }
+  if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
+    if (const auto waits = place_in_region(session, command, arguments)) return waits;
+  }
+  if ((command.flags & ExpiryPiles::kMayMeetPile) &&
+      meets_pile(node_, session, {command, arguments})) {
+    return come_again(session);
+  }
+  return std::nullopt;
 }
 
 Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
@@ -197,57 +266,12 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   session.activity.last_interaction_us = node_.clock().monotonic_us();
   std::string error;
   const Command* command = node_.commands().resolve(session, arguments, error);
-  if (error.empty()) {
-    if (may_meet_uncommitted_settings(node_, session, *command)) [[unlikely]] {
-      const Placement placement = place_by_committed_settings(node_, session, *command);
-      if (const auto waits = follow(placement, session, *command)) return *waits;
-    }
-    if (!plainly_allowed(session, *command, arguments)) {
-      if (const auto denied = deny_without_right(session, *command, arguments)) return *denied;
-    }
-    if (command->flags & kRowMayDiffer) {
-      if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().delays_scripts())
-        return come_again(session);
-      command = &choose_row(node_, session, *command, arguments);
-    }
-    if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, *command)) {
-      return come_again(session);
-    }
-    find_refusal(node_, session, *command, arguments, error);
-    // The forwarded commands before it may remove the reason.
-    if (!error.empty() && session.forwarding.commands != 0) return come_again(session);
-  }
-  if (!error.empty()) {
-    if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
-    // A client library keeps a connection that answers, even if all answers are errors.
-    if (error == kNoMember) session.close_when_sent();
-    refuse(session, command, error);
-    return Execution::kDone;
-  }
-  if (is_held(node_, session, *command, arguments)) return come_again(session);
-  if ((command->flags & kMayNeedNewestUsers) &&
-      needs_newest_users(node_, session, *command, arguments)) {
-    if (const auto waits = follow(place_by_newest_users(node_, session), session, *command))
-      return *waits;
-  }
-  if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
-    const auto elsewhere = send_elsewhere(session, *command, arguments);
-    if (elsewhere.has_value()) return *elsewhere;
-  }
-  if (session.multi.open && !runs_inside_multi(*command)) {
-    queue_in_transaction(session, *command, arguments);
-    return Execution::kDone;
-  }
-  if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
-    if (const auto waits = wait_until_users_are_trusted(session, *command)) return *waits;
-  }
-  if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
-    if (const auto waits = place_in_region(session, *command, arguments)) return *waits;
-  }
-  if ((command->flags & ExpiryPiles::kMayMeetPile) &&
-      meets_pile(node_, session, {*command, arguments})) {
-    return come_again(session);
-  }
+  if (!error.empty()) return refuse_when_there_is_room(session, command, error);
+  if (const Verdict ends = authorise(session, *command, arguments)) return *ends;
+  if (const Verdict ends = classify(session, command, arguments)) return *ends;
+  if (const Verdict ends = admit(session, *command, arguments, error)) return *ends;
+  if (const Verdict ends = route(session, *command, arguments)) return *ends;
+  if (const Verdict ends = await_current_data(session, *command, arguments)) return *ends;
   run(session, *command, arguments);
   return Execution::kDone;
 }
@@ -439,8 +463,8 @@ Execution Dispatch::come_again(Session& session) {
   return Execution::kComeAgain;
 }
 
-std::optional<Execution> Dispatch::send_elsewhere(Session& session, const Command& command,
-                                                  resp::Arguments arguments) {
+Dispatch::Verdict Dispatch::send_elsewhere(Session& session, const Command& command,
+                                           resp::Arguments arguments) {
   if (!node_.cluster_status().started) return std::nullopt;
   // The leader does not see the commands of a transaction that stay at this node.
   if ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin)) {
@@ -449,8 +473,8 @@ std::optional<Execution> Dispatch::send_elsewhere(Session& session, const Comman
   return follow(node_.cluster_interface().place(session, command, arguments), session, command);
 }
 
-std::optional<Execution> Dispatch::follow(const Placement& placement, Session& session,
-                                          const Command& command) {
+Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
+                                   const Command& command) {
   switch (placement.kind) {
     case Placement::Kind::kHere:
       return std::nullopt;
@@ -468,17 +492,17 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
   return Execution::kDone;
 }
 
-[[gnu::noinline]] std::optional<Execution> Dispatch::place_in_region(Session& session,
-                                                                     const Command& command,
-                                                                     resp::Arguments arguments) {
+[[gnu::noinline]] Dispatch::Verdict Dispatch::place_in_region(Session& session,
+                                                              const Command& command,
+                                                              resp::Arguments arguments) {
   return follow(node_.regions().place(session, command, arguments), session, command);
 }
 
 // A right that was granted through another node holds here at once: before a follower says no, it
 // catches up.
-[[gnu::noinline]] std::optional<Execution> Dispatch::deny_without_right(Session& session,
-                                                                        const Command& command,
-                                                                        resp::Arguments arguments) {
+[[gnu::noinline]] Dispatch::Verdict Dispatch::deny_without_right(Session& session,
+                                                                 const Command& command,
+                                                                 resp::Arguments arguments) {
   const Denial denial = find_denial(node_, session, command, arguments);
   if (!denial) return std::nullopt;
   // The forwarded commands before it may grant the right.
@@ -497,8 +521,8 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
   return Execution::kDone;
 }
 
-[[gnu::noinline]] std::optional<Execution> Dispatch::wait_until_users_are_trusted(
-    Session& session, const Command& command) {
+[[gnu::noinline]] Dispatch::Verdict Dispatch::wait_until_users_are_trusted(Session& session,
+                                                                           const Command& command) {
   // The only voter leads a moment after its start, and has all its users then: that is waited for.
   const bool may_run = runs_with_stale_users(session, command);
   if (may_run && (!node_.cluster_status().only_voter || (command.flags & command_flag::kFromPeers)))
@@ -512,6 +536,15 @@ std::optional<Execution> Dispatch::follow(const Placement& placement, Session& s
     return std::nullopt;
   }
   return follow(placement, session, command);
+}
+
+Execution Dispatch::refuse_when_there_is_room(Session& session, const Command* command,
+                                              std::string_view error) {
+  if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
+  // A client library keeps a connection that answers, even if all answers are errors.
+  if (error == kNoMember) session.close_when_sent();
+  refuse(session, command, error);
+  return Execution::kDone;
 }
 
 void Dispatch::refuse(Session& session, const Command* command, std::string_view error) {

@@ -56,23 +56,47 @@ class Dispatch {
   void queue_in_transaction(Session& session, const Command& command, resp::Arguments arguments);
 
  private:
+  // How a stage has ended the command; nullopt: it goes on to the next stage. Unlike std::optional
+  // it is one byte, which spares each command some 20 instructions.
+  class Verdict {
+   public:
+    Verdict(std::nullopt_t) {}
+    Verdict(Execution end) : end_(end) {}
+    explicit operator bool() const { return end_ != kNone; }
+    Execution operator*() const { return end_; }
+
+   private:
+    static constexpr Execution kNone{0xff};
+    Execution end_ = kNone;
+  };
+
+  // --- The stages before run(), in their order.
+  // The session's user may run it.
+  Verdict authorise(Session& session, const Command& command, resp::Arguments arguments);
+  // Picks the row whose flags describe this call: a script, for example, may or may not write.
+  Verdict classify(Session& session, const Command*& command, resp::Arguments arguments);
+  // The node's state allows it: memory, refusals.h and holds.h. `error` is an empty buffer.
+  Verdict admit(Session& session, const Command& command, resp::Arguments arguments,
+                std::string& error);
+  // It is neither sent to the leader nor queued in a transaction.
+  Verdict route(Session& session, const Command& command, resp::Arguments arguments);
+  // Users, other regions' writes and expiry are as current here as the command needs.
+  Verdict await_current_data(Session& session, const Command& command, resp::Arguments arguments);
+
   Execution execute_renamed(Session& session, resp::Arguments arguments);
   Execution execute_now(Session& session, resp::Arguments arguments);
+  Execution refuse_when_there_is_room(Session& session, const Command* command,
+                                      std::string_view error);
   Execution come_again(Session& session);
   // On a node that is not the leader, or for a session that waits for answers of the leader:
   // forwards, postpones or refuses the command. nullopt: it runs here.
-  std::optional<Execution> send_elsewhere(Session& session, const Command& command,
-                                          resp::Arguments arguments);
-  // nullopt: it may go on.
-  std::optional<Execution> follow(const Placement& placement, Session& session,
-                                  const Command& command);
+  Verdict send_elsewhere(Session& session, const Command& command, resp::Arguments arguments);
+  Verdict follow(const Placement& placement, Session& session, const Command& command);
   // The options or the session ask for regions, so keys may be refused while this cluster is none.
   bool expects_regions(const Session& session) const;
-  std::optional<Execution> place_in_region(Session& session, const Command& command,
-                                           resp::Arguments arguments);
-  std::optional<Execution> deny_without_right(Session& session, const Command& command,
-                                              resp::Arguments arguments);
-  std::optional<Execution> wait_until_users_are_trusted(Session& session, const Command& command);
+  Verdict place_in_region(Session& session, const Command& command, resp::Arguments arguments);
+  Verdict deny_without_right(Session& session, const Command& command, resp::Arguments arguments);
+  Verdict wait_until_users_are_trusted(Session& session, const Command& command);
   void run(Session& session, const Command& command, resp::Arguments arguments);
   KeyWaiters::Again run_again(Session& session);
   void take_back_call(Session& session, const Command& command);
