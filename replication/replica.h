@@ -427,6 +427,7 @@ class Replica {
   void send_empty_append(storage::NodeId follower, Progress& progress, int64_t sent_us);
   void ask_what_has_arrived();
   void advance_commit();
+  bool may_step_down_after_removal() const;
   void step_down_after_removal();
 
   // --- replica_lease.cc: check-quorum, lease, handing over.

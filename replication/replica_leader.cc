@@ -73,7 +73,7 @@ void Replica::tick_leader() {
   }
   // 6.2: without a majority it steps down. A new leader has an election timeout to hear from them.
   if (!quorum_heard()) return step_down();
-  if (!is_voter() && membership_committed() && !transfer_held_) return step_down_after_removal();
+  if (may_step_down_after_removal()) return step_down_after_removal();
   if (transferring() && now_us_ >= transfer_until_us_) {
     transfer_failed_ = std::exchange(transfer_to_, NodeId{0});
   }
@@ -368,7 +368,12 @@ void Replica::advance_commit() {
   commit_to(counted.lsn);
   want_commit_news();
   review_doubt();
-  if (!is_voter() && membership_committed() && !transfer_held_) step_down_after_removal();
+}
+
+// The driver must have had the last commit while this node still led: it answers the reads and
+// writes that wait for that commit, and would otherwise undo their records first.
+bool Replica::may_step_down_after_removal() const {
+  return leading() && handed_out_commit_ == log_.last() && !transfer_held_ && !is_voter();
 }
 
 // 4.2.2: its own removal is committed, so this leader steps down. It tells the voter that has most

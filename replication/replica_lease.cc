@@ -116,9 +116,9 @@ bool Replica::transfer(NodeId to) {
 }
 
 void Replica::hold_transfer(bool held) {
-  if (!std::exchange(transfer_held_, held) || held) return;
-  if (leading() && !is_voter() && membership_committed()) return step_down_after_removal();
-  continue_transfer();
+  const bool was_held = std::exchange(transfer_held_, held);
+  if (may_step_down_after_removal()) return step_down_after_removal();
+  if (was_held) continue_transfer();
 }
 
 void Replica::continue_transfer() {

@@ -112,11 +112,8 @@ void ReplicaDriver::propose_sealed() {
     proposed_ = log_.last();
     replica_->propose(proposed_);
   }
-  // A leader that removes itself must not step down in the same step as it commits: the reads that
-  // wait for that commit would fail.
-  const bool owes_reads = cluster_.being_removed() && log_.commit() != log_.last();
   // The next leader's messages would overtake those that are still on their way from here.
-  replica_->hold_transfer(owes_reads || message_sender_.confirmed() != UINT64_MAX);
+  replica_->hold_transfer(message_sender_.confirmed() != UINT64_MAX);
 }
 
 void ReplicaDriver::receive(const Session& from, Message& message) {

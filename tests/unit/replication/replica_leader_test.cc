@@ -431,7 +431,13 @@ TEST(ReplicaLeaderTest, ARemovedLeaderStepsDownWhenThatIsCommitted) {
   leader.persist();
   leader.step(2, LoneReplica::ack(1, at(1, 2)));
   EXPECT_TRUE(leader->leading()) << "it does not count itself";
+  leader.sent();
   leader.step(3, LoneReplica::ack(1, at(1, 2)));
+  leader.pass(0);
+  const Ready ready = leader->ready();
+  EXPECT_EQ(ready.commit, at(1, 2));
+  EXPECT_FALSE(ready.role_changed) << "the driver has to answer for that commit first";
+  leader.pass(0);
   EXPECT_FALSE(leader->leading());
 }
 
@@ -447,10 +453,14 @@ TEST(ReplicaLeaderTest, ARemovedLeaderHandsOverToTheMostUpToDateVoter) {
   leader.step(2, LoneReplica::ack(1, at(1, 2)));
   EXPECT_TRUE(leader.sent(MessageKind::kTimeoutNow).empty()) << "not committed";
   leader.step(4, LoneReplica::ack(1, at(1, 3)));
+  EXPECT_TRUE(leader.sent(MessageKind::kTimeoutNow).empty()) << "the last record is not committed";
+  leader.step(3, LoneReplica::ack(1, at(1, 3)));
+  leader.sent();
+  leader.pass(0);
   EXPECT_FALSE(leader->leading());
   const std::vector<Message> told = leader.sent(MessageKind::kTimeoutNow);
   ASSERT_EQ(told.size(), 1u);
-  EXPECT_EQ(told[0].to, NodeId{4});
+  EXPECT_EQ(told[0].to, NodeId{3}) << "node 2 lacks a record";
 }
 
 TEST(ReplicaLeaderDeathTest, AMembershipChangesOneVoterAtATimeInASettledTerm) {
