@@ -148,9 +148,9 @@ void Connection::move_to_thread() {
   if (socket < 0) return watch_for_hang_up();
   ConnectionFacts& facts = session_->connection;
   facts.file_descriptor = socket;
-  transport_ = thread_transport_ = new ThreadTransport(
-      server_.io_threads(), facts.unix_socket ? SocketKind::kUnix : SocketKind::kTcp, tls_,
-      {facts.address, facts.local_address, facts.loopback}, *this);
+  transport_ = new ThreadTransport(server_.io_threads(),
+                                   facts.unix_socket ? SocketKind::kUnix : SocketKind::kTcp, tls_,
+                                   {facts.address, facts.local_address, facts.loopback}, *this);
   if (!transport_->accept(socket).ok()) return close();
   if (std::exchange(reading_, false)) start_reading();
   watch_for_hang_up();
@@ -213,8 +213,8 @@ void Connection::received(Transfer transfer) {
 
 void Connection::take_input(size_t bytes) {
   server_.count_input(*session_, bytes);
-  if (thread_transport_ != nullptr) {
-    parser_.commit(bytes, thread_transport_->found_commands());
+  if (const resp::FoundCommands* found = transport_->found_commands()) {
+    parser_.commit(bytes, *found);
   } else {
     parser_.commit(bytes);
   }
@@ -427,7 +427,7 @@ void Connection::finish_queued(size_t clients_in_turn) {
   answer_and_go_on();
   if (closing_) return;
   if (!session_->open() && parser_.buffered_bytes() > kReadAheadBytes) stop_reading();
-  if (thread_transport_ == nullptr && server_.thread_choice().wants_to_move(clients_in_turn)) {
+  if (transport_->releasable() && server_.thread_choice().wants_to_move(clients_in_turn)) {
     move_to_thread();
   }
 }
@@ -554,8 +554,7 @@ void Connection::flush() {
   }
   if (gone_) output.sent(output.sendable().size());
   if (!session_->closing() || writing_bytes_ > 0 || (!gone_ && output.size() > 0)) return;
-  if (thread_transport_ != nullptr && !gone_ && !thread_transport_->all_sent())
-    return thread_transport_->wait_for_room();
+  if (!gone_ && !transport_->all_sent()) return transport_->wait_for_room();
   close();
 }
 

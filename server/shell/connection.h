@@ -19,7 +19,6 @@
 namespace kvorum::server {
 
 class Server;
-class ThreadTransport;
 
 // What a connection is to the server.
 enum class Standing : uint8_t {
@@ -120,8 +119,6 @@ class Connection final : private TransportEvents {
   // Null: a plain connection. Once an I/O thread uses it, call only claims_to_be_node().
   const std::shared_ptr<TlsStream> tls_;
   Transport* transport_;
-  // The same as transport_ once an I/O thread serves the connection; null before.
-  ThreadTransport* thread_transport_ = nullptr;
   resp::Parser parser_;
   std::unique_ptr<HeldInput> held_input_;  // while there is some, the loop does not read
   Session* session_ = nullptr;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "resp/commands_ahead.h"
 #include "server/shell/net/address.h"
 
 namespace kvorum::server {
@@ -92,6 +93,8 @@ class Transport {
   // event follows. -1: not now, as bytes are under way or no file can be opened; nothing has
   // changed. REQUIRES: opened by accept(); not called from inside an event.
   virtual int release() = 0;
+  // False: release() never succeeds.
+  virtual bool releasable() const { return true; }
 
   // --- Reading.
 
@@ -100,6 +103,8 @@ class Transport {
   virtual void stop_reading() = 0;
   // Reads without a turn of the loop. The loop will see the end of the input again.
   virtual Transfer read_now(std::span<char> room) = 0;
+  // Inside TransportEvents::received(): commands that were parsed on the way; null: none.
+  virtual const resp::FoundCommands* found_commands() const { return nullptr; }
   // Closing a socket with unread input resets the connection, which may cost the other side what it
   // has not read yet. Call this just before.
   virtual void discard_input();
@@ -119,8 +124,10 @@ class Transport {
   // way.
   virtual bool write_later(std::string_view bytes) = 0;
   // has_room() follows once. The caller keeps its bytes and may go on with write_now() at any time,
-  // without a turn of the loop. REQUIRES: opened by connect(), or a ThreadTransport.
+  // without a turn of the loop. REQUIRES: opened by connect(), or !all_sent().
   virtual void wait_for_room() = 0;
+  // close() would drop nothing of what write_now() has taken.
+  virtual bool all_sent() const { return true; }
   // Bytes that were written, and would be lost if the connection were reset now.
   virtual size_t unconfirmed_bytes() const = 0;
 

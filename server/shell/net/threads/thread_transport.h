@@ -53,10 +53,9 @@ class ThreadTransport final : public Transport {
   void probe_when_idle(int seconds) override;
   void end_when_machine_is_silent() override { order(Order::Kind::kEndIfSilent); }
 
-  // Inside TransportEvents::received(): the commands that the thread has found in those bytes.
-  const resp::FoundCommands& found_commands() const { return found_; }
-  // close() would drop nothing of what was written.
-  bool all_sent() const { return write_failed_ || served_->sent_bytes() == handed_bytes_; }
+  bool releasable() const override { return false; }
+  const resp::FoundCommands* found_commands() const override { return &found_; }
+  bool all_sent() const override { return write_failed_ || served_->sent_bytes() == handed_bytes_; }
 
   // --- For IoThreads.
   // `at_once`: events may be called. Otherwise they follow in a later turn of the loop.
