@@ -148,6 +148,11 @@ std::string apply_to_host(Node& node, const OptionValues& changes) {
   return error;
 }
 
+void put_in_force(Node& node, const OptionValues& values) {
+  set_options(node.options(), values);
+  node.options_changed();
+}
+
 }  // namespace
 
 const Command& SharedOptions::row_for(const Session& session, resp::Arguments arguments) {
@@ -237,8 +242,7 @@ void SharedOptions::change(const OptionValues& changes) {
 
 std::string SharedOptions::set_own(const OptionValues& changes) {
   if (std::string error = apply_to_host(node_, changes); !error.empty()) return error;
-  set_options(node_.options(), changes);
-  node_.options_changed();
+  put_in_force(node_, changes);
   return {};
 }
 
@@ -260,8 +264,7 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     const std::vector<std::string_view> words(command.begin(), command.end());
     const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth);
     if (!is_logged(changes, words) || !refusal_of(words).empty()) continue;
-    set_options(node_.options(), changes.own);
-    node_.options_changed();
+    put_in_force(node_, changes.own);
     warn_without_meaning(node_.host(), changes);
   }
   awaited_ = std::max(awaited_, record.lsn);
@@ -291,8 +294,7 @@ void SharedOptions::refresh() {
     overridden_[name] = own == before.end() ? node_.options().get(*option) : own->second;
     wanted[name] = value;
   }
-  set_options(node_.options(), wanted);
-  node_.options_changed();
+  put_in_force(node_, wanted);
 }
 
 void SharedOptions::log_override(const Option& option, std::string_view value) const {

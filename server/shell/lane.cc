@@ -1,11 +1,7 @@
 #include "server/shell/lane.h"
 
 #include <pthread.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <cstdint>
 #include <utility>
 
 #include "base/check.h"
@@ -13,15 +9,7 @@
 namespace kvorum::server {
 
 LaneThread::LaneThread(uv_loop_t* loop, const char* name) {
-  finished_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  CHECK(finished_fd_ >= 0) << "no eventfd for a background thread";
-  CHECK_EQ(uv_poll_init(loop, &finished_event_, finished_fd_), 0);
-  finished_event_.data = this;
-  CHECK_EQ(uv_poll_start(&finished_event_, UV_READABLE,
-                         [](uv_poll_t* event, int, int) {
-                           static_cast<LaneThread*>(event->data)->deliver();
-                         }),
-           0);
+  CHECK(bell_.open(loop, [this] { deliver(); }).ok()) << "no eventfd for a background thread";
   thread_ = std::thread([this] { serve(); });
   pthread_setname_np(thread_.native_handle(), name);
 }
@@ -35,8 +23,7 @@ void LaneThread::close() {
   }
   arrived_.notify_one();
   thread_.join();
-  uv_close(reinterpret_cast<uv_handle_t*>(&finished_event_), nullptr);
-  ::close(std::exchange(finished_fd_, -1));
+  bell_.close();
 }
 
 void LaneThread::run(std::function<void()> work, std::function<void()> done) {
@@ -63,20 +50,12 @@ void LaneThread::serve() {
     if (!first) continue;  // the loop was notified, and has not looked yet
     // Notifies without the lock, as the loop needs it as soon as it wakes.
     lock.unlock();
-    tell_loop();
+    bell_.ring();
     lock.lock();
   }
 }
 
-void LaneThread::tell_loop() const {
-  const uint64_t one = 1;
-  CHECK_EQ(write(finished_fd_, &one, sizeof one), ssize_t{sizeof one});
-}
-
 void LaneThread::deliver() {
-  // Resets the eventfd before looking at the list: a job that finishes later sets it again.
-  uint64_t told = 0;
-  if (read(finished_fd_, &told, sizeof told) < 0) CHECK_EQ(errno, EAGAIN);
   std::vector<std::function<void()>> finished;
   {
     const std::lock_guard lock(mutex_);

@@ -11,6 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "server/shell/net/threads/doorbell.h"
+
 namespace kvorum::server {
 
 class LaneThread {
@@ -34,13 +36,9 @@ class LaneThread {
     std::function<void()> work, done;
   };
   void serve();
-  void tell_loop() const;
   void deliver();
 
-  // An eventfd instead of a uv_async_t: with that, the loop spins until the thread that woke it has
-  // left its call. If the loop has just taken that thread's core, this takes long.
-  int finished_fd_ = -1;
-  uv_poll_t finished_event_;
+  Doorbell bell_;
   std::mutex mutex_;
   std::condition_variable arrived_;
   std::deque<Job> waiting_;                      // guarded by mutex_

@@ -24,11 +24,7 @@ int64_t read_clock_ns(clockid_t clock) {
   return int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
 }
 
-int64_t read_clock_us(clockid_t clock) {
-  timespec now;
-  clock_gettime(clock, &now);
-  return int64_t{now.tv_sec} * 1'000'000 + now.tv_nsec / 1000;
-}
+int64_t read_clock_us(clockid_t clock) { return read_clock_ns(clock) / 1000; }
 
 }  // namespace
 

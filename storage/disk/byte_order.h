@@ -45,7 +45,7 @@ inline char* store_varint(char* to, uint64_t value) {
 
 // Takes a varint from the front of `bytes`. False, taking nothing, if it is truncated, above 64
 // bits or longer than it need be: one value has one encoding.
-[[nodiscard]] inline bool take_varint(std::string_view& bytes, uint64_t& value) {
+[[nodiscard]] inline bool take_long_varint(std::string_view& bytes, uint64_t& value) {
   uint64_t result = 0;
   for (size_t i = 0; i < bytes.size() && i < kMaxVarintBytes; ++i) {
     const auto byte = static_cast<uint8_t>(bytes[i]);
@@ -59,6 +59,23 @@ inline char* store_varint(char* to, uint64_t value) {
     }
   }
   return false;
+}
+
+// The same, and fast for a single byte, which nearly all numbers take.
+[[nodiscard, gnu::always_inline]] inline bool take_varint(std::string_view& bytes,
+                                                          uint64_t& number) {
+  if (bytes.empty() || static_cast<uint8_t>(bytes.front()) >= 0x80) [[unlikely]] {
+    // With copies, so that the caller's variables can stay in registers.
+    std::string_view rest = bytes;
+    uint64_t longer = 0;
+    const bool taken = take_long_varint(rest, longer);
+    bytes = rest;
+    if (taken) number = longer;
+    return taken;
+  }
+  number = static_cast<uint8_t>(bytes.front());
+  bytes.remove_prefix(1);
+  return true;
 }
 
 }  // namespace kvorum::storage

@@ -21,7 +21,8 @@ inline void append_sized(std::string_view text, std::string& out) {
 }
 
 // From the front of `bytes`. False: they are cut short.
-[[nodiscard]] inline bool take_sized(std::string_view& bytes, std::string_view& text) {
+[[nodiscard, gnu::always_inline]] inline bool take_sized(std::string_view& bytes,
+                                                         std::string_view& text) {
   uint64_t size = 0;
   if (!take_varint(bytes, size) || size > bytes.size()) return false;
   text = bytes.substr(0, size);

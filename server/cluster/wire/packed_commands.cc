@@ -12,6 +12,8 @@ namespace {
 using storage::append_sized;
 using storage::append_varint;
 using storage::store_varint;
+using storage::take_sized;
+using storage::take_varint;
 
 // A packed command's flags. Those with `Has` say which of the optional fields follow.
 enum CommandBit : uint64_t {
@@ -45,34 +47,10 @@ constexpr size_t kShortWordsBytes = 4096;
 
 uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
 
-// Nearly all numbers here take one byte, and each command has eight or more of them.
-[[gnu::always_inline]] inline bool take_number(std::string_view& bytes, uint64_t& number) {
-  if (bytes.empty() || static_cast<uint8_t>(bytes.front()) >= 0x80) [[unlikely]] {
-    // With copies, so that the caller's variables can stay in registers.
-    std::string_view rest = bytes;
-    uint64_t longer = 0;
-    const bool taken = storage::take_varint(rest, longer);
-    bytes = rest;
-    number = longer;
-    return taken;
-  }
-  number = static_cast<uint8_t>(bytes.front());
-  bytes.remove_prefix(1);
-  return true;
-}
-
-[[gnu::always_inline]] inline bool take_text(std::string_view& bytes, std::string_view& text) {
-  uint64_t size = 0;
-  if (!take_number(bytes, size) || size > bytes.size()) return false;
-  text = {bytes.data(), size};
-  bytes.remove_prefix(size);
-  return true;
-}
-
 // Inlined, so that a caller which looks at few of the fields does not pay for storing the others.
 [[gnu::always_inline]] inline bool take_fields(std::string_view& bytes, PackedCommand& command) {
   uint64_t bits = 0, database = 0, quorum = 0;
-  if (!take_number(bytes, bits) || !take_number(bytes, database) || !take_number(bytes, quorum)) {
+  if (!take_varint(bytes, bits) || !take_varint(bytes, database) || !take_varint(bytes, quorum)) {
     return false;
   }
   if (bits > kAllCommandBits || database > UINT8_MAX || quorum > UINT16_MAX) return false;
@@ -89,23 +67,23 @@ uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
   command.reports_keys = (bits & kReportsKeys) != 0;
   command.serial = command.waited_us = 0;
   command.description = command.script = command.attachment = {};
-  if (!(bits & kOptionalFields)) return take_text(bytes, command.words);
-  return (!(bits & kHasSerial) || take_number(bytes, command.serial)) &&
-         (!(bits & kHasWaited) || take_number(bytes, command.waited_us)) &&
-         (!(bits & kHasDescription) || take_text(bytes, command.description)) &&
-         (!(bits & kHasScript) || take_text(bytes, command.script)) &&
-         (!(bits & kHasAttachment) || take_text(bytes, command.attachment)) &&
-         take_text(bytes, command.words) && command.waited_us <= INT64_MAX / 2;
+  if (!(bits & kOptionalFields)) return take_sized(bytes, command.words);
+  return (!(bits & kHasSerial) || take_varint(bytes, command.serial)) &&
+         (!(bits & kHasWaited) || take_varint(bytes, command.waited_us)) &&
+         (!(bits & kHasDescription) || take_sized(bytes, command.description)) &&
+         (!(bits & kHasScript) || take_sized(bytes, command.script)) &&
+         (!(bits & kHasAttachment) || take_sized(bytes, command.attachment)) &&
+         take_sized(bytes, command.words) && command.waited_us <= INT64_MAX / 2;
 }
 
 // Takes one command from the front of `words`, and keeps only the argument after its name.
 bool skip_words(std::string_view& words, std::string_view& second, base::LongLoop& loop) {
   uint64_t count = 0;
-  if (!take_number(words, count) || count == 0) return false;
+  if (!take_varint(words, count) || count == 0) return false;
   second = {};
   std::string_view argument;
   for (uint64_t i = 0; i < count; ++i) {
-    if (!take_text(words, argument)) return false;
+    if (!take_sized(words, argument)) return false;
     if (i == 1) second = argument;
     loop.step();
   }
@@ -151,8 +129,8 @@ void append_login(const RemoteLogin& login, std::string& out) {
 bool take_login(std::string_view& bytes, RemoteLogin& login) {
   uint64_t verified = 0, evidence = 0;
   std::string_view user, password;
-  if (!take_text(bytes, user) || !take_number(bytes, login.user_id) ||
-      !take_number(bytes, verified) || verified > 1 || !take_number(bytes, evidence) ||
+  if (!take_sized(bytes, user) || !take_varint(bytes, login.user_id) ||
+      !take_varint(bytes, verified) || verified > 1 || !take_varint(bytes, evidence) ||
       evidence > static_cast<uint64_t>(Evidence::kRescue)) {
     return false;
   }
@@ -160,7 +138,7 @@ bool take_login(std::string_view& bytes, RemoteLogin& login) {
   login.verified = verified == 1;
   login.credential.evidence = static_cast<Evidence>(evidence);
   if (login.credential.evidence != Evidence::kPassword) return true;
-  if (!take_text(bytes, password) || password.size() != sizeof(PasswordHash)) return false;
+  if (!take_sized(bytes, password) || password.size() != sizeof(PasswordHash)) return false;
   std::ranges::copy(password, login.credential.password.begin());
   return true;
 }
@@ -195,11 +173,11 @@ std::string pack_description(const ClientDescription& description) {
 bool unpack_description(std::string_view bytes, ClientDescription& description) {
   uint64_t bits = 0, slow = 0, request = 0, reply = 0;
   std::string_view address, name;
-  if (!take_number(bytes, bits) || !take_number(bytes, description.publisher) ||
-      !take_number(bytes, slow) || !take_text(bytes, address) || !take_text(bytes, name)) {
+  if (!take_varint(bytes, bits) || !take_varint(bytes, description.publisher) ||
+      !take_varint(bytes, slow) || !take_sized(bytes, address) || !take_sized(bytes, name)) {
     return false;
   }
-  if ((bits & kHasSizes) && !(take_number(bytes, request) && take_number(bytes, reply)))
+  if ((bits & kHasSizes) && !(take_varint(bytes, request) && take_varint(bytes, reply)))
     return false;
   description.login = {};
   if ((bits & kHasLogin) && !take_login(bytes, description.login)) return false;
@@ -211,7 +189,7 @@ bool unpack_description(std::string_view bytes, ClientDescription& description) 
   description.name = name;
   description.command_names.clear();
   for (std::string_view said, command; !bytes.empty();) {
-    if (!take_text(bytes, said) || !take_text(bytes, command)) return false;
+    if (!take_sized(bytes, said) || !take_sized(bytes, command)) return false;
     description.command_names.emplace(said, command);
   }
   // The address goes into lines of MONITOR.
@@ -309,11 +287,11 @@ std::string pack_words(const Words& commands) {
 
 bool take_words(std::string_view& words, std::vector<std::string_view>& arguments) {
   uint64_t count = 0;
-  if (!take_number(words, count) || count == 0 || count > words.size()) return false;
+  if (!take_varint(words, count) || count == 0 || count > words.size()) return false;
   arguments.resize(count);
   base::LongLoop loop;
   for (std::string_view& argument : arguments) {
-    if (!take_text(words, argument)) return false;
+    if (!take_sized(words, argument)) return false;
     loop.step();
   }
   return true;

@@ -2,17 +2,14 @@
 // Mail and posts them at once, so it takes one lock and at most one system call for all of them.
 #pragma once
 
-#include <uv.h>
-
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <mutex>
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "resp/commands_ahead.h"
+#include "server/shell/net/threads/doorbell.h"
 
 namespace kvorum::server {
 
@@ -73,28 +70,6 @@ struct Mail {
   std::vector<Letter> letters;
   std::string bytes;  // of the letters, in their order
   std::vector<resp::Mark> marks;
-};
-
-// Wakes a loop from another thread. An eventfd, as uv_async_t makes the loop spin (lane.h).
-class Doorbell {
- public:
-  Doorbell() = default;
-  // REQUIRES: after a successful open(), close() was called and the loop has run since.
-  ~Doorbell();
-  Doorbell(const Doorbell&) = delete;
-  Doorbell& operator=(const Doorbell&) = delete;
-
-  // `rang` is called on the loop.
-  absl::Status open(uv_loop_t* loop, std::function<void()> rang);
-  // Any thread.
-  void ring() const;
-  // On the loop.
-  void close();
-
- private:
-  int descriptor_ = -1;
-  uv_poll_t readable_;
-  std::function<void()> rang_;
 };
 
 // Any threads post, one loop takes.

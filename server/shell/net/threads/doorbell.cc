@@ -1,4 +1,4 @@
-#include "server/shell/net/threads/mail.h"
+#include "server/shell/net/threads/doorbell.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>
