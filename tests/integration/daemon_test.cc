@@ -106,6 +106,19 @@ TEST_F(DaemonTest, TheLoopsTimeIncludesThatOfCommands) {
   EXPECT_TRUE(eventually([&] { return figure("eventloop_duration_sum") >= commands_us; }));
 }
 
+TEST_F(DaemonTest, TheTimeOfCommandsCountsThoseInsideAScriptOnce) {
+  ASSERT_NO_FATAL_FAILURE(launch());
+  server_.ask({"CONFIG", "RESETSTAT"});
+  server_.ask({"EVAL", "for i = 1, 1e4 do redis.call('GET', 'a') end", "0"});
+  const std::string info = server_.ask({"INFO", "stats", "commandstats"});
+  const auto number_after = [&](const std::string& text) {
+    return std::stoll(info.substr(info.find(text) + text.size()));
+  };
+  EXPECT_THAT(number_after("cmdstat_get:calls=10000,usec="), Gt(0));
+  EXPECT_EQ(number_after("eventloop_duration_cmd_sum:"),
+            number_after("cmdstat_eval:calls=1,usec=") + number_after("resetstat:calls=1,usec="));
+}
+
 TEST_F(DaemonTest, OnlyTerminationSignalsStopTheServer) {
   ASSERT_NO_FATAL_FAILURE(launch());
   const std::unique_ptr<Client> client = server_.connect();

@@ -35,12 +35,10 @@ std::vector<CommandFigures> sorted_commands(Node& node) {
 double kilobytes(const RateMeter& meter) { return meter.per_second() / 1024; }
 
 void write_loop_statistics(const Statistics& statistics, InfoLines& lines) {
-  uint64_t commands_us = 0;
-  for (const auto& [command, figures] : statistics.commands) commands_us += figures.microseconds;
   const double turns = statistics.turns_rate.per_second();
   lines.add("eventloop_cycles", statistics.loop_turns);
   lines.add("eventloop_duration_sum", statistics.loop_us);
-  lines.add("eventloop_duration_cmd_sum", commands_us);
+  lines.add("eventloop_duration_cmd_sum", statistics.commands_us);
   lines.add("instantaneous_eventloop_cycles_per_sec", static_cast<int64_t>(turns));
   lines.add("instantaneous_eventloop_duration_usec",
             turns == 0 ? 0 : static_cast<int64_t>(statistics.loop_us_rate.per_second() / turns));

@@ -89,7 +89,8 @@ struct Statistics {
   uint64_t output_limit_disconnections = 0, query_limit_disconnections = 0;
   uint64_t delayed_syncs = 0;  // writes of the log that have taken two seconds or more
   uint64_t loop_turns = 0;
-  uint64_t loop_us = 0;  // of these turns, without the wait for events
+  uint64_t loop_us = 0;      // of these turns, without the wait for events
+  uint64_t commands_us = 0;  // of that, in commands that ran here
   RateMeter commands_rate, turns_rate, loop_us_rate, input_rate, output_rate;
   std::optional<HotKeys> hot_keys;  // from HOTKEYS START to HOTKEYS RESET
   // Rows stay where they are.
