@@ -14,7 +14,7 @@ namespace kvorum::server {
 template <class Step>
 class AwaitedVectors {
  public:
-  // When very many wait, the newest one replaces the one before it.
+  // If the queue is full, the new step replaces the last one.
   void add(Step step, storage::VersionVector needed) {
     constexpr size_t kMostAwaited = 4096;
     if (awaited_.size() == kMostAwaited) awaited_.pop_back();
@@ -35,7 +35,7 @@ class AwaitedVectors {
   Step reached_{0};
 };
 
-// How far a region is by the two measures of docs/internals/region-protocol.md, Long merges.
+// A region's progress by two measures: what it has logged, and what its clients can see.
 template <class Step>
 struct LoggedAndShown {
   Step logged{0}, shown{0};

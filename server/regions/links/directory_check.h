@@ -1,6 +1,7 @@
-// Finds out whether a region of one node that runs on a copy of its data directory lacks records
-// that it had sent. Until that is known it takes no writes and exchanges no records: a region that
-// took its new records could never link again with one that has the lost ones. Belongs to the loop.
+// Checks whether a single-node region that was started on a copy of its data directory has lost
+// records that it had sent. Until the check passes, the region accepts no writes and exchanges no
+// records: a region that got its new records could never link again with one that has the lost
+// ones. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +22,8 @@ class DirectoryCheck {
 
   [[nodiscard]] bool pending() const { return !passed_; }
   void tick(const std::vector<Link*>& links);
-  // Makes a record if the log does not say yet whether the check is pending. The next start would
-  // not see that the directory is a copy. REQUIRES: no record is open, and one may be made.
+  // Logs whether the check is pending, if that has changed: after a restart the directory no longer
+  // looks like a copy. REQUIRES: no record is open, and one may be made.
   void save();
 
  private:
@@ -36,7 +37,7 @@ class DirectoryCheck {
   bool& passed_;
   bool pending_in_log_;
   const int64_t began_us_;            // TurnClock::patience_us()
-  int64_t unrelayed_us_ = began_us_;  // when some region was last linked with no neighbour
+  int64_t unrelayed_us_ = began_us_;  // when a region was last awaited even counting relays
 };
 
 }  // namespace kvorum::server

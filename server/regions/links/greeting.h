@@ -1,4 +1,4 @@
-// Whether a region links with the one that has greeted it. Pure.
+// Decides from the two hello messages whether this region accepts a link with another. Pure.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace kvorum::server {
 
-// nullopt: it does. The text of a refusal is read at both ends. `table_committed`: a removal that
-// the table names will stay.
+// Returns nullopt to accept. A refusal's text is shown in both regions. `table_committed`: the
+// removals in `table` can no longer be rolled back.
 [[nodiscard]] std::optional<link::Refusal> judge_greeting(const storage::RegionTable& table,
                                                           bool table_committed,
                                                           const link::Hello& ours,

@@ -1,5 +1,5 @@
-// Walks this region's keys slowly, and compares those that are at rest with another region's. They
-// can differ only through a bug or damage. Belongs to the loop.
+// Scans this region's keys slowly, and compares the hashes of those with no change in flight with
+// another region's. They can differ only through a bug or corruption. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class KeyCheck {
   std::optional<link::Check::Key> tick(KeyCheckCounts& counts);
 
  private:
-  // nullopt: it may be changing. 0: there is no such key.
+  // The key's hash; 0 if it is missing; nullopt if a change may be in flight.
   [[nodiscard]] std::optional<uint64_t> digest_at_rest(uint8_t database, std::string_view key,
                                                        storage::Hlc until) const;
   [[nodiscard]] bool shows(storage::VersionVector has) const;
@@ -41,7 +41,7 @@ class KeyCheck {
   const Ledger& ledger_;
   const Merger& merger_;
   RegionChannel& channel_;
-  std::optional<link::Check> question_, answer_;  // that have come
+  std::optional<link::Check> question_, answer_;  // received, and not yet handled
   bool asked_ = false;
   storage::Hlc asked_until_{0};  // no key that was asked about had a higher stamp
   storage::Lsn asked_at_{0};

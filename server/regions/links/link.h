@@ -1,5 +1,6 @@
-// A channel to another region that both sides have accepted: its records in both directions, and
-// what the two tell each other about them. Belongs to the loop.
+// An established connection to the leader of another region, the *peer*. Carries records in both
+// directions, and status messages that acknowledge them. A *round* is a numbered request for the
+// peer's status, made for a read quorum or to compare clocks. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -25,21 +26,22 @@ class Link {
   [[nodiscard]] const RecordSender& sender() const { return sender_; }
   [[nodiscard]] const RecordQueue& queue() const { return queue_; }
 
-  // Asks for their records, or anew if the regions differ whose own links need not be repeated.
+  // Asks the peer to send records, except those of the regions in `direct`, which arrive over their
+  // own links. A later call restarts the stream if `direct` has changed.
   void ask_for_records(std::vector<storage::RegionId> direct);
-  // The regions whose records it has awaited in vain for so long. `takes`: this region has been
-  // taking records.
+  // The regions whose records this link's queue has awaited for `longest_us` without progress.
+  // `takes`: this region is accepting records; if not, the timer restarts.
   [[nodiscard]] std::vector<storage::RegionId> overdue(bool takes, int64_t longest_us);
 
-  // If the status answers a question of this link: when that was sent, by the monotonic clock.
+  // If the status answers the round that is being timed, returns when that was sent (monotonic).
   std::optional<int64_t> received(const link::Status& status);
-  // Sends a status if there is news. `round`: this region's newest, for read quorums.
+  // Sends this region's status if it has changed, or after a second. `round`: our newest round.
   void send_status(uint64_t round, link::Clocks clocks);
   [[nodiscard]] bool awaits_first_answer() const { return newest_answer_ == 0; }
-  // What they have said that they have committed.
+  // The records that the peer has committed, according to its last status.
   [[nodiscard]] const storage::VersionVector& committed() const { return committed_; }
-  // Each answer to a round says what the other region had then. These are the newest rounds for
-  // which this region has logged all of that, and shows all of that to clients.
+  // The answer to a round lists the peer's committed records. Returns the newest round whose listed
+  // records are all logged here, and the newest whose records are all visible to clients.
   [[nodiscard]] LoggedAndShown<uint64_t> answered_rounds();
 
  private:
@@ -53,7 +55,7 @@ class Link {
   std::optional<std::vector<storage::RegionId>> direct_;
   storage::VersionVector committed_, awaited_progress_;
   link::Status sent_;
-  std::optional<std::pair<uint64_t, int64_t>> asked_;  // a round without an answer, and when
+  std::optional<std::pair<uint64_t, int64_t>> asked_;  // an unanswered round, and its send time
   int64_t sent_us_ = 0, progress_us_ = 0;              // TurnClock::patience_us()
   uint64_t their_round_ = 0, newest_answer_ = 0;
   AwaitedVectors<uint64_t> logged_here_, shown_here_;  // rounds

@@ -1,5 +1,6 @@
-// All channels of a region's leader: greets them, makes each a link or a join, passes their
-// messages on, and ends those that must not go on. Belongs to the loop.
+// Manages a leader's connections to other regions. After the handshake each becomes a Link, or
+// carries the *copy* (the initial data) to a joining region. Dispatches their messages, and closes
+// those that are refused or duplicate. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,7 @@ class Links {
     RegionTime& time;
     RegionAlarms& alarms;
   };
-  // This region has learnt that it must serve no more.
+  // Why this region must stop serving: it was removed, or has lost committed records.
   struct Verdict {
     storage::RegionStage stage;
     std::string reason;
@@ -42,38 +43,37 @@ class Links {
   Links& operator=(const Links&) = delete;
   ~Links();
 
-  // --- See RegionConnections::Events. REQUIRES: the ledger knows what is committed.
+  // --- See RegionConnections::Events. REQUIRES: Ledger::committed() is not null.
   void opened(std::shared_ptr<RegionChannel> channel);
   void received(RegionChannel& channel, std::string message);
   void closed(RegionChannel& channel, std::string_view reason);
   [[nodiscard]] bool wanted(std::string_view name) const;
 
-  // By the id of the region.
+  // The established links, sorted by region id.
   [[nodiscard]] const std::vector<Link*>& all() const { return links_; }
   [[nodiscard]] Link* find(storage::RegionId region) const;
   [[nodiscard]] bool any_behind() const;
-  // It has made no record yet, but gets its copy or catches up.
+  // True if `region` has made no record yet, and is connected to get its copy or to catch up.
   [[nodiscard]] bool is_joining(storage::RegionId region) const;
   // A region that the removed primary had admitted, and that still asks for its copy. Each is
   // returned once.
   [[nodiscard]] std::optional<storage::RegionId> take_stranded_joiner() {
     return std::exchange(stranded_joiner_, std::nullopt);
   }
-  // Ends it with an alarm at both ends.
+  // Closes the link, and raises an alarm with `text` in both regions.
   void refuse(const Link& link, std::string text);
-  // Call it when the table has changed: nothing more may be taken from a removed region.
+  // Closes the connections of removed regions. Call it when the region table has changed.
   void follow_table();
 
-  // Sends records, copies and statuses. `round`: see Link::send_status. True: there is more to do
-  // at once.
+  // Sends records, copies and statuses. `round`: see Link. True: more work is ready.
   bool send(uint64_t round, bool may_write, TimeSlice& time);
-  // Logs a part of this region's copy, if one waits. True if it has.
+  // While this region joins: logs the next received part of its copy. False if there is none.
   bool take_copy();
   // `takes`: see Link::overdue.
   void tick(bool takes);
 
   [[nodiscard]] const std::optional<Verdict>& verdict() const { return verdict_; }
-  // The data directory is a copy, and the others have not confirmed yet that it lacks nothing.
+  // True if the data directory was copied, and may still turn out to have lost records.
   [[nodiscard]] bool directory_unverified() const { return directory_check_.pending(); }
   DirectoryCheck& directory_check() { return directory_check_; }
   [[nodiscard]] const KeyCheckCounts& key_checks() const { return key_checks_; }
@@ -84,18 +84,18 @@ class Links {
     std::shared_ptr<RegionChannel> channel;
     link::Hello ours;
     std::optional<link::Hello> theirs = {};
-    // One of these, once they are greeted.
+    // At most one of these three is set, after the handshake.
     std::unique_ptr<Link> link = {};
     std::unique_ptr<CopyGiver> giver = {};
     std::unique_ptr<CopyTaker> taker = {};
     int64_t linked_us = 0;  // TurnClock::patience_us()
-    bool ended = false;     // it is forgotten at the next tick
+    bool ended = false;     // closed; erased at the next tick
   };
 
   [[nodiscard]] Contact* find(const RegionChannel& channel) const;
   void greeted(Contact& contact, link::Hello theirs);
   void refused(Contact& contact, const link::Refusal& refusal);
-  // False: it has no place here. `message` points into `bytes`, which may be taken.
+  // False if the message violates the protocol. It points into `bytes`, which may be moved from.
   bool pass_on(Contact& contact, link::Message& message, std::string& bytes);
   void check_sender(Contact& contact);
   void refuse(Contact& contact, const link::Refusal& refusal);
@@ -106,8 +106,8 @@ class Links {
   const Parts parts_;
   std::vector<std::unique_ptr<Contact>> contacts_;
   std::vector<Link*> links_;
-  // Regions whose links have kept others waiting or have not lasted, and until when their records
-  // are asked for on the other links too.
+  // Regions whose direct link has lagged or was short-lived, and until when their records are
+  // requested over the other links too.
   absl::btree_map<storage::RegionId, int64_t> unreliable_until_us_;
   std::optional<Verdict> verdict_;
   std::optional<storage::RegionId> stranded_joiner_;

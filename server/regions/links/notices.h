@@ -1,5 +1,5 @@
-// What a region tells all others outside the log: its version, whether it evicts, and which keys
-// its clients use. Notices pass through other regions, and may be lost. Belongs to the loop.
+// Exchanges *notices*: unlogged messages with a region's format version, eviction settings and
+// recently used keys. Other regions relay them, and they may be lost. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace kvorum::server {
 
 class Notices {
  public:
-  // A link whose both ends know notices.
+  // A link on which both ends support notices.
   struct Neighbour {
     storage::RegionId region;
     RegionChannel* channel;
@@ -29,10 +29,10 @@ class Notices {
   ~Notices();
 
   void received(link::Notice notice, std::span<const Neighbour> neighbours);
-  // Sends this region's notice if it is due, and tells Eviction about the others. `merging`: writes
-  // and evictions of other regions are still to be shown.
+  // Sends this region's notice if it is due, and tells Eviction about the other regions. `merging`:
+  // some of their writes and evictions are not applied here yet.
   void tick(std::span<const Neighbour> neighbours, bool merging);
-  // The lowest version of all regions; 0 unless each has told its own.
+  // The lowest format version among all regions; 0 until each has reported its own.
   [[nodiscard]] uint32_t lowest_version() const;
 
  private:

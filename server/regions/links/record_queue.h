@@ -13,24 +13,24 @@ namespace kvorum::server {
 
 class RecordQueue {
  public:
-  // Drops what waits, and all that comes until the sender has seen the epoch that this returns.
+  // Drops the queued records, and returns a new epoch. add() ignores messages of other epochs.
   uint64_t restart();
-  // `records` points into `message`. False: the sender does not keep to the window.
+  // `records` points into `message`. False: the sender has exceeded the flow-control window.
   [[nodiscard]] bool add(std::string message, const link::Records& records);
 
-  // The next record that the vector lacks; valid until pop(). Null: there is none, it has to wait
-  // for another link's, or it is malformed.
+  // The next record that `logged` does not cover; valid until pop(). Null if there is none, if it
+  // must wait for records from another link, or if it is malformed.
   const storage::RegionRecord* next(const storage::VersionVector& logged);
   void pop();
-  // Shows the records from next() on, until `visit` returns false. Does nothing as long as some of
-  // those that it has shown are left. They are not checked yet. REQUIRES: next() has given one.
+  // Visits the current message's records from next() on, unvalidated, until `visit` returns false.
+  // Does nothing while records visited earlier are queued. REQUIRES: next() returned a record.
   void look_ahead(absl::FunctionRef<bool(const storage::RegionRecord&)> visit);
 
   [[nodiscard]] bool empty() const { return batches_.empty(); }
   [[nodiscard]] bool malformed() const { return malformed_; }
-  // What next() has last found that it has to wait for; empty: nothing.
+  // The records that must arrive over other links before next() can continue; empty if none.
   [[nodiscard]] const storage::VersionVector& awaited() const { return awaited_; }
-  // Much waits here or at the sender.
+  // True if the sender has more to send, or over 1 MiB is queued here.
   [[nodiscard]] bool behind() const;
   [[nodiscard]] storage::Hlc newest() const { return newest_; }
   [[nodiscard]] uint64_t taken_bytes() const { return received_bytes_ - waiting_bytes_; }
@@ -39,8 +39,8 @@ class RecordQueue {
  private:
   struct Batch {
     std::string message;
-    size_t unread = 0;         // bytes at its end
-    size_t unseen = SIZE_MAX;  // the same for look_ahead()
+    size_t unread = 0;         // bytes at the end of `message` that are not consumed yet
+    size_t unseen = SIZE_MAX;  // bytes at the end that look_ahead() has not visited
   };
 
   void skip(size_t bytes);

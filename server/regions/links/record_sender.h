@@ -1,5 +1,5 @@
-// Sends another region the committed records that it lacks, in the order of this log, and finds out
-// from its answers how much of this log it has. Belongs to the loop.
+// Sends another region, the *peer*, the committed records that it lacks, in log order, and tracks
+// from its acknowledgements how much of this log it has. Belongs to the loop.
 #pragma once
 
 #include <algorithm>
@@ -23,10 +23,10 @@ class RecordSender {
  public:
   enum class Fault : uint8_t {
     kNone,
-    kTheyLostRecords,  // they lack what every region had
-    kWeLostRecords,    // they have a record of this region that it does not know
-    kForked,           // the same of a third region: see forked()
-    kUnreadable,       // see status()
+    kTheyLostRecords,  // the peer lacks records that every region once had
+    kWeLostRecords,    // the peer has a record of this region that this log lacks
+    kForked,           // the two have diverging records of a third region: see forked()
+    kUnreadable,       // the log cannot be read: see status()
   };
 
   RecordSender(Node& node, Ledger& ledger, RegionChannel& channel, storage::RegionId to)
@@ -34,16 +34,16 @@ class RecordSender {
 
   void start(link::Start start);
   void acknowledged(const link::Status& status);
-  // True: there is more to send at once. `only_checks`: it sends no record, and reads only until
-  // knows_all_they_have_of_ours().
+  // Returns true if more can be sent now. With `only_checks`, sends no records, and reads the log
+  // only until knows_all_they_have_of_ours().
   bool step(bool only_checks, TimeSlice& time);
 
   [[nodiscard]] bool started() const { return cursor_ != nullptr; }
-  // The newest record that they have of this region was found in the log.
+  // True if the peer's newest record from this region was found in this log.
   [[nodiscard]] bool knows_all_they_have_of_ours() const {
     return started() && passed_[ledger_.self()] == start_.has[ledger_.self()];
   }
-  // They have said what they have, and that has not been true yet.
+  // True after a fault, and from start() until knows_all_they_have_of_ours() first holds.
   [[nodiscard]] bool may_have_lost_records() const {
     return fault_ != Fault::kNone || (started() && !checked_);
   }
@@ -53,7 +53,7 @@ class RecordSender {
   [[nodiscard]] LoggedAndShown<storage::Lsn> confirmed() const {
     return {logged_there_.reached(), std::min(logged_there_.reached(), shown_there_.reached())};
   }
-  // After one it sends nothing more.
+  // After a fault nothing more is sent.
   [[nodiscard]] Fault fault() const { return fault_; }
   [[nodiscard]] storage::RegionId forked() const { return forked_; }
   [[nodiscard]] const absl::Status& status() const { return cursor_->status(); }
@@ -72,10 +72,10 @@ class RecordSender {
   link::Start start_;  // `has` grows with what is sent
   std::unique_ptr<BacklogCursor> cursor_;
   storage::VersionVector passed_;             // all that the cursor has read
-  storage::VersionVector awaited_;            // left out since the last record that was sent
-  storage::VersionVector committed_, shown_;  // by them
+  storage::VersionVector awaited_;            // skipped, as the peer gets them directly
+  storage::VersionVector committed_, shown_;  // from the peer's last status
   bool checked_ = false;
-  uint64_t unnoted_bytes_ = 0;  // read since the ledger was last told of a place
+  uint64_t unnoted_bytes_ = 0;  // read since the last Ledger::note_passed()
   std::string entries_;
   storage::Hlc newest_{0};
   std::optional<bool> said_behind_;
