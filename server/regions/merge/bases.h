@@ -1,6 +1,7 @@
-// The shared keys as of the mark. Only those that have changed since cost memory: a base is saved
-// before a key's first change. A key that was overwritten needs none, as the backlog holds the
-// overwrite; what find() gives for it is of no account. Belongs to the loop.
+// A shared key's *base* is its value as of the *mark*, a stamp up to which all regions have all
+// records. Only keys changed since then cost memory: the base is saved before the first change. An
+// overwritten key needs none, as a replay starts from the logged overwrite; the result of find() is
+// meaningless for it. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -14,11 +15,11 @@ class Bases {
  public:
   Bases(KeyChanges& changes, const storage::RegionMark& mark) : changes_(changes), mark_(mark) {}
 
-  // Null: there was no such key.
+  // The key's base; null if the key did not exist at the mark.
   [[nodiscard]] const storage::Entry* find(uint8_t database, std::string_view key) const;
   // Call it before `entry` (null: nothing) is changed by anything but an overwrite.
   void save(uint8_t database, const storage::Entry* entry);
-  // The table that is not in use.
+  // Bases alternate between two tables. Returns the one that is not in use.
   [[nodiscard]] uint8_t spare_table() const {
     return static_cast<uint8_t>(2 * storage::kFirstBaseTable + 1 - mark_.base_table);
   }

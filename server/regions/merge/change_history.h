@@ -1,7 +1,7 @@
-// The changes of shared keys after a stamp, the *cutoff*, and for each of their keys the value
-// before them: all that it takes to put a late change into its place. It also knows which keys are
-// *dirty*: clients may see another value than their changes give. It changes nothing that clients
-// see. Belongs to the loop.
+// Keeps the changes of shared keys after a stamp, the *cutoff*, and each key's *before-value*, its
+// value before those changes, so that the key can be replayed when a change arrives out of order.
+// To *fold* a change is to apply it to the before-value and forget it. A key is *dirty* while
+// clients may see another value than a replay gives. Never changes live keys. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,7 @@ namespace kvorum::server {
 
 class ChangeHistory {
  public:
-  // Where a change stands among all: by its record, then by its place in its region's queue.
+  // The total order of changes: by record stamp, then by index in the origin region's queue.
   struct Order {
     storage::RegionStamp stamp;
     uint64_t index = 0;
@@ -39,7 +39,7 @@ class ChangeHistory {
   struct Key {
     [[nodiscard]] bool dirty() const { return dirty_at != kClean; }
 
-    // The name's bytes lie behind the key, so that a lookup waits for memory once less.
+    // The name is allocated right after the Key, which saves a cache miss per lookup.
     static void* operator new(size_t bytes, std::string_view name) {
       return ::operator new(bytes + name.size());
     }
@@ -47,13 +47,13 @@ class ChangeHistory {
 
     static constexpr size_t kClean = SIZE_MAX;
     uint64_t hash = 0;
-    std::unique_ptr<Key> same_hash;  // the next one with that hash
+    std::unique_ptr<Key> same_hash;  // the next key in the collision chain
     std::string_view name;
     uint8_t database = 0;
-    // The value before its changes is kept. If not, it has none after `overwritten`, and what
-    // clients see is that value.
+    // Whether a before-value is stored. If not, the key has no changes after `overwritten`, and its
+    // live value serves as the before-value.
     bool has_before = false;
-    // What has_before will be when the open record's changes are added; nullopt: it has none.
+    // has_before once the open record is sealed; nullopt if that record does not change the key.
     std::optional<bool> staged;
     uint32_t changes = 0;
     uint32_t other_than_adds = 0;  // see is_plain_add()
@@ -64,35 +64,35 @@ class ChangeHistory {
     uint64_t visit = 0;  // for Walk
   };
 
-  // A change as it is kept.
+  // The stored form of a change.
   struct Kept {
     std::string item = {};    // empty: an overwrite
     bool plain_add = false;   // see is_plain_add()
-    uint64_t held_bytes = 0;  // of a value that only the history may keep alive
+    uint64_t held_bytes = 0;  // size of a value that perhaps only the history keeps alive
   };
-  // `item`: the change's bytes. `entry`: what clients see before it.
+  // `item`: the encoded change. `entry`: the key's live value before the change.
   [[nodiscard]] static Kept to_keep(const storage::SharedChange& change, std::string item,
                                     const storage::Entry* entry);
 
-  // What a key's changes make of the value before them. Valid until the history changes.
+  // The result of applying a key's changes to its before-value. Valid until the history changes.
   struct Replayed {
     storage::EntryPtr value;
     std::vector<storage::SharedChange> changes;
   };
 
-  // Visits each key once, also those that are added meanwhile. REQUIRES: nothing is folded.
+  // A cursor that visits each key once, even keys added later. REQUIRES: no fold() meanwhile.
   struct Walk {
-    uint64_t number = 0;  // other than that of any earlier walk, and not 0
+    uint64_t number = 0;  // unique to this walk, and not 0
     absl::btree_map<storage::RegionId, uint64_t> next = {};
   };
 
-  // A change of this region, with this stamp, does nothing in its place among the others.
+  // Called when a change of this region fails in stamp order, for example with a wrong type.
   using Refused = std::function<void(const Key& key, storage::Hlc stamp)>;
 
   ChangeHistory(const KeyChanges& changes, const Bases& bases, storage::RegionId self,
                 storage::Hlc cutoff, Refused refused);
 
-  // Forgets everything. Until follow_clients(), new keys begin with their bases and are dirty.
+  // Forgets everything. Until follow_clients(), new keys start dirty, from their bases (bases.h).
   void reset(storage::Hlc cutoff);
   void follow_clients() { from_bases_ = false; }
 
@@ -107,19 +107,19 @@ class ChangeHistory {
 
   // --- Adding.
   Key& key(uint8_t database, std::string_view name);
-  // Forgets the key if it has no changes. For those that add() was not called for after all.
+  // Forgets the key if it has no changes, as when key() was not followed by add().
   void release(Key& key);
-  // Keeps this as the value before. REQUIRES: !key.has_before.
+  // REQUIRES: !key.has_before.
   void set_before(Key& key, storage::EntryPtr value);
   [[nodiscard]] const storage::Entry* before(const Key& key) const {
     return before_.find(key.database, key.name);
   }
-  // A change but an overwrite.
+  // Adds a change that is not an overwrite.
   // REQUIRES: key.has_before; the stamp is above the cutoff, and its region's newest.
   void add(Key& key, storage::RegionStamp stamp, storage::ExpiryMs time_ms, Kept change);
-  // An overwrite that is the key's newest change, and that clients see.
+  // Adds an overwrite that is the key's newest change, and that the caller applies to the live key.
   void add_shown_overwrite(Key& key, storage::RegionStamp stamp);
-  // Any other overwrite. Makes the key dirty, unless it is overwritten later.
+  // Adds any other overwrite. Makes the key dirty, unless it has a newer overwrite.
   void add_overwrite(Key& key, storage::RegionStamp stamp, const storage::SharedChange& change);
 
   // --- Dirty keys.
@@ -128,15 +128,15 @@ class ChangeHistory {
   [[nodiscard]] bool any_dirty() const { return !dirty_.empty() || any_folded_dirty(); }
   [[nodiscard]] bool any_folded_dirty() const { return before_.keyspace().size(kDirtyNames) > 0; }
   [[nodiscard]] bool is_dirty(uint8_t database, std::string_view name) const;
-  // Null if there is none. Call release() when it is clean.
+  // Null if no key is dirty. Call release() on the key once it is clean.
   Key* next_dirty();
   // REQUIRES: key.has_before.
   [[nodiscard]] Replayed replay(const Key& key);
   [[nodiscard]] std::vector<storage::SharedChange> changes_of(const Key& key) const;
 
   // --- Forgetting.
-  // Applies the changes up to this stamp to the values before, oldest first, while more than
-  // `keep_bytes` are held. False: the time is over first.
+  // Folds the changes up to `until`, oldest first, while more than `keep_bytes` are held. Returns
+  // false if the time slice ran out.
   bool fold(storage::Hlc until, size_t keep_bytes, TimeSlice& time);
   // Null at the end.
   const Key* next(Walk& walk);
@@ -152,7 +152,7 @@ class ChangeHistory {
     storage::Hlc stamp{0};
     storage::ExpiryMs time_ms = 0;
     Key* key = nullptr;
-    uint64_t previous = kNoIndex;  // of its key, in this queue
+    uint64_t previous = kNoIndex;  // index of the key's previous change in this queue
     Kept kept = {};
   };
   struct Queue {
@@ -187,8 +187,8 @@ class ChangeHistory {
   uint64_t dirty_cursor_ = 0;  // in kDirtyNames
 };
 
-// An increment of a string that gives no expiry, and that millions of its like cannot overflow:
-// such changes give the same result in any order.
+// True for an increment of a string without an expiry, so small that millions of them cannot
+// overflow. Such changes commute.
 [[nodiscard]] bool is_plain_add(const storage::SharedChange& change);
 
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
-// Makes the reports of this region's lost values, and keeps the list of all regions' newest ones in
-// the system database. Belongs to the loop.
+// Reports this region's values that have lost to concurrent writes, and keeps the newest reports of
+// all regions in a list in the system database. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -13,25 +13,25 @@
 
 namespace kvorum::server {
 
-// A report has at most so much of a key or an element.
+// Key and element names in a report are truncated to this length.
 inline constexpr size_t kReportedNameBytes = size_t{64} << 10;
 
 class ConflictList {
  public:
   ConflictList(Node& node, OwnNote& note) : node_(node), note_(note) {}
 
-  // Call these before the key changes. Both add to the open record, or open one.
-  // Does nothing if the winner writes what is there. `element`: see OwnWrites::Lost.
+  // Call both report functions before the key changes. They add to the open record, or open one.
+  // Reports nothing if the winner writes the current value. `element`: see OwnWrites::Lost.
   void report_overwritten(const storage::SharedChange& winner, const storage::Row* element,
                           storage::RegionStamp loser_stamp, storage::RegionStamp winner_stamp);
   void report_refused(uint8_t database, std::string_view key, storage::RegionStamp stamp);
-  // Of another region. REQUIRES: it decodes.
+  // Queues an encoded report of any region for save(). REQUIRES: decode_conflict() accepts it.
   void add(std::string_view report);
-  // Writes what was added to the list. Call it before the record is sealed.
+  // Appends the queued reports to the stored list. Call it before the record is sealed.
   void save();
 
  private:
-  // Null if it is due.
+  // The entry that clients see; null if the key is missing or expired.
   [[nodiscard]] const storage::Entry* shown(uint8_t database, std::string_view key) const;
   void report(storage::Conflict conflict, const storage::Entry* entry, const storage::Row* row);
 
@@ -41,7 +41,7 @@ class ConflictList {
   uint64_t added_ = 0;
 };
 
-// How many there have been, and the list; null if it is empty.
+// The total number of conflicts so far, and the list of the newest (null if empty).
 [[nodiscard]] uint64_t conflict_count(const storage::Keyspace& keyspace);
 [[nodiscard]] const storage::Entry* listed_conflicts(const storage::Keyspace& keyspace);
 

@@ -1,5 +1,6 @@
-// Notices which changes of this region lose, and reports each once, also across failovers: a new
-// leader first reads from the backlog what the old one knew. Belongs to the loop.
+// Detects this region's changes that lose to other regions' changes, and reports each once, even
+// across failovers: a new leader first restores the state from the backlog, the log kept for other
+// regions. Belongs to the loop.
 #pragma once
 
 #include <memory>
@@ -19,13 +20,13 @@ namespace kvorum::server {
 
 class ConflictWatch {
  public:
-  // `reads_backlog`: there may be changes in it.
+  // `reads_backlog`: the backlog may hold changes of shared keys, and must be read first.
   ConflictWatch(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
                 bool reads_backlog);
 
-  // Nothing may arrive before this is true.
+  // Other regions' records must not be merged until this is true.
   [[nodiscard]] bool ready() const { return own_writes_ != nullptr; }
-  // False: it may overwrite changes so old that they have not been read yet. REQUIRES: ready().
+  // False if `record` may overwrite changes not yet read from the backlog. REQUIRES: ready().
   [[nodiscard]] bool can_judge(const storage::RegionRecord& record) const {
     return cursor_ == nullptr || record.items.empty() ||
            record.seen[ledger_.self()] >= known_after_;
@@ -33,7 +34,7 @@ class ConflictWatch {
   // True: there is more to read at once.
   bool read_backlog(TimeSlice& time);
 
-  // A change of the open record; it counts when that is sealed.
+  // Notes a change of this region in the open record. It counts once the record is sealed.
   void note_own(const storage::SharedChange& change) {
     if (ready()) own_writes_->stage(change);
   }
@@ -61,8 +62,8 @@ class ConflictWatch {
   const Ledger& ledger_;
   RegionAlarms& alarms_;
   ConflictList list_;
-  // After an absence has begun, the backlog is read twice: its end for the regions that are
-  // present, and then all of it.
+  // read_writes_ is filled from the backlog, and then replaces own_writes_. If a region is absent,
+  // that happens twice: from RegionMark::resume, which suffices for the others, and then in full.
   std::unique_ptr<OwnWrites> own_writes_, read_writes_;
   std::unique_ptr<BacklogCursor> cursor_;
   storage::Hlc known_after_{0};

@@ -21,16 +21,16 @@ class CounterWindows {
  public:
   explicit CounterWindows(Node& node) : node_(node) {}
 
-  // For each change of this region, before it is applied. `entry`: what clients see; null: nothing.
+  // Call it before applying each change of this region. `entry`: the live value, or null.
   // Turns an expiry that opens a window into kFirstExpiry.
   void note_own(storage::SharedChange& change, const storage::Entry* entry);
-  // For each change of another region, before it is applied. `counted_unseen`: it is a
-  // kFirstExpiry, and this region has changed the key meanwhile, without overwriting it.
+  // Call it before applying each change of another region. `counted_unseen`: the change is a
+  // kFirstExpiry, and this region has changed the key concurrently, without overwriting it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
                     bool counted_unseen);
 
-  // If a link is cut between the increment and the expiry, this region goes on counting in a key
-  // without one, and its increments after the window make a counter that never expires.
+  // True if some counters may have lost their expiry. If a link fails between the increment and the
+  // expiry, this region's increments after the window create a counter that never expires.
   [[nodiscard]] bool any_to_check() const { return !to_check_.empty(); }
   // Checks one such key, and returns the change that opens a window for it, if it needs one. The
   // change points into `name`. REQUIRES: any_to_check(); clients see all that has arrived.

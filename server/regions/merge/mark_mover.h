@@ -1,6 +1,6 @@
-// Moves the mark up to the horizon, which frees the bases and the backlog before it. The keys that
-// have changed since the new mark get their bases in the spare table first, a slice at a time; one
-// record then moves the mark and flushes the old table. Belongs to the loop.
+// Advances the mark (bases.h) to a newer checkpoint that all regions have, which frees the older
+// bases and log. Keys changed since the new mark first get their bases in the spare table, a time
+// slice at a time; one record then moves the mark and flushes the old table. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ class MarkMover {
   const storage::Checkpoint to_;
   const uint8_t table_;
   ChangeHistory::Walk walk_;
-  // A large base that differs too much from its key, and its name in the table.
+  // A large base that is being written in pieces, as no short diff was found, and its base_key().
   std::optional<storage::ValuePieces> pieces_;
   std::string name_;
 };

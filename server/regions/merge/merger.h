@@ -1,5 +1,7 @@
-// Keeps every shared key at the value that its changes give in the order of their stamps
-// (docs/internals/region-protocol.md, Changes and Long merges). Belongs to the loop.
+// Merges all regions' changes of shared keys, so that each key has the value that results from
+// applying them in stamp order. To *show* a change is to make it visible to clients. For *dirty*
+// and *fold* see change_history.h, for the *mark* bases.h, and for the whole design
+// docs/internals/region-protocol.md, Changes and Long merges. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -37,8 +39,9 @@ class Merger {
     history_->prefetch(database, keys);
   }
 
-  // --- Those of other regions, into the open record.
-  // False: nothing may arrive yet, or not this one, as this leader is still reading the backlog.
+  // --- Other regions' changes. Their effects are added to the open record.
+  // Whether records can be merged now, and whether `record` can: a new leader has to read the
+  // backlog (the log kept for other regions) first.
   [[nodiscard]] bool takes_arrivals() const;
   [[nodiscard]] bool takes(const storage::RegionRecord& record) const {
     return conflicts_.can_judge(record);
@@ -47,22 +50,22 @@ class Merger {
   void prefetch_arrivals(uint8_t database, std::span<const std::string_view> keys);
   // REQUIRES: the item is a valid change or conflict.
   void arrive(const storage::RegionRecord& record, const storage::Item& item);
-  // After the last one of a record of the log. Raises RegionProgress::shown; the caller saves that.
+  // Call it after a log record's last arrive(). Raises RegionProgress::shown; the caller saves it.
   void end_arrivals();
 
-  // Rebuilds, shows what is not shown yet, folds, and moves the mark. Leaves no record open.
-  // `behind`: a link has much more to bring. True: there is more to do at once.
+  // Rebuilds and folds the history, replays dirty keys, and moves the mark. Leaves no record open.
+  // `behind`: a link has many more records to deliver. True: more work is ready.
   bool work(bool behind, TimeSlice& time);
   void tick() { conflicts_.tick(); }
   CounterWindows& windows() { return windows_; }
 
-  // Clients may not see all changes that have arrived.
+  // True while some received changes may not be visible to clients.
   [[nodiscard]] bool merging() const { return !held_.empty() || history_->any_dirty(); }
-  // That has lasted for a second, or will: changes are held.
+  // True if merging() has lasted over a second, or changes are waiting for a history rebuild.
   [[nodiscard]] bool merges_for_long() const;
-  // Clients may not see all changes of this key that have arrived.
+  // True if some received changes of this key may not be visible to clients.
   [[nodiscard]] bool is_unmerged(uint8_t database, std::string_view key) const;
-  // All regions have all changes of the key that this one has.
+  // True if every region is known to have all the changes of this key that this region has.
   [[nodiscard]] bool is_settled(uint8_t database, std::string_view key) const;
   [[nodiscard]] size_t memory_bytes() const {
     return history_->memory_bytes() + spare_->memory_bytes() + conflicts_.memory_bytes() +
@@ -70,7 +73,7 @@ class Merger {
   }
 
  private:
-  // A change of the open record. It enters the history when that is sealed.
+  // A change in the open record. It enters the history when the record is sealed.
   struct Staged {
     ChangeHistory::Key* key = nullptr;
     ChangeHistory::Kept change;
@@ -81,7 +84,7 @@ class Merger {
   void stage(const storage::SharedChange& change, const storage::Entry* entry);
   [[nodiscard]] bool commutes(const ChangeHistory::Key& key, const storage::SharedChange& change,
                               const storage::Entry* entry) const;
-  // False: the value is too long for that, and takes several records.
+  // Replays a dirty key. False: the key stays dirty, as its value needs several records.
   bool show(ChangeHistory::Key& key);
   // True if RegionProgress::shown has changed.
   bool raise_shown();
@@ -99,21 +102,21 @@ class Merger {
   ConflictWatch conflicts_;
   Replayer replayer_;
   CounterWindows windows_{node_};
-  // A rebuild fills the spare one, which then takes the other's place.
+  // A rebuild fills spare_, and then swaps it with history_.
   std::unique_ptr<ChangeHistory> history_, spare_;
   std::vector<Staged> staged_;
-  // The dirty keys that the open record's arrivals have changed, and whose changes those are.
+  // Dirty keys changed by the arrivals in the open record, each with the change's origin.
   std::vector<std::pair<ChangeHistory::Key*, storage::RegionId>> late_;
-  // Regions whose changes are kept from history_, as one was too old: they wait for the rebuild.
+  // Regions that sent a change too old for history_. Their changes wait for the rebuild.
   std::vector<storage::RegionId> held_;
   // Regions with changes of dirty keys.
   std::vector<storage::RegionId> unshown_;
-  UnmergedKeys unmerged_keys_;  // of the changes of held_ and unshown_
+  UnmergedKeys unmerged_keys_;  // keys changed by the regions in held_ and unshown_
   bool must_rebuild_;
   std::unique_ptr<Rebuild> rebuild_;
   std::unique_ptr<MarkMover> mover_;
   uint64_t moves_ = 0;
-  storage::Hlc fold_until_{0};  // if that is beyond the horizon
+  storage::Hlc fold_until_{0};  // fold up to here, even changes that some region still lacks
   bool replays_are_long_ = false, folds_for_replay_ = false;
   // Monotonic.
   const int64_t began_us_;

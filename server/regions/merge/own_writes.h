@@ -1,6 +1,6 @@
-// Remembers when this region has last changed and last overwritten each shared key and element, as
-// long as a change that has not seen that may still arrive. Keeps only hashes of the names. Belongs
-// to the loop.
+// Remembers when this region last changed and last overwrote each shared key and element, to detect
+// conflicts for as long as a concurrent change may still arrive. Keeps only hashes of the names.
+// Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -20,31 +20,31 @@ namespace kvorum::server {
 
 class OwnWrites {
  public:
-  // `element`: the row that the arriving change puts or takes; null: it overwrites the key. `own`:
-  // the stamp of the change that has lost.
+  // `element`: the element that the arriving change sets or removes; null if it overwrites the key.
+  // `own`: the stamp of this region's losing change.
   using Lost = absl::FunctionRef<void(const storage::Row* element, storage::Hlc own)>;
 
   OwnWrites(storage::RegionId self, uint64_t hash_seed) : self_(self), hash_seed_(hash_seed) {}
 
-  // The changes of one record of this region count together, or not at all.
+  // A record's changes are staged, and then added or dropped together.
   void stage(const storage::SharedChange& change);
   void add_staged(storage::Hlc stamp);
   void drop_staged();
-  // Call it some time before a change of the key arrives.
+  // Warms the CPU cache for note_arrived().
   void prefetch(uint8_t database, std::string_view key);
   // Calls `lost` for each change of this region that the arriving one overwrites without having
   // seen it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
                     Lost lost);
-  // True if this region has changed the key, but not overwritten it, unseen by the record; and no
-  // region has lately taken its expiry away.
+  // True if this region has changed the key concurrently with `record`, without overwriting it, and
+  // no region has recently run PERSIST on it.
   bool changed_in_part(uint8_t database, std::string_view key, const storage::RegionRecord& record);
-  // True if this refused change is remembered, not overwritten, and not reported yet. The report
-  // stands for all changes of the key so far.
+  // True if a change that failed in a replay is to be reported: it is remembered, not overwritten,
+  // and not reported yet. All changes of the key so far then count as reported.
   bool take_refused(uint8_t database, std::string_view key, storage::Hlc stamp);
 
-  // Forgets some of what all regions have seen; and of the oldest beyond `max_bytes`, for which it
-  // returns true.
+  // Forgets some of the writes up to `horizon`, which all regions have. Above `max_bytes` it also
+  // forgets the oldest writes after that, and returns true if it did.
   bool forget_some(storage::Hlc horizon, size_t max_bytes);
   [[nodiscard]] size_t memory_bytes() const;
 
@@ -61,14 +61,14 @@ class OwnWrites {
   // Many small tables, so that none takes long to grow or to sweep.
   struct Shard {
     absl::flat_hash_map<uint64_t, Stamps> stamps;
-    storage::Hlc oldest = storage::Hlc::max();  // no entry was changed before
+    storage::Hlc oldest = storage::Hlc::max();  // lower bound on the entries' `changed`
   };
   static constexpr size_t kShards = 128;
 
   [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view key) const;
   Shard& shard_of(uint64_t hash) { return shards_[hash % kShards]; }
   void enter_waiting();
-  // The own change that loses, if one does.
+  // Notes an overwrite by `record`. Returns the stamp of this region's losing change, if any.
   std::optional<storage::Hlc> overwrite(uint64_t hash, const storage::RegionRecord& record);
 
   const storage::RegionId self_;
@@ -76,8 +76,8 @@ class OwnWrites {
   // The newest write that has left `waiting_` without entering the tables.
   storage::Hlc dropped_until_{0};
   std::array<Shard, kShards> shards_;
-  // They enter the tables only when those are needed, or after they have waited for long: many at a
-  // time, so that the waits for memory overlap.
+  // Writes not yet in shards_. They are inserted before a lookup, or when too many wait: in bulk,
+  // so that the cache misses overlap.
   std::deque<Write> waiting_;
   size_t entries_ = 0, next_shard_ = 0;
   storage::Hlc newest_{0};

@@ -1,6 +1,6 @@
-// Fills the history anew from the bases and the backlog, nearly in the order of the stamps, and
-// follows the records that arrive meanwhile. What lies before the present regions' newest records
-// is folded at once, so memory does not grow with the backlog. Belongs to the loop.
+// Rebuilds a ChangeHistory from the bases (bases.h) and the log after them, roughly in stamp order,
+// including records that arrive meanwhile. Changes older than every reachable region's newest
+// record are folded at once, so memory does not grow with the log. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -28,12 +28,12 @@ class Rebuild {
   // Resets the history. REQUIRES: the ledger knows this region's newest record, if it makes any.
   Rebuild(Node& node, const Ledger& ledger, ChangeHistory& history);
 
-  // `max_bytes`: up to which the history may hold changes that cannot be folded yet.
+  // `max_bytes`: the memory limit for changes that cannot be folded yet.
   State step(size_t max_bytes, TimeSlice& time);
   [[nodiscard]] const absl::Status& status() const { return status_; }
 
  private:
-  // One for each region, as only a region's own records are in the order of their stamps.
+  // One log reader per origin region, as the log is in stamp order only within each origin.
   struct Source {
     std::unique_ptr<BacklogCursor> cursor;
     storage::Hlc fed{0};

@@ -1,6 +1,6 @@
-// Gives a dirty key the value that its changes make, by logging the difference. A long value that
-// differs too much is written to the spare table of bases first, over several records, and then
-// takes the key's place at once. Belongs to the loop.
+// Replays a dirty key (change_history.h), and logs the difference from its live value. A large
+// value without a short diff is first written to the spare base table, over several records, and
+// then replaces the live value atomically. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ class Replayer {
  public:
   Replayer(Node& node, Bases& bases) : node_(node), bases_(bases) {}
 
-  // These add to the open record, or open one.
+  // show() and write_long_value() add to the open record, or open one.
   // False: the key stays dirty, and writes_long_value() is true.
   bool show(ChangeHistory& history, ChangeHistory::Key& key);
   // REQUIRES: writes_long_value(), and the history has folded nothing since that became true.

@@ -1,5 +1,5 @@
-// Values that no client sees and no log holds, changed by the same code as the real ones. Belongs
-// to the loop.
+// A private keyspace for replays: not visible to clients and not logged, but changed by the same
+// code as the live one. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -30,7 +30,7 @@ class ScratchKeyspace {
     keyspace_.apply(effect, {}, inverse);
     keyspace_.commit(inverse);
   }
-  // False: it was refused.
+  // False if storage::resolve() refuses the change.
   bool apply(const storage::SharedChange& change, storage::ExpiryMs time_ms) {
     return storage::resolve(change, time_ms, find(change.effect.database, change.effect.key),
                             keyspace_.hash_seed(),
@@ -39,17 +39,17 @@ class ScratchKeyspace {
   void erase(uint8_t database, std::string_view key) {
     apply({.kind = storage::EffectKind::kDelete, .database = database, .key = key});
   }
-  // REQUIRES: its key is not there. Null does nothing.
+  // REQUIRES: the entry's key does not exist here. A null entry is ignored.
   void add(uint8_t database, storage::EntryPtr entry) {
     if (entry != nullptr) CHECK(keyspace_.load(database, std::move(entry)));
   }
-  // Empties it at once; reclaim() frees the memory.
+  // Removes all keys at once; reclaim() frees the memory.
   void clear() {
     for (uint8_t database = 0; database < storage::kTableCount; ++database) {
       apply({.kind = storage::EffectKind::kFlush, .database = database});
     }
   }
-  // True while there is more.
+  // True while there is more memory to free.
   bool reclaim(size_t max_entries) { return keyspace_.reclaim(max_entries); }
 
  private:

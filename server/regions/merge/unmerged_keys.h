@@ -1,5 +1,5 @@
-// The keys that other regions' changes have arrived for, and that clients may not see those changes
-// of yet. It may name too many, never too few. Belongs to the loop.
+// The set of keys with changes from other regions that are logged, but perhaps not yet visible to
+// clients. May give false positives, never false negatives. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace kvorum::server {
 
 class UnmergedKeys {
  public:
-  // Past `most_bytes` it names all keys.
+  // Once the set exceeds `most_bytes`, contains() is true for every key.
   void add(uint8_t database, std::string_view key, size_t most_bytes) {
     if (all_) return;
     hashes_.insert(hash_of(database, key));
@@ -40,7 +40,7 @@ class UnmergedKeys {
     return std::hash<std::string_view>()(key) + database;
   }
 
-  absl::btree_set<uint64_t> hashes_;  // a tree, as a growing table would stop the loop
+  absl::btree_set<uint64_t> hashes_;  // a tree, as rehashing a large table would stall the loop
   bool all_ = false;
 };
 
