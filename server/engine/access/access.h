@@ -1,5 +1,5 @@
-// Who may do what at this node: owns the users, the logins and the log of denials, and calls them
-// in order. docs/operate/users.md. Belongs to the loop.
+// Access control (ACL) at this node: owns and coordinates the users, the logins and the log of
+// denials. See docs/operate/users.md. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -32,23 +32,23 @@ class Access {
   Logins& logins() { return logins_; }
   DenialLog& denials() { return denials_; }
 
-  // Puts in force what the keyspace has. Call it whenever that may have changed. `running`: the
-  // session whose command has changed it.
+  // Applies the users stored in the keyspace to all sessions. Call it whenever the keyspace may
+  // have changed. `running`: the session whose command has changed it.
   void refresh(Session* running = nullptr);
-  // `may_write`: this node leads, and may make a record of its own accord.
+  // `may_write`: this node is the leader, and may log a record that no client has asked for.
   void tick(bool may_write);
 
-  // False: a right may have been withdrawn before this time (monotonic) without this node knowing.
-  // Always true without users, below version 10, for the only voter once it leads, and with the
-  // option trust-stale-users.
+  // False: a right may have been revoked before this time (monotonic) without this node knowing.
+  // Always true without users, below format version 10, for the only voter once it leads, and with
+  // the option trust-stale-users.
   [[nodiscard]] bool trusts_users_at(int64_t time_us) const { return time_us <= trusted_until_us_; }
-  // Asks the cluster again.
+  // Recomputes the limit of trusts_users_at() from the cluster's state.
   void update_trust();
   // True if the node should ask the leader at each heartbeat whether it is up to date.
   [[nodiscard]] bool needs_read_index_each_heartbeat() const;
-  // Closes the connections of all subscribers, unless this node turns out to trust its users.
+  // Disconnects all subscribers, unless trusts_users_at() holds for the current time.
   void drop_subscribers();
-  // No later record has changed the users in force. Exact if a command at this node changed them.
+  // An upper bound on the lsn of the last ACL change. Exact if a command at this node made it.
   [[nodiscard]] storage::Lsn changed_at() const { return changed_at_; }
 
  private:
@@ -68,7 +68,7 @@ class Access {
   DenialLog denials_;
   int64_t trusted_until_us_ = INT64_MAX;
   storage::Lsn changed_at_{0};
-  int64_t unseeded_since_us_ = 0;  // while the users of the files are not in the log
+  int64_t unseeded_since_us_ = 0;  // since when the configured users have waited to be logged
   bool told_unseeded_ = false, told_no_secret_ = false;
 };
 

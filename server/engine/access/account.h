@@ -1,5 +1,5 @@
-// A user as sessions hold it. It never changes: when the user does, its sessions get a new account.
-// It remembers what its rules say of each command that was asked for. Belongs to the loop.
+// An immutable version of a user, held by its sessions; when the user changes, they get a new
+// account. Caches what the rules say about each command that was checked. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +18,14 @@ namespace kvorum::server {
 
 // Why a command may not run.
 struct Denial {
-  // Of several selectors, the one is named whose reason comes last here. Some of the numbers are
+  // If several selectors deny a command, the highest reason is reported. Some of the numbers are
   // sent between nodes.
   enum class Reason : uint8_t {
     kNone = 0,
     kCommand = 1,
     kKey = 2,
     kChannel = 3,
-    kSortPattern = 4,  // it would read keys that are not known beforehand
+    kSortPattern = 4,  // SORT with a BY or GET pattern, which may read any key
     kWrongPassword = 5,
     kNoLogin = 6,
   };
@@ -43,20 +43,20 @@ class Account {
   Account& operator=(const Account&) = delete;
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  // Tells a user from an earlier one of its name that was deleted. 0 for the users of a first start
-  // and the default user.
+  // Distinguishes a user from a deleted one of the same name. 0 for the default user and for the
+  // users that the configuration had at the first start.
   [[nodiscard]] uint64_t id() const { return id_; }
   [[nodiscard]] const std::string& stored_rules() const { return stored_rules_; }
   [[nodiscard]] const User& user() const { return user_; }
   [[nodiscard]] bool restricted() const;
 
-  // REQUIRES: `command` is a row of the table, and the arguments fit its arity.
+  // REQUIRES: `command` is an entry of the command table, and the arguments fit its arity.
   [[nodiscard]] Denial check(const Command& command, resp::Arguments arguments);
-  // True if check() would find nothing, as far as that can be told with a comparison or two.
+  // Fast path for a repeat of the last checked command. True: allowed. False: call check().
   [[nodiscard]] bool plainly_allows(const Command& command, resp::Arguments arguments) const {
     if (&command != last_command_) return false;
     for (const std::string_view prefix : last_plan_->prefixes) {
-      // Most differ in the first byte, which saves a call.
+      // Most mismatches are in the first byte, so testing it first saves a call.
       const std::string_view key = arguments[1];
       if (key.size() >= prefix.size() && key[0] == prefix[0] && key.starts_with(prefix))
         return true;
@@ -72,9 +72,9 @@ class Account {
   struct Plan {
     CommandReach reach;
     std::vector<Choice> choices = {};  // the selectors that may allow the command
-    bool always = false;               // one does, whatever the arguments
-    // One does if argument 1 begins with one of these, of which none is empty. Most patterns are
-    // like `app:*`.
+    bool always = false;               // some selector allows it with any arguments
+    // The command is allowed if argument 1 starts with one of these non-empty prefixes. Most key
+    // patterns are like `app:*`.
     std::vector<std::string_view> prefixes = {};
   };
 

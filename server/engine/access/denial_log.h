@@ -24,13 +24,13 @@ struct DeniedAttempt {
   bool operator==(const DeniedAttempt&) const = default;
 };
 
-// How the leader reports one to the client's node.
+// The encoding in which the leader reports a denial to the node that forwarded the command.
 [[nodiscard]] std::string pack_denied_attempt(const DeniedAttempt& attempt);
 [[nodiscard]] std::optional<DeniedAttempt> unpack_denied_attempt(std::string_view bytes);
 
 class DenialLog {
  public:
-  // Of a key or a name. Anybody who can connect can fill the log.
+  // Limit on a logged key or name, as even unauthenticated clients can add entries.
   static constexpr size_t kMaxTextBytes = 1024;
 
   struct Entry {
@@ -43,7 +43,7 @@ class DenialLog {
 
   explicit DenialLog(const Options& options) : options_(options) {}
 
-  // An attempt like one of the last minute only adds to its count.
+  // A repeat of one of the ten newest entries within a minute is counted in that entry.
   void add(DeniedAttempt attempt, std::string client, int64_t now_ms);
   [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }  // newest first
   void clear() { entries_.clear(); }

@@ -1,5 +1,6 @@
-// Logs sessions in, and keeps them in step with the users: a session gets its user's new rights,
-// and ends when it has lost its user or what it listens to. Belongs to the loop.
+// Authenticates sessions, and applies ACL changes to them: a session gets its user's new rights,
+// and is closed if the user is deleted or loses the right to something that the session receives (a
+// subscription, MONITOR, tracking, a replication feed). Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -25,39 +26,39 @@ class Logins {
          PubSub& pubsub, Monitors& monitors, const Tracking& tracking,
          const ClusterHandle& cluster);
 
-  // True if anybody who can connect is the default user.
+  // True if the default user can log in without a password.
   [[nodiscard]] bool default_is_open();
-  // For a new session and RESET: the login that needs no command, if there is one. Call it again
-  // when the host has learnt more of the connection.
+  // Tries the logins that need no AUTH: rescue socket, TLS certificate, default user. Call it for a
+  // new session, on RESET, and again when Session::connection has changed.
   void begin(Session& session);
   [[nodiscard]] bool accepts(std::string_view user, const Credential& credential);
-  // False if it is not accepted; then the session stays as it was.
+  // Returns false, and leaves the session unchanged, if the login is rejected.
   [[nodiscard]] bool log_in(Session& session, std::string_view user, const Credential& credential);
 
-  // --- Forwarding.
+  // --- Forwarding: a follower describes its client's login, and the leader repeats it.
   [[nodiscard]] RemoteLogin describe(const Session& session) const;
   void log_in_remote(Session& session, const RemoteLogin& login);
 
-  // --- Changes.
-  // The users have changed. `running`: the session whose command has done that, or null.
+  // --- ACL changes.
+  // Checks all sessions against the changed users. `running`: the session that did it, or null.
   void review(Session* running);
-  // Ends the sessions that review() has left open for the sake of their forwarded commands.
+  // Closes the revoked sessions that were waiting for the replies to forwarded commands.
   void end_turn() {
     if (any_revoked_) close_revoked();
   }
   // Ends all sessions that have a subscription, and returns their number.
   size_t drop_subscribers();
 
-  // --- How new this node's users are. A right may be used for two heartbeats after its withdrawal
-  // was answered: so long the node can be sure, after it was last known to be up to date.
-  // Asks the cluster, and returns until when (monotonic).
+  // --- Stale users. A node may treat its users as current for two heartbeats after it was last
+  // known to be up to date, so a revoked right can be used for that long.
+  // Fetches the end of that period from the cluster, and returns it (monotonic).
   int64_t update_sure_until();
   [[nodiscard]] int64_t sure_until_us() const { return sure_until_us_; }
-  // See Login::unverified_us.
+  // False if the login was checked against users that may be stale. See Login::unverified_us.
   [[nodiscard]] bool is_verified(const Login& login) const {
     return login.unverified_us == 0 || login.unverified_us <= sure_until_us_;
   }
-  // The node has caught up since the session logged in.
+  // Call it when the node has caught up with the leader since the session logged in.
   static void mark_verified(Session& session) { session.login.unverified_us = 0; }
   [[nodiscard]] bool any_unverified() const { return newest_unverified_us_ > sure_until_us_; }
 

@@ -1,4 +1,4 @@
-// Passwords as they are stored: their SHA-256, which is what Redis's rules and files have. Pure.
+// Password hashing: SHA-256, as in Redis's ACL rules and files. Pure.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@ namespace kvorum::server {
 // 64 lower-case hex digits.
 [[nodiscard]] std::string hex_of_password(const PasswordHash& hash);
 [[nodiscard]] std::optional<PasswordHash> password_of_hex(std::string_view hex);
-// Takes the same time wherever they differ.
+// Compares in constant time.
 [[nodiscard]] bool same_password(const PasswordHash& one, const PasswordHash& other);
 
 }  // namespace kvorum::server

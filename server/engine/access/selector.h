@@ -13,11 +13,11 @@
 
 namespace kvorum::server {
 
-// What a command does with a key, or a pattern allows. A command that does neither, such as EXISTS,
-// needs any pattern that matches.
+// How a command uses a key, or which uses a pattern allows. For a command that neither reads nor
+// writes the value, such as EXISTS, any matching pattern is enough.
 enum KeyUse : uint8_t { kUsesKey = 0, kReadsKey = 1, kWritesKey = 2, kReadsAndWritesKey = 3 };
 
-// How rules are read.
+// Settings for parsing rules.
 struct RuleContext {
   CommandLookup::Find find_command = nullptr;
   bool all_channels = false;  // what a new selector starts with: the option acl-pubsub-default
@@ -27,7 +27,7 @@ struct RuleContext {
 
 inline constexpr std::string_view kRuleSyntaxError = "Syntax error";
 inline constexpr std::string_view kUnknownInRule = "Unknown command or category name in ACL";
-// Rules are separated by these, so no name or pattern has one.
+// True if `text` has whitespace or a NUL byte. Names and patterns must have neither.
 [[nodiscard]] bool has_blank_or_zero(std::string_view text);
 
 class Selector {
@@ -39,10 +39,10 @@ class Selector {
   // Whether a command may be run.
   struct Verdict {
     bool allowed = false;
-    std::vector<std::string_view> first_arguments;  // if not allowed: it is with one of these
+    std::vector<std::string_view> first_arguments;  // if !allowed: exceptions, as in +select|0
   };
 
-  // Without any right but, perhaps, that to all channels.
+  // Starts with no rights, except to all channels if `all_channels` is set.
   explicit Selector(bool all_channels) : all_channels_(all_channels) {}
 
   // Returns the error, or an empty text.
@@ -52,16 +52,16 @@ class Selector {
   [[nodiscard]] Verdict verdict_on(const Command& command) const;
   [[nodiscard]] bool allows_key(std::string_view key, uint8_t uses) const;
   [[nodiscard]] bool allows_all_keys(uint8_t uses) const;
-  // `is_pattern`: of PSUBSCRIBE. It has to be one of the selector's, letter for letter.
+  // `is_pattern`: `channel` is a PSUBSCRIBE pattern, and must equal an allowed pattern exactly.
   [[nodiscard]] bool allows_channel(std::string_view channel, bool is_pattern) const;
   [[nodiscard]] bool allows_everything() const;
   [[nodiscard]] const std::vector<KeyPattern>& key_patterns() const { return keys_; }
 
-  // As ACL GETUSER shows them.
+  // The rules as ACL GETUSER shows them.
   [[nodiscard]] std::string commands_text() const;
   [[nodiscard]] std::string keys_text() const;
   [[nodiscard]] std::string channels_text() const;
-  // Rules that make this selector of a new one, separated by blanks.
+  // The rules that recreate this selector, separated by spaces.
   [[nodiscard]] std::string text() const;
   [[nodiscard]] size_t rule_count() const {
     return commands_.size() + keys_.size() + channels_.size();
@@ -80,7 +80,7 @@ class Selector {
   bool all_commands_ = false;
   bool all_keys_ = false;
   bool all_channels_;
-  std::vector<CommandRule> commands_;  // after all_commands_; the last that fits decides
+  std::vector<CommandRule> commands_;  // override all_commands_; the last match decides
   std::vector<KeyPattern> keys_;
   std::vector<std::string> channels_;
 };

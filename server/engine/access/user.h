@@ -23,48 +23,47 @@ struct RuleError {
   enum class Kind : uint8_t { kBadRule, kOpenSelector, kTooLarge };
 
   Kind kind = Kind::kBadRule;
-  std::string rule;  // it may be a password
+  std::string rule;  // may contain a password
   std::string_view reason;
 };
 
 class User {
  public:
-  // Patterns, command rules, passwords and selectors together.
+  // Limits for one user: patterns, command rules, passwords and selectors together.
   static constexpr size_t kMaxRules = 10'000;
   static constexpr size_t kMaxBytes = 1 << 20;
 
   // A new user: off, without a password or a right.
   explicit User(const RuleContext& context) : selectors_{Selector(context.all_channels)} {}
-  // The default user where nobody has changed it: it may do everything, and has the password of the
-  // option requirepass.
+  // The initial default user: has every right, and the password of the option requirepass.
   [[nodiscard]] static User unchanged_default();
 
-  // A selector may be one word, or several from "(" to ")". After an error the user is half
-  // changed. REQUIRES: `requirepass` is the option's value.
+  // Applies rules. A selector may be one word, or several from "(" to ")". An error leaves the user
+  // partly changed. REQUIRES: `requirepass` is the option's value.
   [[nodiscard]] std::optional<RuleError> apply(std::span<const std::string_view> words,
                                                const RuleContext& context,
                                                std::string_view requirepass);
 
-  // Its password is that of each node's option requirepass, until a rule says otherwise.
+  // True if the password is each node's own option requirepass. A password rule ends that.
   [[nodiscard]] bool follows_requirepass() const { return follows_requirepass_; }
-  // It does from now on, if that changes nothing at this node.
+  // Makes the user follow requirepass if its password already equals the option's value.
   void follow_if_same(std::string_view requirepass);
-  // A copy that has this password as its own, if it follows the option.
+  // Returns a copy. If the user follows requirepass, the copy has that value as a fixed password.
   [[nodiscard]] User with_own_password(std::string_view requirepass) const;
 
   [[nodiscard]] bool enabled() const { return enabled_; }
   [[nodiscard]] bool needs_password(std::string_view requirepass) const;
   [[nodiscard]] bool accepts(const Credential& credential, std::string_view requirepass) const;
-  // The first is that of the rules outside of parentheses.
+  // The first selector holds the rules outside parentheses.
   [[nodiscard]] const std::vector<Selector>& selectors() const { return selectors_; }
   [[nodiscard]] const std::vector<PasswordHash>& passwords() const { return passwords_; }
   [[nodiscard]] std::vector<std::string_view> flags() const;
 
-  // Its rules as ACL LIST shows them. REQUIRES: !follows_requirepass().
+  // The rules as ACL LIST shows them. REQUIRES: !follows_requirepass().
   [[nodiscard]] std::string text() const { return join_rules(' '); }
-  // For the log, where selectors must be read back whatever their patterns are.
+  // The rules as the log stores them: one selector per line, so that any pattern parses back.
   [[nodiscard]] std::string stored_text() const { return join_rules('\n'); }
-  // What cannot be read gives a user who is off and has no right.
+  // Parses stored_text(). Malformed text gives a disabled user without rights.
   [[nodiscard]] static User from_stored(std::string_view text);
 
  private:

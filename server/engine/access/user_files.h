@@ -1,5 +1,4 @@
-// Users as files give them: the lines of the option aclfile, or `user` directives. Blocks on the
-// disk.
+// Reads users from the file that aclfile names, or from `user` directives. Blocks on the disk.
 #pragma once
 
 #include <functional>
@@ -22,20 +21,20 @@ using UserRules = SettingValues;
 
 inline constexpr size_t kMaxUserFileBytes = size_t{16} << 20;
 
-// All of these give the default user too, unchanged unless a line names it. Their errors name file
-// and line, and never what may be a password.
+// The next three functions always include the default user, unchanged unless a line names it. Their
+// errors give file and line, and never quote text that may be a password.
 [[nodiscard]] absl::StatusOr<UserRules> parse_user_file(std::string_view text,
                                                         const Options& options,
                                                         const RuleContext& context);
 [[nodiscard]] absl::StatusOr<UserRules> read_user_file(storage::FileSystem& files,
                                                        const Options& options,
                                                        const RuleContext& context);
-// Of the file or the directives, whichever the options have.
+// Reads the aclfile or the `user` directives. Having both is an error.
 [[nodiscard]] absl::StatusOr<UserRules> configured_users(storage::FileSystem& files,
                                                          const Options& options,
                                                          const RuleContext& context);
 
-// How a follower sends the users of its file to the leader.
+// The encoding in which a follower sends the users of its file to the leader.
 [[nodiscard]] std::string pack_users(const UserRules& users);
 [[nodiscard]] std::optional<UserRules> unpack_users(std::string_view bytes);
 

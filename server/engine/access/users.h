@@ -1,6 +1,6 @@
-// The users that hold at this node. They are those of the log: a hash in the system database, which
-// is replicated, undone, saved and restored like any key. Until the log has users, those of the
-// node's files hold, or else the default user alone. Belongs to the loop.
+// The ACL users in effect at this node. They come from the log: a hash in the system database,
+// which is replicated, undone, saved and restored like any key. Until the log has users, those of
+// the node's aclfile or configuration (the *files*) apply. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -36,38 +36,38 @@ class Users {
   [[nodiscard]] uint64_t revision() const {
     return stamp_.has_value() ? stamp_->hlc.value() + 2 : 1;
   }
-  // The files have more to say than the option requirepass.
+  // True if the files defined more than the unchanged default user at startup.
   [[nodiscard]] bool in_files() const { return in_files_; }
   // False: the log has users, but they are not loaded, or an edit of the files is about to change
   // them. Nobody can log in.
   [[nodiscard]] bool known() const { return in_log() ? !awaits_edit_ : !marked_; }
 
   // --- The files.
-  // As this node has last read or written them.
+  // The users in the files, as this node last read or wrote them.
   [[nodiscard]] const UserRules& of_files() const { return of_files_; }
-  // How often ACL LOAD or ACL SAVE has replaced those.
+  // How many times ACL LOAD or ACL SAVE has replaced of_files().
   [[nodiscard]] uint64_t file_updates() const { return file_updates_; }
-  // `as_read`: what the next start will find. There the default user has requirepass as its own.
+  // For ACL SAVE. `as_read`: the saved file parsed back, with requirepass as a fixed password.
   void file_saved(UserRules as_read) { take_as_files(in_log() ? std::move(as_read) : all()); }
-  // They count as read once the log has them.
+  // For ACL LOAD. `users` become of_files() once the log has them.
   void file_is_loading(UserRules users) { loading_ = std::move(users); }
-  // The files have changed these users, and the log has not yet.
+  // Names the users that were edited in the files, and are not yet updated in the log.
   void set_edited(const std::vector<std::string>& names);
   void set_awaits_edit(bool awaits) { awaits_edit_ = awaits; }
-  // False if such an edit takes this login away.
+  // False if a pending edit (see set_edited()) deletes the user or rejects this credential.
   [[nodiscard]] bool edit_allows(std::string_view name, const Credential& credential) const;
 
   // Null if there is no such user.
   [[nodiscard]] std::shared_ptr<Account> find(std::string_view name);
   [[nodiscard]] UserRules all() const;
 
-  // Call it whenever the keyspace may have changed. True: the users have.
+  // Call it whenever the keyspace may have changed. Returns true if the users have changed.
   [[nodiscard]] bool refresh();
-  // The node has all that is committed. If that has no users, the change was undone that marked the
-  // data directory. True: the users are known again.
+  // Removes the data directory's "log has users" marker if the log has none, as after a rollback.
+  // True if removed: known() holds again. REQUIRES: the node has all committed records.
   [[nodiscard]] bool forget_mark();
 
-  // --- Changes, into the open record. The first one copies the users of the files into the log.
+  // --- Changes, added to the open record. The first one *seeds* the log with the files' users.
   // REQUIRES: this node leads.
   void seed() { seed(of_files_); }
   void seed(const UserRules& users);
@@ -102,8 +102,8 @@ class Users {
   bool marked_ = false;                  // see storage/log/users_mark.h
   bool changed_ = false;                 // in the open record, whose stamp stays the same
   std::optional<storage::Stamp> stamp_;  // of the hash
-  // Those that were asked for since the last change, and before it. A change of one user must not
-  // make all others be read again.
+  // Accounts cached since the last ACL change, and before it. Unchanged ones are reused from
+  // earlier_, so that changing one user does not parse all others again.
   Accounts accounts_, earlier_;
 };
 
