@@ -1,5 +1,5 @@
-// What an operator should know about the regions, by subject. An alarm is logged when it begins and
-// once a minute, and ends by itself when it is not raised again. Belongs to the loop.
+// Operator alarms about regions, one per subject. An alarm is logged when it begins and then once a
+// minute, and expires unless it is raised again. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class RegionAlarms {
   RegionAlarms(Host& host, const TurnClock& clock) : host_(host), clock_(clock) {}
 
   void raise(std::string_view subject, std::string text, int64_t lasts_us = kUsualUs,
-             std::string_view only_logged = {});  // such as a key: the status page shows `text`
+             std::string_view only_logged = {});  // a suffix kept off the status page, e.g. a key
   void end(std::string_view subject);
   [[nodiscard]] std::vector<std::string> current() const;
 

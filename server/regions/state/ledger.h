@@ -1,5 +1,5 @@
-// The leader's copy of what the log says about the regions, and what follows from it: vectors,
-// horizons and places in the log. Belongs to the loop.
+// The leader's working copy of the stored region state (storage/regions/region_state.h), and what
+// it derives from that: version vectors, the horizon and log checkpoints. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ class Ledger {
   // `saved` is called when the table or the mark has been written.
   Ledger(Node& node, storage::RegionTable table, std::function<void()> saved);
 
-  // Whoever changes one of the three saves it in the same record.
+  // A caller that changes one of these three must save it in the same record.
   storage::RegionTable table;
   storage::RegionProgress progress;
   storage::RegionMark mark;
-  // These add an effect to the open record, or open one.
+  // Each save adds an effect to the open record, or opens one.
   void save_table();
   void save_progress();
   void save_mark();
-  // Applies an item to the table, and saves what it has changed. False: see change_table().
+  // Applies an item to the table, and saves the result. False: see storage::change_table().
   [[nodiscard]] bool change_table(storage::ItemKind kind, std::string_view text,
                                   storage::RegionStamp by);
 
@@ -39,53 +39,53 @@ class Ledger {
   [[nodiscard]] bool table_committed() const { return table_lsn_ <= node_.log().commit().lsn; }
 
   // --- What this region has.
-  // Its newest own record; 0 until this leader has made one.
+  // The stamp of this region's newest record; 0 until this leader has made or found one.
   [[nodiscard]] storage::Hlc newest_own() const { return newest_own_; }
   [[nodiscard]] storage::VersionVector vector() const;
-  // As of the newest record with items, and that record's place.
+  // Like vector(), but ignoring heartbeats (records without items); and the lsn of its last change.
   [[nodiscard]] const storage::VersionVector& data_vector() const { return data_vector_; }
   [[nodiscard]] storage::Lsn data_lsn() const { return data_lsn_; }
-  // Both with this region's own entry.
+  // The committed vectors of RegionProgress, each with an entry for this region added.
   struct Committed {
     storage::VersionVector logged, shown;
   };
-  // Null until a record of this leader is committed.
+  // Null until this leader knows a committed state.
   [[nodiscard]] const Committed* committed() const { return committed_ ? &*committed_ : nullptr; }
-  // The open record is one of this region's.
+  // Notes that the open record originates here, and will be sent to other regions.
   void note_own(storage::Hlc stamp, bool has_items);
-  // A leader that cannot make a record has found the newest one in the log.
+  // Sets newest_own() from the log, for a leader that cannot write (see OwnRecordSearch).
   void note_found_own(storage::Hlc stamp);
   void note_arrived(const storage::RegionRecord& record);
   // Call it at the end of each turn, when no record is open.
   void follow_commit();
 
-  // --- What the others have.
-  // A record of it has arrived within region-timeout-ms, or this leader is younger than that.
+  // --- What the other regions have.
+  // True if a record of `region` has arrived, or this leadership began, within region-timeout-ms.
   [[nodiscard]] bool is_present(storage::RegionId region) const;
-  // The same, and that record was not for an earlier leader.
+  // Like is_present(), but this leader must itself have received a record of `region`.
   [[nodiscard]] bool was_heard(storage::RegionId region) const {
     return heard_us_.contains(region) && progress.has_joined(region) && is_present(region);
   }
   [[nodiscard]] int64_t silent_us(storage::RegionId region) const;
-  // What the records of the region tell that it has.
+  // The records that `region` has, according to its own newest record here.
   [[nodiscard]] storage::VersionVector known_of(storage::RegionId region) const;
-  // Every region shows all records up to this stamp, and has said so.
+  // The stamp up to which every region has reported all records as visible to its clients.
   [[nodiscard]] storage::Hlc horizon() const;
-  // No record up to this stamp can come from a region that is present, those named aside.
+  // The stamp up to which all records of the present regions have arrived, ignoring `aside`.
   [[nodiscard]] storage::Hlc arrived_until(std::span<const storage::RegionId> aside = {}) const;
   [[nodiscard]] bool all_present() const;
 
-  // --- Places in the log.
-  // After the newest record, which is one of this region's.
+  // --- Checkpoints: log positions at which a reader of region records can start.
+  // Adds a checkpoint at the end of the log. REQUIRES: the last record originates here.
   void add_checkpoint();
-  // A reader of the backlog has passed this place. So the next one need not begin at the floor.
+  // Remembers a position that a reader has reached, so that the next need not start at mark.floor.
   void note_passed(storage::Lsn lsn, const storage::VersionVector& vector);
-  // The newest one that is not after the horizon; null: none since the mark.
+  // The newest checkpoint at or before the horizon; null if there is none since the mark.
   [[nodiscard]] const storage::Checkpoint* settled_checkpoint() const;
-  // The newest one before which a region with this vector lacks nothing; null: it lacks records
-  // before the floor.
+  // The newest checkpoint before which a region with the vector `has` lacks nothing. Null if that
+  // region lacks records before mark.floor.
   [[nodiscard]] const storage::Checkpoint* checkpoint_for(const storage::VersionVector& has) const;
-  // For how long it has lacked a record of this region, at least.
+  // For at least how long a region with the vector `has` has lagged behind this region's writes.
   [[nodiscard]] int64_t lag_ms(const storage::VersionVector& has) const;
 
  private:
@@ -101,16 +101,16 @@ class Ledger {
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_
   absl::btree_map<storage::RegionId, int64_t> heard_us_;
   storage::Hlc newest_own_{0};
-  // The horizon by `table` and `progress` alone. It takes a look at each pair of regions, and each
-  // turn asks for it.
+  // Caches the part of horizon() that depends on `table` and `progress`: it is quadratic in the
+  // number of regions, and needed in every turn of the loop.
   mutable std::optional<storage::Hlc> told_horizon_;
   storage::VersionVector data_vector_;
   std::optional<Committed> committed_;
   storage::Lsn data_lsn_, table_lsn_;
   bool vector_changed_ = true;
   std::deque<std::pair<storage::Lsn, Committed>> uncommitted_;
-  std::deque<TimedCheckpoint> checkpoints_;                    // after the floor
-  absl::btree_map<storage::Lsn, storage::Checkpoint> passed_;  // the same; without stamps
+  std::deque<TimedCheckpoint> checkpoints_;                    // after mark.floor
+  absl::btree_map<storage::Lsn, storage::Checkpoint> passed_;  // from note_passed(); hlc is 0
 };
 
 }  // namespace kvorum::server

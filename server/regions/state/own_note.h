@@ -1,5 +1,5 @@
-// Collects what the open record has to tell other regions, and adds it as a note when the record is
-// sealed. Belongs to the loop.
+// Collects the items that the open record sends to other regions, and appends them as a *note*
+// (storage/regions/region_record.h) when the record is sealed. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -16,16 +16,16 @@ class OwnNote {
  public:
   OwnNote(Node& node, Ledger& ledger) : node_(node), ledger_(ledger) {}
 
-  // Opens a record if none is open, and makes it one of this region's. Returns its stamp.
+  // Opens a record if none is open, and marks it to be sent to other regions. Returns its stamp.
   storage::RegionStamp open();
   // Applies the effect, and adds an item that points at it. `tag`: see append_item_reference().
   // True if it has emptied a collection.
   bool apply_as_item(const storage::Effect& effect, uint8_t tag, storage::ExpiryMs seen_expiry_ms);
   void add(const storage::SharedChange& change);
   void add(storage::ItemKind kind, std::string_view text);
-  // Applies an item of this region to the table too. REQUIRES: it fits the table.
+  // Adds an item, and applies it to the region table. REQUIRES: storage::change_table() accepts it.
   void change_table(storage::ItemKind kind, std::string_view text);
-  // What the items will take on a link.
+  // The approximate size of the items when sent, including the effects that they point at.
   [[nodiscard]] size_t travelling_bytes() const { return items_.size() + referenced_bytes_; }
 
   // See RegionInterface::record_ends.

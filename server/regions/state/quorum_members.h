@@ -8,18 +8,18 @@
 
 namespace kvorum::server {
 
-// Its answers and confirmations count: it has joined, and is not removed.
+// True if `region` has joined and is not removed, so that its answers count towards quorums.
 [[nodiscard]] bool counts_for_quorums(const storage::RegionTable& table,
                                       const storage::RegionProgress& progress,
                                       storage::RegionId region);
 
-// The number of regions that "majority" and "all" refer to, this one included. A joiner is none of
-// them yet. A removed region is one of them for as long as those that have not heard of the removal
-// could form a majority that has no region in common with one of the others.
+// The number of regions that "majority" and "all" refer to: includes this one, but no joiner. A
+// removed region is included while the regions unaware of its removal could form a majority that
+// does not overlap a majority of the new membership.
 [[nodiscard]] size_t quorum_members(const storage::RegionTable& table,
                                     const storage::RegionProgress& progress);
 
-// A record of `region` tells that it counts `joiner`. Also true if `region` is this one.
+// True if `region`, which may be this one, is known to count `joiner` as a member.
 [[nodiscard]] bool has_seen_join(const storage::RegionTable& table,
                                  const storage::RegionProgress& progress, storage::RegionId region,
                                  storage::RegionId joiner);

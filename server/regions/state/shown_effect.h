@@ -1,5 +1,5 @@
-// Applies an effect that no client of this region has asked for, and announces it as a follower
-// would. Belongs to the loop.
+// Applies an effect that no client of this region has asked for, and publishes its keyspace events
+// as a follower would. Belongs to the loop.
 #pragma once
 
 #include "server/engine/keys/effect_events.h"
@@ -15,7 +15,7 @@ inline void show_effect(Node& node, const storage::Effect& effect) {
   }
 }
 
-// Seals the open record, if there is one. Its events leave when it is committed.
+// Seals the open record, if there is one. Its events are delivered when it is committed.
 inline void seal_shown_effects(Node& node) {
   if (node.log().record_open()) node.publications().publish(node.log().seal());
 }

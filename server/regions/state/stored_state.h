@@ -1,4 +1,4 @@
-// Reads what a keyspace says about the regions, at any node. Belongs to the loop.
+// Reads the stored region state from a keyspace, at a leader or a follower. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -15,7 +15,7 @@ namespace kvorum::server {
       .value_or(0);
 }
 
-// Both are empty while the region has none yet.
+// The next two functions return an empty value if nothing is stored yet.
 [[nodiscard]] inline storage::RegionProgress stored_progress(const storage::Keyspace& keyspace) {
   return storage::decode_region_progress(system_string(keyspace, storage::kRegionProgressKey))
       .value_or(storage::RegionProgress());

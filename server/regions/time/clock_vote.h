@@ -1,6 +1,6 @@
-// Which time of day a region goes by, given its own clock and those of the regions that it is
-// linked with (docs/internals/region-protocol.md, Time). One wrong clock moves nothing. Where the
-// clocks do not settle it, the result is a range. Times are in microseconds. Pure.
+// Chooses a region's time of day from its own clock and those of the linked regions
+// (docs/internals/region-protocol.md, Time). One wrong clock cannot move the time. If the clocks
+// are inconclusive, the result is a range. Times are in microseconds. Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,46 +18,45 @@ class ClockVote {
   // Clocks agree if they differ by no more than this.
   static constexpr int64_t kToleranceUs = 2'000'000;
 
-  // --- Evidence. It counts from the next call of read().
-  // The log says that it was this time once, so by now it is no earlier. Drops the agreed time.
+  // --- Inputs. They take effect at the next read().
+  // Sets a time from the log as the lower bound of the current time. Drops the agreed time.
   void remember(int64_t monotonic_us, int64_t time_us);
-  // The region's own clock showed `own_us` at some moment between the two monotonic times.
+  // Notes that the clock of `region` read `own_us` at some moment between the two monotonic times.
   // `agreed_us`: its confirmed time at that moment; 0: none.
   void hear(storage::RegionId region, int64_t asked_us, int64_t answered_us, int64_t own_us,
             int64_t agreed_us);
   // A removed region has no vote: its machine may be back under a new id, with the same clock.
   void forget(storage::RegionId region) { readings_.erase(region); }
-  // No path leads to these regions. They count as votes against every majority, so that the smaller
-  // side of a cut cannot move the time.
+  // Sets the unreachable regions. They count as votes against every majority, so that the smaller
+  // side of a partition cannot move the time.
   void set_absent(std::vector<storage::RegionId> regions) { absent_ = std::move(regions); }
 
-  // `alone`: there is no other region, so this one's clock counts, unless it is known to be wrong.
+  // Runs the vote. `alone`: no other region exists, so the local clock wins unless known as wrong.
   void read(int64_t monotonic_us, int64_t own_us, bool alone);
 
   // --- Results, as of the last read().
   [[nodiscard]] int64_t own_us() const { return monotonic_us_ + own_; }
-  // The time to go by.
+  // The time that the region uses.
   [[nodiscard]] int64_t now_us() const { return monotonic_us_ + now_; }
-  // It is certainly no earlier than this. Equal to now_us() if agreed().
+  // A lower bound on the true time. Equal to now_us() if agreed().
   [[nodiscard]] int64_t earliest_us() const { return monotonic_us_ + earliest_; }
   // The newest agreed or remembered time, advanced by the monotonic clock.
   [[nodiscard]] int64_t floor_us() const { return monotonic_us_ + floor_.value_or(own_); }
-  // The time is settled, and is no range.
+  // True if the result is a single time, not a range.
   [[nodiscard]] bool agreed() const { return basis_ != Basis::kNone; }
-  // A majority of the regions' clocks has shown it, and this process has run since. Only such a
-  // time may overrule another region's clock.
+  // True if a majority of the regions' clocks has backed the time, directly or through a linked
+  // region, since this process started. Only such a time may overrule another region's clock.
   [[nodiscard]] bool confirmed() const { return basis_ == Basis::kConfirmed; }
   // By how much the slowest clock that agrees with now_us() is behind it.
   [[nodiscard]] int64_t lag_of_others_us() const;
-  // By how much the region's clock is ahead of this one's own, less what the link's delay can
-  // explain; nullopt: it was not heard lately.
+  // How far the clock of `region` is ahead of the local one, beyond what the link's delay can
+  // explain; nullopt without a recent reading.
   [[nodiscard]] std::optional<int64_t> ahead_us(storage::RegionId region) const;
 
  private:
-  // kBelieved: the own clock matched the log. So does one that stood still while the machine was
-  // off.
+  // kBelieved: the clock only matches the log, as would one that stopped while the machine was off.
   enum class Basis : uint8_t { kNone, kBelieved, kConfirmed };
-  // This and the members below are offsets: a time of day minus the monotonic time.
+  // Clock's bounds and the times below are offsets: a time of day minus the monotonic time.
   struct Clock {
     [[nodiscard]] bool agrees_with(const Clock& other) const {
       return least <= other.most + kToleranceUs && other.least <= most + kToleranceUs;

@@ -1,6 +1,6 @@
-// A region's time of day and the pace of its stamps (docs/internals/region-protocol.md, Time). It
-// feeds ClockVote from the links and the log, and tells the engine which keys may not be due after
-// all. Every node has one, as each may be the next leader. Belongs to the loop.
+// Keeps a region's time of day and paces its stamps (docs/internals/region-protocol.md, Time).
+// Feeds ClockVote from the links and the log, and tells the engine which keys may only look
+// expired. Every node has one, as each may be the next leader. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,35 +21,35 @@ class RegionTime {
  public:
   explicit RegionTime(Node& node) : node_(node) {}
 
-  // Call it when the keyspace has changed. Null: this cluster is no region, or no longer serves as
-  // one, and goes by its own clock.
+  // Call it when the keyspace has changed. `table` is null if this cluster is not a region, or no
+  // longer serves as one; it then uses its own clock.
   void follow_log(const storage::RegionTable* table);
   // See RegionInterface::judge_time.
   int64_t judge(int64_t monotonic_us, int64_t own_us);
-  // The answer to a question that was sent at `asked_us` (monotonic) has just brought that region's
-  // clocks. REQUIRES: no record is open.
+  // Notes the clocks that `region` has just reported, in reply to a request sent at `asked_us`
+  // (monotonic). REQUIRES: no record is open.
   void hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks);
-  // A client's write is about to run. Until then a clock in doubt does not move the stamps.
+  // Call it before a client's write. While in_doubt(), stamps ignore the clock until such a write.
   void write_begins();
   // See ClockVote::set_absent.
   void set_absent(std::vector<storage::RegionId> regions) { vote_.set_absent(std::move(regions)); }
-  // Other regions' records may arrive from now on.
+  // Call it when a link is up: keys with expiries set by other regions' clocks may now arrive.
   void note_link();
-  // Adds the agreed time to the open record, about once a second, for the next start.
+  // Adds the last trusted time to the open record, at most twice a second, for the next start.
   void save();
 
-  // What to tell a region that has this version.
+  // The clock readings to send to a region that has this format version.
   [[nodiscard]] link::Clocks clocks_for(uint32_t version) const;
-  // Keys that expire by then are due in all regions whose clocks are right.
+  // Keys that expire by this time have expired in all regions whose clocks are right.
   [[nodiscard]] int64_t due_everywhere_ms() const;
   // See ClockVote::ahead_us.
   [[nodiscard]] int64_t ahead_ms(storage::RegionId region) const;
   // The clock differs from the time that the log knows, and no other region has confirmed it: the
   // true time is somewhere between the two.
   [[nodiscard]] bool is_range() const { return vote_.earliest_us() < vote_.now_us(); }
-  // The same, by more than an ordinary restart explains.
+  // True if that range is longer than a minute, which an ordinary restart does not explain.
   [[nodiscard]] bool in_doubt() const;
-  // Of wrong clocks, and of doubt.
+  // Raises alarms for clocks that disagree, and while in_doubt().
   void raise_alarms(const storage::RegionTable& table, RegionAlarms& alarms) const;
 
  private:
@@ -60,17 +60,17 @@ class RegionTime {
   ClockVote vote_;
   std::optional<int64_t> own_offset_us_;  // the own clock minus the monotonic one, at judge()
   bool alone_ = true, joining_ = false;
-  std::string stored_;  // the system key, as last read or written here
+  std::string stored_;  // the value of kRegionTimeKey, as last read or written here
   int64_t saved_us_ = 0;
   // While this node leads with an unconfirmed clock: keys stamped up to here got their expiry from
   // another clock, so they may only look expired. Hlc::max() once other regions' keys may have
   // come.
   std::optional<storage::Hlc> doubted_until_;
-  int64_t doubted_offset_us_ = 0;  // own_offset_us_ at that moment
+  int64_t doubted_offset_us_ = 0;  // own_offset_us_ when doubt_keys() set doubted_until_
   bool wrote_in_doubt_ = false;
-  // Once a wrong clock has dragged the stamps ahead, they stay so far ahead of the time of day.
+  // The stamps' lead over the time of day. They keep it once a wrong clock has moved them ahead.
   int64_t stamps_ahead_ms_ = 0;
-  std::optional<int64_t> stamp_base_ms_;  // the time that they went by at the last pace_stamps()
+  std::optional<int64_t> stamp_base_ms_;  // the time that the last pace_stamps() used
 };
 
 }  // namespace kvorum::server
