@@ -1,4 +1,4 @@
-// Reads the region records of this node's log in order. Belongs to the loop.
+// Reads the RegionRecords in this node's log, in log order. Belongs to the loop.
 #pragma once
 
 #include "absl/functional/function_ref.h"
@@ -13,12 +13,11 @@ class BacklogCursor {
  public:
   using Stop = LogScan::Stop;
 
-  // It may be destroyed at any time. REQUIRES: no record is undone meanwhile.
+  // The cursor may be destroyed at any time. REQUIRES: no record is undone while it exists.
   BacklogCursor(Host& host, RecordLog& log, storage::RegionId self, const storage::Checkpoint& from)
       : scan_(host, log, from.lsn), notes_(self, from.vector[self]) {}
 
-  // Calls `visit` for those in the records up to `last`. After each record of the log it asks
-  // `enough`.
+  // Visits the region records up to lsn `last`. Stops after any log record if `enough` is true.
   Stop read(storage::Lsn last, absl::FunctionRef<void(const storage::RegionRecord&)> visit,
             absl::FunctionRef<bool()> enough);
 

@@ -1,5 +1,5 @@
-// How much log is kept for other regions, how much more may be, and how long that lasts. Belongs to
-// the loop.
+// Tracks the size of the *backlog*, the log kept for other regions, how much it may still grow, and
+// how long that will take. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +20,17 @@ class BacklogRoom {
   // The backlog has not been shortened for longer than region-timeout-ms plus 3 s.
   [[nodiscard]] bool stalled() const { return stalled_; }
   [[nodiscard]] bool stalled_for_others() const { return stalled_ && ledger_.table.count() > 1; }
-  // It has no room left, and is stalled or about to fill the disk: writes are refused.
+  // True if writes must be refused: the backlog is stalled at its limit, or about to fill the disk.
   [[nodiscard]] bool full() const {
     return fills_disk_ || (stalled_for_others() && room_bytes_ == 0);
   }
-  // The disk is nearly full, and the mark and a snapshot are about to free some of the log. Both
-  // need room, so clients' writes have to wait.
+  // True if clients' writes must wait: the disk is nearly full, and the remaining space is needed
+  // to free old log, which takes a move of the RegionMark and a snapshot.
   [[nodiscard]] bool writes_wait() const;
   [[nodiscard]] uint64_t room_bytes() const { return room_bytes_; }
-  // At the recent rate of writes; -1: the backlog does not grow.
+  // The time until the backlog is full at the recent write rate; -1 if it is not growing.
   [[nodiscard]] int64_t room_seconds() const;
-  // The regions that region-auto-remove allows to remove when it is full.
+  // The regions that region-auto-remove may remove when the backlog is full.
   [[nodiscard]] std::vector<storage::RegionId> removable() const;
 
  private:
@@ -48,11 +48,11 @@ class BacklogRoom {
   uint64_t room_bytes_ = UINT64_MAX;
   bool stalled_ = false, fills_disk_ = false;
   uint64_t low_bytes_ = 0;      // with less room on the disk, writes wait
-  storage::Lsn oldest_{0};      // in the log
-  int64_t waits_until_us_ = 0;  // TurnClock::patience_us(); then waiting has not helped
+  storage::Lsn oldest_{0};      // the log's first record at the last tick
+  int64_t waits_until_us_ = 0;  // when writes stop waiting, in TurnClock::patience_us()
 };
 
-// Of any node.
+// The backlog's size. Works at followers too.
 [[nodiscard]] uint64_t backlog_bytes(Node& node);
 
 }  // namespace kvorum::server

@@ -1,7 +1,7 @@
-// Keeps a little of the disk for a region's only node that finds it full. Such a node has to write
-// before it can free its backlog: a new term, a removal or what the returning region sends, and the
-// move of the mark. The reserve is a spare segment, so a start finds it by itself; a running node
-// deletes it when it needs the room. Belongs to the loop.
+// Reserves disk space so that a single-node region can recover from a full disk. To free its
+// backlog (the log kept for other regions) the node must first log a new term, a removal or the
+// returning region's records, and a new RegionMark. The reserve is a spare log segment, so a
+// restart uses it automatically; a running node deletes it to get the space. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,17 @@ class DiskReserve {
 
   // Call it often while the disk has room. Makes the reserve in the background if it is missing.
   void keep();
-  // Deletes it in the background.
+  // Deletes the reserve file in the background.
   void release();
   // The backlog still needs the released room, so clients' writes must not take it.
   [[nodiscard]] bool in_use() const;
 
  private:
   Node& node_;
-  int64_t next_look_us_ = 0;  // monotonic; 0: none was taken yet
+  int64_t next_look_us_ = 0;  // when keep() next checks the file (monotonic); 0 at first
   bool releasing_ = false;
   uint64_t released_bytes_ = 0;
-  storage::Lsn released_for_{0};  // RegionStatus::backlog_from at that time
+  storage::Lsn released_for_{0};  // RegionStatus::backlog_from at release()
 };
 
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
-// Finds this region's newest record in the log. A leader usually knows it by making one, but on a
-// full disk it cannot, and the others still need its backlog. Belongs to the loop.
+// Finds this region's newest record in the log, which links need before they can send. A new leader
+// normally just writes one, but on a full disk it cannot. Belongs to the loop.
 #pragma once
 
 #include "server/engine/host/time_slice.h"
@@ -13,7 +13,7 @@ class OwnRecordSearch {
  public:
   OwnRecordSearch(Node& node, Ledger& ledger);
 
-  // At the end of the log it tells the ledger. True: there is more to read at once.
+  // Reads on, and gives the ledger the result at the end of the log. True: more can be read now.
   bool step(TimeSlice& time);
 
  private:

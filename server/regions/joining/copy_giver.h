@@ -1,5 +1,5 @@
-// The primary's side of a link to a cluster that joins: admits it, waits until all regions know
-// that, and sends the copy. Belongs to the loop.
+// The primary region's side of a join: admits the new cluster, waits until all regions know that,
+// and sends it the *copy*, its initial data. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -22,9 +22,9 @@ class CopyGiver {
             RegionChannel& channel, link::Hello joiner);
 
   void acknowledged(uint64_t taken_bytes) { taken_bytes_ = taken_bytes; }
-  // Returns why the link has to end, if it has. `may_write`: a record may be made.
+  // Returns a refusal if the connection must be closed. `may_write`: a record may be logged.
   [[nodiscard]] std::optional<link::Refusal> step(bool may_write);
-  // Its id, once it is admitted.
+  // The joiner's region id; 0 until it is admitted.
   [[nodiscard]] storage::RegionId id() const { return id_; }
 
  private:

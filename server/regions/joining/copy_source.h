@@ -1,5 +1,5 @@
-// The primary's side of a join: turns a snapshot of this region into effects from which an empty
-// one builds its data. Belongs to the loop; the background thread reads the file.
+// Turns a snapshot of the primary region into the *copy*: the effects from which a joining region
+// builds its data. Belongs to the loop; the background thread reads the file.
 //
 // Home databases, users, functions, request ids and conflicts are copied as of the snapshot's cut.
 // Shared databases are copied as of RegionMark::settled, from their bases: the joiner gets the
@@ -30,7 +30,7 @@ struct CopiedState {
 
 class CopySource {
  public:
-  // Uses a snapshot whose cut is `at_least` or later, and has one taken if need be. It may be
+  // Uses a snapshot that includes record `at_least`, and requests one if needed. The source may be
   // destroyed at any time.
   CopySource(Node& node, storage::Lsn at_least);
 
@@ -39,11 +39,11 @@ class CopySource {
   std::optional<std::string> next_part();
   // Set when next_part() has given out everything.
   [[nodiscard]] const std::optional<CopiedState>& finished() const { return finished_; }
-  // After an error it is of no use.
+  // After an error the source is unusable.
   [[nodiscard]] const absl::Status& status() const { return parts_.status(); }
 
  private:
-  // The background thread's until the last part is made.
+  // Only the background thread uses this until the last part is made.
   const std::shared_ptr<CopiedState> state_ = std::make_shared<CopiedState>();
   SnapshotParts parts_;
   std::optional<CopiedState> finished_;

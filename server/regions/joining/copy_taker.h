@@ -1,5 +1,5 @@
-// The joiner's side of its link to the primary: logs the copy as ordinary effects. If the link or
-// the leader is lost, the next copy begins from nothing. Belongs to the loop.
+// The joining region's side of a join: logs the *copy*, the primary region's data, as ordinary
+// effects. If the connection or the leader is lost, the copy starts over. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -16,15 +16,15 @@ namespace kvorum::server {
 
 class CopyTaker {
  public:
-  // `name`: by which this region has asked.
+  // `name`: the name under which this region has asked to join.
   CopyTaker(Node& node, Ledger& ledger, RegionChannel& channel, std::string name);
 
-  // False: the sender does not keep to the window.
+  // False: the sender has exceeded the flow-control window.
   [[nodiscard]] bool add(const link::CopyPart& part);
   void add(link::CopyEnd end) { end_ = std::move(end); }
   [[nodiscard]] bool has_work() const { return !parts_.empty() || end_.has_value(); }
-  // Makes one record. After the last one the ledger's stage is kCatchingUp. Returns why the link
-  // has to end, if it has.
+  // Logs one part of the copy, or its end, which sets the ledger's stage to kCatchingUp. Returns a
+  // refusal if the connection must be closed.
   [[nodiscard]] std::optional<link::Refusal> step();
 
  private:

@@ -26,12 +26,12 @@ class SnapshotCopy {
  public:
   static constexpr size_t kPartBytes = 256 << 10;
 
-  // From now on the file needs no name. `files` outlives the result.
+  // The file may be unlinked once this returns. `files` must outlive the result.
   [[nodiscard]] static absl::StatusOr<std::unique_ptr<SnapshotCopy>> open(
       storage::FileSystem& files, const std::string& path, size_t part_bytes = kPartBytes);
 
-  // Does a few parts' worth of work, and appends the parts that are finished: perhaps none. After
-  // an error it is of no use. REQUIRES: !done().
+  // Does a few parts' worth of work, and appends the finished parts, if any. After an error the
+  // object is unusable. REQUIRES: !done().
   [[nodiscard]] absl::Status step(std::vector<std::string>& parts);
   [[nodiscard]] bool done() const { return done_; }
   // REQUIRES: done().
@@ -45,8 +45,8 @@ class SnapshotCopy {
   void note_state(const storage::EncodedEntry& entry);
   absl::Status end_survey();
   absl::Status copy_some(std::vector<std::string>& parts);
-  // Changes the entry of a base into that of its key. Returns its database; nullopt: it is not
-  // copied.
+  // Returns the database to copy `entry` into, or nullopt to skip it. If the entry is a base
+  // (merge/bases.h), strips the prefix from its key.
   std::optional<uint8_t> target_of(storage::EncodedEntry& entry) const;
   void add_effect(std::vector<std::string>& parts);
   absl::Status malformed(std::string_view what) const;
@@ -55,15 +55,15 @@ class SnapshotCopy {
   std::unique_ptr<storage::SnapshotReader> surveyed_;  // null after the first pass
   std::unique_ptr<storage::SnapshotReader> copied_;
   storage::SnapshotBlock block_;
-  std::string_view rest_;  // of the block, in the second pass
+  std::string_view rest_;  // the unread part of block_, in the second pass
   std::optional<EntryEffects> entry_;
   std::string part_;
 
   std::optional<storage::RegionTable> table_;
   std::optional<storage::RegionProgress> progress_;
   std::optional<storage::RegionMark> mark_;
-  // For each table of bases and each database: the keys with a base, or with the entry that says
-  // that they were missing. The mark may stand behind them in the file.
+  // For each base table and database: the keys with a base, or with a "was missing" entry. Both
+  // tables are collected, as the RegionMark that selects one may come later in the file.
   using KeysWithBases = std::array<absl::flat_hash_set<std::string>, storage::kDatabaseCount>;
   std::array<KeysWithBases, 2> with_bases_;
   CopiedState state_;
