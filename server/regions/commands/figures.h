@@ -17,12 +17,12 @@ struct OtherRegionFigures {
   // "member", "joining", or "removed" while the removal is not complete.
   std::string state;
   std::vector<int> homes;  // the clients' databases of which it is the home
-  // Only the leader knows the rest.
+  // Only the leader knows the fields below.
   // "up"; "relayed": its records come through other regions; "down"; "unknown" at a follower.
   std::string link;
   int64_t silent_ms = 0;       // since its last record arrived; they come each second at least
   int64_t lag_ms = 0;          // the age of this region's oldest write that it is not known to have
-  int64_t clock_ahead_ms = 0;  // of its time of day; measured over a link of its own
+  int64_t clock_ahead_ms = 0;  // its clock minus ours; needs a direct link
   uint64_t sent_bytes = 0, received_bytes = 0;  // over the present link
 };
 
@@ -34,8 +34,8 @@ struct RegionFigures {
   std::string primary;
   std::vector<int> homes, shared;  // the clients' databases
   std::vector<OtherRegionFigures> others;
-  uint64_t backlog_bytes = 0;       // of log that is kept for other regions
-  uint64_t backlog_room_bytes = 0;  // by which it may still grow
+  uint64_t backlog_bytes = 0;       // size of the log that is kept for other regions
+  uint64_t backlog_room_bytes = 0;  // how much the backlog may still grow
   int64_t backlog_room_s = -1;      // how long that lasts; -1: the backlog does not grow
   bool merging = false;             // changes have arrived that clients do not see yet
   uint64_t history_bytes = 0;       // memory for recent changes of shared keys
@@ -46,9 +46,9 @@ struct RegionFigures {
   std::vector<std::string> alarms;  // one sentence each
 };
 
-// nullopt: this cluster is no region.
+// nullopt if this cluster is not a region.
 [[nodiscard]] std::optional<RegionFigures> region_figures(Node& node);
-// It is no region, and refuses keys because its options ask for one.
+// True if this cluster is configured as a region but is not one yet, and so refuses access to keys.
 [[nodiscard]] bool waits_to_be_region(Node& node);
 
 }  // namespace kvorum::server

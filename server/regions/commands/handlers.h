@@ -1,4 +1,4 @@
-// What the table of commands, INFO and a whole node need of regions.
+// The entry points of the regions code, for the command table, INFO and node construction.
 #pragma once
 
 #include <memory>
@@ -28,7 +28,7 @@ void region_digest_command(CommandContext& context);
 
 void region_wait_command(CommandContext& context);
 void client_regions_command(CommandContext& context);
-// CLIENT TOKEN, in a region or not.
+// CLIENT TOKEN. Also works in a cluster that is not a region.
 void client_token_command(CommandContext& context);
 
 }  // namespace kvorum::server

@@ -1,4 +1,4 @@
-// The answer to a command about regions in a cluster that is none.
+// Error replies for region commands that this cluster or node cannot serve.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace kvorum::server {
 
-// True if it has answered.
+// Replies with an error and returns true if this cluster is not a region.
 [[nodiscard]] inline bool refuse_without_regions(CommandContext& context) {
   const Regions& regions = regions_of(context.node);
   if (regions.table() != nullptr) return false;
@@ -20,7 +20,7 @@ namespace kvorum::server {
   return true;
 }
 
-// Null, after answering why, unless this node leads a region that has joined and serves.
+// Replies with an error and returns null, unless this node leads a region that serves keys.
 [[nodiscard]] inline RegionLeader* serving_leader(CommandContext& context) {
   if (refuse_without_regions(context)) return nullptr;
   Regions& regions = regions_of(context.node);

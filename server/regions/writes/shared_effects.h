@@ -1,5 +1,5 @@
-// Which changes a command's effect stands for in a shared database, and which commands may write
-// one at all. Belongs to the loop.
+// Converts a command's effects on a *shared* database, one that all regions write, into changes
+// that can be merged, and decides which commands may write there. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -12,20 +12,20 @@
 
 namespace kvorum::server {
 
-// Why the command cannot write a shared database, and where it can; empty: it may. A constant, or
-// kept for ever. REQUIRES: it is a write that names keys, and no script.
+// The error reply if the command cannot write a shared database, or else empty. The view stays
+// valid. REQUIRES: the command is a write that names keys, and not a script.
 [[nodiscard]] std::string_view refusal_in_shared_database(const Command& command);
 
-// Each call applies its argument at once.
+// The outputs of share_effect(). Each callback must apply its argument at once.
 struct EffectOutlets {
   absl::FunctionRef<void(const storage::SharedChange&)> shared;
-  absl::FunctionRef<void(const storage::Effect&)> at_home;  // on a database that is homed here
+  absl::FunctionRef<void(const storage::Effect&)> at_home;  // for a database that only we write
 };
 
-// Passes the effect on in a form that can travel: a rename, move or copy as a set and a delete, a
-// flush as deletes by key. Returns an error if it cannot, which is a constant; then the whole
-// record is taken back. `room_bytes`: what may still be added to the record. REQUIRES: it names a
-// shared database, and no foreign one.
+// Converts the effect to a form that other regions can merge: a rename or move becomes a set and a
+// delete, a copy a set, a flush one delete per key. On failure returns a static error text; the
+// whole record is then undone. `room_bytes`: the space left in the record. REQUIRES: the effect
+// names a shared database, and none whose home is another region.
 [[nodiscard]] std::string_view share_effect(const storage::Effect& effect,
                                             const storage::Keyspace& keyspace,
                                             const RegionStatus& regions, uint64_t room_bytes,

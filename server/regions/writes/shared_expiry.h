@@ -1,5 +1,5 @@
-// Frees shared keys when they are due in all regions, and gives an expiry to counters that have
-// lost theirs (counter_windows.h). Belongs to the loop.
+// Deletes shared keys once they have expired in all regions, and gives an expiry to counters that
+// have lost theirs (counter_windows.h). Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,14 @@ class SharedExpiry {
   SharedExpiry(Node& node, const Ledger& ledger, Merger& merger, const RegionTime& time)
       : node_(node), ledger_(ledger), merger_(merger), time_(time) {}
 
-  // Makes records of its own. `caught_up`: clients see all that the links have to bring. True:
-  // there is more to do at once.
+  // Logs and seals its own records. `caught_up`: no link is behind, and clients see all received
+  // changes. True: more work is ready.
   bool work(bool caught_up, TimeSlice& time);
 
  private:
-  // Keys that expire by then may be freed.
+  // Keys that expire by this time may be deleted.
   [[nodiscard]] int64_t free_until_ms() const;
-  // False: the time is over.
+  // Applies and logs the change. False if the time slice has run out.
   bool make(const storage::SharedChange& change, TimeSlice& time);
 
   Node& node_;

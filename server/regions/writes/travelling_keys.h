@@ -1,4 +1,4 @@
-// Which effects may come from another region. Pure.
+// Predicates that decide which effects are replicated between regions. Pure.
 #pragma once
 
 #include <cstdint>
@@ -11,26 +11,26 @@
 
 namespace kvorum::server {
 
-// Only the primary writes these, for all regions.
+// Only the primary region writes users and functions, for all regions.
 [[nodiscard]] inline bool changes_users_or_functions(const storage::Effect& effect) {
   return effect.database == storage::kSystemDatabase &&
          (effect.key == storage::kUsersKey || effect.key == storage::kFunctionsKey);
 }
 
-// The same holds for this one.
+// Only the primary region writes the format version that all regions have.
 [[nodiscard]] inline bool sets_common_version(const storage::Effect& effect) {
   return effect.database == storage::kSystemDatabase && effect.kind == storage::EffectKind::kSet &&
          effect.key == storage::kRegionVersionKey;
 }
 
-// Every region writes these, and expires them by itself. Nothing else there expires.
+// Every region writes request ids, and expires them by itself. No other system key expires.
 [[nodiscard]] inline bool stores_request_id(const storage::Effect& effect) {
   return effect.database == storage::kSystemDatabase && effect.kind == storage::EffectKind::kSet &&
          effect.expiry_ms != 0 && effect.key.starts_with("request");
 }
 
-// What a joiner gets of the system database. The rest belongs to one cluster: its scripts, its
-// options, its own view of the regions.
+// True for the system keys that a joining region receives. The rest belong to one cluster: its
+// scripts, its options, its own view of the regions.
 [[nodiscard]] inline bool is_copied_system_key(std::string_view key, storage::ExpiryMs expiry_ms) {
   const storage::Effect set{
       .database = storage::kSystemDatabase, .key = key, .expiry_ms = expiry_ms};
