@@ -12,8 +12,8 @@ namespace kvorum::server {
 class Forwarder;
 class Node;
 
-// Refuses a command with -BUSY if it needs the leader. nullopt: it is placed as usual. `script`:
-// what the leader has told.
+// Refuses a command with -BUSY if it needs the leader. nullopt: route the command as usual.
+// `script`: the leader's report of what it is running.
 std::optional<Placement> place_while_leader_is_busy(Node& node, Forwarder& forwarder,
                                                     const peer::Busy& script, Session& session,
                                                     const Command& command,

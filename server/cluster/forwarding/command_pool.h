@@ -1,6 +1,6 @@
-// Memory for the forwarded commands of all clients of a node. A command lives for one round trip,
-// and hundreds come and go at once: more than the allocator keeps at hand. So those that are done
-// are used again, with the room for their words. Belongs to the loop.
+// A free list of ForwardedCommand objects and their argument buffers, shared by a node's clients. A
+// command lives for one round trip, and hundreds are created and freed at once: more than the
+// allocator caches. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ namespace kvorum::server {
 
 class CommandPool {
  public:
-  // Together they keep the spare commands below 1 MiB.
+  // These limits keep the free list below 1 MiB.
   static constexpr size_t kMaxSpare = 2048;
   static constexpr size_t kMaxSpareWordBytes = 256;
 

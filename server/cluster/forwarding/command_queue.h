@@ -1,6 +1,6 @@
-// The forwarded commands of one client, oldest first, and the order of its replies. Commands that
-// need no leader, such as MULTI and PING, run at once, and their replies wait here behind the
-// forwarded ones. The queue knows nothing of leaders and links. Belongs to the loop.
+// The forwarded commands of one client, oldest first. Keeps the replies in order: a command that
+// needs no leader, such as MULTI or PING, "runs ahead" at once, and its reply is held here until
+// the earlier commands are answered. Knows nothing of leaders and links. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,7 @@ class CommandQueue {
     bool operator==(const Iterator&) const = default;
   };
 
-  // `all_bytes`: what the queues of all clients take; each adds its own.
+  // `all_bytes`: the total memory of all clients' queues, which this queue keeps up to date.
   CommandQueue(Node& node, Session& session, CommandPool& pool, size_t& all_bytes)
       : node_(node), session_(session), pool_(pool), all_bytes_(all_bytes) {}
   CommandQueue(const CommandQueue&) = delete;
@@ -47,32 +47,32 @@ class CommandQueue {
     }
     return false;
   }
-  // How many are in that state.
+  // The number of commands in State::kWaiting and in State::kSent.
   size_t waiting() const { return waiting_; }
   size_t sent() const { return sent_; }
   size_t first_waiting() const;  // size(): none
 
-  // The session may have another command, forwarded or running ahead.
+  // True if the session may start another command, forwarded or local.
   bool has_room() const;
   void add(std::unique_ptr<ForwardedCommand> added);
-  // See ClusterInterface.
+  // Moves the reply just written from the session's output to after the newest forwarded command.
   void hold_reply();
   void hold_push(ForwardedCommand& after, std::string_view bytes);
   void release_pushes(ForwardedCommand& command);
-  // MONITOR is about to show this command: first it shows those that ran ahead of earlier ones.
-  // And an EXEC in `words` gets the client's spelling, which the leader does not know.
+  // Call before MONITOR shows this forwarded command: first shows the local commands that precede
+  // it. Also restores the client's spelling of an EXEC in `words`, which the leader does not know.
   void prepare_line(uint64_t stream, uint64_t sequence, std::string& words);
-  // A SELECT runs ahead: later commands no longer depend on an EXEC that selects.
+  // Call when a SELECT runs ahead: it overrides a SELECT inside a pending transaction.
   void database_selected() { database_pending_ = false; }
 
   void set_state(ForwardedCommand& command, State state);
   void answer(ForwardedCommand& command, std::string_view reply);
-  // For a reply that comes with no CallReport: enters the command into the statistics.
+  // Adds the command to the statistics. For replies that come without the leader's CallReport.
   void count(const ForwardedCommand& command);
   // Gives the client the oldest reply, and those held behind it. REQUIRES: it is answered; no
   // command is running.
   void deliver_front();
-  // The same for the `count` oldest, at less cost. REQUIRES: each is only_answer().
+  // A faster deliver_front() for the `count` oldest commands. REQUIRES: each is only_answer().
   void deliver_answers(size_t count);
   // Drops all commands without answering them.
   void clear();

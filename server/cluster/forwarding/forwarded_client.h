@@ -1,13 +1,12 @@
-// One client of this node whose commands a leader must execute: sends them in order, in one stream
-// for each leader, and takes their answers. A command is sent again only if that cannot make it
-// take effect twice (ForwardedCommand::Repeat). A reply that was lost with the leader is taken from
-// the committed record. Where neither works, a write's outcome is unknown, and the client is told
-// so.
+// Forwards one client's commands to the leader and receives the replies. The commands sent to one
+// leader form a numbered sequence, a "stream" (unrelated to XADD). A command is resent only if it
+// cannot take effect twice (ForwardedCommand::Repeat). A reply lost in a failover is recovered from
+// the committed log record. If neither works, the client is told that the outcome is unknown.
 //
-// A command waits for a leader for write-timeout-ms in all, however often leaders change; then it
-// is refused. The time at a leader, another node or this one, does not count: there it may be
-// postponed (CLIENT PAUSE, no room) for as long as the commands of the leader's own clients.
-// Belongs to the loop.
+// A command is refused after waiting for a leader for write-timeout-ms in total, across all leader
+// changes. Time spent at a leader (which may be this node) does not count: there a command may be
+// postponed (CLIENT PAUSE, backpressure) as long as those of the leader's own clients. Belongs to
+// the loop.
 #pragma once
 
 #include <algorithm>
@@ -41,8 +40,8 @@ class ForwardedClient {
     ReadIndex& read_index;
     ForwardingLinks& links;
     uint64_t newest_id = 0;  // of streams and publishers: unique across nodes and restarts
-    uint32_t version = 0;    // of the cluster: says what the records of this and later leaders tell
-    bool hurries = false;    // the node stops, and waits only for commands that have been executed
+    uint32_t version = 0;    // the cluster's format version: decides what log records contain
+    bool hurries = false;    // shutting down: wait only for commands that have been executed
     size_t bytes = 0;        // of all queues
     storage::Position relayed = {};  // see Forwarder::relayed()
     absl::flat_hash_map<uint64_t, ForwardedClient*> streams = {};
@@ -58,13 +57,13 @@ class ForwardedClient {
   // --- The client.
   void take(std::unique_ptr<ForwardedCommand> command);
   void unwatch();
-  // Ends the wait of its oldest command as soon as no leader has it. REQUIRES: it is one that
-  // waits.
+  // CLIENT UNBLOCK: recalls the oldest command from the leader, then ends its wait. REQUIRES: that
+  // command is a blocking one.
   void unblock(bool with_error);
-  // The client sends nothing more, and may be gone. A command of it that finds something to take is
-  // still answered; one that has to wait for a key closes the session.
+  // The client's input is at EOF. A blocking command that finds data is still answered; one that
+  // would have to wait for a key closes the session.
   void input_ended() { input_ended_ = true; }
-  // Tells the leader that the stream is over. Call it before the client goes.
+  // Tells the leader that the stream has ended. Call before destroying this object.
   void close_stream();
 
   // --- The leader and the log.
@@ -80,17 +79,17 @@ class ForwardedClient {
         std::max(session.write_elsewhere, {record.header.term, record.header.lsn});
   }
   bool hold_push(std::string_view bytes);
-  // A snapshot takes the place of records that this node has not seen.
+  // Call when a snapshot replaces log records that this node has not seen.
   void records_skipped() { trace_.doubt_through(sequence_); }
-  // After an upgrade or a snapshot the log cannot tell whether earlier commands were executed.
-  // Recalls those that wait for a key and sends them again, so that it can at the next failover.
+  // Takes commands blocked on a key back from the leader and resends them. Otherwise, after an
+  // upgrade or a snapshot, the log could not show at the next failover whether they were executed.
   void recall_waiters();
 
   // --- Time.
   enum class Next : uint8_t {
     kNothing,  // until something happens
     kMore,     // call again, when the other clients have had their turn
-    kSoon,     // it waits for room on the link, or for this node to apply a record
+    kSoon,     // waiting for room on the link, or for this node to apply a record
   };
   // Delivers replies, and sends a fair share of the commands that wait. REQUIRES: no command is
   // running.
@@ -139,23 +138,23 @@ class ForwardedClient {
   uint64_t newest_serial_ = 0;
   uint64_t watch_stream_ = 0;  // in which the delivered WATCH was executed; 0: there is none
   bool input_ended_ = false;
-  int64_t held_since_us_ = 0;  // the oldest reply waits for its record; 0: it does not
+  int64_t held_since_us_ = 0;  // since when the oldest reply awaits its record; 0: it does not
 
-  // The stream in which its commands are sent, and the leader and term for which that is meant.
-  // Another leader or term, or a lost connection, begins a new one.
+  // The current stream, with its leader and term. A change of either, or a lost connection, starts
+  // a new stream.
   uint64_t stream_ = 0;
   storage::NodeId leader_{0};
   storage::Term term_{0};
   uint64_t sequence_ = 0;
   uint64_t applied_sequence_ = 0;
-  bool closed_ = true;    // nothing more is sent in it
-  bool refused_ = false;  // nor in another one, until the next tick or the next leader
-  bool lost_ = false;     // no more answers are taken: the log has to tell
+  bool closed_ = true;    // nothing more is sent in this stream
+  bool refused_ = false;  // the leader refused: send nothing until the next tick or leader
+  bool lost_ = false;     // replies are ignored: the log decides the outcomes
   int64_t give_up_us_ = ForwardedCommand::kNever;  // on unanswered commands; patience_us()
-  int64_t ask_us_ = 0;                             // when to ask the leader where it has ended
+  int64_t ask_us_ = 0;                             // when to ask the leader where the stream ended
   StreamTrace trace_;
   StreamWriter writer_;
-  std::string reply_part_, calls_part_;  // whose rest has not come yet
+  std::string reply_part_, calls_part_;  // an incomplete reply and CallReport
 };
 
 }  // namespace kvorum::server

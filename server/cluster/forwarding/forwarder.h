@@ -1,6 +1,6 @@
-// The follower's half of forwarding: this node's clients that have sent commands for the leader
-// (forwarded_client.h). It finds the client for whatever happens, and lets them take turns at the
-// end of each turn of the loop. Belongs to the loop.
+// The follower's half of forwarding commands to the leader. Owns a ForwardedClient for each client
+// that has forwarded a command, routes events to them, and serves them round-robin at the end of
+// each event loop iteration. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,9 @@ class Forwarder {
 
   // --- For dispatch. See ClusterInterface, ForwardedClient and CommandQueue.
   bool has_room(const Session& session);
-  // The command's reply will be the session's next one.
+  // Forwards the command. Its reply will be the session's next one.
   void take(Session& session, const Command& command, resp::Arguments arguments);
-  // The same for a command that has begun to wait here. `silent`: its reply is dropped.
+  // Forwards a command that has already blocked at this node. `silent`: its reply is dropped.
   void take_wait(Session& session, Blocked wait, bool silent);
   // REQUIRES of these three: the session has forwarded commands.
   void hold_reply(Session& session) { client_of(session).queue.hold_reply(); }
@@ -39,20 +39,20 @@ class Forwarder {
   storage::Position relayed() const { return shared_.relayed; }
   void forget_relayed() { shared_.relayed = {}; }
 
-  // --- What happens.
+  // --- Events.
   void receive(storage::NodeId from, const peer::Relay& relay);
   void receive(storage::NodeId from, const peer::Replies& replies);
   // Commands on their way to the peer, or replies on their way from it, may be lost.
   void connection_lost(storage::NodeId peer);
   void leader_changed();
-  // The record's command may be another node's.
+  // Returns the id of the local session whose command made the record being applied; 0: none.
   uint64_t applying_command(storage::RecordSource source);
   void command_applied(const storage::RecordView& record);
-  // A snapshot takes the place of records that this node has not seen.
+  // Call when a snapshot replaces log records that this node has not seen.
   void records_skipped();
 
-  // --- A clean stop. It takes back the commands that wait for keys by itself.
-  // From now on it takes back all commands that have not been executed.
+  // --- Shutdown. Commands blocked on a key are always taken back from the leader.
+  // From now on, takes back every command that has not been executed.
   void hurry() { shared_.hurries = true; }
   // Some command waits to be sent, or for its answer.
   bool anything_under_way() const { return shared_.bytes > 0; }

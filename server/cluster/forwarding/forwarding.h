@@ -26,8 +26,8 @@ class Forwarding final : public ClusterListener {
   // For dispatch.
   Forwarder& forwarder() { return forwarder_; }
   RemoteSessions& remote_sessions() { return remote_sessions_; }
-  // The session was waiting for something that only a leader knows, and this node is no longer the
-  // leader: the next one will be asked. `silent`: its reply is dropped.
+  // Forwards a command that has blocked here and now needs the leader, for example after this node
+  // has lost leadership. `silent`: its reply is dropped.
   void wait_elsewhere(Session& session, Blocked wait, bool silent);
 
   // --- ClusterListener.
@@ -69,7 +69,7 @@ class Forwarding final : public ClusterListener {
     return remote_sessions_.owes_replies(peer);
   }
 
-  // A client's session, or a remote one, is about to go.
+  // Call before a local or remote client's session is destroyed.
   void session_closed(Session& session) { forwarder_.session_closed(session); }
 
   // --- Time.

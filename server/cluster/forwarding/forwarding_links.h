@@ -1,6 +1,6 @@
-// How the two halves of forwarding reach each other: over the link to a peer, or through a queue
-// when this node has become the leader itself. So commands that were under way at a failover take
-// the same path whoever leads afterwards. Belongs to the loop.
+// The transport between Forwarder and RemoteSessions: the link to a peer, or a local queue if this
+// node has become the leader. So commands in flight at a failover take the same code path whichever
+// node wins. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,14 +21,14 @@ class ForwardingLinks {
   // REQUIRES: up(node).
   uint32_t version(storage::NodeId node) const;
 
-  // It is up, and has room.
+  // True if the link is up and its send queue has room.
   bool takes_commands(storage::NodeId leader) const;
   bool takes_replies(storage::NodeId follower) const;
-  // These do nothing unless it is up.
+  // Both drop the message if the link is down.
   void send_to_leader(storage::NodeId leader, peer::Message message);
   void send_to_follower(storage::NodeId follower, peer::Message message);
 
-  // The oldest message of this node to itself.
+  // Pops the oldest message that this node has sent to itself.
   std::optional<peer::Message> take_own();
   bool any_own() const { return !own_.empty(); }
 

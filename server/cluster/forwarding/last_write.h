@@ -1,5 +1,5 @@
-// What has become of a session's last write, which WAIT asks about. A new leader does not know what
-// the client wrote before, so the client's node tells it of a loss. Belongs to the loop.
+// Whether a session's last write has survived, for WAIT. A new leader does not know what the client
+// wrote earlier, so the client's node reports a lost write to it. Belongs to the loop.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 namespace kvorum::server {
 
 enum class Fate : uint8_t {
-  kOpen,  // nobody knows yet whether it stays
+  kOpen,  // not known yet
   kKept,  // committed, or in the log of the present leader
   kLost,  // another record is in its place, or a snapshot hides which one is
 };

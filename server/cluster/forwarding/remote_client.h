@@ -1,7 +1,7 @@
-// One stream at the leader: a session that stands for a client of another node, executes its
-// commands in order, and relays their replies when their gates have opened. A command is executed
-// at most once: sequence numbers have no gap and no repeat, everything after a refused command is
-// refused too, and a command is bound to the term it was meant for. Belongs to the loop.
+// The leader's proxy for a client of another node. Executes one "stream", the numbered sequence of
+// that client's forwarded commands, and relays the replies when their gates (output_queue.h) open.
+// A command is executed at most once: sequence numbers have no gap or repeat, all commands after a
+// refused one are refused too, and each is valid in one term only. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -43,17 +43,17 @@ class RemoteClient {
   Session session;  // not among Node::sessions()
   bool scheduled = false;
 
-  // This node leads in that term, and the follower is a member.
+  // True if this node leads in `term` and the follower is a member.
   static bool may_execute(const ClusterView& cluster, storage::NodeId follower, storage::Term term);
   static peer::Relay refusal(uint64_t stream, uint64_t sequence);
 
   void receive(const CommandOrigin& origin, peer::Commands commands);
-  // Gives the command back if it has not been executed, or waits. One that has not been tried yet
-  // gets its chance at the next serve().
+  // Returns the command to the follower if it is blocked or not executed. A command that has not
+  // been tried yet is first tried at the next serve().
   void recall(uint64_t sequence);
-  // Its command was waiting (WAIT, BLPOP) and has changed nothing: the follower gets it back.
+  // Returns the blocked command (WAIT, BLPOP), which has changed nothing, to the follower.
   void give_back_wait();
-  // The link is up again. A refusal that was due while it was down has not been sent.
+  // Call when the link is up again: resends a refusal that may have been dropped while it was down.
   void repeat_refusal();
 
   enum class Next : uint8_t {
@@ -65,9 +65,9 @@ class RemoteClient {
   Next serve();
   // Exactly one command waits to be executed. For a pipeline, serve() prefetches by itself.
   bool has_lone_command() const { return !waiting_.empty() && received_ - executed_ == 1; }
-  // A guess at that command's key. Empty if there is none, or it is for another database.
+  // The lone command's likely key, for prefetching. Empty if there is none in `database`.
   std::string_view lone_key(int database) const;
-  // It has passed a limit here, and its node has been told to close it: the stream is over.
+  // True if the client exceeded a buffer limit here, and its node was told to disconnect it.
   bool cut_off() const { return cut_off_; }
 
  private:
@@ -93,16 +93,16 @@ class RemoteClient {
   const storage::Position begun_at_;  // the end of the log when the stream began
   ReplyRecorder reply_recorder_;
   CallReport report_;
-  std::deque<peer::Commands> waiting_;  // have commands that are not executed
-  size_t waiting_offset_ = 0;           // of the next one, in the first of them
+  std::deque<peer::Commands> waiting_;  // batches with commands not executed yet
+  size_t waiting_offset_ = 0;           // of the next command in the first batch
   std::vector<std::string_view> arguments_;
   CommandNames command_names_;
   uint64_t publisher_ = 0;
-  // Sequence numbers: the newest that has come, was executed, and has had its whole reply relayed.
+  // The highest sequence number received, executed, and completely answered.
   uint64_t received_ = 0, executed_ = 0, answered_ = 0;
-  uint64_t refused_ = 0;   // everything from this one on; 0: nothing is
+  uint64_t refused_ = 0;   // the first refused sequence number; 0: none
   uint64_t recalled_ = 0;  // to be given back once it has been tried; 0: none
-  size_t reply_rest_ = 0;  // bytes of the reply that has been relayed in part
+  size_t reply_rest_ = 0;  // bytes left of a partly relayed reply
   std::string calls_;      // taken from report_, and relayed up to calls_sent_
   size_t calls_sent_ = 0;
   bool cut_off_ = false;

@@ -1,6 +1,5 @@
-// The leader's half of forwarding: the streams of all clients of other nodes (remote_client.h).
-// They take turns, at executing and on their links, so a greedy one stalls nobody. Belongs to the
-// loop.
+// The leader's half of forwarding: owns a RemoteClient for each forwarding client. Execution and
+// link capacity are shared round-robin, so no client starves the others. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,9 +22,9 @@ class RemoteSessions final : public SessionOwner {
   void receive(storage::NodeId from, const peer::Gone& gone);
   void receive(storage::NodeId from, const peer::Recall& recall);
   void link_ready(storage::NodeId follower);
-  // Replies on their way are lost: the clients begin new streams.
+  // Ends the follower's streams (remote_client.h), as replies in flight are lost.
   void link_lost(storage::NodeId follower);
-  // Commands on their way on it are lost.
+  // Ends the streams that arrived on this connection, as commands in flight are lost.
   void peer_session_closed(const Session& closed);
   void leader_changed();
   void session_ready(Session& session) override { schedule(*session.proxy.client); }
@@ -37,10 +36,10 @@ class RemoteSessions final : public SessionOwner {
 
   size_t size() const { return clients_.size(); }
   void for_each(absl::FunctionRef<void(Session&)> visit);
-  // Replies for clients of this node have not left yet.
+  // True if replies for the follower's clients have not been sent yet.
   bool owes_replies(storage::NodeId follower) const;
-  // After this node has stopped leading: the followers have ended their streams, so all replies
-  // have arrived. An older build keeps its streams, and is left out.
+  // For a former leader: true once the followers have ended their streams, so all replies have
+  // arrived. Ignores followers with an older build, which keep their streams open.
   bool streams_ended() const;
 
  private:

@@ -1,8 +1,8 @@
-// A client that has sent a script with EVAL expects EVALSHA to work for as long as its connection
-// lasts, but a new leader has never seen that script. So the first EVALSHA of each script in a
-// forwarded stream brings its body along. So does the first in each transaction: the leader's cache
-// may have dropped the script, and a transaction that has run in part cannot be repeated. Belongs
-// to the loop.
+// Tracks which script bodies the leader has been sent for one client. After EVAL, a client expects
+// EVALSHA to work as long as its connection lasts, but a new leader has never seen the script. So
+// the first EVALSHA of a script to each leader carries the body. So does the first in each
+// transaction: the leader may have evicted the script, and a partly executed transaction cannot be
+// retried. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

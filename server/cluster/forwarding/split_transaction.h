@@ -12,9 +12,9 @@
 
 namespace kvorum::server {
 
-// It is about the connection or the node, so the leader's answer would be the wrong one.
+// True for a command about the connection or the node, which the leader would answer wrongly.
 bool belongs_to_own_node(const Command& command);
-// Of those, the ones that the leader cannot execute at all, as it does not have the connection.
+// True for a command that the leader cannot execute at all, as it lacks the client's connection.
 bool needs_own_connection(const Command& command);
 // True if the commands that belong to this node can be taken out of the session's transaction. Not
 // with a request id or CLIENT ROLLBACK ON, where all commands stand or fall together, nor with
@@ -28,10 +28,10 @@ struct KeptCommand {
   size_t place = 0;  // in the transaction
   QueuedCommand queued;
 };
-// Takes them out of session.multi.queued.
+// Removes the commands that belong to this node from session.multi.queued, and returns them.
 std::vector<KeptCommand> split_transaction(Session& session);
-// Runs them, and appends the whole reply to the session's output, unsealed. `reply`: the leader's
-// array for the other commands. REQUIRES: no command is running.
+// Runs `kept`, and appends EXEC's whole reply to the session's output without sealing it. `reply`:
+// the leader's array for the other commands. REQUIRES: no command is running.
 void complete_transaction(Node& node, Session& session, const std::vector<KeptCommand>& kept,
                           std::string_view reply);
 

@@ -1,6 +1,6 @@
-// What the log tells about the commands of one stream, for when their answers do not come: which of
-// them were executed, and with what reply. docs/internals/replication.md, Commands without an
-// answer. Belongs to the loop.
+// Learns from the log which of a client's commands to one leader (a "stream") were executed, and
+// with what reply, in case that leader never answers. See docs/internals/replication.md, Commands
+// without an answer. Belongs to the loop.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +26,7 @@ class StreamTrace {
   explicit StreamTrace(storage::Term term = storage::Term{0})
       : end_{term.next(), storage::Lsn{0}} {}
 
-  // `sent`: the stream's newest sequence.
+  // `sent`: the highest sequence number sent in the stream.
   void command_applied(const storage::RecordView& record, uint64_t sent);
   // The commands up to this one may have had an effect that no record here will show.
   void doubt_through(uint64_t sequence) {
@@ -38,7 +38,8 @@ class StreamTrace {
   void relayed_through(uint64_t sequence);
 
   uint64_t oldest_unanswered() const { return relayed_through_ + 1; }
-  // Commands up to this one have a record, or would not show in the log, or precede such a one.
+  // Commands up to this sequence number may have taken effect: the last of them has a log record,
+  // or its effect would not show in the log.
   uint64_t in_doubt_through() const { return in_doubt_through_; }
   // All records of the stream that will ever be committed have been seen.
   bool complete(const RecordLog& log) const;

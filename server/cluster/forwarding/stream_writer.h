@@ -1,5 +1,5 @@
-// Turns the commands of one client into messages for a leader, in the form that its build knows,
-// and remembers what that leader has been told of the client and its scripts. Belongs to the loop.
+// Encodes one client's forwarded commands in the protocol version of the leader, and remembers
+// which client state and scripts that leader has been sent. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -38,12 +38,12 @@ class StreamWriter {
   // The leader has lost scripts that it was sent.
   void forget_scripts() { scripts_.forget(); }
 
-  // Commands with about so many bytes of words will be added before the next flush().
+  // Reserves space for about this many bytes of arguments, to be added before the next flush().
   void expect(size_t bytes) {
     if (version_ >= peer::Commands::kSince) batch_.bytes.reserve(bytes + bytes / 8);
   }
-  // `oldest`: all commands before it are done. REQUIRES: the link is up, and the command has its
-  // stream and the next sequence.
+  // `oldest`: all earlier commands are done. REQUIRES: the link is up, and the command has its
+  // stream id and the next sequence number.
   void add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered);
   // Sends what was added.
   void flush();
@@ -63,7 +63,7 @@ class StreamWriter {
   uint32_t version_ = 0;  // of the link
   peer::Commands batch_;
   SentScripts scripts_;
-  peer::ClientDescription described_;  // as the leader has it, once a command is sent
+  peer::ClientDescription described_;  // as last sent to the leader
 };
 
 }  // namespace kvorum::server

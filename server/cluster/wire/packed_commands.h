@@ -1,5 +1,5 @@
-// Forwarded commands as bytes, many in one message (peer::Commands). The leader executes them where
-// they lie, so a pipeline through a follower costs it little more than one of its own clients.
+// The wire encoding of forwarded commands, many in one message (peer::Commands). The leader
+// executes them in place, so a forwarded pipeline costs it little more than a local one.
 // docs/internals/replication.md has the format. Pure; any thread.
 #pragma once
 
@@ -19,7 +19,7 @@
 
 namespace kvorum::server::peer {
 
-// What the leader has to know of a client. Sent when a stream begins, and when it has changed.
+// The client state that the leader needs. Sent with the first command, and after each change.
 struct ClientDescription {
   std::string address, name;
   uint64_t publisher = 0;  // MessageId::publisher
@@ -44,7 +44,7 @@ struct CommandSettings {
 // The views point into the message, or into the sender's memory.
 struct PackedCommand {
   CommandSettings settings;
-  bool keeps_database = false;  // it runs in the database that the command before it has left
+  bool keeps_database = false;  // runs in the database that the previous command left selected
   bool records_reply = false;
   bool after_lost_write = false;  // the client's last write before this stream is, or may be, lost
   bool counted = false, reports_keys = false;  // see CallReport::command_begins
@@ -56,7 +56,7 @@ struct PackedCommand {
   std::string_view words;        // one command, or any number in a transaction
 };
 void append_command(const PackedCommand& command, std::string& out);
-// From the front of `bytes`. False: they are malformed.
+// Decodes and removes one command from the front of `bytes`. False if it is malformed.
 [[nodiscard]] bool take_command(std::string_view& bytes, PackedCommand& command);
 // How many commands there are; 0 if anything is malformed, their words included.
 [[nodiscard]] size_t count_commands(std::string_view bytes);
@@ -72,7 +72,7 @@ struct KeysAhead {
 // REQUIRES: count_commands(bytes) > 0.
 [[nodiscard]] KeysAhead look_ahead(std::string_view bytes, std::span<std::string_view> keys);
 
-// --- Words.
+// --- Words: a command's name and arguments.
 using Words = std::vector<std::vector<std::string>>;
 void append_words(resp::Arguments arguments, std::string& out);
 void append_words(const std::vector<std::string>& arguments, std::string& out);
@@ -83,7 +83,7 @@ void append_words(const std::vector<std::string>& arguments, std::string& out);
 
 // --- For builds before version 8, whose message has one command.
 [[nodiscard]] Commands commands_of(const Forward& forward);
-// With the fields that a link of this version has, but without those of the stream.
+// Sets the fields that protocol `version` has. The caller adds stream id, sequence number and term.
 [[nodiscard]] Forward forward_of(const PackedCommand& command, uint32_t version);
 
 }  // namespace kvorum::server::peer

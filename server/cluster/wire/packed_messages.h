@@ -1,4 +1,4 @@
-// Published messages as bytes, many in one message between nodes (peer::Messages).
+// The wire encoding of Pub/Sub messages, many in one message between nodes (peer::Messages).
 // docs/internals/replication.md has the format. Pure; any thread.
 #pragma once
 
@@ -14,15 +14,15 @@ namespace kvorum::server::peer {
 // The views point into the bytes, or into the sender's memory.
 struct PackedMessage {
   std::string_view channel, text;  // the channel as PubSub::fanned_out_name() has it
-  // With `number`: the record that has this message too, and its place there, from 1. Without: the
-  // end of the leader's log when it was published; zero if a follower has sent it.
+  // If `number` > 0, this is message `number` of the log record `record`. Otherwise `record` is the
+  // end of the leader's log at the time of publishing, or zero if a follower sent the message.
   storage::Position record;
   uint32_t number = 0;
   MessageId id;
 };
 
 void append_message(const PackedMessage& message, std::string& out);
-// From the front of `bytes`. False: there is none, or it is malformed.
+// Decodes and removes one message from the front of `bytes`. False: none is left, or malformed.
 [[nodiscard]] bool take_message(std::string_view& bytes, PackedMessage& message);
 
 }  // namespace kvorum::server::peer
