@@ -1,5 +1,5 @@
-// What the cluster needs of a node before that stops: another leader, and the replies that it owes.
-// Belongs to the loop.
+// Decides when a node may shut down: after it has transferred leadership and sent its outstanding
+// replies. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +24,9 @@ class CleanStop {
         log_(log),
         gates_(gates) {}
 
-  // Call it before a clean stop, at each tick, until it returns true: then nothing needs this node
-  // any more. A leader hands leadership over first. `patient`: there is still time to wait for
-  // that, and for commands that have not been executed. Those that have been are waited for anyway.
+  // Call at each tick during shutdown until it returns true. `patient`: there is still time to wait
+  // for a leadership transfer and for commands not executed yet. Replies to executed commands are
+  // awaited for up to write-timeout-ms longer.
   bool may_stop(bool patient);
 
  private:

@@ -1,5 +1,5 @@
-// The commands that need the cluster; their rows are in server/commands/. The syntax of each stands
-// where it is defined.
+// Handlers of the commands that need the cluster. Their command table entries are in
+// server/commands/; the syntax of each is at its definition.
 #pragma once
 
 #include <cstdint>
@@ -15,9 +15,9 @@ namespace kvorum::server {
 struct FollowerView;
 
 // client_token.cc: the parts of CLIENT TOKEN that concern this cluster.
-// False, and no reply: what the session has seen is not known to be committed yet.
+// Returns false without replying if what the session has seen is not known to be committed yet.
 [[nodiscard]] bool reply_cluster_token(Node& node, Session& session);
-// Blocks until `reply_token` has answered, or gives up.
+// Blocks the client until `reply_token` returns true; -TRYAGAIN after a timeout or in an outage.
 void give_token(CommandContext& context, bool (*reply_token)(Node&, Session&));
 void take_cluster_token(CommandContext& context, std::string_view token);
 
@@ -28,31 +28,31 @@ void member_move_command(CommandContext& context);
 void member_promote_command(CommandContext& context);
 void member_remove_command(CommandContext& context);
 void member_upgrade_command(CommandContext& context);
-// CONFIG SET of the membership's options, at the leader.
+// CONFIG SET of the options that are stored in the membership record. Runs at the leader.
 void set_membership_options(CommandContext& context);
-// The reply shows them, so it waits until a change of them is committed.
+// Holds a reply that shows membership options until a pending change of them is committed.
 void depend_on_membership_options(CommandContext& context);
-// After CONFIG REWRITE, whose changes are no edit of the file.
+// Call after CONFIG REWRITE, so that its changes are not mistaken for an operator's edit.
 void note_rewritten_options(Node& node);
-// The same after ACL SAVE.
+// Call after ACL SAVE, for the same reason. `text`: the saved file.
 void note_saved_users(Node& node, std::string_view text);
-// False, after the reply, if the file has an edit that is not in force yet.
+// Replies with an error and returns false if the file has an edit that is not applied yet.
 bool may_overwrite_file(CommandContext& context, bool of_users);
 
 // operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
-// returns false if this node has to answer; else it sees to the reply.
+// returns false if the caller has to execute the command here; otherwise it handles the reply.
 // See ClusterPause.
 void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us);
 void unpause_all_nodes(CommandContext& context);
-// The other member that has given this client id (server/engine/options/client_ids.h); 0: none.
+// The other member that assigned this client id (server/engine/options/client_ids.h); 0: none.
 [[nodiscard]] storage::NodeId member_with_client(Node& node, uint64_t id);
 // For CLIENT KILL and UNBLOCK. In a transaction, which cannot wait, the reply is 1.
 [[nodiscard]] bool pass_on_to_clients_node(CommandContext& context, uint64_t id);
 // For SCRIPT KILL, FUNCTION KILL and FUNCTION STATS, if no script runs here.
 [[nodiscard]] bool pass_on_script_kill(CommandContext& context, bool function);
 [[nodiscard]] bool pass_on_to_busy_leader(CommandContext& context);
-// For SHUTDOWN SAFE: there are other members, and the voters among them that this node reaches are
-// no majority.
+// For SHUTDOWN SAFE: true if this node is a voter, there are other members, and the reachable
+// voters would not be a majority without it.
 [[nodiscard]] bool majority_needs_node(Node& node);
 // See BusyNodes.
 void tell_script_busy(CommandContext& context, bool function);
@@ -71,9 +71,9 @@ void cluster_slots_command(CommandContext& context);
 // replication_commands.cc
 void failover_command(CommandContext& context);
 void replconf_command(CommandContext& context);
-// REPLICAOF NO ONE, where no source is followed.
+// REPLICAOF NO ONE, when the cluster does not replicate from an external server.
 void become_leader(CommandContext& context);
-// ROLE. `replicas` are listed behind the followers.
+// Replies to ROLE. `replicas`, which are outside the cluster, are listed after the followers.
 void reply_role(CommandContext& context, std::span<const FollowerView> replicas);
 
 // wait_commands.cc

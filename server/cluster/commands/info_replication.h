@@ -11,7 +11,7 @@ class Node;
 
 struct FollowerView;
 
-// The two halves of the section replication. `replicas` are listed behind the followers.
+// The two halves of INFO replication. External `replicas` are listed after the followers.
 void write_role(Node& node, InfoLines& lines);
 void write_replicas(Node& node, std::span<const FollowerView> replicas, InfoLines& lines);
 void write_quorum_section(Node& node, InfoLines& lines);

@@ -1,4 +1,4 @@
-// Lets a command wait at the leader until something is true of its session's last write.
+// Blocks a command such as WAIT at the leader until the session's last write meets a condition.
 // Belongs to the loop.
 #pragma once
 
@@ -10,15 +10,15 @@
 
 namespace kvorum::server {
 
-// Whether the command's wait is over, and how it answers, for everything up to a record. If that
-// record was lost with its leader, the answer is for the largest lsn, which nobody has.
+// The condition and the reply, both for the log up to `lsn`. If the write was lost in a failover,
+// `answer` gets Lsn::max(), which no node has.
 struct RecordQuestion {
   std::function<bool(storage::Lsn lsn)> reached;
   std::function<void(Session& session, storage::Lsn lsn)> answer;
 };
 
-// Answers at once or blocks; a timeout of 0 is none. When this node is not the leader any more, the
-// next one is asked, as soon as it is certain that it has what the session wrote.
+// Replies at once or blocks the client; a timeout of 0 means no limit. If this node loses
+// leadership, the command moves to the next leader once that is known to have the session's write.
 void wait_until_reached(CommandContext& context, int64_t timeout_ms,
                         const RecordQuestion& question);
 

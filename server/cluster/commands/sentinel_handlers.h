@@ -1,5 +1,5 @@
-// SENTINEL, whose rows are in server/commands/sentinel/, and what a node does about real Sentinels.
-// The syntax of each command stands where it is defined. docs/develop/sentinel.md.
+// Handlers of SENTINEL (command table: server/commands/sentinel/), and the response to real Redis
+// Sentinels. The syntax of each command is at its definition. See docs/develop/sentinel.md.
 #pragma once
 
 #include <span>
@@ -21,10 +21,10 @@ void sentinel_replicas_command(CommandContext& context);
 void sentinel_sentinels_command(CommandContext& context);
 
 // real_sentinels.cc
-// For EXEC. True: this is the transaction with which a real Sentinel reconfigures a server. It has
-// been answered, and must not run: it would rewrite the configuration file and disconnect all
-// clients, again and again, as no node ever follows the server that the Sentinel names. If the
-// Sentinel has the right, `first` may answer it instead, and says whether it has.
+// For EXEC. Replies and returns true if `queued` is the transaction with which a Redis Sentinel
+// reconfigures a server. Running it would rewrite the configuration file and disconnect all clients
+// repeatedly, as no node ever follows the server that the Sentinel names. If the ACL check passes,
+// `first` gets a chance to reply instead, and returns true if it did.
 [[nodiscard]] bool answer_real_sentinel(CommandContext& context,
                                         std::span<const QueuedCommand> queued,
                                         bool (*first)(CommandContext&,

@@ -20,7 +20,7 @@ class SentinelWatch {
  public:
   SentinelWatch(Node& node, const ClusterView& cluster) : node_(node), cluster_(cluster) {}
 
-  // Call it at the end of each turn, so that no leader is missed.
+  // Call at the end of each event loop iteration, so that no leader change is missed.
   void look();
 
   // For how long this node has found the member down.
@@ -57,12 +57,12 @@ class SentinelWatch {
   storage::NodeId believed_leader_{0};  // ClusterView::leader() at the last look
   storage::NodeId master_{0};           // the last leader that clients were sent to
   std::string master_address_;
-  bool master_down_ = false;    // clients are sent nowhere
-  bool master_failed_ = false;  // its link was lost meanwhile, so this is no hand-over
+  bool master_down_ = false;    // there is no leader to send clients to
+  bool master_failed_ = false;  // master_ was unreachable: a failover, not a planned transfer
   bool outage_ = false;
   bool had_outage_ = false;
   std::map<storage::NodeId, Seen> members_;
-  std::deque<Event> events_;  // not sent yet; none overtakes another
+  std::deque<Event> events_;  // not sent yet; sent in this order
   Promotion promotion_ = Promotion::kNone;
 };
 

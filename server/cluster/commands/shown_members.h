@@ -19,15 +19,15 @@ std::string member_name(const Node& node, storage::NodeId id);
 // The name under which SENTINEL knows the leader; empty: there is none.
 std::string_view sentinel_name(const Options& options);
 
-// The leader, if it is this node or this node is connected to it. 0 otherwise: it may be dead or
-// deposed, so clients are not sent there.
+// The leader, if it is this node or this node is connected to it. Otherwise 0: clients must not be
+// sent to a leader that may be dead or deposed.
 storage::NodeId leader_for_clients(const ClusterView& cluster);
 
 // Whether the member is up, as far as this node can tell. REQUIRES: the node is loaded.
 bool member_is_up(Node& node, storage::NodeId id);
 
-// Where the session's client finds the member. A standalone node has not been told its address, so
-// it names the one at which it was asked.
+// The address to give the client for a member whose address in the membership is `recorded`. That
+// is empty for a standalone node, which returns the address that the client has connected to.
 HostAndPort address_for_client(Node& node, const Session& session, std::string_view recorded);
 
 }  // namespace kvorum::server

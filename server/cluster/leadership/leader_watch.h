@@ -1,5 +1,5 @@
-// Who leads, as this node sees it: logs elections and the lack of a leader, and decides when that
-// lack is an outage. Belongs to the loop.
+// Logs elections and periods without a leader, and decides when such a period becomes an outage, in
+// which commands that need a leader are refused at once. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -22,19 +22,19 @@ class LeaderWatch {
       : cluster_(cluster), sessions_(sessions), host_(host), clock_(clock), log_(log) {}
 
   void start(int64_t now_us);
-  // The loop has not run for so long, so that time is not the others' silence.
+  // Discounts a stall of this node's event loop, which must not count as silence of the peers.
   void overslept(int64_t us) { outage_watch_.overslept(us); }
   // Leader, term or role has changed.
   void role_changed();
   // Logs an alarm, once, when there has been no leader for too long, and a line when there is one
   // again.
   void log_missing_leader();
-  // Decides ClusterView::outage(). True: it has changed.
+  // Recomputes ClusterView::outage(), and returns true if it has changed.
   [[nodiscard]] bool update_outage();
 
   // There has been a leader since this node started.
   bool has_had_leader() const { return has_had_leader_; }
-  // When the leader last said anything (monotonic); 0: never.
+  // When the leader's last message arrived (monotonic); 0: never.
   int64_t leader_heard_us() const { return sessions_.heard_us(cluster_.leader()); }
   // Since when there is no leader; 0: there is one.
   int64_t leader_lost_us() const { return leader_lost_us_; }

@@ -1,6 +1,6 @@
-// How two nodes prove to each other that they have the cluster's secret, without sending it.
-// docs/internals/replication.md, Proving the secret. A proof stands in the field of HELLO where
-// builds before version 10 put the secret itself. Belongs to the loop.
+// Challenge-response authentication: two nodes prove that they know the cluster's secret without
+// sending it (docs/internals/replication.md, Proving the secret). A proof goes in the field of
+// HELLO where builds before version 10 put the secret itself. Belongs to the loop.
 #pragma once
 
 #include <initializer_list>
@@ -24,14 +24,14 @@ namespace kvorum::server::peer {
 // These look at a HELLO before it is decoded. `hello`: REPLCONF, HELLO, its fields.
 // True if the sender's build knows challenges, and so never sends the secret to one that does too.
 [[nodiscard]] bool knows_challenges(resp::Arguments hello);
-// The secret, a proof, or nothing. It is found by its place alone.
+// The HELLO's secret or proof, found by position only; empty if there is none.
 [[nodiscard]] std::string_view secret_field(resp::Arguments hello);
 
-// The dialled node's answer to a HELLO without a proof is a simple string: this, then its nonce.
+// The reply to a HELLO without a proof is a simple string: this prefix, then a nonce.
 inline constexpr std::string_view kChallenge = "CHALLENGE ";
 
-// One handshake from the dialler's proof on; both ends have one. The dialled node's proofs cover
-// the dialler's, and with it both nonces and all that the dialler has claimed.
+// Handshake state, held at both ends once the dialler (the connecting node) has made its proof. The
+// dialled node's proofs cover the dialler's, and so both nonces and the dialler's whole HELLO.
 class Proof {
  public:
   // At the dialler. `challenge`: the nonce that node `dialled` has sent.
@@ -43,15 +43,15 @@ class Proof {
 
   // What the dialler sends in place of the secret.
   const std::string& field() const { return field_; }
-  // The node for which it was made. No other one may accept it.
+  // The node for which the proof was made. No other node may accept it.
   storage::NodeId dialled() const { return dialled_; }
 
   // The dialled node's answer, encoded, with its own proof.
   [[nodiscard]] std::string answer(Hello ours) const;
   [[nodiscard]] bool proves_answer(resp::Arguments answer) const;
-  // A refusal has a proof too, as a node acts on it: it may learn that it was removed.
+  // Appends a proof to `error`, because the dialler acts on it: it may learn that it was removed.
   [[nodiscard]] std::string refusal(std::string_view error) const;
-  // The error without its proof; nullopt: it has no right one.
+  // The error without its proof; nullopt: the proof is missing or wrong.
   [[nodiscard]] std::optional<std::string_view> proven_refusal(std::string_view line) const;
 
  private:

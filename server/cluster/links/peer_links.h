@@ -1,4 +1,4 @@
-// The links that this node has dialled, one for each peer, and what each peer has said of itself.
+// This node's outgoing connections ("links"), one for each peer, and each peer's reply to HELLO.
 // Belongs to the loop.
 #pragma once
 
@@ -35,12 +35,12 @@ class PeerLinks final : public Dialler::Events {
 
   // Does nothing for this node, or if the peer has a link.
   void open(storage::NodeId peer, std::vector<std::string> addresses);
-  // The link counts as lost, and is not dialled again.
+  // Removes the link and reports it as lost. The peer is not dialled again.
   void drop(storage::NodeId peer);
   void tick(int64_t now_us);
-  // This node's identity has changed: all links hang up, and dial again with the new one.
+  // Call when this node's identity has changed: all links reconnect with the new HELLO.
   void renew_hello();
-  // The same, but what has changed can wait for the next connection.
+  // Updates the HELLO for future connections, without reconnecting.
   void renew_next_hello();
 
   const Map& all() const { return links_; }
@@ -54,7 +54,7 @@ class PeerLinks final : public Dialler::Events {
     const auto hello = hellos_.find(peer);
     return hello == hellos_.end() ? nullptr : &hello->second;
   }
-  // The peer has dialled us. It may have become a member since our own link to it came up.
+  // Updates a peer's cluster identity from its incoming HELLO: it may have joined since we dialled.
   void note_incarnation(const peer::Hello& theirs);
 
   // What the host reports.

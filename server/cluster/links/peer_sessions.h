@@ -1,5 +1,5 @@
-// The connections that peers have dialled, on which their messages come. Each is a session of the
-// node with Session::peer set. Belongs to the loop.
+// Incoming connections from peers, on which their messages arrive. Each is a Session with
+// Session::peer set. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,18 +21,18 @@ class PeerSessions {
 
   PeerSessions(Host& host, const Sessions& sessions) : host_(host), sessions_(sessions) {}
 
-  // `session` is to be the peer's only connection. An error: two nodes have the same id.
+  // Closes the peer's connections other than `session`. Fails if two nodes have the same id.
   [[nodiscard]] absl::Status replace(Session& session, const peer::Hello& hello);
   void close_of(storage::NodeId peer, int64_t created_until_us);
   void close_where(absl::FunctionRef<bool(storage::NodeId peer)> unwanted);
   void session_closed(const Session& session) { parts_.erase(session.id); }
 
-  // Returns the assembler if it has the whole message now, else null. A part that does not fit
-  // closes the session.
+  // Adds a fragment of a long message. Returns the assembler if the message is complete, else null.
+  // An invalid fragment closes the session.
   peer::PartAssembler* add_part(Session& session, const peer::Part& part);
 
   void heard(storage::NodeId peer, int64_t now_us) { heard_us_[peer] = now_us; }
-  // When the peer last said anything (monotonic); 0: never.
+  // When the peer's last message arrived (monotonic); 0: never.
   int64_t heard_us(storage::NodeId peer) const;
 
  private:

@@ -1,4 +1,4 @@
-// The secrets by which nodes, or regions, know each other. There are two while a new one is rolled
+// The secrets with which nodes, or regions, authenticate. There are two while a new one is rolled
 // out: a node accepts both, and dials with the other one after a refusal. Pure.
 #pragma once
 
@@ -26,7 +26,7 @@ inline Secrets region_secrets(const Options& options) {
   return valid_secrets(options.region_secret, options.region_previous_secret);
 }
 
-// Then all connections have to be proven anew.
+// True if a secret is no longer valid. All connections must then authenticate again.
 inline bool any_withdrawn(const Secrets& before, const Secrets& now) {
   return std::ranges::any_of(before, [&](const std::string& each) {
     return !each.empty() && std::ranges::count(now, each) == 0;

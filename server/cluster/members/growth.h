@@ -10,12 +10,12 @@
 
 namespace kvorum::server {
 
-// The options that are not set, and that a node needs to find the others and to tell them from
-// unauthenticated peers: "cluster-id, peers (…)". Empty: it has all.
+// Lists the unset options that a node needs to find and authenticate its peers, for an error
+// message: "cluster-id, peers (…)". Empty if none is missing.
 [[nodiscard]] std::string missing_for_growth(const Options& options);
 
-// The membership of a standalone node, `standalone`, with the address and the write quorum of its
-// options. kFailedPrecondition says what is missing.
+// Returns `standalone` with the address and the write quorum from `options`. kFailedPrecondition
+// says what is missing.
 [[nodiscard]] absl::StatusOr<replication::Membership> first_membership(
     const Options& options, replication::Membership standalone);
 

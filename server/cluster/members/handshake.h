@@ -1,5 +1,5 @@
-// What this node says in HELLO, and which nodes it lets in when they dial it. Refusals are logged,
-// but a node that has not proven the secret cannot fill the log. Belongs to the loop.
+// Builds this node's HELLO, and authenticates and admits peers that connect to it. Refusals are
+// logged with a rate limit. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -41,16 +41,16 @@ class Handshake {
   // Differs from process to process (Hello::start).
   uint64_t start_number() const { return start_number_; }
 
-  // Answers a message on a session that is no peer's yet. If it returns a HELLO, the session is
-  // that peer's from now on. `founded`: this node has a founding record, or waits for one.
+  // Answers a message on a session that is not yet a peer's. Returns the HELLO once the peer is
+  // admitted. `founded`: this node has the cluster's first log record, or waits for it.
   std::optional<peer::Hello> receive(Session& session, resp::Arguments arguments, bool founded);
   void session_closed(const Session& session);
-  // The peer has sent the secret itself, on a connection that is still open.
+  // True if the peer, an older build, sent the plain secret on a connection that is still open.
   bool showed_secret(storage::NodeId peer) const { return showing_.contains(peer); }
-  // The founding record of this node's cluster.
+  // Notes the initial members from the cluster's bootstrap record, for hears_other_cluster().
   void set_birth(const peer::Birth& birth);
-  // Members of another cluster, with the same id and secret, keep dialling this node as one of
-  // theirs. This cluster was then founded by mistake, and must not serve.
+  // True while members of another cluster with the same id and secret dial this node as one of
+  // theirs. This cluster was then bootstrapped by mistake, and must not serve clients.
   bool hears_other_cluster() const { return clock_.monotonic_us() < other_cluster_until_us_; }
   // Closes a peer's session, and refuses its data directory with this error from now on.
   void shut_out(Session& session, absl::Status reason);
@@ -78,7 +78,7 @@ class Handshake {
   const TurnClock& clock_;
   const uint64_t start_number_ = host_.random() >> 16;
   std::map<uint64_t, std::string> challenges_;   // by session: the nonce that it has to answer
-  std::map<storage::NodeId, uint64_t> showing_;  // older builds, and the sessions they have dialled
+  std::map<storage::NodeId, uint64_t> showing_;  // the sessions for showed_secret()
   std::map<storage::InstanceId, absl::Status> shut_out_;
   std::map<storage::NodeId, std::string> refusals_;  // logged, by node id
   std::vector<replication::Member> empty_founders_;  // none: the cluster was founded with data

@@ -12,7 +12,7 @@
 
 namespace kvorum::server {
 
-// Marks the directory, says what to do, and ends the process.
+// Marks the directory, logs recovery instructions, and ends the process.
 void stop_with_last_copy(Host& host, const std::string& directory, storage::NodeId leader,
                          storage::Position commit);
 

@@ -23,7 +23,7 @@ namespace kvorum::server {
 
 class MemberLinks {
  public:
-  // Whether replies for clients of the peer have not left yet.
+  // Whether replies for the peer's clients are still unsent.
   using OwesReplies = std::function<bool(storage::NodeId peer)>;
 
   MemberLinks(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
@@ -43,17 +43,17 @@ class MemberLinks {
   // The peer was removed: its link is only kept for a moment.
   bool closing(storage::NodeId peer) const { return closing_links_.contains(peer); }
 
-  // A peer has told who the members are. False: that is not news.
+  // Stores a membership that a peer has reported. False if it is not newer than the stored one.
   bool note(const peer::Members& members);
-  // What peers have told, with the highest lsn. It may be newer than the log.
+  // The newest membership that peers have reported. May be newer than this node's log.
   const std::optional<peer::Members>& newest_members() const { return newest_members_; }
   // REQUIRES: the cluster has started.
   void tell_members(storage::NodeId peer);
 
-  // Call it when the membership or newest_members() has changed.
+  // Updates the links. Call when the membership or newest_members() has changed.
   void review();
-  // Closes the connections of nodes that are not members. They were let in while there was no
-  // leader, or were removed since. When they dial again, they are told.
+  // Closes incoming connections of non-members, which were admitted while there was no leader or
+  // have been removed since. Such a node learns that it is not a member when it reconnects.
   void drop_nonmembers();
   // REQUIRES: the cluster has started.
   void tick();
@@ -73,7 +73,7 @@ class MemberLinks {
   std::map<storage::NodeId, int64_t> closing_links_;
   std::optional<peer::Members> newest_members_;
   storage::Lsn reviewed_{0};   // committed membership that the links match
-  storage::Lsn announced_{0};  // leading: newest membership that all were told
+  storage::Lsn announced_{0};  // as leader: the newest membership sent to all peers
 };
 
 }  // namespace kvorum::server

@@ -24,13 +24,13 @@ class OwnMembership {
   void update();
   // A member has said that this node is not a member. update() has to follow.
   void told_removed(storage::NodeId by);
-  // There is a leader, so what members have said before does not count.
+  // Call when a leader is known: discards earlier reports of this node's removal.
   void leader_found();
   void link_ready(storage::NodeId peer);
   void link_refused(storage::NodeId peer, std::string_view error);
 
   bool may_campaign() const { return barred_by_ == storage::kNobody; }
-  // Before the start: a member does not know this node, so an operator has to add it.
+  // True before the start if a member has refused this node as unknown: it needs a MEMBER ADD.
   bool waits_for_add() const { return waits_for_add_; }
 
  private:
@@ -38,11 +38,11 @@ class OwnMembership {
   const MemberLinks& member_links_;
   Host& host_;
   const std::function<void()> changed_;
-  bool told_removed_ = false;  // a member has said so, and no leader since
-  // The member that said so; it may be wrong, if its log was behind. This node does not campaign
-  // until that member lets it in, or until there is a leader.
+  bool told_removed_ = false;  // told_removed() was called, and leader_found() not since
+  // The member that reported the removal, wrongly if its log was behind. This node does not
+  // campaign until that member accepts its connection, or until there is a leader.
   storage::NodeId barred_by_{0};
-  bool waits_for_add_ = false;  // logged, with what to do
+  bool waits_for_add_ = false;
 };
 
 }  // namespace kvorum::server

@@ -1,6 +1,5 @@
-// Takes the messages that were published at other nodes, confirms them, and gives this node's
-// subscribers each of them once. docs/internals/replication.md, Published messages. Belongs to the
-// loop.
+// Receives Pub/Sub messages from other nodes, acknowledges them, and delivers each once to local
+// subscribers. See docs/internals/replication.md, Published messages. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -42,21 +41,21 @@ class MessageReceiver {
 
   void receive(const Session& from, const peer::Messages& messages);
   void receive(const peer::Published& published);
-  // Delivers and confirms what has waited: while this node makes keyspace events or invalidations,
-  // a message follows those of the records before it.
+  // Delivers and acknowledges held messages. A message is held so that it does not overtake the
+  // keyspace events and invalidations of earlier log records.
   void end_turn();
-  // False if this node has had the message before. Remembers it.
+  // Records the id. Returns false for a duplicate.
   bool is_new(storage::NodeId sender, const MessageId& id);
   RecordedMessages& recorded() { return recorded_; }
 
-  // Our own link to the peer: a confirmation may have been lost with the one before.
+  // Resends the last acknowledgement, which may have been lost with the previous link.
   void link_ready(storage::NodeId peer);
   void peer_session_closed(const Session& session);
 
  private:
   struct Received {
-    uint64_t session = 0;  // on which they came
-    uint64_t last = 0;     // delivered
+    uint64_t session = 0;  // on which the messages arrived
+    uint64_t last = 0;     // number of the last delivered message
     bool confirmed = true;
   };
   struct Held {
@@ -79,8 +78,8 @@ class MessageReceiver {
 
   bool doubts_users(int64_t came_us) const;
   bool may_wait() const;
-  // Returns the messages that are left. `patient`: it stops at one whose record is not applied.
-  // So it does while that record may have withdrawn a right, unless there is no leader to ask.
+  // Returns the undelivered rest. Stops at a message whose record is not applied yet if `patient`,
+  // or if that record may revoke a subscriber's permission (unless there is no leader to ask).
   std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient,
                            int64_t came_us);
   void deliver_due();
@@ -96,7 +95,7 @@ class MessageReceiver {
   RecordedMessages recorded_;
   std::map<storage::NodeId, Received> received_;
   std::deque<Held> held_;  // unconfirmed, so the senders' windows limit them
-  // Publishers are forgotten by the table: when the newer one is full, the older one goes.
+  // Two generations bound the memory: when `newer_` is full, it replaces `older_`.
   Runs newer_, older_;
 };
 

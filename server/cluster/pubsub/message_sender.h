@@ -1,7 +1,7 @@
-// Sends what is published at this node to all others, in order, and drops nothing while their links
-// live: a slow link holds the publishers up instead. The reply of a publisher waits until the nodes
-// with subscribers have confirmed its message, so whatever is published after that reply, at any
-// node, arrives later. docs/internals/replication.md, Published messages. Belongs to the loop.
+// Sends Pub/Sub messages to all other nodes, in order. A slow link blocks publishers; messages are
+// dropped only if a link is down or stalled. A publisher's reply waits until the nodes with
+// subscribers have confirmed the message, so whatever is published after that reply, at any node,
+// arrives later. See docs/internals/replication.md, Published messages. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -29,10 +29,10 @@ class MessageSender {
  public:
   // Publishers wait while more than this is not confirmed by all nodes.
   static constexpr size_t kBacklogBytes = size_t{8} << 20;
-  // Unconfirmed on one link. This is the messages' own share: records do not use it up.
+  // The limit of unconfirmed message bytes on one link. Log records do not count towards it.
   static constexpr size_t kWindowBytes = size_t{512} << 10;
 
-  // `open_gates` is called when confirmed() may have risen.
+  // `open_gates` releases waiting replies. It is called when confirmed() may have risen.
   MessageSender(const ClusterView& cluster, const SubscriberReports& subscribers, Host& host,
                 const Options& options, const TurnClock& clock, const RecordLog& log,
                 WaitingSessions& waits, Statistics& statistics, std::function<void()> open_gates)
@@ -46,20 +46,19 @@ class MessageSender {
         statistics_(statistics),
         open_gates_(std::move(open_gates)) {}
 
-  // The message leaves when the record `gate` is committed, and after those before it. Returns its
+  // Queues the message, to be sent in order once the log record `gate` is committed. Returns its
   // number if the publisher's reply has to wait for it (Gate::message), else 0.
   uint64_t add(const peer::PackedMessage& message, storage::Lsn gate);
-  // The records above `kept` are gone, or nobody knows when they will be committed: the messages
-  // that wait for them are never sent.
+  // Drops the messages that wait for records above `kept`, which are gone or may never commit.
   void forget_above(storage::Lsn kept);
-  // For GateView::messages_confirmed. Nobody waits for a node that has confirmed nothing for an
-  // election timeout.
+  // The highest message number confirmed by all nodes with subscribers, except those silent for an
+  // election timeout. UINT64_MAX: nothing is awaited. For GateView::messages_confirmed.
   uint64_t confirmed() const;
   bool backed_up() const { return bytes_ > kBacklogBytes; }
-  // This node stops: what is not confirmed counts as lost.
+  // For shutdown: counts all unconfirmed messages as lost.
   void give_up();
 
-  // Our own link to the peer.
+  // Events of this node's outgoing link to the peer.
   void link_ready(storage::NodeId peer);
   void link_lost(storage::NodeId peer);
   void receive(storage::NodeId from, const peer::MessagesAck& ack);
@@ -70,7 +69,7 @@ class MessageSender {
   struct Queued {
     storage::Lsn gate{0};
     int64_t added_us = 0;  // TurnClock::patience_us()
-    std::string bytes;     // packed; empty: it is forgotten
+    std::string bytes;     // packed; empty: dropped by forget_above()
   };
   // A peer whose link is up. Messages are numbered 1, 2, 3 … from the start of this process.
   struct Receiver {
@@ -79,10 +78,10 @@ class MessageSender {
     size_t unconfirmed_bytes = 0;
     int64_t confirmed_us = 0;  // when it last confirmed something
     int64_t progress_us = 0;   // when it last had room, or nothing to be sent
-    // Not 0: it has held the publishers up for too long, and gets nothing until it has room again,
-    // or has confirmed this message.
+    // Not 0: the peer has blocked publishers for too long. It is skipped until it confirms this
+    // message number or, if it never confirms, until its link has room.
     uint64_t skipped_after = 0;
-    uint64_t in_doubt = 0;  // meanwhile: how many it was sent and has not confirmed
+    uint64_t in_doubt = 0;  // while skipped: messages sent and not confirmed
   };
 
   uint64_t newest() const { return before_queue_ + queue_.size(); }
@@ -106,7 +105,7 @@ class MessageSender {
   const std::function<void()> open_gates_;
   std::deque<Queued> queue_;  // until all receivers have confirmed them
   uint64_t before_queue_ = 0;
-  uint64_t released_ = 0;  // up to here their records are committed
+  uint64_t released_ = 0;  // messages up to this number may be sent
   size_t bytes_ = 0;
   bool replies_wait_ = false;
   std::map<storage::NodeId, Receiver> receivers_;

@@ -1,6 +1,6 @@
-// What a script or transaction publishes is sent by the leader after the commit, and is in its
-// record too. This delivers such a message from the record if the leader's copy does not come, and
-// never both. docs/internals/replication.md, Messages of a lost leader. Belongs to the loop.
+// Delivers a Pub/Sub message of a script or transaction from its log record if the copy that the
+// leader sends after the commit does not arrive. Never delivers both. See
+// docs/internals/replication.md, Messages of a lost leader. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -24,17 +24,17 @@ class RecordedMessages {
                    PubSub& pubsub)
       : cluster_(cluster), clock_(clock), log_(log), pubsub_(pubsub) {}
 
-  // Any message from another node, recorded or not.
+  // Delivers a message from another node, unless it was already delivered from the log.
   void receive(const peer::PackedMessage& message);
-  // The record need not be committed.
+  // Starts waiting for the leader's copies of the record's messages. The record may be uncommitted.
   void command_applied(const storage::RecordView& record);
   // Delivers the messages whose leader has been replaced, or is overdue with them.
   void end_turn();
-  // From another node. Messages may have been lost with it.
+  // Call when an incoming peer connection closes: messages may have been lost.
   void connection_closed();
 
  private:
-  using Place = std::pair<storage::Position, uint32_t>;  // a record, and the number in it
+  using Place = std::pair<storage::Position, uint32_t>;  // a record, and a message's number in it
   struct Awaited {
     Place place;
     std::string channel, text;
@@ -42,9 +42,9 @@ class RecordedMessages {
     int64_t applied_us = 0;    // TurnClock::patience_us()
     size_t bytes() const { return sizeof(Awaited) + channel.size() + text.size(); }
   };
-  // The first leader that this node hears sends it all messages from then on. Recorded ones before
-  // the first that comes are therefore older than the subscriptions that waited for that leader.
-  // The time of day cannot tell, as a follower's lags.
+  // The first leader after startup sends this node all messages from first contact on. So logged
+  // messages before `first_message` predate the subscriptions that waited for that leader.
+  // Timestamps cannot decide this, because a follower's cluster time lags.
   struct FirstLeader {
     storage::Term term{0};
     int64_t unheard_us = 0;  // the last time before it was heard; monotonic
@@ -53,9 +53,9 @@ class RecordedMessages {
   };
 
   bool delivered(const Place& place) const;
-  // False: it was delivered before.
+  // Returns false if the message was delivered before.
   bool note_delivery(const Place& place);
-  // False: it is not known yet whether its record is committed.
+  // Delivers or drops the oldest awaited message. False: its record's outcome is not known yet.
   bool settle_oldest();
 
   const ClusterView& cluster_;

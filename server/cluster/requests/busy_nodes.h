@@ -1,6 +1,6 @@
-// Which nodes a script keeps busy. Each tells the others when that begins and when it ends, so that
-// they know where SCRIPT KILL has to go, and refuse what a busy leader would only hold. Belongs to
-// the loop.
+// Tracks which nodes are busy with a long script. Each node announces the start and end of that
+// state, so that the others can route SCRIPT KILL and reply -BUSY on behalf of a busy leader.
+// Belongs to the loop.
 #pragma once
 
 #include <map>
@@ -19,13 +19,13 @@ class BusyNodes {
       : cluster_(cluster), host_(host), read_index_(read_index) {}
 
   // --- This node. Both only send, so they may be called in the middle of the script.
-  // `client_node`: where the client is connected that has started it.
+  // `client_node`: the node of the client that started the script.
   void script_became_busy(storage::NodeId client_node, bool function);
   void script_ended();
 
   // --- The others.
   void receive(const Session& from, const peer::Busy& busy);
-  // A connection to or from the peer is lost, and perhaps the news that its script has ended.
+  // Forgets that the peer is busy: the announcement of its script's end may be lost.
   void connection_lost(storage::NodeId peer) { busy_.erase(peer); }
 
   bool leader_is_busy() const { return !busy_.empty() && leaders_script() != nullptr; }
@@ -45,7 +45,7 @@ class BusyNodes {
   const ClusterView& cluster_;
   Host& host_;
   ReadIndex& read_index_;
-  bool told_ = false;  // that this node is busy
+  bool told_ = false;  // the peers were told that this node is busy
   std::map<storage::NodeId, peer::Busy> busy_;
 };
 

@@ -1,7 +1,7 @@
-// CLIENT PAUSE and UNPAUSE at any node hold at all nodes. A pause is not in the log, so it needs no
-// leader and no disk. Nodes tell each other what they know when it changes and when a link comes
-// up. Stamps order the commands: each is the time of day, and higher than all that its node knows.
-// Belongs to the loop.
+// Applies CLIENT PAUSE and UNPAUSE to all nodes. A pause is not logged, so it needs no leader and
+// no disk: nodes exchange their state when it changes and when a link comes up. Commands are
+// ordered by stamps: the current time, raised above every stamp that the node has seen. Belongs to
+// the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// The leader puts into the log what a node has found changed in its files. The same edit usually
-// comes from every node, one after the other, and only the first counts: a node that restarts late
-// must not undo what was set since. Belongs to the loop.
+// At the leader, writes to the log the edits that a node has found in its configuration files.
+// Every node usually reports the same edit, and only the first report is applied: a node that
+// restarts late must not undo later changes. Belongs to the loop.
 #pragma once
 
 #include <functional>
@@ -14,10 +14,10 @@ namespace kvorum::server {
 
 class Node;
 
-// Appends it to the log.
+// Appends the membership to the log.
 using ProposeMembership = std::function<void(const replication::Membership&)>;
 
-// nullopt: not now, or not all of it; the node asks again.
+// nullopt: the edits cannot all be applied yet, and the node has to retry.
 [[nodiscard]] std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
                                                       const ProposeMembership& propose,
                                                       storage::NodeId from,

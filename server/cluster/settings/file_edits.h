@@ -1,6 +1,6 @@
-// Makes an edit of this node's files take effect. The data directory notes what the files said of
-// the users and the cluster's options. What differs at the next start is sent to the leader until
-// it is committed. A directory without that note sends nothing. Belongs to the loop.
+// Applies edits of this node's configuration files to the cluster. The data directory records the
+// users and cluster-wide options last read from the files. Differences found at the next start are
+// resent to the leader until committed; without that record nothing is sent. Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -25,10 +25,10 @@ class FileEdits {
   // REQUIRES: the node's options are still those of its files and flags.
   FileEdits(Node& node, const ClusterView& cluster, ProposeMembership propose);
 
-  // When the data is loaded. Blocks on the disk.
+  // Looks for edits. Call once the data is loaded. Blocks on the disk.
   void start();
   void tick();
-  // At the leader. They are applied with the next tick, outside of any command.
+  // At the leader: queues the edits for the next tick, so that they are applied outside a command.
   void receive(storage::NodeId from, const peer::Edits& edits) {
     received_[{from, edits.of_users}] = edits;
   }
@@ -37,16 +37,16 @@ class FileEdits {
   [[nodiscard]] bool has_pending(SettingKind kind) const;
   // Notes what ACL LOAD has read or ACL SAVE has written, if anything.
   void look_at_user_file();
-  // CONFIG REWRITE has put the values in force into the file, which is no edit.
+  // Call after CONFIG REWRITE, so that its changes are not mistaken for an operator's edit.
   void options_rewritten();
-  // The users and options of which the files say something else than the cluster.
+  // The names of the users and options whose values in the files differ from the cluster's.
   [[nodiscard]] std::vector<std::string> differences() const;
 
  private:
   struct Pending {
     peer::Edits edits;
     int64_t ask_us = 0;         // monotonic
-    int64_t pause_us = 20'000;  // after the next question
+    int64_t pause_us = 20'000;  // retry backoff
     std::optional<peer::Edited> answer = {};
   };
 
@@ -62,7 +62,7 @@ class FileEdits {
   Node& node_;
   const ClusterView& cluster_;
   const ProposeMembership propose_;
-  SettingValues options_;  // those of the cluster that the files or flags name
+  SettingValues options_;  // the cluster-wide options that the files or flags set
   AllSettingsRead read_;
   std::array<std::optional<Pending>, kSettingKinds.size()> pending_;
   std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;

@@ -1,6 +1,5 @@
-// What a node's files and flags say of the users and of the cluster's options, and how that differs
-// from what they said when the node last read them. docs/internals/wal-format.md has the bytes.
-// Pure.
+// Digests of the users and cluster-wide options in a node's files and flags, to detect edits since
+// they were last read. docs/internals/wal-format.md has the encoding. Pure.
 #pragma once
 
 #include <array>
@@ -28,7 +27,7 @@ struct SettingsRead {
 using AllSettingsRead = std::array<SettingsRead, kSettingKinds.size()>;
 [[nodiscard]] std::string encode_settings_read(const AllSettingsRead& read,
                                                const storage::InstanceId& instance);
-// nullopt: damaged, or left by another instance.
+// nullopt: damaged, or written for another data directory (`instance`).
 [[nodiscard]] std::optional<AllSettingsRead> decode_settings_read(
     std::string_view bytes, const storage::InstanceId& instance);
 

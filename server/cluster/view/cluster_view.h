@@ -1,5 +1,5 @@
-// What every part of the cluster may know: who this node is, who leads, who the members are, and
-// the links to them. It is the base of Cluster, so that a part needs nothing else of that class.
+// The state that all cluster components read: this node's identity, the leader, the members and the
+// links to them. A base class of Cluster, so that components need not depend on all of Cluster.
 // Belongs to the loop.
 #pragma once
 
@@ -25,17 +25,16 @@ class ClusterView {
 
   // --- At any time.
   const storage::Identity& identity() const { return identity_; }
-  // The log is loaded, and there is a replica.
+  // True once the log is loaded and the Raft state machine, replica(), exists.
   bool started() const { return replica_ != nullptr; }
-  // This node executes: it leads, has applied its whole log, and may accept writes.
+  // True if this node is the leader, has applied its whole log, and may accept writes.
   bool leads() const { return log_.leading(); }
   storage::NodeId leader() const { return started() ? replica_->leader() : storage::kNobody; }
   std::string leader_address() const;  // host:port; empty: no leader known
-  // It leads, but does not know the time of day yet, because the voters' clocks that it has heard
-  // of disagree. For a moment, until the other voters have answered, commands that need the time
-  // cannot be executed.
+  // True if this node leads but does not know the cluster time yet, because the clocks reported so
+  // far disagree. Commands that need the time cannot run until more voters have answered.
   bool time_unknown() const { return leads() && !replica_->time().known(); }
-  // It leads only until its own removal is committed. New writes should wait for the next leader.
+  // This node leads only until its removal is committed. Writes should wait for the next leader.
   bool being_removed() const { return leads() && !replica_->is_voter(); }
   // As far as this node knows, it is no longer a member, and it has no leader. It answers neither
   // reads nor writes and does not campaign.
@@ -44,10 +43,10 @@ class ClusterView {
   // refused at once, until there is.
   bool outage() const { return outage_; }
   size_t voters() const { return voters_; }
-  // By the membership in this log. Damage may have taken a newer one: see leads_alone().
+  // According to this node's log, which may have lost a newer membership: see leads_alone().
   bool only_voter() const { return voters_ == 1 && replica_->is_voter(); }
-  // The only voter, which leads, or will in a moment if its disk has room. False if damage has
-  // taken records that no other node has: then it never leads.
+  // True if this node is the only voter and leads, or soon will if its disk has room. False if disk
+  // damage has destroyed records that no other node has: then it never leads.
   bool leads_alone() const {
     return only_voter() && (!replica_->doubtful() || replica_->may_waive_doubt());
   }
@@ -61,7 +60,7 @@ class ClusterView {
     PeerLink* link = links_.find(peer);
     return link != nullptr && link->ready() ? link : nullptr;
   }
-  // The same, but null unless both builds know this version.
+  // Like ready_link(), but also null unless both nodes support protocol `version`.
   PeerLink* link_since(storage::NodeId peer, uint32_t version) const {
     PeerLink* link = ready_link(peer);
     return link != nullptr && link->version() >= version ? link : nullptr;
@@ -71,12 +70,12 @@ class ClusterView {
   const replication::Replica& replica() const { return *replica_; }
   storage::Term term() const { return replica_->term(); }
   const replication::Membership& membership() const { return replica_->membership(); }
-  // Orphans are merged, and not only saved. Never in a region: other regions would take a merged
-  // orphan for a new write.
+  // True if orphans (records that a deposed leader had to drop) are merged, not only saved. Never
+  // in a multi-region setup: other regions would take a merged orphan for a new write.
   bool merges() const { return membership().merges() && !region_; }
-  // Also while the end of merging is not committed.
+  // True while merges(), and until a change that turns merging off is committed.
   bool keeps_tombstones() const;
-  // Whether the uncommitted writes in this log may be merged if they are cut off.
+  // Whether the uncommitted writes in this log may be merged if a new leader truncates them.
   bool tail_is_mergeable() const;
   // The cluster's version; a standalone node has one too. The log, snapshots and backups contain
   // nothing that a later version introduced (storage/disk/cluster_version.h). It never falls, but a
@@ -88,11 +87,11 @@ class ClusterView {
   uint64_t time_to_write_ms() const {
     return replica_->time().known() ? static_cast<uint64_t>(clock_.now_ms()) : log_.time_ms();
   }
-  // Tells followers the commit index soon: one of them was just sent something that refers to a
-  // newer commit than it knows. It changes nothing that is shown here.
+  // Sends followers the commit index soon. Call after sending one something that refers to a newer
+  // commit than it knows. Const because it changes nothing in this view.
   void tell_commit() const { replica_->tell_commit(); }
 
-  // --- Each is for the one part that decides it. All others get a const view.
+  // --- Each setter is only for the component named beside it. All others get a const view.
   void set_replica(replication::Replica& replica) { replica_ = &replica; }  // ReplicaDriver
   void set_removed(bool removed) { removed_ = removed; }                    // OwnMembership
   void set_outage(bool outage) { outage_ = outage; }                        // LeaderWatch
