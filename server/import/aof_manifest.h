@@ -2,7 +2,7 @@
 //
 //   file appendonly.aof.1.base.rdb seq 1 type b
 //
-// The type is b for the base, i for what was written later, h for a file that no longer counts.
+// The type is b for the base file, i for an incremental file, h for an obsolete (history) file.
 // Pure, any thread.
 #pragma once
 
@@ -17,8 +17,8 @@ namespace kvorum::server {
 
 inline constexpr size_t kMaxManifestBytes = size_t{1} << 20;
 
-// The names of the files that count, in the order in which they are read: at least one, and none
-// leads out of the directory. kDataLoss says which line is wrong, and why.
+// Returns the names of the base and incremental files in load order: at least one, and none
+// contains a slash. kDataLoss says which line is wrong, and why.
 [[nodiscard]] absl::StatusOr<std::vector<std::string>> parse_aof_manifest(std::string_view text);
 
 }  // namespace kvorum::server

@@ -1,4 +1,4 @@
-// Runs the commands of append-only files in a ReplayNode. A transaction counts whole or not at all.
+// Runs the commands of append-only files in a ReplayNode. An incomplete transaction is rolled back.
 // One thread; blocks on the disk.
 #pragma once
 
@@ -17,20 +17,20 @@
 namespace kvorum::server {
 
 struct ReplayRules {
-  bool skip_unsupported = false;  // a command that cannot be taken is counted, and left out
+  bool skip_unsupported = false;  // count and skip commands that are unknown or fail
   // Why the file must not end inside a command or a transaction; empty: it may.
   std::string_view must_be_whole = {};
 };
 
-// For one file, of which `input` has the rest.
+// Replays one file, from the current position of `input`.
 class CommandReplay {
  public:
-  // All of these outlive it.
+  // The arguments passed by reference must outlive this object.
   CommandReplay(ReplayNode& node, storage::RdbInput& input, const std::string& path,
                 ReplayRules rules, ImportReport& report);
 
-  // Errors name the file and the offset. kDataLoss: damaged; kFailedPrecondition: a command, which
-  // is named, cannot be taken. `step` is called now and then.
+  // Errors name the file and the offset. kDataLoss: the file is damaged; kFailedPrecondition: the
+  // named command is unsupported or has failed. Calls `step` after each command or transaction.
   [[nodiscard]] absl::Status run(absl::FunctionRef<void()> step);
 
  private:

@@ -1,6 +1,6 @@
-// Servers of Redis can share a `dir`, each with file names of its own. kvorum's files have fixed
-// names, so such servers would take turns at serving one set of data. A small file, the claim,
-// holds the names of the server whose directory it is. Blocks.
+// Keeps two servers from using one data directory. Redis servers can share a `dir` by using
+// different file names, but kvorum's names are fixed. So a small file, the "claim", identifies the
+// owner by its dbfilename, appenddirname and appendfilename. Blocks on the disk.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ namespace kvorum::server {
                                const std::string& directory);
 
 // These two do nothing unless the data directory was given as `dir`. REQUIRES: its lock is held.
-// For new data: it replaces any other claim.
+// For new data: replaces any existing claim.
 [[nodiscard]] absl::Status write_claim(storage::FileSystem& files, const Options& options);
 // Writes the claim if there is none. An error if there is another server's.
 [[nodiscard]] absl::Status claim_directory(storage::FileSystem& files, const Options& options);

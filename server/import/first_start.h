@@ -1,4 +1,4 @@
-// A server that takes Redis's place finds Redis's files, and has to serve their data.
+// Imports Redis's data files when kvorum is first started in place of a Redis server.
 // docs/migrate/importing.md has the rules. Blocks on the disk; one thread.
 #pragma once
 
@@ -10,10 +10,10 @@
 
 namespace kvorum::server {
 
-// Call it before the node starts. If the data directory has never been used, imports the files that
-// count; it warns of all others. After an error the server must not start, as it would lack data.
-// `may_begin` is asked before an import, and before an empty start where Redis may yet save. It
-// fails if Redis may still be running: what it writes from now on would never be imported.
+// Call before the node starts. If the data directory is unused, imports the files that Redis would
+// load, and warns of the others. After an error the server must not start, as it would lack data.
+// `may_begin` is called before an import, and before starting empty where Redis may still save. It
+// must fail if Redis may still be running, as Redis's later writes would never be imported.
 [[nodiscard]] absl::Status import_at_first_start(Host& host, const OptionTable& options,
                                                  base::Progress& progress,
                                                  absl::FunctionRef<absl::Status()> may_begin);

@@ -13,7 +13,7 @@
 
 namespace kvorum::server {
 
-// Ends the error about something that kvorum cannot take.
+// The suffix of errors about unsupported data.
 inline constexpr std::string_view kSkipHint = "; --skip-unsupported imports the rest";
 
 struct ImportReport {
@@ -33,7 +33,7 @@ struct ImportReport {
   storage::RdbFacts facts;  // of the dump; version 0: there was none
   bool append_only = false;
   uint64_t commands = 0;        // that were replayed
-  bool counted = false;         // false: it has stopped before the keys were counted
+  bool counted = false;         // false: the import stopped before counting the keys
   uint64_t kept_expired = 0;    // of all databases
   uint64_t expired_fields = 0;  // of hashes, left out
   uint64_t kept_expired_fields = 0;
@@ -49,9 +49,9 @@ struct ImportReport {
   [[nodiscard]] uint64_t keys() const;
   [[nodiscard]] uint64_t expired_keys() const;
   [[nodiscard]] uint64_t unsupported_keys() const;
-  // A line for each kind of key and each library that kvorum cannot take.
+  // A line for each unsupported kind of key and each unsupported library.
   [[nodiscard]] std::vector<std::string> unsupported_lines() const;
-  // Keeps only the first ones.
+  // Adds a warning, unless there are too many already.
   void warn(std::string text);
 };
 

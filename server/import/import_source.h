@@ -1,5 +1,5 @@
-// Which files an import reads: from a path that somebody has given, or from the names in Redis's
-// directory. Blocks on the disk; any thread.
+// Finds the files to import, from a given path or by their names in Redis's directory. Blocks on
+// the disk; any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ inline constexpr std::string_view kStandardInputPath = "-";
 
 struct ImportSource {
   enum class Kind : uint8_t {
-    kUnknown,     // one file: its contents tell
+    kUnknown,     // one file, whose format is detected from its contents
     kAppendOnly,  // one file, which may be empty or begin with a dump
     kManifest,    // the files of a manifest
   };
@@ -51,7 +51,7 @@ struct RedisFiles {
 [[nodiscard]] absl::StatusOr<ImportSource> append_only_source(storage::FileSystem& files,
                                                               const std::string& path);
 
-// True if the source is an entry of `directory`, or lies in one: then that is Redis's directory.
+// True if `directory` has an entry named like the source's file, or like its manifest's folder.
 [[nodiscard]] bool lies_in(storage::FileSystem& files, const ImportSource& source,
                            const std::string& directory);
 

@@ -1,5 +1,5 @@
-// The last step of an import, when no command can depend on them any more: settles the keys and
-// hash fields that have expired, and counts what is there. One thread.
+// The last step of an import: handles expired keys and hash fields, which replayed commands may
+// have needed until now, and counts the keys. One thread.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace kvorum::server {
 
-// `keep_expired`: they stay for good; otherwise they are removed. Adds to the counts of `report`.
+// Deletes what has expired or, with `keep_expired`, removes its expiry. Adds to `report`'s counts.
 void take_census(ReplayNode& node, uint64_t now_ms, bool keep_expired, ImportReport& report);
 
 }  // namespace kvorum::server

@@ -21,12 +21,12 @@ namespace kvorum::server {
 
 class Host;
 
-// The directory becomes that of the node that starts on it.
+// A placeholder id: the node that starts on the imported directory takes it over.
 inline constexpr storage::NodeId kImportingNode{1};
 
 class ReplayNode {
  public:
-  // Of the settings it takes what decides which data a command makes: encodings, limits, names.
+  // Uses only the settings that affect a command's result: encodings, limits and command names.
   explicit ReplayNode(const ImportOptions& import);
   ~ReplayNode();
   ReplayNode(const ReplayNode&) = delete;
@@ -34,21 +34,21 @@ class ReplayNode {
 
   [[nodiscard]] storage::Keyspace& keyspace();
   [[nodiscard]] uint64_t databases() const;
-  // No entry has a later stamp.
+  // An upper bound of the timestamps of all keys.
   [[nodiscard]] storage::Hlc newest_stamp() const;
-  // True if a collection went with its last element. REQUIRES: no command waits for keep().
+  // True if the effect emptied, and so deleted, a collection. REQUIRES: no change awaits keep().
   bool apply(const storage::Effect& effect);
 
-  // Null, and `error` says why, if there is no such command, or it is not about data: nothing in a
-  // file may stop or configure the server. A name of rename-command is replaced in `arguments`,
-  // which are then valid until the next call.
+  // Looks up the command. Returns null and sets `error` unless it is a known data command: a file
+  // must not stop or configure the server. A name given by rename-command is replaced in
+  // `arguments`, which are then valid until the next call.
   [[nodiscard]] const Command* find(resp::Arguments& arguments, std::string& error);
-  // Returns the command's error, valid until the next call; empty: it has none. Like Redis it keeps
-  // what a script has changed before its error. REQUIRES: it is not MULTI or EXEC.
+  // Returns the command's error, valid until the next call; empty on success. As in Redis, a failed
+  // script keeps its earlier changes. REQUIRES: the command is not MULTI or EXEC.
   [[nodiscard]] std::string_view run(const Command& command, resp::Arguments arguments);
-  // True if the last command has met a limit, and all changes since keep() were taken back.
+  // True if the last command exceeded a limit, and all changes since keep() were rolled back.
   [[nodiscard]] bool met_limit() const { return met_limit_; }
-  // Make the changes of commands final, or undo those since then.
+  // keep() commits the changes so far; take_back() rolls back those since the last keep().
   void keep();
   void take_back();
   void select_first_database();

@@ -1,5 +1,5 @@
-// Reads the files of a source into a ReplayNode. Each is a dump, commands, or a dump with commands
-// behind it, and may be compressed with gzip. One thread; blocks on the disk.
+// Reads an import's files into a ReplayNode. Each is an RDB dump, AOF commands, or a dump followed
+// by commands, and may be compressed with gzip. One thread; blocks on the disk.
 #pragma once
 
 #include <string>
@@ -19,12 +19,12 @@ namespace kvorum::server {
 
 class SourceReader {
  public:
-  // All of these outlive it.
+  // All arguments must outlive this object.
   SourceReader(const ImportSource& source, const ImportOptions& options, ReplayNode& node,
                base::Progress& progress, ImportReport& report)
       : source_(source), options_(options), node_(node), progress_(progress), report_(report) {}
 
-  // Ends with the census (key_census.h). Errors as for import_source().
+  // Reads all files, then calls take_census(). Errors as for import_source().
   [[nodiscard]] absl::Status read(storage::FileSystem& files);
 
  private:
@@ -53,7 +53,7 @@ class SourceReader {
   ReplayNode& node_;
   base::Progress& progress_;
   ImportReport& report_;
-  bool forgot_keys_ = false;  // a dry run has
+  bool forgot_keys_ = false;  // a dry run has dropped keys to save memory
 };
 
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
-// The allocator's count for one thread. Unlike that for the process, it is cheap enough to be read
-// after every command. Any thread.
+// The allocator's memory counter for one thread. Unlike the process-wide one, it is cheap enough to
+// read after every command. Any thread.
 #pragma once
 
 #include <cstdint>
