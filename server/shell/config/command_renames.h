@@ -8,8 +8,8 @@
 
 namespace kvorum::server {
 
-// Gives the command that is now called `from` the name `to`, or none if that is empty. On an error
-// nothing changes. kUnimplemented: it is a command of Redis that kvorum does not have.
+// Renames the command currently called `from`, or disables it if `to` is empty. On an error nothing
+// changes. kUnimplemented: `from` is a Redis command that kvorum does not have.
 [[nodiscard]] absl::Status rename_command(std::string_view from, std::string_view to,
                                           CommandNames& names);
 

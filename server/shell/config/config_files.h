@@ -11,10 +11,10 @@
 
 namespace kvorum::server {
 
-// Of a configuration with all that it includes.
+// The size limit of a configuration together with its included files.
 inline constexpr size_t kMaxConfigBytes = size_t{4} << 20;
 
-// What reading a configuration needs from outside. An error has only the reason, not the path.
+// File access for reading a configuration. An error has only the reason, not the path.
 class ConfigFiles {
  public:
   virtual ~ConfigFiles() = default;
@@ -22,7 +22,7 @@ class ConfigFiles {
   // kNotFound if there is no such file. More than kMaxConfigBytes are an error.
   [[nodiscard]] virtual absl::StatusOr<std::string> read(const std::string& path) const = 0;
   [[nodiscard]] virtual absl::StatusOr<std::string> read_standard_input() const = 0;
-  // The paths that match a shell's pattern, sorted. A relative pattern is below `directory`.
+  // The paths that match a glob pattern, sorted. A relative pattern starts at `directory`.
   [[nodiscard]] virtual absl::StatusOr<std::vector<std::string>> match(
       const std::string& directory, const std::string& pattern) const = 0;
   // The absolute path of a directory that exists.
@@ -30,7 +30,7 @@ class ConfigFiles {
       const std::string& path) const = 0;
 };
 
-// Relative paths begin at the directory that was the working directory when this was made.
+// Resolves relative paths against the working directory at the time of construction.
 class SystemConfigFiles : public ConfigFiles {
  public:
   SystemConfigFiles();
@@ -45,11 +45,11 @@ class SystemConfigFiles : public ConfigFiles {
   std::string start_;
 };
 
-// `path` itself if it is absolute, or if `directory` is empty.
+// Joins `directory` and `path`. Returns `path` itself if it is absolute or `directory` is empty.
 [[nodiscard]] std::string path_below(std::string_view directory, std::string_view path);
 
-// Replaces the file's text all at once and durably. It keeps its mode, and its owner if this
-// process may set that. A new file can be read only by its owner.
+// Replaces the file atomically and durably. Keeps its mode, and its owner if this process may set
+// that. A new file can be read only by its owner.
 [[nodiscard]] absl::Status replace_config_file(const std::string& path, std::string_view text);
 
 }  // namespace kvorum::server

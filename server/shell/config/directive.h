@@ -13,7 +13,7 @@
 namespace kvorum::server {
 
 inline constexpr size_t kMaxDirectiveWords = 1024;
-// Editors on Windows put it before a text in UTF-8.
+// Windows editors put these bytes at the start of a UTF-8 file.
 inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 // A line of a file, or a flag.
@@ -22,7 +22,7 @@ struct Directive {
   std::vector<std::string> values = {};
   std::string origin = {};  // "redis.conf:12", "--port"
   bool is_flag = false;
-  bool has_equals_sign = false;  // `--name=value`: the value is meant, whatever it looks like
+  bool has_equals_sign = false;  // `--name=value`: the value is never taken for another flag
   std::string_view line = {};    // in the file's text, with its line end
 
   // "redis.conf:12: port: <reason>", "--port: <reason>"
@@ -31,17 +31,17 @@ struct Directive {
 };
 
 // Calls `take` for each line that is neither empty nor a comment, and ends at the first error.
-// Lines end with LF, CRLF or CR. `file` stands for the text in origins.
+// Lines end with LF, CRLF or CR. `file` is the name used in Directive::origin.
 [[nodiscard]] absl::Status for_each_directive(
     std::string_view text, std::string_view file,
     const std::function<absl::Status(const Directive&)>& take);
 
-// With quotes and escapes resolved. Nothing if the quotes are unbalanced, or there are more than
-// kMaxDirectiveWords.
+// Splits the line, resolving quotes and escapes. nullopt if the quotes are unbalanced, or there are
+// more than kMaxDirectiveWords.
 [[nodiscard]] std::optional<std::vector<std::string>> split_words(std::string_view line);
 // The value as one word of a line: in quotes if it needs them.
 [[nodiscard]] std::string as_word(std::string_view value);
-// For a message about a stray word, which may be `-requirepass=secret`: "-requirepass=...".
+// Hides a possible secret in an error message: `-requirepass=secret` becomes "-requirepass=...".
 [[nodiscard]] std::string without_value(std::string_view word);
 // The line end that the text uses: "\n" if it has none.
 [[nodiscard]] std::string_view line_end_of(std::string_view text);

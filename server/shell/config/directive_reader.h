@@ -23,8 +23,8 @@ namespace kvorum::server {
 
 // What a configuration says besides options.
 struct ConfigNotes {
-  std::string working_directory;             // Redis's `dir`, absolute; empty: it stays
-  std::vector<std::string> without_meaning;  // each once, in the order of the file
+  std::string working_directory;             // Redis's `dir`, absolute; empty: not given
+  std::vector<std::string> without_meaning;  // ignored directives, each once, in file order
   std::vector<std::string> warnings;
 };
 
@@ -37,11 +37,11 @@ class DirectiveReader {
   DirectiveReader(OptionTable& options, const ConfigFiles& files)
       : options_(options), files_(files) {}
 
-  // With all that it includes. `name` is its path, or stands for it in messages.
+  // Applies `text` and the files that it includes. `name` is its path, or a label for messages.
   [[nodiscard]] absl::Status read_text(std::string_view text, const std::string& name);
   [[nodiscard]] absl::Status apply(const Directive& directive);
-  // After the last directive: what depends on several. `as_redis`: without `bind`, a standalone
-  // node listens on all addresses. The options are complete even if this fails.
+  // Call last: resolves settings that depend on several directives. `as_redis`: without `bind`, a
+  // standalone node listens on all addresses. The options are complete even if this fails.
   [[nodiscard]] absl::Status finish(bool as_redis);
 
   // One of the directives had a name that only users of Redis would write.
@@ -89,9 +89,9 @@ class DirectiveReader {
 
   std::map<std::string_view, List> lists_;  // by the option's name
   std::string save_rules_;
-  std::set<std::pair<int64_t, int64_t>> save_pairs_;  // the same as numbers
+  std::set<std::pair<int64_t, int64_t>> save_pairs_;  // save_rules_ as numbers
   bool rewrites_off_ = false;                         // auto-aof-rewrite-percentage 0
-  std::string directory_;                             // where `dir` has led; empty: nowhere
+  std::string directory_;                             // the result of all `dir` lines so far
   CommandNames command_names_;
   // Checked by finish().
   std::optional<Directive> last_dir_, sharding_;

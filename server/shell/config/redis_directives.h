@@ -7,7 +7,7 @@
 
 namespace kvorum::server {
 
-// Released builds ignored this option, whatever its value. So a bad value must not stop the start.
+// True if earlier releases ignored this option, so that a bad value must not prevent startup.
 [[nodiscard]] bool was_ignored_by_releases(std::string_view name);
 
 // True if the directive takes several words, though its type is not a list.
@@ -15,10 +15,10 @@ namespace kvorum::server {
 
 struct Unsupported {
   std::string_view reason;
-  bool is_off = false;  // this value asks for nothing: `rdma-port 0`
+  bool is_off = false;  // the value disables the feature: `rdma-port 0`
 };
-// The reason is empty unless the directive asks for something that kvorum does not do, and without
-// which data or access would not be what the file says.
+// Returns a reason if kvorum lacks the directive's feature, and ignoring the directive would affect
+// data or access. Otherwise the reason is empty.
 [[nodiscard]] Unsupported find_unsupported(const Directive& directive);
 
 }  // namespace kvorum::server

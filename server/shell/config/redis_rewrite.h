@@ -11,11 +11,11 @@
 
 namespace kvorum::server {
 
-// The text with the options in force: a line whose value differs is replaced, missing ones are
-// added at the end, and everything else stays. Included files are read, and never changed. An error
-// if the result would not start a server with these options, or would not give the commands the
-// names that the file gave them at the start, `renamed`. Those from flags are not written: the next
-// start with the same flags would rename a command twice, and fail.
+// Returns `text` updated to the current options: replaces lines whose value differs, appends
+// missing ones, and keeps the rest. Included files are read but never changed. Fails if the result
+// would not start a server with these options and with `renamed`, the command renames that the file
+// had at startup. Renames from flags are not written: the next start with the same flags would
+// rename a command twice, and fail.
 [[nodiscard]] absl::StatusOr<std::string> rewrite_redis_config(std::string_view text,
                                                                const std::string& name,
                                                                const OptionTable& options,

@@ -1,5 +1,5 @@
-// Looks for the failures that no event reports: a write that does not end, a reader of the log that
-// falls behind, memory that runs out. Logs when one begins and ends. Belongs to the loop.
+// Polls for failures that no event reports: a hung disk write, a lagging replica or CHANGES
+// consumer, low memory. Logs when one begins and ends. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,10 +23,10 @@ class FailureWatch {
     bool sync_hung = false, replica_lags = false, consumer_lags = false, memory_low = false;
   };
 
-  // REQUIRES: it outlives the jobs of the node's background thread.
+  // REQUIRES: this object outlives the jobs of the node's background thread.
   explicit FailureWatch(Node& node);
 
-  // Every few milliseconds.
+  // Call every few milliseconds.
   void tick();
   const Findings& findings() const { return findings_; }
 
@@ -39,7 +39,7 @@ class FailureWatch {
 
   void watch_write(int64_t now_us);
   void watch_readers(int64_t now_us);
-  // The age of the first committed record after `position`, or less; 0: there is none.
+  // A lower bound of the age of the first committed record after `position`; 0: there is none.
   int64_t lag_us(storage::Lsn position, int64_t now_us) const;
   void read_memory();
   void judge_memory();

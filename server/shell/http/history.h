@@ -26,7 +26,7 @@ class History {
     std::optional<double> lag_records, staleness;
   };
 
-  // Call it once per second. A sample that it has seen is ignored.
+  // Call once per second. Ignores a sample that is not newer than the previous one.
   void add(std::shared_ptr<const Sample> sample);
   const std::deque<Point>& points() const { return points_; }  // oldest first
 

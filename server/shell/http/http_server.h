@@ -40,12 +40,12 @@ class HttpHandler {
 
 class HttpServer {
  public:
-  // One more closes the oldest, so that idle connections cannot lock a health check out.
+  // A connection beyond this limit closes the oldest, so idle ones cannot lock out a health check.
   static constexpr size_t kMaxConnections = 32;
-  // With the listening sockets and the loop's own.
+  // File descriptors needed, including the listening sockets and those of the event loop.
   static constexpr size_t kOpenFiles = kMaxConnections + 16;
 
-  // Both outlive it. Of `host` it uses only the clock and the log.
+  // Both arguments must outlive this object. Only the clock and the log of `host` are used.
   HttpServer(Host& host, HttpHandler& handler);
   // Closes all connections, and waits for the thread.
   ~HttpServer();

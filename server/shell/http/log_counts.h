@@ -11,7 +11,7 @@ namespace kvorum::server {
 
 struct LogCounts {
   std::atomic<uint64_t> warnings = 0, errors = 0;
-  std::atomic<uint64_t> alarms = 0;  // of the errors
+  std::atomic<uint64_t> alarms = 0;  // errors that begin with ALARM
 
   void count(LogLevel level, std::string_view message) {
     if (level == LogLevel::kWarning) ++warnings;

@@ -18,20 +18,20 @@ class NodeWatch;
 
 class MetricsPort {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   MetricsPort(uv_loop_t* loop, Node& node);
   ~MetricsPort();
 
-  // How many files it may have open.
+  // The most file descriptors that the HTTP server needs.
   static size_t open_files(const Options& options);
 
   // Listens, if the options name a port.
   absl::Status open();
-  // Every few milliseconds.
+  // Call every few milliseconds.
   void tick();
-  // After the node's end_turn().
+  // Call after the node's end_turn().
   void end_turn();
-  // The loop has to turn once more before this object is destroyed.
+  // After close(), the event loop must run once more before this object is destroyed.
   void close();
 
  private:

@@ -32,15 +32,15 @@ class MetricsSite final : private HttpHandler {
 
   // REQUIRES: the options name a metrics port.
   absl::Status open(const Options& options);
-  // The loop turns; call it every few milliseconds. `not_ready`: a constant that says why; empty if
-  // the node is ready.
+  // The event loop's heartbeat; call every few milliseconds. `not_ready`: a static string that says
+  // why the node is not ready; empty if it is.
   void report(std::string_view not_ready);
   void publish(Sample sample);
 
  private:
   struct Health {
     std::string not_ready;
-    int64_t busy_seconds = 0;  // for how long the loop has not turned; 0: it turns
+    int64_t busy_seconds = 0;  // for how long the event loop has been blocked; 0: it is running
   };
 
   HttpResponse get(std::string_view path) override;
@@ -63,7 +63,7 @@ class MetricsSite final : private HttpHandler {
   std::string_view not_ready_ = "importing";
   int64_t reported_us_ = 0;  // 0: never
 
-  // The HTTP thread's own.
+  // Used only on the HTTP thread.
   History history_;
   StallWatch stall_watch_;
 

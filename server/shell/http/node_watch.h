@@ -1,5 +1,5 @@
-// Measures what only the metrics need, by looking at the node after each turn of the loop. So
-// commands pay nothing for it. Belongs to the loop.
+// Measures what only the metrics need, by polling the node after each event loop iteration (turn),
+// so that commands have no overhead. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +18,9 @@ class NodeWatch {
 
   void end_turn();
 
-  // Of the records that this node has made as leader: from the end of their turn to their commit.
+  // Commit latency of the records made here as leader, from the end of the turn that made them.
   const Durations& commits() const { return commits_; }
-  // Of the log. If a write syncs several times, as at the end of a segment, only the last counts.
+  // Log sync latency. If a write syncs several times, as at a segment's end, only the last counts.
   const Durations& fsyncs() const { return fsyncs_; }
   // Leaders that this node has known after its first one.
   uint64_t leader_changes() const { return leader_changes_; }

@@ -7,7 +7,7 @@
 
 namespace kvorum::server {
 
-// No name may be written by two calls.
+// Both append to `out`. All series of one metric name must be written by a single call.
 void write_prometheus_text(const Sample& sample, std::string& out);
 void write_prometheus_text(const Figure& figure, std::string& out);
 

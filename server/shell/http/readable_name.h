@@ -1,4 +1,4 @@
-// Users' names as valid UTF-8. Any thread.
+// Escapes user-supplied names into valid UTF-8. Any thread.
 #pragma once
 
 #include <string>

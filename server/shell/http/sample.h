@@ -1,5 +1,5 @@
-// The node's figures at one moment: the loop makes a sample, the HTTP thread shows it. Plain
-// values. The views point to constants.
+// The node's metrics at one moment: the event loop takes a sample, the HTTP thread serves it. Plain
+// values. The views point to static strings.
 #pragma once
 
 #include <cstdint>
@@ -51,7 +51,7 @@ struct MemberSample {
   std::string_view role;  // leader, voter, learner
   bool connected = false;
   bool needs_snapshot = false;  // known only at the leader
-  std::optional<Lag> lag;       // the same
+  std::optional<Lag> lag;       // known only at the leader
 };
 
 struct AlarmSample {
@@ -67,7 +67,7 @@ struct Sample {
   std::string commit;
   std::string fsync_policy;
   int64_t metrics_port = 0;
-  std::string_view not_ready;  // why; empty: it is ready
+  std::string_view not_ready;  // the reason; empty: the node is ready
   std::vector<Figure> figures;
   std::vector<CommandSample> commands;
   Durations commits, fsyncs;
@@ -79,7 +79,7 @@ struct Sample {
   void add(std::string_view name, Number value, std::string_view help, MetricLabels labels = {}) {
     figures.push_back({name, help, static_cast<double>(value), std::move(labels)});
   }
-  // Of all series with this name.
+  // The sum over all series with this name.
   double sum(std::string_view name) const {
     double total = 0;
     for (const Figure& figure : figures) total += figure.name == name ? figure.value : 0;

@@ -1,5 +1,5 @@
-// Tells a loop that hangs from one that is busy. Restarting a busy node would only add the time to
-// load. Pure; one thread.
+// Distinguishes a hung event loop from a busy one, for the liveness check: restarting a busy node
+// would only add its loading time. Pure; one thread.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,8 @@ class StallWatch {
  public:
   static constexpr int kLimitSeconds = 60;
 
-  // Call it once per second with the processor time of the loop's thread. Even an idle loop uses
-  // some. Calls are counted, not time: while the whole process is stopped, none come.
+  // Call once per second with the CPU time of the loop's thread, which grows even when idle. Counts
+  // calls rather than time, so a suspended process does not appear hung.
   void look(int64_t cpu_ns) {
     seconds_ = std::exchange(cpu_ns_, cpu_ns) == cpu_ns ? seconds_ + 1 : 0;
   }

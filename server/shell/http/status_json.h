@@ -1,4 +1,4 @@
-// What the status page asks for each second. Only page/status.js relies on its form. Any thread.
+// The JSON that the status page polls each second. Only page/status.js relies on it. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace kvorum::server {
 
-// `not_ready`: why; empty if it is ready.
+// `not_ready`: why the node is not ready; empty if it is.
 [[nodiscard]] std::string status_json(const Sample& sample, const History& history,
                                       std::string_view not_ready, int64_t now_unix_ms);
 

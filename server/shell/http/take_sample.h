@@ -9,7 +9,7 @@ namespace kvorum::server {
 class Node;
 class NodeWatch;
 
-// At any time between two commands, also while the node loads. Costs about as much as INFO.
+// May be called between any two commands, and while the node loads. Costs about as much as INFO.
 Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findings& found);
 
 }  // namespace kvorum::server

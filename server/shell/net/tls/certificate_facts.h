@@ -13,9 +13,9 @@ namespace kvorum::server {
 bool is_numeric_host(const std::string& host);
 // `host` is a DNS name or a numeric address.
 bool names_host(X509& certificate, const std::string& host);
-// The same subject and the same alternative names, as a certificate and its renewal have.
+// True if the subjects and the alternative names are equal, as for a certificate and its renewal.
 bool has_same_names(const X509& one, const X509& other);
-// The first one, in UTF-8; empty if it has none.
+// The subject's first common name, in UTF-8; empty if there is none.
 std::string common_name(const X509& certificate);
 
 // Unix time.

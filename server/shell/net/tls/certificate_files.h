@@ -1,5 +1,5 @@
-// Reads certificates and keys from files, in PEM or DER. It never asks a terminal for a password,
-// and no error quotes a file's contents. Any thread; all functions block.
+// Reads certificates and keys from files, in PEM or DER. Never prompts for a password, and no error
+// quotes a file's contents. Any thread; all functions block.
 #pragma once
 
 #include <string>
@@ -13,9 +13,9 @@ namespace kvorum::server {
 
 using CertificateList = std::vector<OpenSslPointer<X509>>;
 
-// At least one. Keys and text between them are skipped. NotFound: the file has none.
+// Returns the file's certificates, skipping keys and other text. NotFound: the file has none.
 absl::StatusOr<CertificateList> read_certificates(const std::string& path);
-// Those of all files in the directory; at least one. Files of other kinds are skipped.
+// Returns the certificates of all readable files in the directory. Fails if there are none.
 absl::StatusOr<CertificateList> read_certificate_directory(const std::string& path);
 absl::StatusOr<OpenSslPointer<EVP_PKEY>> read_private_key(const std::string& path,
                                                           const std::string& password);

@@ -28,12 +28,12 @@ class CertificateWatch {
   // Null: there is no TLS.
   const std::shared_ptr<const TlsContexts>& contexts() const { return current_.contexts; }
 
-  // For the start and CONFIG SET. Blocks, and changes nothing.
+  // Reads and checks the files, at startup and for CONFIG SET. Blocks; nothing changes until use().
   absl::StatusOr<Loaded> load(const Options& options) const;
   void use(Loaded loaded);
   // Reads the files again soon, whether they have changed or not.
   void reload() { forced_ = true; }
-  // Every few milliseconds.
+  // Call every few milliseconds.
   void tick();
 
   TlsFigures figures() const;

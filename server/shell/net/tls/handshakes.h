@@ -27,8 +27,8 @@ class TlsHandshakes {
   // Takes over the socket.
   using Established = std::function<void(int socket, std::unique_ptr<TlsStream> stream)>;
 
-  // `host` has the clock and the log. It, `loop` and `certificates` outlive this object, which is
-  // destroyed only when the loop has run after close().
+  // `host` (for the clock and the log), `loop` and `certificates` must outlive this object. Destroy
+  // it only after close() and one more run of the event loop.
   TlsHandshakes(uv_loop_t* loop, Host& host, const CertificateWatch& certificates,
                 Established established);
 
@@ -36,9 +36,9 @@ class TlsHandshakes {
   void begin(int socket);
   // Closes connections until no more than this many are left; other nodes and the newest last.
   void keep_at_most(size_t connections);
-  // Every few milliseconds: closes those that have taken too long.
+  // Closes connections whose handshake has timed out. Call every few milliseconds.
   void tick();
-  // Does the work of one turn although the loop does not turn.
+  // Polls the sockets and advances the handshakes while the event loop is blocked.
   void serve_now();
   void close();
 
@@ -59,7 +59,7 @@ class TlsHandshakes {
   void step(Pending& pending);
   static void send_output(Pending& pending);
   void fail(Pending& pending, std::string_view reason);
-  // Returns its socket, which is still open.
+  // Returns the connection's socket, which is still open.
   int remove(Pending& pending);
 
   uv_loop_t* loop_;
@@ -69,15 +69,15 @@ class TlsHandshakes {
   // Active while a queue has work. Made with the first connection; deletes itself when closed.
   uv_idle_t* working_ = nullptr;
   Queue all_;                       // oldest first
-  Queue of_nodes_, begun_, new_;    // whose turn it is here, not the other side's
-  size_t streams_ = 0, nodes_ = 0;  // of all_: with a TlsStream; that claim to be nodes
+  Queue of_nodes_, begun_, new_;    // ready for this node's next handshake step
+  size_t streams_ = 0, nodes_ = 0;  // how many have a TlsStream; how many claim to be nodes
   bool served_node_last_ = false;
   int64_t swept_us_ = 0;
   uint64_t completed_ = 0, failed_ = 0;
   std::map<std::string, int64_t, std::less<>> logged_us_;  // by reason
 };
 
-// What a socket's first bytes are, which stay in it.
+// Classifies a socket's first bytes without consuming them.
 enum class Greeting : uint8_t { kNotYet, kTls, kOther };
 Greeting peek_at_greeting(int socket);
 

@@ -1,7 +1,7 @@
 // Owning pointers for OpenSSL's objects, and its errors. Any thread.
 //
-// OpenSSL keeps errors in a queue for each thread, and an old one would be taken for that of the
-// next call. Whoever meets an error empties the queue, so no call has to do that beforehand.
+// OpenSSL queues errors per thread, and a stale one would be blamed on the next call. Code that
+// gets an error must empty the queue, so that no call has to do that beforehand.
 #pragma once
 
 #include <openssl/types.h>

@@ -1,5 +1,5 @@
-// The options of [tls] and their files, checked and ready for connections. Nothing in it changes:
-// a reload makes a new one, and a connection keeps the one that it began with.
+// OpenSSL contexts built from the [tls] options and their files. Immutable: a reload makes new
+// ones, and a connection keeps those that it began with.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 
 namespace kvorum::server {
 
-// What a dialling node asks for by ALPN. It proves nothing, but is known before any costly work.
+// The ALPN name that a connecting node offers. Unauthenticated, but known before any costly work.
 inline constexpr std::string_view kNodeProtocol = "kvorum-node";
 // The longest chain of certificates that the other side may send.
 inline constexpr size_t kMaxChainBytes = 32 * 1024;
@@ -35,7 +35,7 @@ struct TlsContexts {
   Side accepting, dialling;
   CertificateFigures authority;
   bool verifies_peer_name = true;
-  // Why nodes with the same authorities would refuse this one; a static text, or empty.
+  // Why this node's own CAs reject its certificate; a static string, or empty.
   std::string_view distrust;
 };
 

@@ -21,14 +21,14 @@ class TlsStream {
  public:
   // The most plaintext in one record.
   static constexpr size_t kRecordBytes = 16 * 1024;
-  // A handshake that has not ended after so many bytes of the other side fails.
+  // A handshake fails if it is incomplete after this many received bytes.
   static constexpr size_t kMaxHandshakeBytes = kMaxChainBytes + 16 * 1024;
 
   enum class Handshake : uint8_t { kNeedsInput, kDone, kFailed };
 
-  // The side of a server.
+  // The server side.
   explicit TlsStream(std::shared_ptr<const TlsContexts> contexts);
-  // The side of a node that has dialled this host.
+  // The client side of a connection to `host`.
   TlsStream(std::shared_ptr<const TlsContexts> contexts, std::string host);
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
@@ -36,8 +36,8 @@ class TlsStream {
   // Does not ask for kNodeProtocol. REQUIRES: the handshake has not begun.
   void offer_no_protocol();
 
-  // The bytes have to stay until the next handshake(), read() or peek() has returned, which copies
-  // what it has not used. REQUIRES: !has_input().
+  // `ciphertext` must stay valid until the next handshake(), read() or peek() returns; that call
+  // copies what it has not used. REQUIRES: !has_input().
   void feed(std::string_view ciphertext);
   // read() may return something without another feed().
   bool has_input() const;
@@ -49,24 +49,24 @@ class TlsStream {
 
   // --- After the handshake.
 
-  // kNotNow: it needs more input. The end and errors are returned again by every later call.
-  // REQUIRES: there is room.
+  // Decrypts into `room`. kNotNow: more input is needed. Every later call repeats an EOF or error.
+  // REQUIRES: `room` is not empty.
   Transfer read(std::span<char> room, std::string& out);
-  // What read() would return, but only of the first byte, which stays.
+  // Returns the outcome that reading one byte would have, without consuming the byte.
   Transfer peek(std::string& out);
-  // The other side has said that it sends nothing more, or has sent something invalid.
+  // True after the other side's close_notify, or after an error.
   bool input_ended() const { return !end_.done(); }
-  // False if the connection has failed. REQUIRES: there are bytes.
+  // False if the connection has failed. REQUIRES: `plaintext` is not empty.
   [[nodiscard]] bool write(std::string_view plaintext, std::string& out);
-  // Tells the other side that nothing was cut off.
+  // Appends a close_notify alert.
   void end_output(std::string& out);
 
-  // Verified; null if the other side has shown none.
+  // The other side's certificate; null unless one was presented and verified.
   X509* certificate() const;
   // The other side has asked for kNodeProtocol.
   bool claims_to_be_node() const;
-  // Its certificate has the names of one of this node's own, or names one of the hosts. Always true
-  // with `tls-verify-peer-name no`. REQUIRES: certificate().
+  // True if the other side's certificate has the same names as this node's for that role, or names
+  // one of `hosts`. Always true with `tls-verify-peer-name no`. REQUIRES: certificate().
   bool is_named_as_node(std::span<const std::string> hosts) const;
 
  private:
@@ -79,7 +79,7 @@ class TlsStream {
   void keep_input();
 
   const std::shared_ptr<const TlsContexts> contexts_;
-  const std::string dialled_host_;  // empty: it was accepted
+  const std::string dialled_host_;  // empty on the server side
   OpenSslPointer<SSL> connection_;
   std::string_view input_;  // not yet given to OpenSSL: the caller's bytes, or of kept_
   std::string kept_;

@@ -10,8 +10,8 @@
 
 namespace kvorum::server {
 
-// For accept(), the stream's handshake has ended (handshakes.h). With connect() it has not begun,
-// and connected() follows when it has ended. `events` lives until closed() is called. After
+// accept() needs a stream whose handshake is complete (handshakes.h). connect() needs a new stream,
+// and reports connected() after the handshake. `events` must live until closed() is called. After
 // release() the stream can be given to another transport.
 Transport& make_tls_transport(uv_loop_t* loop, std::shared_ptr<TlsStream> stream,
                               TransportEvents& events);
