@@ -1,4 +1,4 @@
-// A change of the data as programs outside get it: one command of Redis that makes it
+// A data change for external consumers, expressed as one Redis command that reproduces it
 // (docs/develop/changes.md). A view, any thread.
 #pragma once
 
@@ -21,21 +21,21 @@ struct Change {
   // nullopt: all keys.
   std::optional<std::string_view> key = {};
   std::string_view event = {};
-  // Empty: the log does not have the key's new value, or the reader may not see where it is from.
+  // Empty if the log lacks the key's new value, or the value comes from a key that is filtered out.
   std::span<const std::string_view> command = {};
 };
 
-// Who gets the changes, and which.
+// Receives changes, and chooses which keys it wants.
 class ChangeSink {
  public:
-  // Valid only during the call.
+  // `change` is valid only during the call.
   virtual void add(const Change& change) = 0;
   [[nodiscard]] virtual bool wants(uint8_t /*database*/, std::string_view /*key*/) const {
     return true;
   }
   [[nodiscard]] virtual bool wants_functions() const { return false; }
-  // The commands go to a Redis or Valkey as they are, so scripts take the place of those that it
-  // may lack (server_scripts.h).
+  // True if a Redis or Valkey server executes the commands. Lua scripts then replace the commands
+  // that it may lack (server_scripts.h).
   [[nodiscard]] virtual bool is_server() const { return false; }
 
  protected:

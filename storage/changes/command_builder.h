@@ -21,7 +21,7 @@ class CommandBuilder {
  public:
   explicit CommandBuilder(ChangeSink& sink) : sink_(sink) {}
 
-  // What the following commands are about.
+  // The database, key and event of the following commands; set by the caller.
   Change change;
 
   // Words are not copied: they have to last until send().
@@ -34,7 +34,7 @@ class CommandBuilder {
     words_.insert(words_.end(), words);
   }
   void add(std::string_view word) { words_.push_back(word); }
-  // These give a word that lasts as long.
+  // Both format a value as a word that stays valid until send().
   template <typename Number>
   requires std::integral<Number> || std::floating_point<Number> std::string_view text(
       Number number) {
@@ -50,7 +50,7 @@ class CommandBuilder {
 
   [[nodiscard]] bool for_server() const { return sink_.is_server(); }
   [[nodiscard]] size_t words() const { return words_.size(); }
-  // Without words the change has no command.
+  // Passes the change to the sink. Its command is empty if no word was added.
   void send() {
     change.command = words_;
     sink_.add(change);

@@ -1,5 +1,6 @@
-// Turns effects into changes. It needs nothing but the log, so it reads old segments as well as the
-// newest records. What no client sees is left out: users, scripts, request ids, bases. One thread.
+// Turns effects (the results of commands, as logged) into Redis commands. Needs only the log, so
+// works on old segments too. Omits internal data: users, scripts, request ids, and the base values
+// of keys that regions share. One thread.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,7 @@ class EffectCommands {
 
   // False: the record is malformed.
   [[nodiscard]] bool add(const RecordView& record);
-  // `event`: in place of the effect's own.
+  // A non-empty `event` overrides the effect's event name.
   void add(const Effect& effect, std::string_view event = {});
 
  private:
@@ -29,10 +30,10 @@ class EffectCommands {
   void add_rename_move_or_copy(const Effect& effect);
   void add_splice(const Effect& effect);
   void add_change(const Effect& effect);
-  // The event of a merged change does not say at which end of a list it is.
+  // True if the change may be merged across regions. Its event then does not tell a list's end.
   [[nodiscard]] bool may_be_merged(uint8_t database);
   void add_exchange(const Effect& effect, std::string_view change);
-  // For a server: this exchange, and those after it that belong to the same removal.
+  // Sends this list splice, and the following ones of the same removal, as one Lua script.
   void add_exchanges_as_script(const Effect& effect, std::string_view change);
   void add_delete(std::string_view key);
   void add_due_fields(std::string_view key, std::string_view change);
@@ -45,8 +46,8 @@ class EffectCommands {
   ChangeSink& sink_;
   CommandBuilder out_;
   const uint32_t shared_;
-  std::string_view record_, unread_;  // the second is the end of the first
-  std::optional<bool> of_regions_;    // the record; found out when it is first needed
+  std::string_view record_, unread_;  // the current record's payload, and its undecoded suffix
+  std::optional<bool> of_regions_;    // whether record_ has a kRegionNote; computed on demand
 };
 
 }  // namespace kvorum::storage

@@ -1,5 +1,5 @@
-// Writes a file in Redis's format (RDB), key by key. The head says which version the keys need, so
-// they are shown twice: to one writer for the version, and to another for the file. One thread.
+// Writes a file in Redis's format (RDB), key by key. The version in the header depends on the keys,
+// so callers make two passes: one writer finds version(), another writes the file. One thread.
 #pragma once
 
 #include <bitset>
@@ -14,7 +14,7 @@
 
 namespace kvorum::storage {
 
-// Who is to read it.
+// The server that will load the file.
 enum class RdbReaderKind : uint8_t {
   kRedis,
   kOldValkey,  // before 9.0
@@ -27,12 +27,11 @@ class RdbWriter {
 
   // False: adding the entry would not raise version().
   [[nodiscard]] static bool may_need_newer_version(uint8_t database, const EncodedEntry& entry);
-  // The oldest that has all that was added.
+  // The oldest RDB version that can represent all entries added so far.
   [[nodiscard]] uint32_t version() const { return version_; }
 
   void begin(uint32_t version, uint64_t unix_ms);
-  // Of the tables that clients do not see, only the functions are written. `keys`: how many the
-  // database has.
+  // Skips entries of internal databases, except the functions. `keys`: the size of `database`.
   void add(uint8_t database, uint64_t keys, const EncodedEntry& entry);
   void end();
 
@@ -47,7 +46,7 @@ class RdbWriter {
   const RdbReaderKind reader_;
   uint32_t version_ = 9;  // Redis 5.0
   std::string out_, value_;
-  uint64_t checksum_ = 0;  // of what was taken
+  uint64_t checksum_ = 0;  // of the bytes that take() has returned
   bool ended_ = false;
   std::optional<uint8_t> database_;
   std::bitset<kDatabaseCount> sized_;

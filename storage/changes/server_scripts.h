@@ -1,6 +1,6 @@
-// Lua scripts for the changes that no command of Redis 7.0 makes, or none quickly. Each takes one
-// key. They are sent to servers of unknown version, so a newer command is only tried: an unknown
-// one outside a script would make the server drop the whole transaction.
+// Lua scripts for changes that no Redis 7.0 command makes, or none quickly. Each takes one key, and
+// the arguments that its comment begins with. The target's version is unknown, so newer commands go
+// through pcall: outside a script, an unknown command would abort the whole transaction.
 #pragma once
 
 #include <string_view>
@@ -30,10 +30,10 @@ elseif redis.call('LPOS', key, element, 'RANK', -1) == last then
 end
 redis.call('LREM', key, count, element))";
 
-// rank removed count [element ...], repeated with falling ranks: as kListSpliceCommand. It either
-// marks the places with an element that the list lacks, or rewrites the list from its nearer end.
-// Costs are in elements that LREM could pass meanwhile. The key never goes in between, so it keeps
-// its expiry.
+// rank removed count [element ...], repeated with descending ranks: as kListSpliceCommand. Either
+// marks the places with a unique element, or rewrites the list from its nearer end, whichever is
+// cheaper. The unit of cost is the time for LREM to scan one element. The list never becomes empty
+// in between, so it keeps its expiry.
 inline constexpr std::string_view kListSpliceScript = R"(local key, call = KEYS[1], redis.call
 local size = call('LLEN', key)
 local splices, at, gone, cost = {}, 1, 0, 2 * size

@@ -1,6 +1,6 @@
-// The commands that make a stream, or a change of one, in Redis 7.0 and later. What only Redis 8
-// knows needs scripts (ChangeSink::is_server). Without them, idempotent IDs are left out, and a
-// released entry goes to a consumer with an empty name.
+// Generates the commands that recreate a stream, or a change to one, in Redis 7.0 and later. Redis
+// 8 features need scripts (ChangeSink::is_server). Without scripts, idempotent IDs are left out,
+// and an entry released by XNACK goes to a consumer with an empty name.
 #pragma once
 
 #include <string_view>

@@ -1,9 +1,9 @@
-// Writes to one file past the page cache (O_DIRECT). For bytes that are synced at once, that saves
-// a third to a half of the processor's time. They still need the sync: the disk has a cache too.
+// Writes to one file, bypassing the page cache (O_DIRECT). For data that is synced at once, that
+// saves a third to a half of the CPU time. The sync is still needed: the disk has a cache too.
 //
-// Like the page cache it writes whole pages, as most disks would have to read a page to change a
-// part of it. What is before the new bytes in their first page is written again unchanged. What is
-// behind them in their last page becomes zeros, as far as the file reaches. One thread at a time.
+// Writes whole pages, as most disks would need a read-modify-write for less. The start of the first
+// page is rewritten unchanged. The rest of the last page is zeroed, up to the end of the file. One
+// thread at a time.
 #pragma once
 
 #include <cstddef>
@@ -21,19 +21,19 @@ class DirectWrites {
   static constexpr size_t kPageBytes = 4096;
   static constexpr size_t kMaxBytes = size_t{2} << 20;
 
-  // True if the file's system can do it. Linux tells that since 6.1.
+  // True if the file system reports support for page-aligned direct I/O (Linux 6.1 and later).
   static bool possible(int descriptor);
 
-  // The descriptor stays open as long as this lives.
+  // The descriptor must stay open as long as this object lives.
   explicit DirectWrites(int descriptor) : descriptor_(descriptor) {}
 
   struct Result {
     bool written = false;
-    int error = 0;  // errno. Without either, the caller has to write all of it through the cache.
+    int error = 0;  // errno. If 0 and not `written`, the caller must redo the write, buffered.
   };
-  // It leaves more than kMaxBytes to the cache.
+  // Writes nothing if the pieces exceed kMaxBytes in total.
   Result write_at(uint64_t offset, std::span<const std::string_view> pieces);
-  // Call it before anything else reads or changes the file by this descriptor. A sync needs none.
+  // Turns O_DIRECT off. Call before any other I/O on this descriptor, except a sync.
   void use_cache();
 
  private:

@@ -6,7 +6,7 @@
 
 namespace kvorum::storage {
 
-// See FileSystem::mount_id. `sysfs` is where that is mounted.
+// See FileSystem::mount_id. `sysfs`: the mount point of sysfs.
 [[nodiscard]] std::string mount_id_of(const std::string& path, const std::string& sysfs);
 
 // File systems reserve blocks for root, but not for the root of a user namespace. `uid_map` is the

@@ -1,5 +1,5 @@
-// Reads a file once, from its beginning to its end, so it may be a pipe. What gzip has compressed
-// is unpacked on the way. One thread; blocks on the disk.
+// Reads a file or pipe once from start to end, and decompresses gzip transparently. One thread;
+// blocks on the disk.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,7 @@ class SequentialFile {
   // The next `size` bytes of the contents; fewer only at their end. kDataLoss, without the file's
   // name: the compressed data are damaged or cut short. That may show only at the end.
   [[nodiscard]] absl::StatusOr<size_t> read(char* buffer, size_t size);
-  // Of the contents; nullopt: only reading tells.
+  // The size of the contents; nullopt for a compressed file, a pipe or an empty file.
   [[nodiscard]] std::optional<uint64_t> size() const;
 
   // To show progress: the length of the file itself (0: not known), and how much of it was read.
@@ -46,7 +46,7 @@ class SequentialFile {
   std::string ahead_;                 // read from the file
   size_t used_ = 0;                   // of ahead_
   std::unique_ptr<z_stream_s> gzip_;  // null: not compressed
-  bool inside_member_ = false;        // a gzip file may be several, one after the other
+  bool inside_member_ = false;        // a gzip file is a sequence of "members"
 };
 
 }  // namespace kvorum::storage

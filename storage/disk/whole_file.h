@@ -11,7 +11,7 @@ namespace kvorum::storage {
 
 [[nodiscard]] absl::StatusOr<std::string> read_whole_file(FileSystem& files,
                                                           const std::string& path);
-// Durably, and all or nothing. Uses the name with ".tmp" appended.
+// Replaces the file atomically and durably, through the temporary file `path` + ".tmp".
 [[nodiscard]] absl::Status replace_file(FileSystem& files, const std::string& path,
                                         std::string_view text);
 

@@ -29,17 +29,17 @@ class AofReader {
     kCutShort,  // the file ends inside a command, as after a crash
   };
 
-  // Begins where `input` is, which outlives this. `path`: for errors.
+  // Reads from the current position of `input`, which must outlive this. `path`: for errors.
   AofReader(RdbInput& input, std::string path) : input_(input), path_(std::move(path)) {}
 
   // Errors name the file and the offset. kDataLoss: damaged; kFailedPrecondition: a command above
   // the limits; else what the file system said. REQUIRES: only commands were found so far.
   [[nodiscard]] absl::StatusOr<Found> next();
-  // Of the command, with its name. Valid until next().
+  // The current command's name and arguments. Valid until next().
   [[nodiscard]] std::span<const std::string_view> arguments() const { return arguments_; }
-  // Where the command begins, whole or not.
+  // The file offset of the current command, even if it is truncated.
   [[nodiscard]] uint64_t offset() const { return input_.offset(); }
-  // How much the file has of it.
+  // How many bytes of the current command the file contains.
   [[nodiscard]] uint64_t bytes() const { return bytes_; }
 
  private:

@@ -1,5 +1,5 @@
 // How many bytes an element takes in a listpack, the form in which Redis holds small collections
-// and the nodes of a stream. Its limits of size count these. Pure functions, any thread.
+// and the nodes of a stream. Redis's size limits count these bytes. Pure functions, any thread.
 #pragma once
 
 #include <charconv>

@@ -1,6 +1,6 @@
-// Takes the members of a set in batches, and filters each batch by other sets. All sets lie in the
-// order of their hashes, so a batch meets only a few leaves of another set. Reading those once is
-// quicker than a search for each member.
+// Reads the members of a set in batches, and filters each batch by other sets. Sets are stored in
+// hash order, so a batch overlaps only a few tree leaves of another set. Scanning those once is
+// faster than a lookup for each member.
 //
 // A view: valid until one of the sets changes. Any thread.
 #pragma once
@@ -18,7 +18,7 @@ namespace kvorum::storage {
 
 class MemberSieve {
  public:
-  // Plain fields, so that a batch costs nothing until it is filled.
+  // No initialisers, so that a batch costs nothing until it is filled.
   struct Member {
     const char* data;
     size_t size;

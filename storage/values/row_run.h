@@ -1,5 +1,5 @@
-// Searches among rows that lie one behind the other: a leaf of a tree, or a collection in its
-// entry. For elements.cc and tree.cc only. Pure functions, any thread.
+// Searches contiguous rows (encoded collection elements): a tree leaf, or a small collection stored
+// inline with its key. For elements.cc and tree.cc only. Pure functions, any thread.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace kvorum::storage {
 
 class RowRun {
  public:
-  // `stride`: what stride() would say of the rows, or 0.
+  // `stride`: the result of stride() for these rows if it is known, else 0.
   RowRun(const char* begin, const char* end, RowTail tail, size_t stride = 0)
       : begin_(begin), end_(end), tail_(tail), stride_(stride) {}
 
@@ -64,7 +64,7 @@ class RowRun {
     if (stride_ == 0 || begin_ == end_) {
       return walk([&](std::string_view name, double score) { return !is_before(name, score); });
     }
-    // All ones or zeros, to do without branches: half of them would be mispredicted.
+    // Returns all ones or all zeros, to avoid branches: half of them would be mispredicted.
     const auto mask_at = [&](const char* at) {
       const std::string_view name(at + 1, static_cast<uint8_t>(*at));
       return -static_cast<size_t>(is_before(name, score_behind(name)));

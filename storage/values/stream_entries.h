@@ -1,9 +1,9 @@
 // The entries of a stream, in a shorter form than the rows of the log and of snapshots. The entries
 // of a stream mostly have the same field names, so each list of names is kept once, as a *layout*.
 //
-// An entry is one row without a tail, ordered by its name, which has: the two numbers of the ID,
-// the number of the layout, and the values, each but the last behind its length. With layout 0, the
-// number of words and all words follow instead, as in the log.
+// An entry is one row of a Tree. All its data is in the row's name, which is the sort key: the two
+// numbers of the ID, the layout number, and the values, each but the last prefixed by its length.
+// With layout 0, the word count and all fields and values follow instead, as in the log.
 //
 // A copy shares the tree. Thread: as Tree.
 #pragma once
@@ -26,23 +26,23 @@ class StreamEntries {
  public:
   // What these return is valid until the entries change.
   [[nodiscard]] const Elements& rows() const { return rows_; }
-  // REQUIRES: it is one of rows().
+  // REQUIRES: `row` is one of rows().
   [[nodiscard]] StreamEntry entry_in(const Row& row) const;
   // The first entry whose ID is not below this one.
   [[nodiscard]] Elements::Place lower_bound(StreamId id) const;
   [[nodiscard]] std::optional<StreamEntry> find(StreamId id) const;
-  // How many entries have an ID below this one; the second counts an equal ID too.
+  // The number of entries with an ID below `id`; count_up_to() includes an equal ID.
   [[nodiscard]] uint64_t count_below(StreamId id) const { return rows_.rank_of(lower_bound(id)); }
   [[nodiscard]] uint64_t count_up_to(StreamId id) const;
 
   [[nodiscard]] size_t memory_bytes() const { return rows_.memory_bytes() + layout_bytes_; }
-  // All entries as rows of the log, some whole rows at a time.
+  // Encodes all entries in the log's format, and passes them to `visit` in chunks of whole rows.
   void visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const;
 
   // REQUIRES: the entry is read from a well-formed row of the log; there is none with its ID.
   void insert(const StreamEntry& entry);
-  // Removes the entries whose rows in the log have names from `first` to `last`. These need not be
-  // names of entries. `visit` sees each entry before it goes.
+  // Removes the entries whose row names in the log's format are in [`first`, `last`]. The bounds
+  // need not name entries. Calls `visit` with each entry before removing it.
   void erase(std::string_view first, std::string_view last,
              absl::FunctionRef<void(const StreamEntry&)> visit);
   // For DroppedTrees. Nothing else may be done afterwards.
@@ -50,7 +50,7 @@ class StreamEntries {
 
  private:
   struct Layout {
-    std::string fields;  // each behind its length; empty: the layout is free
+    std::string fields;  // each prefixed by its length; empty: the slot is unused
     uint64_t words = 0;
     uint64_t entries = 0;  // that use it
   };

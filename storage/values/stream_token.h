@@ -7,8 +7,8 @@
 
 namespace kvorum::storage {
 
-// A hash of the fields with their values, in whatever order. It has the bytes that Redis computes,
-// so that an imported stream recognises what its producers have sent to Redis.
+// An order-independent hash of the field-value pairs. Identical to Redis's, so that an imported
+// stream detects duplicates of entries that were sent to Redis.
 [[nodiscard]] std::string token_of_fields(std::span<const std::string_view> words);
 
 }  // namespace kvorum::storage

@@ -1,4 +1,4 @@
-// Finds the splices that make one string of another. Pure, any thread.
+// Finds the byte ranges to overwrite to turn one string into another. Pure, any thread.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +11,8 @@ struct Stretch {
   size_t begin = 0, end = 0;
 };
 
-// The parts of `value` that differ from `old`; the last is its end if their lengths differ. A few
-// equal bytes are taken along: one splice more would cost more than they do.
+// The ranges of `value` that differ from `old`. If the lengths differ, the last range is the added
+// tail, empty if `value` is shorter. Nearby ranges are joined, as each one has an overhead.
 [[nodiscard]] std::vector<Stretch> differences(std::string_view old, std::string_view value);
 
 }  // namespace kvorum::storage

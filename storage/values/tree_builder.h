@@ -1,5 +1,5 @@
-// Builds a tree from many rows at once, leaf by leaf. That is several times quicker than inserting
-// them, which searches for each row and divides each leaf. Pure functions, any thread.
+// Bulk-loads a tree from rows (encoded collection elements), leaf by leaf. Several times faster
+// than inserting them, which searches for each row and splits each leaf. Pure, any thread.
 #pragma once
 
 #include <string_view>
@@ -8,9 +8,9 @@
 
 namespace kvorum::storage {
 
-// False, with the tree still empty, if the rows have to be inserted one by one: in order kHash
-// because a name may be there twice, their hashes cluster or they are too many, in order kScore
-// because they are not sorted. REQUIRES: the tree is empty, and its order is not kName.
+// Returns false and leaves the tree empty if the rows must be inserted one by one: for Order::kHash
+// if names may repeat, hashes cluster or there are too many rows; for Order::kScore if the rows are
+// not sorted. REQUIRES: the tree is empty, and its order is not kName.
 [[nodiscard]] bool build_tree(std::string_view rows, Tree& tree);
 
 }  // namespace kvorum::storage
