@@ -7,11 +7,11 @@
 
 namespace kvorum::lua {
 
-// Of the table on top of the stack. Runs no Lua code.
+// Checks the table on top of the stack. Runs no Lua code.
 [[nodiscard]] bool is_marked_as_array(lua_State* state);
 
-// lua-cjson decodes [] and {} alike. So this pushes the text with one more element at the end of
-// each array. If no array is empty, it pushes nothing and returns false. REQUIRES: valid JSON.
+// Pushes `text` with a dummy element appended to each array, because lua-cjson decodes [] and {}
+// alike. Pushes nothing and returns false if no array is empty. REQUIRES: valid JSON.
 [[nodiscard]] bool push_with_padded_arrays(lua_State* state, std::string_view text);
 
 // Marks all arrays in the decoded value on top of the stack. `padded`: removes their last elements.

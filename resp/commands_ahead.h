@@ -12,7 +12,7 @@
 
 namespace kvorum::resp {
 
-// A usual command (usual_command.h) takes one of these for itself, then one for each argument.
+// A parsed command (usual_command.h) is stored as one Mark for itself, then one for each argument.
 union Mark {
   struct {
     uint32_t bytes, arguments;
@@ -28,20 +28,20 @@ struct FoundCommands {
   std::span<const Mark> marks;
 };
 
-// Appends the marks of a run of usual commands in a piece of input, and returns where it begins.
-// The piece may begin inside a command, so that is a guess. A wrong one does no harm: a parser uses
-// the marks only if it comes to that place between two commands. Any thread.
+// Appends the marks of consecutive commands in `piece`, and returns the offset of the first. That
+// offset is a guess, as the piece may begin inside a command. A wrong guess is harmless: the parser
+// uses the marks only if it finds a command boundary at that offset. Any thread.
 size_t find_commands(std::string_view piece, std::vector<Mark>& marks);
 
-// A parser's queue of such commands. A position counts all bytes that the parser was ever given.
+// A parser's queue of pre-parsed commands. A position is a byte offset in the parser's whole input.
 class CommandsAhead {
  public:
   bool empty() const { return next_ == marks_.size(); }
-  // Of the first command. REQUIRES: !empty().
+  // Where the first command begins. REQUIRES: !empty().
   uint64_t position() const { return position_; }
-  // Commands that show() has shown, and take() has not taken yet.
+  // The number of commands whose keys show() has returned, and that take() has not removed yet.
   size_t shown() const { return shown_commands_; }
-  // Where the last of those ends.
+  // Where the last shown command ends.
   uint64_t unshown_position() const { return unshown_position_; }
   size_t held_bytes() const { return marks_.capacity() * sizeof(Mark); }
 
@@ -70,8 +70,8 @@ class CommandsAhead {
     }
     return count;
   }
-  // See Parser::look_ahead(). `input`: all that has arrived from position() on. Parses and adds
-  // further commands of it when those in the queue have been shown.
+  // Fills `keys` with the first argument of each command not shown yet, and parses more as needed.
+  // Returns their number. `input`: all bytes from position() on. See Parser::look_ahead().
   size_t show(std::string_view input, const Limits& limits, std::span<std::string_view> keys);
   void show_again() {
     unshown_ = next_;

@@ -1,5 +1,5 @@
-// Reads the command that nearly every client sends nearly always: an array of few bulk strings, all
-// of which has arrived. Part of the parser, which has slower ways for everything else. Any thread.
+// The parser's fast path, for a "usual" command: an array of at most kUsualArguments bulk strings
+// that has arrived completely. Any thread.
 #pragma once
 
 #include <algorithm>
@@ -54,8 +54,8 @@ inline bool read_long_count(const char* p, const char*& cursor, const char* end,
   return true;
 }
 
-// Calls `argument(index, data, bytes)` for each, returns their number and moves `cursor` past them.
-// Returns 0 for anything but a usual command, which may show only after some calls.
+// Calls `argument(index, data, bytes)` for each argument, moves `cursor` past them and returns
+// their number. Returns 0, possibly after some calls, if the input is not a usual command.
 template <class Argument>
 [[gnu::always_inline]] inline size_t read_usual_command(const char*& cursor, const char* end,
                                                         const Limits& limits,

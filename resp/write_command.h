@@ -1,4 +1,4 @@
-// A command as a client sends it. Pure.
+// Encodes a command in RESP, as a client sends it. Pure.
 #pragma once
 
 #include <initializer_list>

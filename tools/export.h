@@ -7,7 +7,7 @@
 
 namespace kvorum::tools {
 
-// RestoreOptions::to is the file. It gets its name when it is whole and synced, and must not exist.
+// Writes the file `options.to`, which must not exist. It appears only once complete and synced.
 // Errors: as restore().
 [[nodiscard]] absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files,
                                                        const RestoreOptions& options,

@@ -8,7 +8,7 @@
 
 namespace kvorum::tools {
 
-// Lines for people; empty if no file was recognised.
+// A human-readable summary; empty if no file was recognised.
 [[nodiscard]] std::string import_text(const server::ImportReport& report);
 [[nodiscard]] std::string import_json(const server::ImportReport& report,
                                       const absl::Status& status);

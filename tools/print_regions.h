@@ -1,4 +1,4 @@
-// What regions write into a log, for people and as JSON. Pure.
+// Formats the log's multi-region replication data, as text and as JSON. Pure.
 #pragma once
 
 #include <optional>
@@ -11,16 +11,16 @@
 
 namespace kvorum::tools {
 
-// Of an effect of kind kRegionNote: "own" or "arrived".
+// Returns "own" or "arrived" (from another region) for an effect of kind kRegionNote.
 [[nodiscard]] std::string_view note_kind(const storage::Effect& note);
-// Without the items. An origin of 0 stands for this region: its notes do not name it.
+// Describes the record without its items. Origin 0 means this region, whose notes omit its id.
 [[nodiscard]] std::string describe(const storage::RegionRecord& record);
 void add_region_record(const storage::RegionRecord& record, JsonObject& object);
 [[nodiscard]] std::string_view name_of(const storage::Item& item);
-// True if it has an effect, and no text.
+// True if the item carries an effect rather than text.
 [[nodiscard]] bool has_effect(const storage::Item& item);
 
-// The value, if the effect sets a key of region_state.h.
+// The decoded value as text, if the effect sets one of the keys of region_state.h.
 [[nodiscard]] std::optional<std::string> describe_region_state(const storage::Effect& effect);
 
 }  // namespace kvorum::tools

@@ -1,4 +1,4 @@
-// Compares all data of two servers while the source is written. One thread.
+// Compares all data of a server (the source) and its replica (the copy) during writes. One thread.
 //
 // A part is equal once both servers have given the same answer for it. A part whose answers differ
 // becomes a suspect, and is read again after the copy has caught up. It is different only if
@@ -6,8 +6,8 @@
 //   - a third does, for which the source is read, the copy catches up and is read, and WATCH says
 //     that the key has not changed at the source in all that time, and
 //   - no expiry is so near that the two clocks may disagree about it.
-// WATCH does not see changes of consumer groups or functions, so the first rule is no shortcut. A
-// suspect that is neither equal nor different in the end is unsettled.
+// The first rule is needed because WATCH does not see changes of consumer groups or functions. A
+// suspect that is neither equal nor different in the end is reported as "unsettled".
 #pragma once
 
 #include <array>
@@ -33,14 +33,14 @@ class Comparison {
   // Both outlive this.
   Comparison(const Options& options, Report& report);
 
-  // OK: it has come to the end, and `report` has the findings.
+  // Returns OK if the comparison was completed, even with differences; those are in the report.
   absl::Status run();
 
  private:
   struct Task {
     Probe probe;
-    std::string difference = {};  // at the last read; empty: it is done with
-    bool repeated = false;        // the read before had the same
+    std::string difference = {};  // at the last read; empty: equal, or already reported
+    bool repeated = false;        // the previous read showed the same difference
     int rechecks = 0;
     std::chrono::steady_clock::time_point first_recheck_at = {};
   };
@@ -53,10 +53,10 @@ class Comparison {
   // Begins the report, and returns the databases that have keys at either server.
   std::vector<int> find_databases();
   void compare_database();
-  // Until no probe and no suspect is left; with `scanning`, only until more keys are needed.
+  // Runs until no probe and no suspect is left; with `scanning`, only until more keys are needed.
   void work(bool scanning);
   void read_next_probes();
-  // `catch_up`: between the two servers.
+  // Reads the source, then the copy. `catch_up`: waits for replication in between.
   void read(std::span<Task> tasks, bool catch_up);
   void recheck_suspects();
   void confirm(std::span<Task> tasks);

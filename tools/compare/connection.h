@@ -23,14 +23,14 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   absl::Status open(const ServerOptions& server);
-  // Sends the requests and appends their `count` replies. After an error it is of no use.
+  // Sends the requests and appends their `count` replies. An error leaves the connection unusable.
   absl::Status exchange(std::string_view requests, size_t count, std::vector<resp::Reply>& replies);
 
  private:
   absl::Status connect(const ServerOptions& server);
   absl::Status start_tls(const ServerOptions& server);
   [[nodiscard]] absl::Status wait_for(int events) const;
-  // After a call of `stream_` that has moved no bytes: adds what it waits for to `events`.
+  // After I/O on `stream_` has made no progress: adds the poll events to wait for to `events`.
   absl::Status note_retry(int& events) const;
 
   const std::chrono::seconds timeout_;

@@ -28,9 +28,8 @@ struct Options {
   std::chrono::seconds timeout{30};
 };
 
-// The error says what is wrong.
 [[nodiscard]] absl::StatusOr<Options> parse_options(const std::vector<std::string>& words);
-// "KVORUM_SOURCE_PASSWORD"
+// The name of the environment variable, such as "KVORUM_SOURCE_PASSWORD".
 [[nodiscard]] std::string password_variable(const ServerOptions& server);
 
 extern const std::string_view kHelp;

@@ -1,6 +1,6 @@
-// A question about one small part of the data, which is put to both servers. Its answers either
+// A probe is a query for one small part of the data, sent to both servers. Its replies either
 // differ, or lead to the probes for the next parts. No probe reads more than a page of a value,
-// whatever has become of the key since the last one. Pure functions.
+// even if the key has changed since the previous probe. Pure functions.
 #pragma once
 
 #include <array>
@@ -15,7 +15,7 @@
 
 namespace kvorum::compare {
 
-// Index of everything that there is one of for each server.
+// Indexes into per-server arrays. The copy is the server that replicates from the source.
 inline constexpr size_t kSource = 0, kCopy = 1;
 
 struct Probe {

@@ -1,5 +1,5 @@
-// The link by which the copy follows the source, as INFO shows it at its two ends. Failures go into
-// the servers' status(). One thread.
+// Monitors replication from the source to its replica, the copy, through INFO at both. Failures go
+// into the servers' status(). One thread.
 #pragma once
 
 #include <chrono>
@@ -17,15 +17,15 @@ class ReplicationLink {
   ReplicationLink(Server& source, Server& copy, std::chrono::seconds timeout)
       : source_(source), copy_(copy), timeout_(timeout) {}
 
-  // Fails unless the copy has a whole copy of this very source. It comes first.
+  // Fails unless the copy has completed a full sync from this source. Call first.
   void check();
   // Returns when the copy has everything that the source has now, and calls `meanwhile` until then.
-  // Fails if the copy stands still for the timeout.
+  // Fails if the copy makes no progress for the timeout.
   void wait_for_copy(const std::function<void()>& meanwhile);
 
  private:
   void check_history(Info& of_source, Info& of_copy);
-  // In the unit of the source's master_repl_offset. -1: it is not known now.
+  // The copy's progress, comparable to the source's master_repl_offset; -1: currently unknown.
   int64_t offset_of_copy();
 
   Server& source_;

@@ -17,7 +17,7 @@ class Report {
   // `keys`: how many the two servers have together.
   void begin(uint64_t keys);
   void add_done_keys(uint64_t keys) { done_keys_ += keys; }
-  // Call it often: it limits how often something is shown.
+  // Rate-limited, so it may be called often.
   void show_progress(std::string_view activity);
   void note(std::string_view text);
   void add_finding(Verdict verdict, std::string_view subject, std::string_view difference);

@@ -1,5 +1,5 @@
-// One of the two servers, logged in. The first failure stays in status(), and from then on every
-// reply is null: so callers need to look at it only before they conclude something. One thread.
+// A client of one of the two compared servers. The first failure stays in status() and makes all
+// later replies null, so callers need to check only before drawing a conclusion. One thread.
 #pragma once
 
 #include <chrono>
@@ -20,9 +20,9 @@ namespace kvorum::compare {
 using Command = std::vector<std::string>;
 using Info = std::map<std::string, std::string>;
 
-// What older servers lack, or a user may not be allowed.
+// Commands that an older server may lack, or that the user may not be permitted to run.
 struct Abilities {
-  bool no_touch = false;         // CLIENT NO-TOUCH, which is on then
+  bool no_touch = false;         // CLIENT NO-TOUCH; open() has turned it on
   bool memory_usage = false;     // MEMORY USAGE
   bool absolute_expiry = false;  // PEXPIRETIME
   bool field_expiry = false;     // HPEXPIRETIME
@@ -44,7 +44,7 @@ class Server {
   // Ends a WATCH. True if none of its keys has changed.
   bool end_watch();
 
-  // Puts the server's name before the text.
+  // Sets status(), unless it is an error already, to the server's name and `text`.
   void fail(std::string_view text);
   [[nodiscard]] const absl::Status& status() const { return status_; }
   [[nodiscard]] const Abilities& abilities() const { return abilities_; }
@@ -64,7 +64,7 @@ class Server {
   absl::Status status_;
 };
 
-// In quotes, with everything but printable ASCII escaped, and cut after `most_bytes`.
+// Quotes `bytes` for display: escapes all but printable ASCII, and truncates after `most_bytes`.
 [[nodiscard]] std::string shown(std::string_view bytes, size_t most_bytes = 200);
 // A null reply if there is no such element.
 [[nodiscard]] const resp::Reply& element(const resp::Reply& reply, size_t index);
