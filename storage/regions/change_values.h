@@ -1,5 +1,5 @@
-// The bytes in the effects of shared changes (keyspace/shared_change.h), and the limits that all
-// regions apply. Pure, any thread.
+// Encodings of the values in shared changes (keyspace/shared_change.h), and the size limits that
+// all regions apply. Pure, any thread.
 #pragma once
 
 #include <array>
@@ -23,7 +23,7 @@ inline constexpr uint64_t kMaxSharedCollectionBytes = uint64_t{3} << 30;
 
 // --- ChangeKind::kAdd.
 
-// As INCR reads a value: without a plus, blanks or leading zeros, and not "-0".
+// Parses an integer as INCR does: no plus sign, spaces or leading zeros, and not "-0".
 [[nodiscard]] inline std::optional<int64_t> parse_counter(std::string_view text) {
   if (text.starts_with("-0") || (text.starts_with('0') && text.size() > 1)) return std::nullopt;
   return base::parse_integer<int64_t>(text);
@@ -38,11 +38,11 @@ class CounterText {
   [[nodiscard]] std::string_view view() const { return {digits_.data(), size_}; }
 
  private:
-  std::array<char, 20> digits_;  // of -2^63, sign included
+  std::array<char, 20> digits_;  // enough for -2^63, sign included
   size_t size_;
 };
 
-// --- ChangeKind::kRaise. The registers are named once each, by rising index.
+// --- ChangeKind::kRaise. Lists HyperLogLog registers once each, by ascending index.
 
 inline constexpr size_t kRaisedRegisterBytes = 3;
 
@@ -53,7 +53,7 @@ inline void append_raised_register(sketch::Mark mark, std::string& out) {
   out.append(bytes.data(), bytes.size());
 }
 
-// REQUIRES: there are kRaisedRegisterBytes.
+// REQUIRES: bytes.size() >= kRaisedRegisterBytes.
 [[nodiscard]] inline sketch::Mark take_raised_register(std::string_view& bytes) {
   const sketch::Mark mark{.index = load_little_endian<uint16_t>(bytes.data()),
                           .value = static_cast<uint8_t>(bytes[2])};
@@ -63,14 +63,14 @@ inline void append_raised_register(sketch::Mark mark, std::string& out) {
 
 // --- Changes of collections. REQUIRES: is_change().
 
-// An exchange at rank 0 that removes nothing begins so.
+// The prefix of a shared list change: a CollectionChange::kExchange at rank 0 that removes nothing.
 inline constexpr std::string_view kListChangeHead{"\3\0\0", 3};
 
 [[nodiscard]] inline CollectionChange kind_of_change(std::string_view change) {
   return static_cast<CollectionChange>(change.front());
 }
 
-// Calls visit(const Row&, its bytes) until that returns false. True if it never has.
+// Calls visit(row, encoded row) until it returns false. Returns true if all calls returned true.
 template <class Visit>
 bool all_rows(std::string_view rows, RowTail tail, const Visit& visit) {
   base::LongLoop loop;

@@ -1,4 +1,4 @@
-// A value that has lost, as its region reports it and as all regions list it. Pure, any thread.
+// The report of a value that has lost to another region's concurrent write. Pure, any thread.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,11 @@ struct Conflict {
   std::string_view key = {};
   std::optional<std::string_view> element = {};  // nullopt: the whole key
   RegionStamp loser = {};
-  RegionStamp winner = {};  // zeros: the change was refused
-  // Of what the loser showed; nullopt: it showed nothing.
+  RegionStamp winner = {};  // zeros: no winner, the change failed when it was replayed
+  // The type of the value that the losing region had; nullopt if it had none.
   std::optional<ValueType> type = {};
   std::string_view value = {};  // a string's bytes, or rows
-  bool truncated = false;       // key, element or value
+  bool truncated = false;       // the key, element or value was cut short
 };
 
 [[nodiscard]] std::string encode(const Conflict& conflict);

@@ -8,9 +8,9 @@
 
 namespace kvorum::storage {
 
-// Of key, type, expiry and all contents.
+// Hashes the key, type, expiry and whole value.
 [[nodiscard]] uint64_t content_digest(const Entry& entry);
-// The same for a value of up to 64 KiB. Of a longer one only its sizes count, not its contents.
+// Equals content_digest() up to 64 KiB. For a longer value, hashes its sizes instead of contents.
 [[nodiscard]] uint64_t quick_content_digest(const Entry& entry);
 
 }  // namespace kvorum::storage

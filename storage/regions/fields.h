@@ -22,8 +22,8 @@ inline void append_hlc(Hlc hlc, std::string& out) {
 
 inline void append_id(const RandomId& id, std::string& out) { out.append(id.begin(), id.end()); }
 
-// Takes fields from the front of its bytes. After the first one that is missing or out of range all
-// are zero or empty, and ok() is false: so it is enough to ask at the end.
+// Reads fields in order. Once a field is missing or out of range, all reads return zero or empty
+// and ok() is false, so one check at the end is enough.
 class FieldReader {
  public:
   explicit FieldReader(std::string_view bytes) : bytes_(bytes) {}

@@ -15,19 +15,19 @@ struct HashedList {
   uint64_t hash = 0;  // list_hash.h
 };
 
-// `removed` rows of the old list from `rank` on give way to `added` of the new one from `source`
-// on.
+// Replaces `removed` rows at index `rank` of the old list with the `added` rows at index `source`
+// of the new list.
 struct ListHunk {
   uint64_t rank = 0, removed = 0;
   uint64_t source = 0, added = 0;
 };
 
 struct ListDiffLimits {
-  uint64_t gap = 0;    // rows that one list may have more than the other, at one place
-  uint64_t depth = 0;  // how far from the ends they may differ
+  uint64_t gap = 0;    // the most extra rows that either list may have at one place
+  uint64_t depth = 0;  // how many rows from either end a difference may be
 };
 
-// By rising rank, with equal rows between them. nullopt: they differ by more than the limits.
+// Returns hunks by ascending rank, or nullopt if the lists differ by more than the limits.
 [[nodiscard]] std::optional<std::vector<ListHunk>> diff_lists(const HashedList& from,
                                                               const HashedList& to,
                                                               uint64_t hash_seed,

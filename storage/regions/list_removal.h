@@ -10,12 +10,12 @@
 
 namespace kvorum::storage {
 
-// Changes of a list, to be applied in this order.
+// Encoded *exchanges*, each of which replaces a range of a list. Apply them in order.
 using ListExchanges = absl::InlinedVector<std::string, 1>;
 
-// What removes each of `rows` once, where it is nearest to that end. Reads the list only as far as
-// the last one that it finds, unless one is missing. `effect_bytes`: what an exchange costs by
-// itself; fewer bytes between two removals are written again instead.
+// Plans the removal of the first occurrence of each of `rows`, searching from the left or right.
+// Stops reading once all are found. `effect_bytes`: the overhead of one exchange; removals at most
+// that far apart share an exchange, which rewrites the rows between them.
 [[nodiscard]] ListExchanges plan_removal(const Elements& list, std::string_view rows,
                                          bool from_right, size_t effect_bytes);
 

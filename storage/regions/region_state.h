@@ -1,6 +1,6 @@
-// What a region's log says about the regions: four strings of the system database. The leader
-// writes them with ordinary effects, so undo, snapshots and digests need no code for them.
-// docs/internals/wal-format.md has the bytes. Plain values, any thread.
+// A region's stored state about all regions: four strings in the system database. The leader writes
+// them with ordinary effects, so undo, snapshots and digests need no code for them.
+// docs/internals/wal-format.md has the encoding. Plain values, any thread.
 #pragma once
 
 #include <array>
@@ -20,7 +20,7 @@ inline constexpr std::string_view kRegionTableKey = "regions";
 inline constexpr std::string_view kRegionProgressKey = "regions-progress";
 inline constexpr std::string_view kRegionMarkKey = "regions-mark";
 inline constexpr std::string_view kRegionTimeKey = "regions-time";
-// A list of the newest conflicts (conflict.h), and a string that counts all.
+// A list of the newest conflicts (conflict.h), and the total number of conflicts.
 inline constexpr std::string_view kConflictsKey = "regions-conflicts";
 inline constexpr std::string_view kConflictCountKey = "regions-conflict-count";
 // In decimal, a format version that all regions have. The primary writes it for all.
@@ -32,18 +32,18 @@ inline constexpr std::string_view kRegionVersionKey = "regions-version";
 struct Region {
   RegionId id{0};
   std::string name;
-  RandomId incarnation{};  // of its cluster
+  RandomId incarnation{};  // the random identity of the region's cluster
   RegionStamp admitted;    // the record that has admitted it; zeros for the first region
   bool removed = false;
-  // Its removal is complete: no record of it can arrive any more.
+  // The removal is complete: no more records of the region can arrive.
   bool gone = false;
   std::vector<RegionId> removal_confirmed_by =
-      {};  // the regions that have said that they take no more
+      {};  // the regions that have reported closing their links to it
 
   bool operator==(const Region&) const = default;
 };
 
-// How far this region is. The numbers are part of the format.
+// A region's stage in its life cycle. The numbers are part of the format.
 enum class RegionStage : uint8_t {
   kCopying = 1,     // it asks the primary for the data, or receives it; the table is empty
   kCatchingUp = 2,  // it has the copy, but not yet all records up to RegionTable::copied
@@ -56,10 +56,10 @@ struct RegionTable {
   // Null if there is none.
   [[nodiscard]] const Region* find(RegionId id) const;
   [[nodiscard]] Region* find(RegionId id);
-  // Of those that are not removed.
+  // Ignores removed regions.
   [[nodiscard]] const Region* find(std::string_view name) const;
   [[nodiscard]] std::string_view name_of(RegionId id) const;
-  // Of the regions that are not gone.
+  // The number of regions, including those whose removal is not complete.
   [[nodiscard]] size_t count() const;
   // This region was removed or rolled back.
   [[nodiscard]] bool stopped() const { return stage > RegionStage::kMember; }
@@ -72,17 +72,17 @@ struct RegionTable {
   RegionId self{0};
   RegionStage stage = RegionStage::kCopying;
   std::vector<Region> regions;                       // by rising id
-  std::array<RegionId, kDatabaseCount + 1> homes{};  // of each database; kNoRegion: it is shared
-  // Of a region that has joined: what its copy included. Of these records only the changes of
-  // shared keys are applied, and only those after RegionMark::settled.
+  std::array<RegionId, kDatabaseCount + 1> homes{};  // each database's writer; kNoRegion: all
+  // The records that the initial copy included, if this region joined. When they arrive again, only
+  // their changes of shared keys are applied, and only those after RegionMark::settled.
   VersionVector copied;
 
   bool operator==(const RegionTable&) const = default;
 };
 
-// What this region has of the others. Neither vector has an entry for itself.
+// Which records of other regions this region has. `logged` and `shown` have no entry for itself.
 struct RegionProgress {
-  // From the newest record of a region.
+  // The vector and time in a region's newest record.
   struct Heard {
     VersionVector seen;
     ExpiryMs time_ms = 0;
@@ -93,7 +93,7 @@ struct RegionProgress {
   [[nodiscard]] bool has_joined(RegionId region) const { return logged[region] != Hlc{0}; }
 
   VersionVector logged;
-  // Behind `logged` only during a long merge: up to here clients see all changes of shared keys.
+  // The records whose changes clients can see. Behind `logged` only during a long merge.
   VersionVector shown;
   absl::btree_map<RegionId, Heard> heard;
 
@@ -102,23 +102,24 @@ struct RegionProgress {
 
 // A place in this region's log, from which its region records can be read.
 struct Checkpoint {
-  Lsn lsn{0};            // the last record before it
-  Hlc hlc{0};            // of that record
+  Lsn lsn{0};            // the last record before the checkpoint
+  Hlc hlc{0};            // that record's stamp
   VersionVector vector;  // all region records before it, this region's too
 
   bool operator==(const Checkpoint&) const = default;
 };
 
 struct RegionMark {
-  // All regions have all records up to this stamp. The bases are the shared keys as of then.
+  // The *mark*: all regions have all records up to this stamp. A shared key's value as of the mark
+  // is its *base*, from which later changes are replayed.
   Hlc settled{0};
-  // The backlog begins here: every region has all that is before it.
+  // The start of the *backlog*, the log kept for other regions. Every region has all before it.
   Checkpoint floor;
-  // A later place, for the regions that were not absent when it was noted.
+  // A later starting point, sufficient for the regions that were reachable when it was saved.
   Checkpoint resume;
   uint8_t base_table = kFirstBaseTable;
-  // A shared key without an entry in the base table has itself as its base if its stamp is at most
-  // this one, and else no key.
+  // Per database. A shared key without an entry in the base table is its own base if its stamp is
+  // at most this one; otherwise it counts as missing at the mark.
   std::array<Hlc, kDatabaseCount> unchanged_until{};
 
   bool operator==(const RegionMark&) const = default;
@@ -131,7 +132,7 @@ struct StoredTime {
   int64_t stamps_ahead_ms = 0;
 };
 
-// The key of a base in its table. `missing`: of the entry that says that there was no such key.
+// The key of a base in its table. With `missing`, the key of the marker "did not exist".
 [[nodiscard]] std::string base_key(int database, std::string_view key, bool missing = false);
 inline constexpr uint8_t kMissingBaseFlag = 0x80;  // in the first byte, with the database
 
@@ -139,7 +140,7 @@ inline constexpr uint8_t kMissingBaseFlag = 0x80;  // in the first byte, with th
 [[nodiscard]] std::string encode(const RegionProgress& progress);
 [[nodiscard]] std::string encode(const RegionMark& mark);
 [[nodiscard]] std::string encode(const StoredTime& time);
-// nullopt: the bytes are none.
+// The decoders return nullopt for malformed bytes.
 [[nodiscard]] std::optional<StoredTime> decode_stored_time(std::string_view bytes);
 [[nodiscard]] std::optional<RegionTable> decode_region_table(std::string_view bytes);
 [[nodiscard]] std::optional<RegionProgress> decode_region_progress(std::string_view bytes);

@@ -1,6 +1,5 @@
-// What a change of a shared key does to a value. Every region has to get the same result, so this
-// uses constant limits and no options. docs/internals/region-protocol.md, Changes. Pure, any
-// thread.
+// Computes the effects of a change on a shared key. Every region must get the same result, so
+// limits are constants, not options. docs/internals/region-protocol.md, Changes. Pure, any thread.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +11,8 @@
 
 namespace kvorum::storage {
 
-// False if the effect is not what the kind needs, or brings a stream or fields that expire. Call it
-// for all that comes from outside. REQUIRES: decode_effect() has given the effect.
+// False if the effect does not fit the change's kind, or contains a stream or expiring fields. Call
+// it for every received change. REQUIRES: the effect comes from decode_effect().
 [[nodiscard]] bool is_valid(const SharedChange& change);
 
 // The value of a kEvictIfSame: a hash of type, contents and expiry that is equal in all regions.
@@ -25,12 +24,12 @@ inline constexpr size_t kFingerprintBytes = 8;
 // one, for its event. They name the change's database and key. Where the change's own effect can be
 // applied as it is, that very object is passed. `entry` is not used after the first call.
 //
-// `time_ms`: the time of day of the change's record. A key that is due by then counts as missing,
-// and is deleted first; but expiries and evictions ignore the time. A seen expiry that is due
-// by then counts as none.
+// `time_ms`: the time of day of the change's record. A key that has expired by then counts as
+// missing, and is deleted first; a `seen_expiry_ms` that has passed counts as none. Changes that
+// only free an expired or evicted key (frees_key()) ignore the time.
 //
-// False: one server would refuse it (wrong type, no number, overflow, too large). It then does
-// nothing. REQUIRES: is_valid(change).
+// Returns false, without effects, if a single server would refuse the change (wrong type, not a
+// number, overflow, too large). REQUIRES: is_valid(change).
 bool resolve(const SharedChange& change, ExpiryMs time_ms, const Entry* entry, uint64_t hash_seed,
              absl::FunctionRef<void(const Effect&)> apply);
 

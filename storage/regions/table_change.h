@@ -12,21 +12,21 @@
 
 namespace kvorum::storage {
 
-// The texts of ItemKind::kAdmit, kHome and kRemoved.
+// The next three functions encode Item::text for ItemKind::kAdmit, kHome and kRemoved.
 [[nodiscard]] std::string admit_text(RegionId id, std::string_view name,
                                      const RandomId& incarnation);
 // `databases`: bit n stands for database n, the system database included. `home` kNoRegion: they
 // are shared from now on.
 [[nodiscard]] std::string home_text(uint32_t databases, RegionId home);
-// The sender takes no more records from this region itself.
+// Announces or confirms a removal: the sender accepts no more records directly from region `id`.
 [[nodiscard]] std::string removed_text(RegionId id);
 
-// `by`: the item's record. False, and nothing has changed, if the text is none or contradicts the
-// table.
+// Applies an item. `by`: the stamp of its record. Returns false, and changes nothing, if the text
+// is malformed or contradicts the table.
 [[nodiscard]] bool change_table(RegionTable& table, ItemKind kind, std::string_view text,
                                 RegionStamp by);
 
-// The removed regions of which this one has not said so yet.
+// The removed regions for which this region has not logged its own kRemoved item yet.
 [[nodiscard]] std::vector<RegionId> unconfirmed_removals(const RegionTable& table);
 
 }  // namespace kvorum::storage

@@ -11,8 +11,8 @@
 
 namespace kvorum::storage {
 
-// Type, contents and expiry are equal; null is a missing key. Encodings and stamps do not count.
-// Takes no time for large values. REQUIRES: both belong to keyspaces with this seed.
+// True if type, contents and expiry are equal; null is a missing key. Ignores encodings and stamps.
+// Large values are compared by stored hash. REQUIRES: both belong to keyspaces with this seed.
 [[nodiscard]] bool same_value(const Entry* a, const Entry* b, uint64_t hash_seed);
 
 // The key that the effects name.
@@ -21,12 +21,12 @@ struct EffectTarget {
   std::string_view key;
 };
 
-// Calls `apply` with effects that make `to` of `from`; either may be null. The two are expected to
-// be one value with different selections or orders of `changes` applied: so the work for a large
-// collection follows the size of the changes, not of the value. The result is verified before the
-// first call, and `from` is not used after it.
+// Calls `apply` with effects that turn `from` into `to`; either may be null. Both should derive
+// from one value by different subsets or orders of `changes`: the work for a large collection then
+// depends on the size of the changes, not of the value. The result is verified before the first
+// call, and `from` is not used after it.
 //
-// False, without a call: no short way was found, and `to` is too long to be written at once.
+// Returns false, without calling `apply`, if no short diff was found and `to` is over 1 MiB.
 [[nodiscard]] bool diff_values(const Entry* from, const Entry* to,
                                std::span<const SharedChange> changes, EffectTarget target,
                                uint64_t hash_seed, absl::FunctionRef<void(const Effect&)> apply);

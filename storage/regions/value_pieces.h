@@ -13,11 +13,11 @@ namespace kvorum::storage {
 
 class ValuePieces {
  public:
-  // Keeps the value as it is now, without copying a large one. REQUIRES: it is no stream.
+  // Captures the current value, without copying a large one. REQUIRES: the entry is not a stream.
   ValuePieces(const Entry& entry, uint64_t hash_seed);
 
-  // Calls `apply` with effects for about `bytes` more. The first of all replaces what the key held.
-  // False: the value is whole now, with its expiry.
+  // Calls `apply` with effects for about the next `bytes`. The very first effect replaces the key's
+  // old value. Returns false once the value and its expiry are completely written.
   bool write_some(EffectTarget target, size_t bytes, absl::FunctionRef<void(const Effect&)> apply);
 
  private:

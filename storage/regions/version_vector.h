@@ -1,5 +1,5 @@
-// For each region, the stamp of its newest record that somebody has. A region's records arrive in
-// the order of their stamps, so that names all of them. A plain value, any thread.
+// For each region, the stamp of its newest record that the vector's owner has. A region's records
+// arrive in stamp order, so the owner has all earlier ones too. A plain value, any thread.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace kvorum::storage {
 // 1, 2, 3 … in the order of joining; never given twice. 0: none.
 using RegionId = base::NamedType<struct RegionIdTag, uint16_t>;
 inline constexpr RegionId kNoRegion{0};
-// That are not removed.
+// A removed region counts towards this limit until its removal is complete.
 inline constexpr size_t kMaxRegions = 16;
 
 // The order in which all regions apply the changes of a shared key.
@@ -42,10 +42,10 @@ class VersionVector {
   void raise(RegionId region, Hlc stamp);
   void raise(const VersionVector& other);
   void erase(RegionId region);
-  // No entry of `other` is higher.
+  // True if no entry of `other` is higher than this vector's.
   [[nodiscard]] bool covers(const VersionVector& other) const;
 
-  // By rising id.
+  // Iterates by ascending region id.
   [[nodiscard]] auto begin() const { return entries_.begin(); }
   [[nodiscard]] auto end() const { return entries_.end(); }
   bool operator==(const VersionVector&) const = default;
@@ -54,10 +54,10 @@ class VersionVector {
   [[nodiscard]] static VersionVector take(FieldReader& fields);
 
  private:
-  absl::InlinedVector<Entry, 5> entries_;  // none is 0
+  absl::InlinedVector<Entry, 5> entries_;  // no stamp is 0
 };
 
-// Fails for 0.
+// An id of 0 makes `fields` fail.
 [[nodiscard]] RegionId take_region_id(FieldReader& fields);
 
 }  // namespace kvorum::storage
