@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "server/shell/logging.h"
+#include "server/shell/logging/logging.h"
 
 namespace kvorum::server {
 

@@ -54,8 +54,7 @@ foreach(source IN LISTS targets)
 endforeach()
 
 # These, without the rest of the shell.
-file(GLOB config_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/server/shell/config/*.cc
-     ${CMAKE_SOURCE_DIR}/server/shell/config_*.cc ${CMAKE_SOURCE_DIR}/server/shell/command_line.cc)
+file(GLOB config_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/server/shell/config/*.cc)
 add_library(kvorum_fuzz_config STATIC ${config_sources})
 target_link_libraries(kvorum_fuzz_config PUBLIC kvorum_commands tomlplusplus::tomlplusplus)
 target_link_libraries(configuration_fuzz PRIVATE kvorum_fuzz_config)

@@ -12,9 +12,9 @@
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/options.h"
-#include "server/shell/command_line.h"
-#include "server/shell/config_file.h"
-#include "server/shell/config_rewrite.h"
+#include "server/shell/config/command_line.h"
+#include "server/shell/config/config_file.h"
+#include "server/shell/config/config_rewrite.h"
 #include "tests/fuzz/config_files.h"
 
 namespace kvorum::server {

@@ -1,5 +1,5 @@
 // A connection that a node has accepted: bytes to commands and replies to bytes, as
-// server/shell/connection.cc does it.
+// server/shell/loop/connection.cc does it.
 #pragma once
 
 #include <cstdint>

@@ -20,6 +20,7 @@ BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 BELOW_MIGRATION = ENGINE + ["server/cluster/", "server/regions/"]
 NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/commands/"]
+BELOW_LOOP = [f"server/shell/{room}/" for room in "net logging process http".split()]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys access persistence"
 CLUSTER_ROOMS = (
@@ -89,8 +90,9 @@ ARROWS = {
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],
     "server/shell/config/": ENGINE + ["server/shell/config/"],
-    "server/shell/http/": NODE
-    + ["server/shell/control_groups.h", "server/shell/http/", "server/shell/net/"],
+    **rooms("server/shell/", "logging process", NODE),
+    "server/shell/http/": NODE + BELOW_LOOP,
+    "server/shell/loop/": NODE + BELOW_LOOP + ["server/import/", "server/shell/loop/"],
     "server/shell/": NODE + ["server/import/", "server/shell/"],
     "tools/": ["base/", "storage/", "server/import/", "tools/"],
     "tools/compare/": ["base/", "resp/", "tools/compare/"],
@@ -131,7 +133,7 @@ PACKAGES = [
     (r"uv\.h$|uv/", ["server/shell/", "tests/unit/shell/"]),
     (r"toml\+\+/", ["server/shell/", "tests/unit/shell/"]),
     (r"jemalloc/", ["server/shell/", "server/import/thread_memory.cc"]),
-    (r"spdlog/", ["server/shell/log_writer.cc"]),
+    (r"spdlog/", ["server/shell/logging/log_writer.cc"]),
     (r"CLI/", ["tools/arguments.cc", "tools/compare/options.cc"]),
     (r"nlohmann/", ["tools/json.", "server/shell/http/"]),
     (r"isa-l", ["storage/"]),
@@ -199,7 +201,7 @@ PRINTERS = {"base/", "server/shell/"}  # a failed CHECK; --help, and what goes w
 PRINTING = r"\b(printf|fprintf|puts|fputs|fopen)\s*\(|\bstd::(cout|cerr|clog)\b"
 SLEEPING = r"\b(sleep_for|sleep_until|usleep|nanosleep|sleep)\s*\("
 SOCKET_CALLS = r"(?<!\w)::(recv|send|read|write)\w*\(|\buv_(try_write|write|read_start)\("
-TRANSPORT_USERS = ["server/shell/connection", "server/shell/server", "server/shell/net/peer"]
+TRANSPORT_USERS = [f"server/shell/{at}" for at in ("loop/connection", "loop/server", "net/peer")]
 
 # (folder, expression that its code may not contain, why)
 BANNED_CODE = [

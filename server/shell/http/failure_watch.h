@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "server/shell/control_groups.h"
+#include "server/shell/process/control_groups.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

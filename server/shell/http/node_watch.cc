@@ -6,7 +6,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
-#include "server/shell/http/log_counts.h"
+#include "server/shell/logging/log_counts.h"
 
 namespace kvorum::server {
 

@@ -10,10 +10,10 @@
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/session/session_kind.h"
-#include "server/shell/http/log_counts.h"
 #include "server/shell/http/node_health.h"
 #include "server/shell/http/node_watch.h"
 #include "server/shell/http/sample_region.h"
+#include "server/shell/logging/log_counts.h"
 
 namespace kvorum::server {
 

@@ -1,4 +1,4 @@
-#include "server/shell/command_line.h"
+#include "server/shell/config/command_line.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/shell/help.h"
+#include "server/shell/config/help.h"
 
 namespace kvorum::server {
 namespace {

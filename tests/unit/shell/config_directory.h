@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/shell/command_line.h"
+#include "server/shell/config/command_line.h"
 
 namespace kvorum::server {
 

@@ -1,4 +1,4 @@
-#include "server/shell/config_file.h"
+#include "server/shell/config/config_file.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "server/shell/config_rewrite.h"
+#include "server/shell/config/config_rewrite.h"
 
 namespace kvorum::server {
 namespace {

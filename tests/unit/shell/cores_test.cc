@@ -1,4 +1,4 @@
-#include "server/shell/cores.h"
+#include "server/shell/process/cores.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/shell/cycle_clock.h"
+#include "server/shell/process/cycle_clock.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "server/shell/huge_pages.h"
+#include "server/shell/process/huge_pages.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

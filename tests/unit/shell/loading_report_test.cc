@@ -1,4 +1,4 @@
-#include "server/shell/loading_report.h"
+#include "server/shell/logging/loading_report.h"
 
 #include <gtest/gtest.h>
 #include <pty.h>

@@ -1,4 +1,4 @@
-#include "server/shell/log_writer.h"
+#include "server/shell/logging/log_writer.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>

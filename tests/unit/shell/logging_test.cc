@@ -1,4 +1,4 @@
-#include "server/shell/logging.h"
+#include "server/shell/logging/logging.h"
 
 #include <gtest/gtest.h>
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/shell/config/config_file.h"
 #include "server/shell/config/directive_reader.h"
-#include "server/shell/config_file.h"
 
 namespace kvorum::server {
 namespace {

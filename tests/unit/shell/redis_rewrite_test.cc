@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/shell/config_rewrite.h"
+#include "server/shell/config/config_rewrite.h"
 #include "tests/unit/shell/config_directory.h"
 
 namespace kvorum::server {

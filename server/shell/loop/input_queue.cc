@@ -1,0 +1,102 @@
+#include "server/shell/loop/input_queue.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "server/shell/loop/connection.h"
+#include "server/shell/loop/pipeline_prefetch.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// How long one turn executes client input. A single command may take longer.
+constexpr int64_t kLongTurnUs = 10'000;
+// Commands run faster without system calls between them, so replies leave in groups. But clients
+// and I/O threads have nothing to do until then, so a group ends after this time.
+constexpr int64_t kGroupUs = 100;
+
+}  // namespace
+
+InputQueue::InputQueue(uv_loop_t* loop, Node& node, IoThreads& threads)
+    : node_(node), threads_(threads) {
+  uv_idle_init(loop, &turning_);
+}
+
+void InputQueue::close() { uv_close(reinterpret_cast<uv_handle_t*>(&turning_), nullptr); }
+
+void InputQueue::tick() {
+  for (Connection* connection : deferred_) connection->stop_deferring();
+  deferred_.clear();
+}
+
+void InputQueue::forget(Connection& connection) {
+  std::erase(deferred_, &connection);
+  std::ranges::replace(queue_, &connection, static_cast<Connection*>(nullptr));
+}
+
+void InputQueue::prepare() {
+  node_.refresh_clock();
+  threads_.hang_ups().look();
+}
+
+bool InputQueue::turn_is_long() {
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (turn_input_us_ == 0) turn_input_us_ = now_us;
+  return now_us - turn_input_us_ >= kLongTurnUs;
+}
+
+void InputQueue::serve() {
+  const size_t clients = queue_.size();
+  size_t served = 0, prefetched = clients == 1 ? 1 : 0;
+  while (served < clients) {
+    prepare();
+    if (turn_is_long()) break;
+    const size_t first = served;
+    const int64_t end_us = node_.clock().monotonic_us() + kGroupUs;
+    for (; served < clients && node_.clock().monotonic_us() < end_us; ++served) {
+      // The keys of the next connection are on their way while this one's commands run.
+      while (prefetched < std::min(served + 2, clients)) prefetched = prefetch_from(prefetched);
+      if (queue_[served] != nullptr) queue_[served]->execute_queued();
+    }
+    for (size_t i = first; i < served; ++i) {
+      if (queue_[i] != nullptr) queue_[i]->finish_queued(clients);
+    }
+    if (served < clients) threads_.post();
+  }
+  queue_.erase(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(served));
+}
+
+// Prefetches one batch of keys, and returns the first connection that has none in it.
+size_t InputQueue::prefetch_from(size_t first) {
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  size_t count = 0, next = first;
+  const Session* session = nullptr;
+  for (; next < queue_.size() && count < keys.size(); ++next) {
+    Connection* connection = queue_[next];
+    if (connection == nullptr) continue;
+    if (count > 0 && connection->session().database != session->database) break;
+    session = &connection->session();
+    count += connection->next_keys(std::span(keys).subspan(count));
+  }
+  if (count > 0) prefetch_keys(node_, *session, {keys.data(), count});
+  threads_.count_prefetch(count);
+  return next;
+}
+
+// This input already belongs to the next turn, at whose end its gated replies leave. So that turn
+// has to begin at once.
+void InputQueue::end_turn() {
+  turn_input_us_ = 0;
+  if (queue_.empty()) {
+    uv_idle_stop(&turning_);
+    return;
+  }
+  uv_idle_start(&turning_, [](uv_idle_t*) {});
+  serve();
+}
+
+}  // namespace kvorum::server
