@@ -11,6 +11,7 @@
 #include "server/cluster/members/last_copy.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/persistence/loader.h"
 
 namespace kvorum::server {
 
@@ -115,7 +116,7 @@ bool Admission::has_peers() const {
   return birth_.has_value() || forms_ || (cluster_.started() && !cluster_.standalone());
 }
 
-void Admission::start(Loader::Result result, bool newborn) {
+void Admission::start(LoadedLog result, bool newborn) {
   ClusterStart start;
   start.identity = directory_->identity;
   start.hard_state = result.log.hard_state;

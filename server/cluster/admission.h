@@ -23,7 +23,7 @@ class Admission final : public ClusterStorage {
 
   absl::Status admit(storage::DataDirectory& directory, std::function<void()> load) override;
   bool has_peers() const override;
-  void start(Loader::Result result, bool newborn) override;
+  void start(LoadedLog result, bool newborn) override;
   std::optional<SnapshotLabel> snapshot_label(bool another_node) const override;
   void log_replaced(const storage::SnapshotInfo& info) override { cluster_.log_replaced(info); }
   bool keyspace_differs() const override { return cluster_.keyspace_differs(); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/engine/log/disk_writer.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

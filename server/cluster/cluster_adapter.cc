@@ -23,6 +23,7 @@
 #include "server/engine/keys/eviction.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/cluster_interface.h"

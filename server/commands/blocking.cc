@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

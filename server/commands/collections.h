@@ -11,6 +11,7 @@
 #include "server/engine/keys/key_access.h"
 #include "server/engine/session/command.h"
 #include "storage/keyspace/entry.h"
+#include "storage/keyspace/shared_change.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {

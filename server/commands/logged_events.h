@@ -3,7 +3,9 @@
 #pragma once
 
 #include "server/engine/node.h"
+#include "server/engine/replies/tracking.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/transactions.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/values/collection_event.h"
 

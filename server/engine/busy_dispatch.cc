@@ -10,6 +10,7 @@
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"

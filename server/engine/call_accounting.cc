@@ -3,9 +3,12 @@
 #include <utility>
 
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/named_keys.h"
 #include "server/engine/stats/call_report.h"
+#include "server/engine/stats/hot_keys.h"
+#include "server/engine/stats/slow_log.h"
 
 namespace kvorum::server {
 

@@ -6,8 +6,11 @@
 
 #include "server/engine/call_accounting.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/monitor.h"
+#include "server/engine/replies/tracking.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/stats/slow_log.h"
 #include "storage/disk/sized_bytes.h"
 
 namespace kvorum::server {

@@ -10,19 +10,24 @@
 #include "server/engine/gate_choice.h"
 #include "server/engine/holds.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/keys/expiry_piles.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
 #include "server/engine/replies/monitor.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/rights.h"
 #include "server/engine/row_choice.h"
 #include "server/engine/sentinel_hello.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/session/key_waiters.h"
 #include "server/engine/session/script_interface.h"
+#include "server/engine/session/transactions.h"
 #include "server/engine/transaction_undo.h"
 #include "server/engine/uncommitted_settings.h"
 #include "storage/disk/cluster_version.h"
@@ -157,6 +162,13 @@ void take_back(CommandContext& context, size_t reply_begin) {
 
 }  // namespace
 
+Dispatch::Dispatch(Node& node)
+    : node_(node),
+      gates_(node.gates()),
+      waits_(node.waits()),
+      monitors_(node.monitors()),
+      tracking_(node.tracking()) {}
+
 void Dispatch::options_changed() {
   const Options& options = node_.options().values();
   options_ask_for_regions_ = !options.region_name.empty() || !options.region_join.empty() ||
@@ -281,7 +293,7 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
 void Dispatch::run(Session& session, const Command& command, resp::Arguments arguments) {
   RecordLog& log = node_.log();
   KeyAccess& keys = node_.keys();
-  ReplyGates& gates = node_.gates();
+  ReplyGates& gates = gates_;
   if (&command != session.activity.last_command) {
     session.activity.last_command = &command;
     session.activity.last_statistics = &node_.statistics().commands[&command];
@@ -334,11 +346,11 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   const bool answered = !session.output.unsealed().empty();
   const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
   seal(session, gate, written.lsn != Lsn{0} ? OutputKind::kWrite : read_kind);
-  if (node_.waits().tries_again(session) && gate && answered) session.output.make_revocable();
+  if (waits_.tries_again(session) && gate && answered) session.output.make_revocable();
   if (undo != nullptr && answered) undo->follow_reply(node_, session, failed);
   gates.reply_ended(session);
   // A waiter that is being tried again is still listed at its keys: the others come after it.
-  if (node_.waits().key_waiters().any_filled() && !node_.waits().tries_again(session) &&
+  if (waits_.key_waiters().any_filled() && !waits_.tries_again(session) &&
       !node_.scripts().delays_waiters()) {
     serve_key_waiters();
   }
@@ -347,7 +359,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
 // A command that has run ahead of forwarded ones shows nothing of the keyspace, so it has no gate.
 void Dispatch::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
   if (session.forwarding.commands != 0) return node_.cluster_interface().hold_reply(session);
-  node_.gates().seal(session, gate, kind);
+  gates_.seal(session, gate, kind);
 }
 
 // --- Commands that wait for keys.
@@ -355,21 +367,21 @@ void Dispatch::seal(Session& session, const std::optional<Gate>& gate, OutputKin
 void Dispatch::serve_key_waiters() {
   if (serving_ || !node_.log().leading()) return;
   serving_ = true;
-  node_.waits().key_waiters().serve(node_.keyspace(), static_cast<uint64_t>(node_.clock().now_ms()),
-                                    [this](Session& session) { return run_again(session); });
+  waits_.key_waiters().serve(node_.keyspace(), static_cast<uint64_t>(node_.clock().now_ms()),
+                             [this](Session& session) { return run_again(session); });
   serving_ = false;
 }
 
 void Dispatch::end_expired_waits() {
-  for (Session* session : node_.waits().expired_on_keys()) {
+  for (Session* session : waits_.expired_on_keys()) {
     if (!session->awaits_key_here() || session->closing()) continue;
     run_again(*session);
-    if (node_.waits().key_waiters().any_filled()) serve_key_waiters();
+    if (waits_.key_waiters().any_filled()) serve_key_waiters();
   }
 }
 
 void Dispatch::refuse_key_waiters() {
-  for (Session* session : node_.waits().on_keys()) {
+  for (Session* session : waits_.on_keys()) {
     if (!session->awaits_key_here() || session->closing()) continue;
     const Blocked& wait = *session->waits_for;
     const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
@@ -377,33 +389,32 @@ void Dispatch::refuse_key_waiters() {
   }
 }
 
-KeyWaiters::Again Dispatch::run_again(Session& session) {
-  using Again = KeyWaiters::Again;
+WaiterOutcome Dispatch::run_again(Session& session) {
   const Blocked& wait = *session.waits_for;
   const Command& command = *wait.command;
   const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
-  if (is_held(node_, session, command, arguments)) return Again::kNobody;
+  if (is_held(node_, session, command, arguments)) return WaiterOutcome::kNobody;
   std::string error = check_rights(node_, session, command, arguments);
   if (error.empty() && node_.region_status().active) {
     error = node_.regions().refusal(session, command, arguments);
   }
   if (!error.empty()) {
-    node_.waits().try_again(session, [&] { refuse(session, &command, error); });
+    waits_.try_again(session, [&] { refuse(session, &command, error); });
     take_back_call(session, command);  // it counts as rejected
-    return Again::kDone;
+    return WaiterOutcome::kDone;
   }
   find_refusal(node_, session, command, arguments, error);
-  if (!error.empty() && serving_) return Again::kRefused;
+  if (!error.empty() && serving_) return WaiterOutcome::kRefused;
   // Its time is over. Nil would say that there is nothing to take; if that is so, it only reads.
   if (!error.empty() && may_write_at_timeout(node_, wait)) {
-    node_.waits().try_again(session, [&] { refuse(session, &command, error); });
-    return Again::kDone;
+    waits_.try_again(session, [&] { refuse(session, &command, error); });
+    return WaiterOutcome::kDone;
   }
   node_.clock().command_begins();
-  node_.waits().try_again(session, [&] { run(session, command, arguments); });
+  waits_.try_again(session, [&] { run(session, command, arguments); });
   // Its first run has counted as the call; this one only adds its time, and its error.
   take_back_call(session, command);
-  return Again::kDone;
+  return WaiterOutcome::kDone;
 }
 
 void Dispatch::take_back_call(Session& session, const Command& command) {
@@ -433,8 +444,8 @@ void Dispatch::call(CommandContext& context) {
   }
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
   node_.clock().command_ended(node_.host().rough_monotonic_us());
-  if (node_.monitors().anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
-  if (node_.tracking().anyone()) node_.tracking().command_ran(context);
+  if (monitors_.anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
+  if (tracking_.anyone()) tracking_.command_ran(context);
   account_for_call(context, node_.clock().monotonic_us() - begin_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
 }
@@ -459,7 +470,7 @@ void Dispatch::call_if_allowed(CommandContext& context) {
 // --- What must not run here and now.
 
 Execution Dispatch::come_again(Session& session) {
-  node_.waits().postpone(session);
+  waits_.postpone(session);
   return Execution::kComeAgain;
 }
 
@@ -557,7 +568,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
   } else {
     session.writer().error(error);
   }
-  node_.tracking().command_refused(session);
+  tracking_.command_refused(session);
   account_for_refusal(node_.statistics(), session, command, session.output.unsealed());
   session.apply_reply_mode();
   seal(session, refusal_gate(node_, command, error), OutputKind::kRead);
@@ -572,7 +583,7 @@ Execution Dispatch::protocol_error(Session& session, std::string_view message) {
   session.close_when_sent();
   std::optional<Gate> gate;
   if (has_uncommitted_options(node_)) gate = last_record_gate(node_);  // for max-bulk-bytes
-  node_.gates().seal(session, gate, OutputKind::kRead);
+  gates_.seal(session, gate, OutputKind::kRead);
   return Execution::kDone;
 }
 

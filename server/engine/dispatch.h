@@ -8,12 +8,16 @@
 
 #include "resp/parser.h"
 #include "server/engine/session/command.h"
-#include "server/engine/session/key_waiters.h"
 #include "server/engine/session/output_queue.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
+class Monitors;
+class ReplyGates;
+class Tracking;
+class WaitingSessions;
+enum class WaiterOutcome : uint8_t;
 struct Placement;
 
 // While more replies than this wait for a forwarded command, no further command runs ahead of it.
@@ -26,7 +30,7 @@ enum class Execution : uint8_t {
 
 class Dispatch {
  public:
-  explicit Dispatch(Node& node) : node_(node) {}
+  explicit Dispatch(Node& node);
 
   void options_changed();
 
@@ -98,12 +102,17 @@ class Dispatch {
   Verdict deny_without_right(Session& session, const Command& command, resp::Arguments arguments);
   Verdict wait_until_users_are_trusted(Session& session, const Command& command);
   void run(Session& session, const Command& command, resp::Arguments arguments);
-  KeyWaiters::Again run_again(Session& session);
+  WaiterOutcome run_again(Session& session);
   void take_back_call(Session& session, const Command& command);
   void seal(Session& session, const std::optional<Gate>& gate, OutputKind kind);
   void answer_unlogged(Session& session) const;
 
   Node& node_;
+  // The parts that every command uses.
+  ReplyGates& gates_;
+  WaitingSessions& waits_;
+  Monitors& monitors_;
+  Tracking& tracking_;
   bool serving_ = false;
   bool options_ask_for_regions_ = false;
 };

@@ -3,6 +3,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/uncommitted_settings.h"
 
 namespace kvorum::server {

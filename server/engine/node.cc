@@ -5,19 +5,34 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/host/spare_time.h"
+#include "server/engine/keys/active_expiry.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/keys/expiry_piles.h"
+#include "server/engine/keys/reclaimer.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_applier.h"
 #include "server/engine/options/client_ids.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/monitor.h"
+#include "server/engine/replies/pubsub.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/key_waiters.h"
 #include "server/engine/session/script_interface.h"
 #include "server/engine/session/session_kind.h"
+#include "server/engine/session/transactions.h"
 #include "server/engine/shared_options.h"
+#include "server/engine/stats/hot_keys.h"
+#include "server/engine/stats/slow_log.h"
 #include "server/engine/uncommitted_settings.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 
@@ -34,38 +49,46 @@ constexpr int64_t kProbeIntervalUs = 1'000'000;
 Node::Node(OptionTable& options, Host& host, NodeParts parts)
     : options_(options),
       host_(host),
+      transactions_(std::make_unique<Transactions>()),
       disk_(make_disk_writer()),
       applier_(make_applier()),
       log_(*disk_, *applier_, log_events()),
-      gates_(host, options.values(), clock_, log_, statistics_,
-             [this] { return client_eviction_.evict_for_output(); }),
-      pubsub_(gates_,
-              [this](Session& publisher, std::string_view channel, std::string_view message,
-                     Position record, uint32_t number) {
-                return cluster_interface_->fan_out(publisher, channel, message, record, number);
-              }),
-      publications_(pubsub_),
-      waits_(clock_, client_pause_, gates_, key_waiters_,
-             [this](Session& session, Blocked wait, bool silent) {
-               cluster_interface_->wait_elsewhere(session, std::move(wait), silent);
-             }),
-      tracking_(options.values(), clock_, sessions_, log_, gates_, waits_, cluster_handle_),
-      keys_(log_, clock_, {transactions_, key_waiters_, tracking_, publications_}, statistics_,
+      gates_(std::make_unique<ReplyGates>(host, options.values(), clock_, log_, statistics_,
+                                          [this] { return client_eviction_->evict_for_output(); })),
+      pubsub_(std::make_unique<PubSub>(
+          *gates_,
+          [this](Session& publisher, std::string_view channel, std::string_view message,
+                 Position record, uint32_t number) {
+            return cluster_interface_->fan_out(publisher, channel, message, record, number);
+          })),
+      publications_(*pubsub_),
+      key_waiters_(std::make_unique<KeyWaiters>()),
+      waits_(std::make_unique<WaitingSessions>(clock_, client_pause_, *gates_, *key_waiters_,
+                                               [this](Session& session, Blocked wait, bool silent) {
+                                                 cluster_interface_->wait_elsewhere(
+                                                     session, std::move(wait), silent);
+                                               })),
+      tracking_(std::make_unique<Tracking>(options.values(), clock_, sessions_, log_, *gates_,
+                                           *waits_, cluster_handle_)),
+      keys_(log_, clock_, {*transactions_, *key_waiters_, *tracking_, publications_}, statistics_,
             client_pause_, [this] { return cluster_status().only_voter; }),
-      monitors_(host, options.values(), log_, gates_),
-      slow_log_(options.values()),
+      monitors_(std::make_unique<Monitors>(host, options.values(), log_, *gates_)),
+      slow_log_(std::make_unique<SlowLog>(options.values())),
       latency_(options.values()),
-      spare_time_(host),
-      active_expiry_(host, options.values(), clock_, log_, keys_.changes(), keys_.expiry(),
-                     latency_, [this] { return may_remove_keys(); }),
-      expiry_piles_(host, options.values(), log_, keys_.changes(), keys_.expiry(),
-                    [this] { return may_remove_keys(); }),
-      reclaimer_(host, keys_.changes(), statistics_),
+      spare_time_(std::make_unique<SpareTime>(host)),
+      active_expiry_(std::make_unique<ActiveExpiry>(host, options.values(), clock_, log_,
+                                                    keys_.changes(), keys_.expiry(), latency_,
+                                                    [this] { return may_remove_keys(); })),
+      expiry_piles_(std::make_unique<ExpiryPiles>(host, options.values(), log_, keys_.changes(),
+                                                  keys_.expiry(),
+                                                  [this] { return may_remove_keys(); })),
+      reclaimer_(std::make_unique<Reclaimer>(host, keys_.changes(), statistics_)),
       commands_(parts.find_command),
       dispatch_(*this),
-      client_eviction_(options.values(), sessions_, cluster_handle_, statistics_),
+      client_eviction_(std::make_unique<ClientEviction>(options.values(), sessions_,
+                                                        cluster_handle_, statistics_)),
       access_(std::make_unique<Access>(Access::Parts{host, options.values(), clock_, log_, keys_,
-                                                     sessions_, pubsub_, monitors_, tracking_,
+                                                     sessions_, *pubsub_, *monitors_, *tracking_,
                                                      cluster_handle_, parts.find_command})),
       eviction_(std::make_unique<Eviction>(host, options.values(), clock_, log_, keys_,
                                            publications_, statistics_, cluster_handle_,
@@ -109,7 +132,7 @@ std::unique_ptr<DiskWriter> Node::make_disk_writer() {
 
 std::unique_ptr<RecordApplier> Node::make_applier() {
   RecordApplier::Events events = {
-      [this](const storage::RecordView& record) { tracking_.applying(record, keyspace()); },
+      [this](const storage::RecordView& record) { tracking_->applying(record, keyspace()); },
       [this](const storage::Effect& effect, uint64_t unix_ms, Position record) {
         notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
         publications_.publish(record);
@@ -162,12 +185,12 @@ void Node::disconnect(Session& session) {
   session.detach_owner();  // what is ended below may still write replies
   cluster_interface_->session_closed(session);
   for (LoopParticipant* each : participants_) each->session_closed(session);
-  transactions_.discard(session);
-  pubsub_.forget(session);
-  monitors_.remove(session);
-  tracking_.disable(session);
-  gates_.forget(session);
-  waits_.forget(session);
+  transactions_->discard(session);
+  pubsub_->forget(session);
+  monitors_->remove(session);
+  tracking_->disable(session);
+  gates_->forget(session);
+  waits_->forget(session);
   sessions_.erase(session.id);
 }
 
@@ -192,7 +215,7 @@ void Node::apply_options() {
   const uint32_t events = *parse_keyspace_events(options.notify_keyspace_events);
   keys_.changes().set_max_record_bytes(options.max_record_bytes);
   eviction_->options_changed();
-  gates_.options_changed();
+  gates_->options_changed();
   dispatch_.options_changed();
   keys_.set_looks_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
   publications_.set_wanted_events(events);
@@ -208,18 +231,18 @@ void Node::options_changed() {
 }
 
 void Node::open_gates() {
-  if (gates_.any_cut()) {
-    gates_.settle([this](Position record) { return cluster_interface_->committed(record); },
-                  cluster_interface_->offers_cut_records());
+  if (gates_->any_cut()) {
+    gates_->settle([this](Position record) { return cluster_interface_->committed(record); },
+                   cluster_interface_->offers_cut_records());
   }
-  if (gates_.any()) {
+  if (gates_->any()) {
     GateView view = cluster_interface_->gate_view();
     if (region_status().active) view.in_regions = regions_->confirmed();
-    gates_.open(view);
+    gates_->open(view);
   }
-  tracking_.broadcast();
-  waits_.check();
-  waits_.wake_all();
+  tracking_->broadcast();
+  waits_->check();
+  waits_->wake_all();
 }
 
 void Node::drop_gates_above(Lsn kept, bool for_good) {
@@ -231,31 +254,31 @@ void Node::drop_gates_above(Lsn kept, bool for_good) {
     session->last_write = log_.last().lsn == kept ? log_.last() : log_.commit();
   }
   if (for_good) {
-    gates_.drop_above(kept);
+    gates_->drop_above(kept);
   } else {
-    gates_.cut_above(kept);
+    gates_->cut_above(kept);
   }
   open_gates();
 }
 
 void Node::fail_gates() {
-  gates_.fail_all();
+  gates_->fail_all();
   open_gates();
 }
 
 void Node::leadership_lost() {
-  gates_.leadership_lost(cluster_interface_->gate_view().reads_until_us);
-  transactions_.touch_all();
+  gates_->leadership_lost(cluster_interface_->gate_view().reads_until_us);
+  transactions_->touch_all();
   keys_.expiry().records_undone();
-  waits_.records_undone();
+  waits_->records_undone();
   open_gates();
-  waits_.hand_over_on_keys();
+  waits_->hand_over_on_keys();
 }
 
 void Node::replace_keyspace(std::unique_ptr<storage::Keyspace> keyspace) {
   persistence_->release_keyspace(keys_.changes().replace(std::move(keyspace)));
-  transactions_.touch_all();
-  tracking_.invalidate_all();
+  transactions_->touch_all();
+  tracking_->invalidate_all();
 }
 
 void Node::on_tail_lost(Position kept, const absl::Status& reason) {
@@ -265,8 +288,8 @@ void Node::on_tail_lost(Position kept, const absl::Status& reason) {
                    " were undone, and writes are refused until there is room: ", reason.message()));
   last_probe_us_ = clock_.monotonic_us();
   keys_.expiry().records_undone();
-  waits_.records_undone();
-  key_waiters_.note_all();
+  waits_->records_undone();
+  key_waiters_->note_all();
   const bool for_good = cluster_interface_->log_tail_lost(kept);
   drop_gates_above(kept.lsn, for_good);
 }
@@ -296,7 +319,7 @@ void Node::end_turn() {
   cluster_interface_->end_turn();
   access_->logins().end_turn();
   log_.turn_ended();
-  tracking_.broadcast();
+  tracking_->broadcast();
 }
 
 bool Node::tick_wanted() const {
@@ -312,27 +335,27 @@ bool Node::tick() {
   access_->tick(may_remove_keys() && region_status().writes_users);
   bool more = use_spare_time();
   keys_.expiry().tick();
-  expiry_piles_.tick();
+  expiry_piles_->tick();
   const int64_t expiry_begin_us = host_.monotonic_us();
-  more |= active_expiry_.tick();
+  more |= active_expiry_->tick();
   statistics_.active_expiry_us += host_.monotonic_us() - expiry_begin_us;
   more |= eviction_->tick();
   for (LoopParticipant* each : participants_) more |= each->tick();
   if (scripts_ != nullptr) scripts_->tick();
   if (scripts_ == nullptr || !scripts_->delays_waiters()) {
-    key_waiters_.note_passed_over();
-    key_waiters_.note_due_claims(static_cast<uint64_t>(clock_.now_ms()));
+    key_waiters_->note_passed_over();
+    key_waiters_->note_due_claims(static_cast<uint64_t>(clock_.now_ms()));
     dispatch_.serve_key_waiters();
     dispatch_.end_expired_waits();
   }
-  waits_.check();
-  waits_.wake_all();
+  waits_->check();
+  waits_->wake_all();
   if (log_.disk().waits_for_room() && clock_.monotonic_us() - last_probe_us_ >= kProbeIntervalUs &&
       !persistence_->snapshot_may_free_room()) {
     last_probe_us_ = clock_.monotonic_us();
     log_.disk().probe();
   }
-  if (gates_.any() && gates_.expire()) open_gates();
+  if (gates_->any() && gates_->expire()) open_gates();
   if (dismissed_before_ != 0) close_dismissed();
   shut_down_->tick();
   end_turn();
@@ -363,15 +386,15 @@ bool Node::may_write_in_background(uint64_t bytes) {
 bool Node::use_spare_time() {
   const uint64_t commands = std::exchange(seen_commands_, statistics_.commands_processed);
   const Lsn applied = std::exchange(seen_applied_, log_.applied().lsn);
-  spare_time_.begin_tick(clock_.monotonic_us(),
-                         commands != seen_commands_ || applied != seen_applied_,
-                         persistence_->writes_wait());
+  spare_time_->begin_tick(clock_.monotonic_us(),
+                          commands != seen_commands_ || applied != seen_applied_,
+                          persistence_->writes_wait());
   // The first of the two may need the whole slice. So they take turns at being the first.
-  const bool frees_first = spare_time_.slices() % 2 == 0;
-  work_waits_ = frees_first && reclaimer_.step(spare_time_);
-  work_waits_ |= persistence_->step(spare_time_);
-  if (!frees_first) work_waits_ |= reclaimer_.step(spare_time_);
-  return work_waits_ && spare_time_.more_at_once();
+  const bool frees_first = spare_time_->slices() % 2 == 0;
+  work_waits_ = frees_first && reclaimer_->step(*spare_time_);
+  work_waits_ |= persistence_->step(*spare_time_);
+  if (!frees_first) work_waits_ |= reclaimer_->step(*spare_time_);
+  return work_waits_ && spare_time_->more_at_once();
 }
 
 void Node::sample_rates() {
@@ -382,7 +405,7 @@ void Node::sample_rates() {
   statistics_.loop_us_rate.sample(now_us, statistics_.loop_us);
   statistics_.input_rate.sample(now_us, network.input);
   statistics_.output_rate.sample(now_us, network.output);
-  if (statistics_.hot_keys.has_value() && statistics_.hot_keys->active) {
+  if (statistics_.hot_keys != nullptr && statistics_.hot_keys->active) {
     const ProcessFigures figures = host_.process_figures();
     statistics_.hot_keys->look_at({now_us, figures.cpu_user_seconds, figures.cpu_system_seconds});
   }

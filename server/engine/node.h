@@ -12,43 +12,44 @@
 
 #include "absl/status/status.h"
 #include "resp/parser.h"
-#include "server/engine/client_memory.h"
 #include "server/engine/dispatch.h"
 #include "server/engine/host/host.h"
-#include "server/engine/host/spare_time.h"
 #include "server/engine/host/turn_clock.h"
-#include "server/engine/keys/active_expiry.h"
-#include "server/engine/keys/expiry_piles.h"
 #include "server/engine/keys/key_access.h"
-#include "server/engine/keys/reclaimer.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
-#include "server/engine/replies/monitor.h"
 #include "server/engine/replies/publications.h"
-#include "server/engine/replies/pubsub.h"
-#include "server/engine/replies/reply_gates.h"
-#include "server/engine/replies/tracking.h"
-#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/client_pause.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_lookup.h"
 #include "server/engine/session/migration_status.h"
 #include "server/engine/session/session.h"
-#include "server/engine/session/transactions.h"
 #include "server/engine/stats/latency.h"
-#include "server/engine/stats/slow_log.h"
 #include "server/engine/stats/statistics.h"
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
 
 class Access;
+class ActiveExpiry;
+class ClientEviction;
 class Eviction;
+class ExpiryPiles;
+class KeyWaiters;
+class Monitors;
 class Persistence;
+class PubSub;
+class Reclaimer;
+class ReplyGates;
 class ScriptInterface;
 class SharedOptions;
 class ShutDown;
+class SlowLog;
+class SpareTime;
+class Tracking;
+class Transactions;
+class WaitingSessions;
 
 // Parts that are built on the engine, and given to it at the start (whole_node.h).
 struct NodeParts {
@@ -129,29 +130,29 @@ class Node {
   TurnClock& clock() { return clock_; }
   const TurnClock& clock() const { return clock_; }
   Statistics& statistics() { return statistics_; }
-  Transactions& transactions() { return transactions_; }
+  Transactions& transactions() { return *transactions_; }
   RecordLog& log() { return log_; }
-  ReplyGates& gates() { return gates_; }
-  PubSub& pubsub() { return pubsub_; }
+  ReplyGates& gates() { return *gates_; }
+  PubSub& pubsub() { return *pubsub_; }
   Publications& publications() { return publications_; }
   KeyAccess& keys() { return keys_; }
   storage::Keyspace& keyspace() { return keys_.keyspace(); }
   const storage::Keyspace& keyspace() const { return keys_.keyspace(); }
-  WaitingSessions& waits() { return waits_; }
-  const WaitingSessions& waits() const { return waits_; }
-  Monitors& monitors() { return monitors_; }
-  Tracking& tracking() { return tracking_; }
-  const Tracking& tracking() const { return tracking_; }
-  SlowLog& slow_log() { return slow_log_; }
+  WaitingSessions& waits() { return *waits_; }
+  const WaitingSessions& waits() const { return *waits_; }
+  Monitors& monitors() { return *monitors_; }
+  Tracking& tracking() { return *tracking_; }
+  const Tracking& tracking() const { return *tracking_; }
+  SlowLog& slow_log() { return *slow_log_; }
   LatencyMonitor& latency() { return latency_; }
   ClientPause& client_pause() { return client_pause_; }
   const CommandLookup& commands() const { return commands_; }
   Dispatch& dispatch() { return dispatch_; }
   Access& access() { return *access_; }
   ScriptInterface& scripts() { return *scripts_; }
-  ExpiryPiles& expiry_piles() { return expiry_piles_; }
+  ExpiryPiles& expiry_piles() { return *expiry_piles_; }
   Eviction& eviction() { return *eviction_; }
-  ClientEviction& client_eviction() { return client_eviction_; }
+  ClientEviction& client_eviction() { return *client_eviction_; }
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
 
@@ -205,33 +206,34 @@ class Node {
   void close_dismissed();
   void sample_rates();
 
+  // A part that few files use is held by pointer, so that the others need not include its header.
   OptionTable& options_;
   Host& host_;
   TurnClock clock_;
   Statistics statistics_;
-  Transactions transactions_;
+  const std::unique_ptr<Transactions> transactions_;
   const std::unique_ptr<DiskWriter> disk_;
   const std::unique_ptr<RecordApplier> applier_;
   RecordLog log_;
-  ReplyGates gates_;
-  PubSub pubsub_;
+  const std::unique_ptr<ReplyGates> gates_;
+  const std::unique_ptr<PubSub> pubsub_;
   Publications publications_;
-  KeyWaiters key_waiters_;
+  const std::unique_ptr<KeyWaiters> key_waiters_;
   ClientPause client_pause_;
-  WaitingSessions waits_;
-  Tracking tracking_;
+  const std::unique_ptr<WaitingSessions> waits_;
+  const std::unique_ptr<Tracking> tracking_;
   KeyAccess keys_;
-  Monitors monitors_;
-  SlowLog slow_log_;
+  const std::unique_ptr<Monitors> monitors_;
+  const std::unique_ptr<SlowLog> slow_log_;
   LatencyMonitor latency_;
-  SpareTime spare_time_;
-  ActiveExpiry active_expiry_;
-  ExpiryPiles expiry_piles_;
-  Reclaimer reclaimer_;
+  const std::unique_ptr<SpareTime> spare_time_;
+  const std::unique_ptr<ActiveExpiry> active_expiry_;
+  const std::unique_ptr<ExpiryPiles> expiry_piles_;
+  const std::unique_ptr<Reclaimer> reclaimer_;
   CommandLookup commands_;
   Dispatch dispatch_;
   ClusterHandle cluster_handle_;
-  ClientEviction client_eviction_;
+  const std::unique_ptr<ClientEviction> client_eviction_;
   std::unique_ptr<Access> access_;
   std::unique_ptr<Eviction> eviction_;
   std::unique_ptr<Persistence> persistence_;

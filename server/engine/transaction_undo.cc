@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/shared_options.h"

@@ -40,4 +40,6 @@ struct HardState {
   auto operator<=>(const HardState&) const = default;
 };
 
+enum class FsyncPolicy : uint8_t { kAlways, kEverySecond, kNever };
+
 }  // namespace kvorum::storage

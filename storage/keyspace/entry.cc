@@ -17,6 +17,16 @@ void EntryDeleter::operator()(Entry* entry) const {
   ::operator delete(entry, EntryPool::block_bytes(size));
 }
 
+Elements Entry::elements_by_name(uint64_t hash_seed) const {
+  if (is_large()) return static_cast<const Collection*>(large())->by_name();
+  return inline_elements(type(), hash_seed, inline_value());
+}
+
+Elements Entry::elements(uint64_t hash_seed) const {
+  if (is_large()) return static_cast<const Collection*>(large())->elements();
+  return inline_elements(type(), hash_seed, inline_value());
+}
+
 const Stream& Entry::stream() const { return *static_cast<const Stream*>(large()); }
 
 ExpiryMs Entry::first_field_expiry_ms() const {

@@ -12,7 +12,8 @@
 #include "storage/disk/types.h"
 #include "storage/keyspace/effect.h"
 #include "storage/values/allocation_size.h"
-#include "storage/values/collection.h"
+#include "storage/values/elements.h"
+#include "storage/values/field_expiry.h"
 #include "storage/values/large_string.h"
 
 namespace kvorum::storage {
@@ -44,10 +45,7 @@ class Entry {
   }
   // The elements of a collection. REQUIRES: type() is one. Valid until the entry changes.
   // `hash_seed`: the keyspace's.
-  Elements elements(uint64_t hash_seed) const {
-    if (is_large()) return static_cast<const Collection*>(large())->elements();
-    return inline_elements(type(), hash_seed, inline_value());
-  }
+  Elements elements(uint64_t hash_seed) const;
   // REQUIRES: type() == ValueType::kStream. Valid until the entry changes.
   const Stream& stream() const;
   // Of the value, as snapshots have it.
@@ -55,10 +53,7 @@ class Entry {
     return is_large() ? large()->encoded_bytes() : inline_value().size();
   }
   // The same, to look names up (in a sorted set: another tree).
-  Elements elements_by_name(uint64_t hash_seed) const {
-    if (is_large()) return static_cast<const Collection*>(large())->by_name();
-    return inline_elements(type(), hash_seed, inline_value());
-  }
+  Elements elements_by_name(uint64_t hash_seed) const;
   // Of a string: built by APPEND or SETRANGE, OBJECT ENCODING answers "raw" whatever the length. Of
   // a collection: it has once been larger than Redis's encoding for small ones takes.
   bool raw() const { return (flags_ & kRaw) != 0; }

@@ -13,6 +13,9 @@
 
 namespace kvorum::storage {
 
+class Collection;
+class DroppedTrees;
+
 class EntryAccess {
  public:
   struct Fields {
@@ -29,11 +32,12 @@ class EntryAccess {
   static EntryPtr make(const Fields& fields, std::string_view value);
   // What a collection's rows make, or a string. `encoded`: as snapshots have it.
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
-                               Collection::Dropped dropped = nullptr);
-  static EntryPtr make_collection(const Fields& fields, Collection::Reference collection);
+                               std::shared_ptr<DroppedTrees> dropped = nullptr);
+  static EntryPtr make_collection(const Fields& fields,
+                                  std::unique_ptr<Collection, LargeValue::Release> collection);
   // What a change makes of an inline collection, or of none (`old` is null). Null: no row is left.
   static EntryPtr make_changed(const Fields& fields, const Entry* old, std::string_view change,
-                               uint64_t hash_seed, const Collection::Dropped& dropped);
+                               uint64_t hash_seed, const std::shared_ptr<DroppedTrees>& dropped);
 
   // `bytes` put into `old` at `offset`, `length` bytes in all, a gap filled with zeros.
   // REQUIRES: offset + bytes.size() <= length.

@@ -8,6 +8,7 @@
 #include "storage/keyspace/entry_access.h"
 #include "storage/keyspace/table.h"
 #include "storage/keyspace/tombstones.h"
+#include "storage/values/collection.h"
 #include "storage/values/digest.h"
 #include "storage/values/stream.h"
 

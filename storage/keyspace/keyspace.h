@@ -23,6 +23,7 @@
 
 namespace kvorum::storage {
 
+class DroppedTrees;
 class Table;
 class Tombstones;
 

@@ -4,6 +4,7 @@
 
 #include "storage/keyspace/entry_access.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::storage {
 

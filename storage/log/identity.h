@@ -13,7 +13,6 @@
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
-#include "storage/log/frame.h"
 #include "storage/log/record.h"
 
 namespace kvorum::storage {

@@ -22,12 +22,11 @@
 #include "storage/log/identity.h"
 #include "storage/log/log_plan.h"
 #include "storage/log/record.h"
-#include "storage/log/recovery.h"
 #include "storage/log/wal_job.h"
 
 namespace kvorum::storage {
 
-enum class FsyncPolicy : uint8_t { kAlways, kEverySecond, kNever };
+struct RecoveredLog;
 
 struct WalOptions {
   std::string directory;

@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/regions/whole_value.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::storage {
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "storage/disk/byte_order.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::storage {
 

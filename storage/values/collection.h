@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "storage/values/compound_value.h"
+#include "storage/values/digest.h"
 #include "storage/values/dropped_trees.h"
 #include "storage/values/field_expiry.h"
 #include "storage/values/tree.h"
@@ -55,13 +56,6 @@ struct ExchangedRange {
 
 // The rows of a collection that lies in its entry. `seed`: the keyspace's.
 [[nodiscard]] Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows);
-// As Collection::hash() and size(), of rows in one run.
-struct RowsHash {
-  uint64_t hash = 0;
-  uint64_t rows = 0;
-};
-[[nodiscard]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows);
-
 class Collection final : public CompoundValue {
  public:
   using Reference = std::unique_ptr<Collection, Release>;

@@ -78,4 +78,11 @@ struct EntryTraits {
   return keys == 0 ? 0 : mix_hashes(sum + keys, database + 1);
 }
 
+// As Collection::hash() and size(), of rows in one run.
+struct RowsHash {
+  uint64_t hash = 0;
+  uint64_t rows = 0;
+};
+[[nodiscard]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows);
+
 }  // namespace kvorum::storage

@@ -9,9 +9,10 @@
 #include <vector>
 
 #include "storage/values/row.h"
-#include "storage/values/tree.h"
 
 namespace kvorum::storage {
+
+class Tree;
 
 // The latest that Redis takes.
 inline constexpr ExpiryMs kLatestFieldExpiryMs = (int64_t{1} << 46) - 1;

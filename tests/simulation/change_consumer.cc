@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "resp/request.h"
+#include "storage/log/wal.h"
 #include "tests/support/refusal.h"
 
 namespace kvorum::simulation {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "storage/keyspace/effect.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::simulation {
 namespace {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/cluster/core/cluster_of.h"
+#include "storage/log/wal.h"
 #include "tests/simulation/data_loss.h"
 
 namespace kvorum::simulation {

@@ -7,6 +7,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/node.h"
+#include "storage/log/wal.h"
 #include "tests/simulation/earlier_readers.h"
 
 namespace kvorum::simulation {

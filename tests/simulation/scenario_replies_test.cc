@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/engine/keys/eviction.h"
+#include "storage/log/wal.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {

@@ -7,6 +7,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/pubsub.h"
 
 namespace kvorum::simulation {
 

@@ -9,6 +9,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/log/orphan_file.h"
+#include "storage/log/wal.h"
 #include "tests/simulation/backup_checker.h"
 
 namespace kvorum::simulation {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/log/identity.h"
 #include "tests/simulation/caching_client.h"
 #include "tests/simulation/change_consumer.h"
 #include "tests/simulation/delivery_clients.h"

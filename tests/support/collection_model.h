@@ -7,7 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/values/collection.h"
+#include "storage/values/elements.h"
+#include "storage/values/value_type.h"
 
 namespace kvorum::storage {
 

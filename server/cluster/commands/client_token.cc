@@ -7,6 +7,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_token.h"
 

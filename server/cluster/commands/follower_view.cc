@@ -4,6 +4,7 @@
 
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/node.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

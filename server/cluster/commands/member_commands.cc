@@ -15,6 +15,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

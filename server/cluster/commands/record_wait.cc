@@ -10,6 +10,7 @@
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/cluster/forwarding/last_write.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

@@ -11,6 +11,7 @@
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

@@ -14,6 +14,7 @@
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

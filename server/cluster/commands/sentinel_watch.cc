@@ -7,6 +7,7 @@
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/pubsub.h"
 
 namespace kvorum::server {
 

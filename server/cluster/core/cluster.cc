@@ -13,6 +13,8 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "storage/log/wal.h"
 #include "storage/snapshot/snapshot_format.h"
 
 namespace kvorum::server {

@@ -11,6 +11,7 @@
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

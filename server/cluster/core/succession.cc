@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -11,6 +11,9 @@
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

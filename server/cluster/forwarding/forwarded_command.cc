@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
+#include "server/engine/session/transactions.h"
 #include "server/engine/users_to_load.h"
 #include "storage/disk/cluster_version.h"
 

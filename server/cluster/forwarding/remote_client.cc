@@ -11,6 +11,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
 #include "storage/disk/cluster_version.h"

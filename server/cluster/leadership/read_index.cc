@@ -6,7 +6,9 @@
 #include "base/check.h"
 #include "server/engine/access/users.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

@@ -18,15 +18,15 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
-#include "server/engine/replies/reply_gates.h"
-#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
+class ReplyGates;
 class Tracking;
 class Users;
+class WaitingSessions;
 
 class ReadIndex {
  public:

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -20,10 +20,11 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
-#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
+
+class WaitingSessions;
 
 class MessageSender {
  public:

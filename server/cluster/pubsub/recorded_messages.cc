@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/engine/replies/pubsub.h"
 #include "storage/log/record_output.h"
 
 namespace kvorum::server {

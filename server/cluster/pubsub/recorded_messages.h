@@ -13,10 +13,11 @@
 #include "server/cluster/wire/packed_messages.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
-#include "server/engine/replies/pubsub.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
+
+class PubSub;
 
 class RecordedMessages {
  public:

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/replies/waiting_sessions.h"
+
 namespace kvorum::server {
 
 void ClusterPause::pause(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {

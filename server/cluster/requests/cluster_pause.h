@@ -11,11 +11,12 @@
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/options/options.h"
-#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/client_pause.h"
 #include "server/engine/session/command.h"
 
 namespace kvorum::server {
+
+class WaitingSessions;
 
 class ClusterPause {
  public:

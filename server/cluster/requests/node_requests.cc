@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/cluster/wire/peer_words.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/script_interface.h"
 
 namespace kvorum::server {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/disk/file_system.h"
 
 namespace kvorum::server {
 namespace {

@@ -7,6 +7,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_kind.h"
 

@@ -10,6 +10,7 @@
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

@@ -10,10 +10,13 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/replies/monitor.h"
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
+#include "server/engine/session/transactions.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

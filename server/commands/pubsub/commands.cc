@@ -6,6 +6,8 @@
 #include "base/long_work.h"
 #include "server/commands/pubsub/handlers.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/pubsub.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

@@ -9,6 +9,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/options/glob.h"
+#include "server/engine/replies/pubsub.h"
 
 namespace kvorum::server {
 namespace {

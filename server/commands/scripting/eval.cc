@@ -10,6 +10,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/keys/rollback.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

@@ -16,6 +16,7 @@
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
 #include "server/engine/replayed_command.h"
+#include "server/engine/replies/monitor.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/command_traits.h"

@@ -3,6 +3,8 @@
 #include "server/commands/scripting/handlers.h"
 #include "server/commands/scripting/stored_scripts.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/key_waiters.h"
 #include "server/engine/stats/info_lines.h"
 
 namespace kvorum::server {

@@ -9,6 +9,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/stats/slow_log.h"
 
 namespace kvorum::server {
 namespace {

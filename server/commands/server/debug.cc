@@ -8,6 +8,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 namespace {

@@ -21,7 +21,7 @@ HotKeys::Clocks hot_key_clocks(Node& node) {
 // Up to date; null if there is none.
 HotKeys* current_hot_keys(Node& node) {
   auto& hot_keys = node.statistics().hot_keys;
-  if (!hot_keys.has_value()) return nullptr;
+  if (hot_keys == nullptr) return nullptr;
   hot_keys->look_at(hot_key_clocks(node));
   return &*hot_keys;
 }
@@ -145,7 +145,7 @@ void hotkeys_start_command(CommandContext& context) {
   if (!read_hot_key_options(context, rest, wanted)) return;
   wanted.begin_unix_ms = node.clock().now_ms();
   wanted.begin = wanted.end = hot_key_clocks(node);
-  node.statistics().hot_keys = std::move(wanted);
+  node.statistics().hot_keys = std::make_shared<HotKeys>(std::move(wanted));
   context.reply.ok();
 }
 

@@ -12,8 +12,11 @@
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/key_waiters.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_kind.h"
+#include "server/engine/session/transactions.h"
 
 namespace kvorum::server {
 namespace {

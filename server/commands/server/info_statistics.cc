@@ -11,6 +11,7 @@
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/command.h"
 

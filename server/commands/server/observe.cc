@@ -8,6 +8,7 @@
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/monitor.h"
 
 namespace kvorum::server {
 namespace {

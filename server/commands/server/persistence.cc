@@ -13,6 +13,7 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence/dump.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 namespace {

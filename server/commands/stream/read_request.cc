@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/commands/blocking.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 

@@ -15,6 +15,7 @@
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/session.h"
+#include "server/engine/session/transactions.h"
 #include "server/engine/transaction_undo.h"
 #include "server/migration/commands/handlers.h"
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
 
 namespace kvorum::server {

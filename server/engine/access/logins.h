@@ -10,12 +10,12 @@
 #include "server/engine/access/users.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/replies/monitor.h"
-#include "server/engine/replies/pubsub.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
 
+class PubSub;
 class Tracking;
 
 [[nodiscard]] std::string_view user_name_of(const Session& session);

@@ -10,15 +10,19 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "server/engine/host/dialler.h"
-#include "server/engine/host/loading_progress.h"
 #include "server/engine/host/session_owner.h"
 #include "storage/disk/cluster_version.h"
-#include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+
+namespace kvorum::storage {
+class FileSystem;
+}
 
 namespace kvorum::server {
 
+struct LoadingProgress;
 struct Options;
 
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };

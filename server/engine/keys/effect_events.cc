@@ -11,6 +11,7 @@
 #include "storage/keyspace/keyspace.h"
 #include "storage/regions/conflict.h"
 #include "storage/regions/region_state.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::server {
 

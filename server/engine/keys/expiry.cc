@@ -4,6 +4,8 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
+#include "server/engine/keys/hidden_fields.h"
+#include "server/engine/keys/told_expired.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/session/command.h"
 #include "storage/keyspace/changed_fields.h"
@@ -62,7 +64,15 @@ Expiry::Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, con
       publications_(publications),
       statistics_(statistics),
       pause_(pause),
-      alone_(std::move(alone)) {}
+      alone_(std::move(alone)),
+      told_expired_(std::make_unique<ToldExpired>()),
+      hidden_fields_(std::make_unique<HiddenFields>()) {}
+
+Expiry::~Expiry() = default;
+
+void Expiry::records_undone() { told_expired_->undone(); }
+
+void Expiry::tick() { hidden_fields_->tick(clock_.monotonic_us()); }
 
 void Expiry::note_expiry(std::string_view key, std::span<const std::string_view> names) {
   if (!noted_.has_value()) return;
@@ -129,7 +139,7 @@ const Entry* Expiry::without_expired(int database, const Entry& entry) {
     running_.basis.expired_unlogged = true;
     if (alone_() && !entry.told_expired()) {
       entry.tell_expired();
-      told_expired_.add(database, entry.key());
+      told_expired_->add(database, entry.key());
     }
   }
   return nullptr;
@@ -151,9 +161,9 @@ bool Expiry::expire_some() {
   int expired_keys = 0;
   // First the keys that were hidden from clients as expired: if the clock was set back since, the
   // loop below does not find them.
-  told_expired_.committed(log_.commit().lsn);
+  told_expired_->committed(log_.commit().lsn);
   for (; expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0; ++expired_keys) {
-    const ToldExpired::Key* key = told_expired_.next(log_.next().lsn);
+    const ToldExpired::Key* key = told_expired_->next(log_.next().lsn);
     if (key == nullptr) break;
     const Entry* entry = keyspace().find(key->database, key->name);
     if (entry != nullptr) without_expired(key->database, *entry);
@@ -186,13 +196,13 @@ bool Expiry::has_pile(const Entry& entry) const {
   const DueFields due{clock_.due_ms()};
   if (!entry.has_due_fields(due.until_ms) || expired(entry) || !is_pile(entry, due)) return false;
   if (doubted(entry) || may_still_live(entry)) return false;
-  return !told_expired_.any_fields() ||
-         told_expired_.fields_until(keyspace().entry_digest(entry)) == 0;
+  return !told_expired_->any_fields() ||
+         told_expired_->fields_until(keyspace().entry_digest(entry)) == 0;
 }
 
 ExpiryMs Expiry::fields_due_until(const Entry& hash) const {
-  if (!told_expired_.any_fields()) return clock_.due_ms();
-  return std::max(clock_.due_ms(), told_expired_.fields_until(keyspace().entry_digest(hash)));
+  if (!told_expired_->any_fields()) return clock_.due_ms();
+  return std::max(clock_.due_ms(), told_expired_->fields_until(keyspace().entry_digest(hash)));
 }
 
 const Entry* Expiry::without_due_fields(int database, const Entry& hash) {
@@ -205,11 +215,11 @@ const Entry* Expiry::without_due_fields(int database, const Entry& hash) {
   } else if (log_.leading()) {
     running_.basis.expired_unlogged = true;
     if (alone_()) {
-      told_expired_.add_fields(database, hash.key(), keyspace().entry_digest(hash), until_ms);
+      told_expired_->add_fields(database, hash.key(), keyspace().entry_digest(hash), until_ms);
     }
   }
   if (hash.all_fields_due({until_ms})) return nullptr;
-  return hidden_fields_.hide(keyspace(), hash, until_ms);
+  return hidden_fields_->hide(keyspace(), hash, until_ms);
 }
 
 const Entry* Expiry::without_pile(int database, const Entry& hash) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,15 +13,16 @@
 #include <vector>
 
 #include "server/engine/host/turn_clock.h"
-#include "server/engine/keys/hidden_fields.h"
 #include "server/engine/keys/key_changes.h"
 #include "server/engine/keys/running_command.h"
-#include "server/engine/keys/told_expired.h"
 #include "server/engine/session/client_pause.h"
 #include "server/engine/stats/statistics.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {
+
+class HiddenFields;
+class ToldExpired;
 
 // True if some fields of the hash last, and more are due than a look-up removes.
 [[nodiscard]] bool is_pile(const storage::Entry& hash, storage::DueFields due);
@@ -41,6 +43,7 @@ class Expiry {
 
   Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, const TurnClock& clock,
          Publications& publications, Statistics& statistics, const ClientPause& pause, Alone alone);
+  ~Expiry();
 
   // --- What is due.
   // More of its fields are due than one slice removes, and others are not.
@@ -87,9 +90,9 @@ class Expiry {
   void expire_slice_of(int database, const storage::Entry& hash);
 
   // Called when records were undone: they may have deleted expired keys.
-  void records_undone() { told_expired_.undone(); }
+  void records_undone();
   // Called between commands, on every node.
-  void tick() { hidden_fields_.tick(clock_.monotonic_us()); }
+  void tick();
 
  private:
   storage::Keyspace& keyspace() const { return changes_.keyspace(); }
@@ -121,8 +124,8 @@ class Expiry {
   const ClientPause& pause_;
   const Alone alone_;
   std::optional<std::vector<Removed>> noted_;
-  ToldExpired told_expired_;
-  HiddenFields hidden_fields_;
+  const std::unique_ptr<ToldExpired> told_expired_;
+  const std::unique_ptr<HiddenFields> hidden_fields_;
 };
 
 }  // namespace kvorum::server

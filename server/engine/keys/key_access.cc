@@ -7,6 +7,8 @@
 
 #include "base/long_work.h"
 #include "server/engine/keys/key_usage.h"
+#include "server/engine/session/transactions.h"
+#include "storage/keyspace/shared_change.h"
 
 namespace kvorum::server {
 
@@ -63,6 +65,11 @@ std::string_view KeyAccess::take_back() {
   // It may have read its own changes, and their record will never be committed.
   running_.basis.dependency = std::min(running_.basis.dependency, log_.last().lsn);
   return refusal_.empty() ? kRecordTooLong : std::exchange(refusal_, {});
+}
+
+bool KeyAccess::change_shared(const storage::SharedChange& change) {
+  running_.basis.changed = true;
+  return changes_.regions()->change_shared(change);
 }
 
 void KeyAccess::begin_attempt() {

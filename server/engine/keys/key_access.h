@@ -85,10 +85,7 @@ class KeyAccess {
   // command means, or there is none, the command then calls change_shared().
   [[nodiscard]] bool shared() const { return regions().is_shared(running_.session->database); }
   // See RegionInterface::change_shared. Announces no keyspace event.
-  bool change_shared(const storage::SharedChange& change) {
-    running_.basis.changed = true;
-    return changes_.regions()->change_shared(change);
-  }
+  bool change_shared(const storage::SharedChange& change);
   // How much a value may have that is not in the command as it came, such as a compressed one: its
   // record, with the rest of the transaction, must not become too long.
   [[nodiscard]] uint64_t room_in_record() const { return changes_.room_in_record(); }

@@ -4,6 +4,9 @@
 
 #include "base/check.h"
 #include "server/engine/keys/effect_events.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/session/key_waiters.h"
+#include "server/engine/session/transactions.h"
 
 namespace kvorum::server {
 

@@ -12,16 +12,17 @@
 #include "server/engine/keys/running_command.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/replies/publications.h"
-#include "server/engine/replies/tracking.h"
-#include "server/engine/session/key_waiters.h"
 #include "server/engine/session/migration_status.h"
 #include "server/engine/session/multi.h"
 #include "server/engine/session/region_interface.h"
-#include "server/engine/session/transactions.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
+
+class KeyWaiters;
+class Tracking;
+class Transactions;
 
 // Who has to hear of each change.
 struct ChangeListeners {

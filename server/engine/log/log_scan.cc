@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/engine/log/segment_reader.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "server/engine/options/command_names.h"
 #include "server/engine/options/version.h"
-#include "storage/log/wal.h"
+#include "storage/disk/types.h"
 
 namespace kvorum::server {
 

@@ -5,11 +5,20 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 
-#include "server/engine/persistence/loader.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
+
+// A finished snapshot.
+struct PublishedSnapshot {
+  std::string path;
+  storage::Lsn lsn{0};  // of its cut
+  uint64_t wall_ms = 0;
+  uint64_t bytes = 0;
+  bool names_members = true;  // a restored directory's may have no members
+};
 
 class BacklogHold {
  public:

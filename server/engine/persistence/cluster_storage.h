@@ -9,13 +9,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "server/engine/persistence/loader.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
 #include "storage/log/identity.h"
-#include "storage/snapshot/snapshot_file.h"
+#include "storage/snapshot/snapshot_format.h"
 
 namespace kvorum::server {
+
+struct LoadedLog;
 
 // What a snapshot has besides the keyspace.
 struct SnapshotLabel {
@@ -35,7 +36,7 @@ class ClusterStorage {
   virtual bool has_peers() const = 0;
   // Called when everything is loaded and the log has started. `newborn`: the log begins with this
   // start.
-  virtual void start(Loader::Result result, bool newborn) = 0;
+  virtual void start(LoadedLog result, bool newborn) = 0;
 
   // --- REQUIRES: started.
   // For a snapshot of the keyspace as it is now; nullopt: that has to wait until a record is

@@ -7,6 +7,10 @@
 #include "server/engine/persistence/earlier_terms.h"
 #include "server/engine/persistence/region_fsync.h"
 #include "storage/keyspace/inverse.h"
+#include "storage/snapshot/snapshot_file.h"
+#include "storage/snapshot/snapshot_format.h"
+#include "storage/snapshot/snapshot_loader.h"
+#include "storage/snapshot/snapshot_reader.h"
 
 namespace kvorum::server {
 
@@ -17,8 +21,21 @@ constexpr int64_t kShowIntervalUs = 500'000;
 
 }  // namespace
 
+struct Loader::Slot {
+  storage::SnapshotBlock block;
+  storage::RecoverySlice slice;
+  bool more = false;
+  absl::Status status;
+};
+
+Loader::~Loader() = default;
+
 Loader::Loader(Host& host, storage::Keyspace& keyspace, Settings settings, Done done)
-    : host_(host), keyspace_(&keyspace), settings_(std::move(settings)), done_(std::move(done)) {}
+    : host_(host),
+      keyspace_(&keyspace),
+      settings_(std::move(settings)),
+      done_(std::move(done)),
+      slots_(2) {}
 
 void Loader::start() {
   started_us_ = shown_us_ = host_.monotonic_us();
@@ -304,7 +321,7 @@ void Loader::finish(const absl::Status& status) {
     snapshot_loader_ = nullptr;
     snapshot_ = nullptr;
     log_ = nullptr;
-    slots_ = {};
+    for (Slot& slot : slots_) slot = {};
   }
   done_(status, std::move(result_));
 }

@@ -3,7 +3,6 @@
 // which applies them. Belongs to the loop, except where it says "background thread".
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -17,40 +16,36 @@
 #include "server/engine/host/host.h"
 #include "server/engine/host/loading_progress.h"
 #include "server/engine/log/recent_records.h"
+#include "server/engine/persistence/backlog_hold.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/log/identity.h"
 #include "storage/log/recovery.h"
-#include "storage/snapshot/snapshot_loader.h"
-#include "storage/snapshot/snapshot_reader.h"
 #include "storage/snapshot/spare_snapshot.h"
+
+namespace kvorum::storage {
+class SnapshotLoader;
+class SnapshotReader;
+}  // namespace kvorum::storage
 
 namespace kvorum::server {
 
-// A finished snapshot.
-struct PublishedSnapshot {
-  std::string path;
-  storage::Lsn lsn{0};  // of its cut
-  uint64_t wall_ms = 0;
-  uint64_t bytes = 0;
-  bool names_members = true;  // a restored directory's may have no members
+struct LoadedLog {
+  storage::RecoveredLog log;
+  std::vector<PublishedSnapshot> snapshots;  // oldest first; the last one was loaded
+  storage::SpareSnapshot spare;              // room for the next one
+  storage::Position applied;                 // what the keyspace shows
+  storage::Hlc applied_hlc{0};
+  uint64_t time_ms = 0;          // time of day of the newest record; 0: there is none
+  RecentRecords recent;          // the records after `applied`
+  replication::TermIndex terms;  // of the log after the snapshot; in a region of all of it
+  // Memberships in the snapshot and the log, oldest first, each with its lsn.
+  std::vector<std::pair<storage::Lsn, replication::Membership>> memberships;
 };
 
 class Loader {
  public:
-  struct Result {
-    storage::RecoveredLog log;
-    std::vector<PublishedSnapshot> snapshots;  // oldest first; the last one was loaded
-    storage::SpareSnapshot spare;              // room for the next one
-    storage::Position applied;                 // what the keyspace shows
-    storage::Hlc applied_hlc{0};
-    uint64_t time_ms = 0;          // time of day of the newest record; 0: there is none
-    RecentRecords recent;          // the records after `applied`
-    replication::TermIndex terms;  // of the log after the snapshot; in a region of all of it
-    // Memberships in the snapshot and the log, oldest first, each with its lsn.
-    std::vector<std::pair<storage::Lsn, replication::Membership>> memberships;
-  };
   // Called once, on the loop: everything is loaded, or the status says why not.
-  using Done = std::function<void(const absl::Status&, Result)>;
+  using Done = std::function<void(const absl::Status&, LoadedLog)>;
 
   // `member`: there are other nodes, from which this one gets what is damaged here. `reset` returns
   // an empty keyspace, for a new try after half of a damaged snapshot was loaded.
@@ -62,16 +57,12 @@ class Loader {
     std::function<storage::Keyspace&()> reset;
   };
   Loader(Host& host, storage::Keyspace& keyspace, Settings settings, Done done);
+  ~Loader();
   void start();
   const LoadingProgress& progress() const { return progress_; }
 
  private:
-  struct Slot {
-    storage::SnapshotBlock block;
-    storage::RecoverySlice slice;
-    bool more = false;
-    absl::Status status;
-  };
+  struct Slot;
 
   absl::Status open_snapshot();  // background thread
   absl::Status check_restored() const;
@@ -104,10 +95,10 @@ class Loader {
   std::unique_ptr<storage::SnapshotReader> snapshot_;
   std::unique_ptr<storage::SnapshotLoader> snapshot_loader_;
   std::unique_ptr<storage::RecoveryReader> log_;
-  std::array<Slot, 2> slots_;  // one is read into while the other is applied
+  std::vector<Slot> slots_;  // two: one is read into while the other is applied
   size_t turn_ = 0;
   int attempt_ = 0;  // one more for each snapshot that was put aside
-  Result result_;
+  LoadedLog result_;
   uint64_t snapshot_bytes_ = 0;
   LoadingProgress progress_;
   int64_t started_us_ = 0, shown_us_ = 0;

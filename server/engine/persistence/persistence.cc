@@ -8,6 +8,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/dump.h"
+#include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/region_fsync.h"
 #include "server/engine/persistence/save_rules.h"
 #include "server/engine/persistence/sector_choice.h"
@@ -147,14 +148,13 @@ void Persistence::load() {
     changes_.reset(directory_.identity.hash_seed);
     return changes_.keyspace();
   };
-  loader_ = std::make_unique<Loader>(host_, changes_.keyspace(), std::move(settings),
-                                     [this](const absl::Status& status, Loader::Result result) {
-                                       loaded(status, std::move(result));
-                                     });
+  loader_ = std::make_unique<Loader>(
+      host_, changes_.keyspace(), std::move(settings),
+      [this](const absl::Status& status, LoadedLog result) { loaded(status, std::move(result)); });
   loader_->start();
 }
 
-void Persistence::loaded(const absl::Status& status, Loader::Result result) {
+void Persistence::loaded(const absl::Status& status, LoadedLog result) {
   absl::Status outcome = status;
   if (outcome.ok()) outcome = start_log(std::move(result));
   if (!outcome.ok()) {
@@ -165,7 +165,7 @@ void Persistence::loaded(const absl::Status& status, Loader::Result result) {
 }
 
 // Decides whether this node still has all that it acknowledged, and acts on that.
-absl::Status Persistence::judge_directory(Loader::Result& result) {
+absl::Status Persistence::judge_directory(LoadedLog& result) {
   if (directory_.identity.restored) return absl::OkStatus();  // it has acknowledged nothing
   storage::FileSystem& files = host_.file_system();
   const auto mark = storage::read_end_mark(files, directory_.path, directory_.identity.instance,
@@ -195,7 +195,7 @@ absl::Status Persistence::judge_directory(Loader::Result& result) {
 }
 
 // What has to be done and noted after loading, before the log is written to.
-absl::Status Persistence::prepare_log(Loader::Result& result) {
+absl::Status Persistence::prepare_log(LoadedLog& result) {
   const bool empty = storage::is_empty(result.log) && result.snapshots.empty();
   newborn_ = empty && !directory_.identity.has_log;
   if (absl::Status status = judge_directory(result); !status.ok()) return status;
@@ -216,7 +216,7 @@ absl::Status Persistence::prepare_log(Loader::Result& result) {
   return absl::OkStatus();
 }
 
-absl::Status Persistence::start_log(Loader::Result result) {
+absl::Status Persistence::start_log(LoadedLog result) {
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
   storage::FileSystem& files = host_.file_system();
   storage::WalOptions settings = wal_options(options_, host_, directory_, sector_bytes_);

@@ -14,18 +14,18 @@
 #include "server/engine/host/spare_time.h"
 #include "server/engine/keys/key_changes.h"
 #include "server/engine/persistence/backup.h"
-#include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/room_keeper.h"
 #include "server/engine/persistence/snapshot_taker.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/identity.h"
-#include "storage/log/wal.h"
 
 namespace kvorum::server {
 
 class ClusterStorage;
 class Dump;
+class Loader;
+struct LoadedLog;
 
 // What a script asks after BGSAVE: of the dump if there is one, or else of the snapshot.
 struct SaveFigures {
@@ -160,10 +160,10 @@ class Persistence {
 
  private:
   void load();
-  void loaded(const absl::Status& status, Loader::Result result);
-  absl::Status start_log(Loader::Result result);
-  absl::Status judge_directory(Loader::Result& result);
-  absl::Status prepare_log(Loader::Result& result);
+  void loaded(const absl::Status& status, LoadedLog result);
+  absl::Status start_log(LoadedLog result);
+  absl::Status judge_directory(LoadedLog& result);
+  absl::Status prepare_log(LoadedLog& result);
   ClusterStorage& cluster() const;
   bool snapshot_due() const;
   bool backlog_needs_the_room() const;

@@ -51,6 +51,10 @@ int64_t Retention::keep_for_ms() const { return options_.keep_for_s * 1000; }
 
 int64_t Retention::monotonic_ms() const { return clock_.monotonic_us() / 1000; }
 
+BacklogHold::Files Retention::held() const {
+  return backlog_.files(snapshots_, log_.wal().oldest_lsn());
+}
+
 void Retention::tick() {
   ages_.set_keep(keep_for_ms());
   ages_.note(log_.last().lsn, monotonic_ms());

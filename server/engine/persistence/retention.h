@@ -14,7 +14,6 @@
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
 #include "server/engine/persistence/backlog_hold.h"
-#include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/log_ages.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/region_interface.h"
@@ -86,7 +85,7 @@ class Retention {
 
   storage::Lsn newest_lsn() const { return newest() == nullptr ? storage::Lsn{0} : newest()->lsn; }
   void note_backlog();
-  BacklogHold::Files held() const { return backlog_.files(snapshots_, log_.wal().oldest_lsn()); }
+  BacklogHold::Files held() const;
   // Of the records from `first` up to, but without, `end`.
   uint64_t bytes_between(storage::Lsn first, storage::Lsn end) const;
   bool is_read(const std::string& snapshot) const;

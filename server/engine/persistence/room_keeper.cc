@@ -7,6 +7,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 namespace {

@@ -11,7 +11,10 @@
 #include "server/engine/persistence/disk_room.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/snapshot_taker.h"
-#include "storage/log/wal.h"
+
+namespace kvorum::storage {
+struct WalStats;
+}
 
 namespace kvorum::server {
 

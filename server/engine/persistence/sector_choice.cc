@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "storage/disk/file_system.h"
 #include "storage/log/frame.h"
 #include "storage/log/segment.h"
 

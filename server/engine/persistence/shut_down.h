@@ -9,9 +9,10 @@
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
-#include "server/engine/persistence/persistence.h"
 
 namespace kvorum::server {
+
+class Persistence;
 
 class ShutDown {
  public:

@@ -4,6 +4,9 @@
 
 #include "base/check.h"
 #include "server/engine/log/disk_writer.h"
+#include "storage/log/wal.h"
+#include "storage/snapshot/snapshot_file.h"
+#include "storage/snapshot/snapshot_writer.h"
 
 namespace kvorum::server {
 
@@ -24,6 +27,12 @@ SnapshotTaker::SnapshotTaker(Host& host, RecordLog& log, Done done)
     : host_(host), log_(log), done_(std::move(done)) {}
 
 SnapshotTaker::~SnapshotTaker() = default;
+
+uint64_t SnapshotTaker::keys_done() const { return writer_ == nullptr ? 0 : writer_->keys_done(); }
+
+uint64_t SnapshotTaker::keys_total() const {
+  return writer_ == nullptr ? 0 : writer_->info().total_keys();
+}
 
 void SnapshotTaker::start(storage::Keyspace& keyspace, storage::SnapshotInfo info,
                           const std::string& directory, storage::SpareSnapshot spare) {

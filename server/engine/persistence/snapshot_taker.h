@@ -15,8 +15,14 @@
 #include "server/engine/host/spare_time.h"
 #include "server/engine/log/record_log.h"
 #include "storage/keyspace/keyspace.h"
-#include "storage/snapshot/snapshot_file.h"
-#include "storage/snapshot/snapshot_writer.h"
+#include "storage/snapshot/snapshot_format.h"
+#include "storage/snapshot/spare_snapshot.h"
+
+namespace kvorum::storage {
+class SnapshotFile;
+class SnapshotWriter;
+struct UnwrittenBlock;
+}  // namespace kvorum::storage
 
 namespace kvorum::server {
 
@@ -54,8 +60,8 @@ class SnapshotTaker {
 
   // Bytes of the spare that is being overwritten.
   uint64_t spare_bytes() const { return spare_.bytes; }
-  uint64_t keys_done() const { return writer_ == nullptr ? 0 : writer_->keys_done(); }
-  uint64_t keys_total() const { return writer_ == nullptr ? 0 : writer_->info().total_keys(); }
+  uint64_t keys_done() const;
+  uint64_t keys_total() const;
 
  private:
   enum class Stage : uint8_t { kWriting, kSyncing, kWaitingForLog, kPublishing };

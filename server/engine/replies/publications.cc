@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/options/keyspace_events.h"
+#include "server/engine/replies/pubsub.h"
 #include "storage/keyspace/effect.h"
 #include "storage/log/record_output.h"
 

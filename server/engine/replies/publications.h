@@ -7,10 +7,13 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/replies/pubsub.h"
+#include "server/engine/session/subscription.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
+
+class PubSub;
+class Session;
 
 class Publications {
  public:

@@ -116,7 +116,7 @@ void KeyWaiters::note_due_claims(uint64_t now_ms) {
 }
 
 void KeyWaiters::serve(const storage::Keyspace& keyspace, uint64_t now_ms,
-                       absl::FunctionRef<Again(Session&)> run) {
+                       absl::FunctionRef<WaiterOutcome(Session&)> run) {
   while (!filled_.empty()) {
     const Key key = std::move(filled_.front());
     filled_.pop_front();
@@ -127,7 +127,7 @@ void KeyWaiters::serve(const storage::Keyspace& keyspace, uint64_t now_ms,
 
 // Each run may change the table, so the next waiter is searched anew.
 bool KeyWaiters::serve_key(const Key& key, const storage::Keyspace& keyspace, uint64_t now_ms,
-                           absl::FunctionRef<Again(Session&)> run) {
+                           absl::FunctionRef<WaiterOutcome(Session&)> run) {
   std::optional<Place> last;
   for (base::LongLoop loop;; loop.step()) {
     const auto row = waiting_.find(key);
@@ -146,9 +146,9 @@ bool KeyWaiters::serve_key(const Key& key, const storage::Keyspace& keyspace, ui
     if (last->claim_idle_ms.has_value()) plan_claim(key, now_ms);
     Session& session = *next->second;
     if (session.closing()) continue;
-    const Again again = run(session);
-    if (again == Again::kNobody) return false;
-    if (again == Again::kRefused) passed_over_.insert(key);
+    const WaiterOutcome again = run(session);
+    if (again == WaiterOutcome::kNobody) return false;
+    if (again == WaiterOutcome::kRefused) passed_over_.insert(key);
   }
 }
 

@@ -24,15 +24,16 @@ namespace kvorum::server {
 class Session;
 struct Blocked;
 
+// What has become of a waiter's command.
+enum class WaiterOutcome : uint8_t {
+  kDone,     // it was answered, or goes on waiting
+  kRefused,  // this client may not write now (its quorum is not there)
+  kNobody,   // no client may
+};
+
 class KeyWaiters {
  public:
   using Key = std::pair<int, std::string>;  // database, key
-  // What has become of a waiter's command.
-  enum class Again : uint8_t {
-    kDone,     // it was answered, or goes on waiting
-    kRefused,  // this client may not write now (its quorum is not there)
-    kNobody,   // no client may
-  };
 
   // Lists it at those keys of Session::waits_for at which it is not listed yet. Of the waiters for
   // the same thing, the one with the lowest Blocked::came_us is served first.
@@ -61,7 +62,7 @@ class KeyWaiters {
   // Calls `run` for the waiters of the filled keys, as long as a key has something for them. `run`
   // may change keys and end waits.
   void serve(const storage::Keyspace& keyspace, uint64_t now_ms,
-             absl::FunctionRef<Again(Session&)> run);
+             absl::FunctionRef<WaiterOutcome(Session&)> run);
   // The keys of refused waiters count as filled again. Called with each tick and not after each
   // command, because thousands may be refused.
   void note_passed_over();
@@ -88,7 +89,7 @@ class KeyWaiters {
   void forget_claim(const Key& key);
   // False: nobody may run now.
   bool serve_key(const Key& key, const storage::Keyspace& keyspace, uint64_t now_ms,
-                 absl::FunctionRef<Again(Session&)> run);
+                 absl::FunctionRef<WaiterOutcome(Session&)> run);
   void note(const storage::Effect& effect);
   void note_databases(uint32_t databases);  // bit n stands for database n
 

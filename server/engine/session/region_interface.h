@@ -10,7 +10,11 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/loop_participant.h"
 #include "storage/disk/types.h"
-#include "storage/keyspace/shared_change.h"
+#include "storage/keyspace/effect.h"
+
+namespace kvorum::storage {
+struct SharedChange;
+}
 
 namespace kvorum::server {
 

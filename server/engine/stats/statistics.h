@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -13,12 +13,12 @@
 #include "absl/hash/hash.h"
 #include "base/text.h"
 #include "server/engine/session/command.h"
-#include "server/engine/stats/hot_keys.h"
 #include "server/engine/stats/latency.h"
 
 namespace kvorum::server {
 
 struct Command;
+struct HotKeys;
 
 struct CommandStatistics {
   uint64_t calls = 0;
@@ -92,7 +92,7 @@ struct Statistics {
   uint64_t loop_us = 0;      // of these turns, without the wait for events
   uint64_t commands_us = 0;  // of that, in commands that ran here
   RateMeter commands_rate, turns_rate, loop_us_rate, input_rate, output_rate;
-  std::optional<HotKeys> hot_keys;  // from HOTKEYS START to HOTKEYS RESET
+  std::shared_ptr<HotKeys> hot_keys;  // from HOTKEYS START to HOTKEYS RESET
   // Rows stay where they are.
   absl::node_hash_map<const Command*, CommandStatistics, SameCommand, SameCommand> commands;
   absl::flat_hash_map<std::string, uint64_t, base::TextHash, std::equal_to<>>

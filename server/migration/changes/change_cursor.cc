@@ -4,6 +4,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/session/session_token.h"
 #include "storage/changes/effect_commands.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/wal.h"
+
 namespace kvorum::server {
 
 namespace {

@@ -10,6 +10,7 @@
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/engine/arguments.h"
 #include "server/engine/refusals.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/rights.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"

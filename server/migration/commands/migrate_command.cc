@@ -8,6 +8,7 @@
 #include "resp/write_command.h"
 #include "server/engine/arguments.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 #include "storage/rdb/dump_payload.h"

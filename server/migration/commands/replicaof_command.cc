@@ -9,6 +9,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 

@@ -11,10 +11,12 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/refusals.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session_kind.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 #include "server/regions/core/regions.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

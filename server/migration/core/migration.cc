@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/engine/replies/waiting_sessions.h"
+
 namespace kvorum::server {
 
 std::shared_ptr<const KeyTransfer> Migration::begin_transfer(KeyTransfer::Order order) {

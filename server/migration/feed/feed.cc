@@ -7,6 +7,7 @@
 #include "resp/write_command.h"
 #include "server/engine/shown_text.h"
 #include "storage/changes/effect_commands.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

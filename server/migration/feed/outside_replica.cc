@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/shown_text.h"
 
 namespace kvorum::server {

@@ -8,6 +8,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/refusals.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/stats/info_lines.h"
 #include "server/migration/source/source_history.h"
 #include "server/regions/state/stored_state.h"

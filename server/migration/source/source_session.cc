@@ -6,6 +6,10 @@
 #include "server/engine/arguments.h"
 #include "server/engine/command_record.h"
 #include "server/engine/replayed_command.h"
+#include "server/engine/replies/monitor.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/key_waiters.h"
 #include "server/engine/shown_text.h"
 
 namespace kvorum::server {

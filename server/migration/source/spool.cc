@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "storage/disk/file_system.h"
+
 namespace kvorum::server {
 
 // The background thread's while it is out, except for `owner` and `path`.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/shown_text.h"
 
 namespace kvorum::server {

@@ -6,6 +6,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/regions/state/quorum_members.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

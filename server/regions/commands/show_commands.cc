@@ -12,6 +12,7 @@
 #include "server/regions/commands/no_region.h"
 #include "server/regions/merge/conflict_list.h"
 #include "storage/regions/content_digest.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::server {
 

@@ -9,6 +9,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session_token.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"

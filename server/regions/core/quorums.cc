@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "replication/membership.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/regions/core/unmerged_commands.h"
 #include "server/regions/state/quorum_members.h"
 

@@ -8,8 +8,10 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
+#include "server/engine/session/key_waiters.h"
 #include "server/engine/session/named_keys.h"
 #include "server/engine/session/script_interface.h"
 #include "server/regions/core/shared_prefetch.h"
@@ -17,6 +19,7 @@
 #include "server/regions/writes/shared_effects.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -9,6 +9,7 @@
 #include "server/regions/links/greeting.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/users_key.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -7,6 +7,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/shell/logging/log_counts.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 

@@ -9,6 +9,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session_kind.h"
 #include "server/shell/http/node_health.h"
 #include "server/shell/http/node_watch.h"

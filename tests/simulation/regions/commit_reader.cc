@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/wal.h"
+
 namespace kvorum::simulation {
 
 void CommitReader::follow(SimulatedNode& machine, Visit visit) {

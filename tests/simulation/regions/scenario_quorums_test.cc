@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/log/wal.h"
 #include "tests/simulation/regions/region_scenario.h"
 
 namespace kvorum::simulation {

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "storage/log/wal.h"
 #include "tests/simulation/regions/region_scenario.h"
 
 namespace kvorum::simulation {

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
+#include "storage/values/collection.h"
 #include "storage/values/sketch.h"
 #include "tests/support/collection_model.h"
 

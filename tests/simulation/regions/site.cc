@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "server/cluster/core/cluster_of.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::simulation {
 

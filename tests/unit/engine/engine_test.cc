@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "tests/unit/engine/lone_leader.h"
 #include "tests/unit/node/node_fixture.h"
 

@@ -13,6 +13,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/persistence/loader.h"
 #include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
@@ -78,7 +79,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
     return absl::OkStatus();
   }
   bool has_peers() const override { return false; }
-  void start(Loader::Result result, bool) override {
+  void start(LoadedLog result, bool) override {
     storage::HardState state = result.log.hard_state;
     state.term = storage::Term{state.term.value() + 1};
     node_.log().disk().save_hard_state(state);

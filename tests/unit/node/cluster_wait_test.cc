@@ -1,4 +1,5 @@
 // WAIT and WAITAOF count only the copies that exist.
+#include "storage/log/wal.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

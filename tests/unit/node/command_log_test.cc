@@ -2,6 +2,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "server/engine/stats/slow_log.h"
 #include "storage/disk/cluster_version.h"
 #include "tests/unit/node/three_nodes.h"
 

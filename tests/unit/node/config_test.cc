@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "server/engine/client_memory.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/engine/replies/monitor.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "resp/reply_reader.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -1,4 +1,6 @@
 // What HOTKEYS measures. Its errors are in golden/server_newer.txt.
+#include "server/engine/stats/hot_keys.h"
+
 #include <string>
 
 #include "base/text.h"

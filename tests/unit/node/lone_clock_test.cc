@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/log/wal.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

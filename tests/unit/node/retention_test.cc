@@ -4,6 +4,7 @@
 #include <string>
 
 #include "server/engine/persistence/persistence.h"
+#include "storage/log/wal.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

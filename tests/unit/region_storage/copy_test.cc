@@ -1,5 +1,6 @@
 // The copy that a joining region gets.
 #include "server/regions/joining/snapshot_copy.h"
+#include "storage/values/collection.h"
 #include "storage/values/stream.h"
 #include "tests/support/keyspace_contents.h"
 #include "tests/unit/region_storage/fake_region.h"

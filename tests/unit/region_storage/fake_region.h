@@ -6,7 +6,10 @@
 #include <string_view>
 
 #include "server/engine/persistence/persistence.h"
+#include "storage/keyspace/shared_change.h"
+#include "storage/log/wal.h"
 #include "storage/regions/region_state.h"
+#include "storage/snapshot/snapshot_file.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

@@ -3,6 +3,7 @@
 #include <random>
 
 #include "storage/keyspace/tombstones.h"
+#include "storage/log/wal.h"
 #include "tests/unit/region_storage/fake_region.h"
 
 namespace kvorum::server {

@@ -11,6 +11,7 @@
 
 #include "base/long_work.h"
 #include "storage/snapshot/snapshot_writer.h"
+#include "storage/values/collection.h"
 #include "tests/support/collection_model.h"
 #include "tests/unit/storage/keyspace_model.h"
 #include "tests/unit/storage/snapshot_test_files.h"
