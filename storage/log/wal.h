@@ -157,7 +157,6 @@ class Wal {
   // For the segments to come.
   void set_sizes(uint64_t segment_bytes, uint64_t grow_bytes);
 
-  bool job_is_out() const { return job_is_out_; }
   size_t queued_bytes() const { return queued_bytes_; }
   // By how much the log has grown since the start: a record counts when it is queued, frame headers
   // and padding when they are written.

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "resp/write_command.h"
+#include "resp/request.h"
 #include "server/engine/arguments.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
@@ -69,7 +69,7 @@ void add_restores(CommandContext& context, const MigrateOptions& options,
     const std::string payload = dump_for_target(*entry, context.keys.keyspace().hash_seed());
     std::vector<std::string_view> words = {"RESTORE", key, lifetime, payload};
     if (options.replace) words.emplace_back("REPLACE");
-    resp::write_command(words, order.restores);
+    resp::append_request(order.restores, words);
     order.keys.emplace_back(key);
   }
 }
@@ -98,8 +98,8 @@ void migrate_command(CommandContext& context) {
   if (!address) return context.reply.error(kTargetUnreachable);
   order.address = *address;
   if (order.timeout_ms <= 0) order.timeout_ms = kUsualTimeoutMs;
-  if (!options.login.empty()) resp::write_command(options.login, order.preparation);
-  resp::write_command({"SELECT", arguments[4]}, order.preparation);
+  if (!options.login.empty()) resp::append_request(order.preparation, options.login);
+  resp::append_request(order.preparation, {"SELECT", arguments[4]});
   order.preparing_commands = options.login.empty() ? 1 : 2;
   order.database = context.session.database;
   order.keeps_keys = options.copy;

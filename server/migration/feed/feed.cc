@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "resp/write_command.h"
+#include "resp/request.h"
 #include "server/engine/shown_text.h"
 #include "storage/changes/effect_commands.h"
 #include "storage/log/wal.h"
@@ -36,10 +36,10 @@ void Feed::add(const storage::Change& change) {
     return;
   }
   if (change.database.has_value() && std::exchange(database_, change.database) != change.database) {
-    resp::write_command({"SELECT", std::to_string(*database_)}, *out_);
+    resp::append_request(*out_, {"SELECT", std::to_string(*database_)});
   }
   ++commands_;
-  resp::write_command(words, *out_);
+  resp::append_request(*out_, words);
 }
 
 bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
@@ -55,7 +55,7 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
     if (!commands.add(record)) failure_ = "a record of the log is malformed";
     if (commands_ > 1) {
       out.insert(begin, "*1\r\n$5\r\nMULTI\r\n");
-      resp::write_command({"EXEC"}, out);
+      resp::append_request(out, {"EXEC"});
     }
     if (!failure_.empty()) out.resize(begin);
     const int64_t had = std::max<int64_t>(0, resumed_ - offset_);
@@ -71,7 +71,7 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
 void Feed::say(std::initializer_list<std::string_view> words, std::string& out) {
   if (offset_ < resumed_) return;
   const size_t begin = out.size();
-  resp::write_command(words, out);
+  resp::append_request(out, words);
   offset_ += static_cast<int64_t>(out.size() - begin);
   add_mark();
 }

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "resp/write_command.h"
+#include "resp/request.h"
 #include "server/engine/options/tls_options.h"
 #include "server/migration/feed/feed_id.h"
 
@@ -174,7 +174,7 @@ void SourceConnection::pause_input(bool pause) {
 
 void SourceConnection::acknowledge(int64_t offset) {
   std::string command;
-  resp::write_command({"REPLCONF", "ACK", std::to_string(offset)}, command);
+  resp::append_request(command, {"REPLCONF", "ACK", std::to_string(offset)});
   dialler_.send(kSourceSlot, std::move(command));
 }
 

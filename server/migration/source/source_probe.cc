@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "resp/write_command.h"
+#include "resp/request.h"
 #include "server/engine/sentinel_hello.h"
 #include "server/migration/source/source_wire.h"
 
@@ -27,7 +27,7 @@ void SourceProbe::connected() {
   std::string commands;
   replies_due_ = write_login(options.master_user, options.master_auth, commands) ? 1 : 0;
   const auto ask = [&](std::initializer_list<std::string_view> words) {
-    resp::write_command(words, commands);
+    resp::append_request(commands, words);
     ++replies_due_;
   };
   if (slot_ == kNewMasterProbeSlot) {

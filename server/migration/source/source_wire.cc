@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "resp/write_command.h"
+#include "resp/request.h"
 #include "server/engine/shown_text.h"
 
 namespace kvorum::server {
@@ -48,8 +48,8 @@ std::string_view known_part_of_login_reply(std::string_view line) {
 
 bool write_login(std::string_view user, std::string_view password, std::string& out) {
   if (password.empty()) return false;
-  user.empty() ? resp::write_command({"AUTH", password}, out)
-               : resp::write_command({"AUTH", user, password}, out);
+  user.empty() ? resp::append_request(out, {"AUTH", password})
+               : resp::append_request(out, {"AUTH", user, password});
   return true;
 }
 
@@ -57,7 +57,7 @@ bool write_login(std::string_view user, std::string_view password, std::string& 
 // compressing. Valkey chooses its format by the version; Redis refuses that word.
 SourceWire::SourceWire(Greeting greeting) : greeting_(std::move(greeting)) {
   const auto replconf = [this](std::initializer_list<std::string_view> words) {
-    resp::write_command(words, output_);
+    resp::append_request(output_, words);
     ++replconfs_due_;
   };
   awaits_login_ = write_login(greeting_.user, greeting_.password, output_);
@@ -69,7 +69,7 @@ SourceWire::SourceWire(Greeting greeting) : greeting_(std::move(greeting)) {
     replconf({"REPLCONF", "capa", "eof", "capa", "psync2", "capa", greeting_.mark});
   }
   replconf({"REPLCONF", "version", "9.0.0"});
-  if (greeting_.asks_for_info) resp::write_command({"INFO"}, output_);
+  if (greeting_.asks_for_info) resp::append_request(output_, {"INFO"});
 }
 
 std::string SourceWire::take_output() { return std::exchange(output_, {}); }
@@ -139,7 +139,7 @@ void SourceWire::take_info(std::string_view& bytes) {
 void SourceWire::ask() {
   stage_ = Stage::kAsking;
   const int64_t next = greeting_.id == "?" ? -1 : greeting_.offset + 1;
-  resp::write_command({"PSYNC", greeting_.id, std::to_string(next)}, output_);
+  resp::append_request(output_, {"PSYNC", greeting_.id, std::to_string(next)});
 }
 
 void SourceWire::take_answer(std::string_view line) {
