@@ -132,7 +132,7 @@ class ClusterInterface {
   // The term of a record in the log; nullopt: the cluster has not been told of the record yet.
   virtual std::optional<storage::Term> term_at(storage::Lsn lsn) const = 0;
 
-  // --- Events of the log (see RecordLog::Events).
+  // --- Events of RecordLog, RecordApplier and DiskWriter.
   virtual void log_persisted(storage::Position durable, const storage::HardState& saved) = 0;
   // True if no other node has the records above `kept`.
   virtual bool log_tail_lost(storage::Position kept) = 0;
