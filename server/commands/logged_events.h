@@ -26,10 +26,10 @@ namespace kvorum::server {
           node.cluster_status().version >= storage::kAllEventsVersion);
 }
 
-// What the effect on a string may say of this event.
+// The event to store in a string's effect: `event`, or kNone if no reader of the log needs it.
 [[nodiscard]] inline storage::CollectionEvent logged_string_event(const CommandContext& context,
                                                                   storage::CollectionEvent event) {
-  // A Redis that follows has to hear of it: its PFCOUNT caches the cardinality in the value.
+  // A Redis replica needs this event: its PFCOUNT caches the cardinality in the value.
   const bool for_replicas = event == storage::CollectionEvent::kHyperLogLogAdd &&
                             context.node.cluster_status().version >= storage::kMigrationVersion;
   return for_replicas || logs_all_events(context) ? event : storage::CollectionEvent::kNone;

@@ -1,5 +1,5 @@
-// The order in which Redis leaves equal items when it sorts for a LIMIT or COUNT. A command of
-// another server that stores such a result has to store the same here. Pure, any thread.
+// Reproduces the order in which Redis leaves equal items when it sorts for a LIMIT or COUNT, so
+// that a command replayed from Redis stores the same result here. Pure, any thread.
 #pragma once
 
 #include <algorithm>
@@ -33,8 +33,8 @@ size_t choose_pivot(std::span<Item> items, const Compare& compare) {
   return median(middle, middle - low, high - middle);
 }
 
-// Around the first item. Returns how many are less, which come first, and how many are greater,
-// which come last. Equal ones gather at both ends, and are then moved between the two.
+// Partitions around the first item. Returns the numbers of smaller items (placed first) and of
+// greater items (placed last). Equal items gather at both ends, then move to the middle.
 template <typename Item, typename Compare>
 std::pair<size_t, size_t> partition(std::span<Item> items, const Compare& compare) {
   size_t less_begin = 1, begin = 1, end = items.size(), greater_end = items.size();

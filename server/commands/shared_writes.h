@@ -1,6 +1,6 @@
-// What commands log in a shared database where an effect would not say what they mean, or where
-// they change nothing here but may in other regions (docs/internals/region-protocol.md, Changes).
-// None of these announces an event. Belongs to the loop.
+// Logs changes to a shared database (one that several regions write) where a plain effect would
+// lose the command's intent, or where only other regions may be affected. Sends no keyspace events.
+// See docs/internals/region-protocol.md, Changes. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,13 @@
 
 namespace kvorum::server {
 
-// A change of a string, whose effect is a set of `value`. REQUIRES: KeyAccess::shared().
+// Logs a change of a string, with `value` as its operand. REQUIRES: KeyAccess::shared().
 void share_string_change(CommandContext& context, storage::ChangeKind kind, std::string_view key,
                          std::string_view value, storage::CollectionEvent event);
-// Adds to a counter. REQUIRES: the same.
+// Adds to a counter. REQUIRES: KeyAccess::shared().
 void share_amount(CommandContext& context, std::string_view key, int64_t amount);
 
-// These do nothing unless the database is shared.
+// The functions below do nothing unless the database is shared.
 // For a command that deletes the key whatever it holds, and has not found it.
 void share_delete_of_missing(CommandContext& context, std::string_view key);
 // For a command that removes the expiry of a key that has none, or is missing.

@@ -1,4 +1,4 @@
-// What Cluster tells forwarding, which is built on it. Belongs to the loop.
+// The events that Cluster reports to the code that forwards commands. Belongs to the loop.
 #pragma once
 
 #include "server/cluster/wire/peer_message.h"
@@ -9,7 +9,7 @@ namespace kvorum::server {
 
 class ClusterListener {
  public:
-  // --- Messages, from the peer whose session they came on.
+  // --- Messages. `from` is the session of the peer that sent them.
   virtual void receive(Session& from, peer::Commands&& commands) = 0;
   virtual void receive(Session& from, const peer::Forward& forward) = 0;
   virtual void receive(Session& from, const peer::Replies& replies) = 0;
@@ -18,12 +18,12 @@ class ClusterListener {
   virtual void receive(Session& from, const peer::Recall& recall) = 0;
 
   // --- What has changed.
-  // Our own link to the peer.
+  // The outgoing link to the peer is up, or is lost.
   virtual void link_ready(storage::NodeId peer) = 0;
   virtual void link_lost(storage::NodeId peer) = 0;
-  // The connection on which the peer's messages came.
+  // A peer's incoming connection has closed.
   virtual void peer_session_closed(const Session& session) = 0;
-  // Leader, term or role.
+  // The leader, the term or this node's role has changed.
   virtual void leader_changed() = 0;
   // A snapshot takes the place of records that this node has not seen.
   virtual void records_skipped() = 0;

@@ -34,9 +34,9 @@ class KeyspaceCheck {
   const DigestVote& digests() const { return digests_; }
 
   // --- Any node.
-  // At each tick: looks for the committed membership that names this data directory.
+  // Call it each tick. Sets reads_from_ once a committed membership names this data directory.
   void find_own_binding();
-  // A digest record was applied: `digest` is the keyspace's with everything up to it.
+  // A digest record was applied. `digest` covers the keyspace up to that record.
   void digest_reached(storage::Lsn lsn, storage::Digest digest);
   void receive(storage::NodeId from, const peer::Differs& differs);
   // The keyspace is being replaced by the leader's. Call it before the log learns of that.
@@ -62,9 +62,9 @@ class KeyspaceCheck {
   int64_t last_digest_us_ = 0;
   storage::Lsn digest_lsn_{0};  // of the newest digest record that this node has made
   bool differs_ = false;
-  // Local reads are refused until this record is applied, as clients may have seen what is before
-  // it. At first the highest lsn: this data directory began empty or with a backup, and clients may
-  // have seen everything up to the first committed membership that binds it.
+  // Local reads are refused until this record is applied, as clients may have seen the earlier
+  // ones. Starts at the maximum: the data directory began empty or from a backup, so it has to
+  // catch up with the first committed membership that names it.
   storage::Lsn reads_from_{UINT64_MAX};
 };
 

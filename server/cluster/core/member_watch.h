@@ -1,5 +1,5 @@
-// What a leader does about its members at each tick: it reports wrong clocks, hangs up on those it
-// cannot hear, and changes the membership as MembershipKeeper says. Belongs to the loop.
+// The leader's checks of the members at each tick: logs wrong clocks, disconnects silent followers,
+// and proposes the changes that MembershipKeeper asks for. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

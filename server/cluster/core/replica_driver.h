@@ -1,6 +1,6 @@
-// Owns the Replica: gives it its inputs (time, messages, what the log reports), and does what its
-// Ready says with the log and the links. docs/internals/replication.md is the contract. Belongs to
-// the loop.
+// Drives the Raft state machine (Replica): feeds it time, messages and log events, and carries out
+// its output (Ready) on the log and the links. See docs/internals/replication.md. Belongs to the
+// loop.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,7 @@ struct ClusterStart {
   bool cut_by_damage = false;
   storage::Lsn known_membership{0};
   uint64_t log_time_ms = 0;          // time of day in the newest record
-  std::optional<peer::Birth> birth;  // for nodes that come later; none if standalone
+  std::optional<peer::Birth> birth;  // bootstrap data for later nodes; none if standalone
   // Makes a founding record durable, when a standalone node grows.
   using SaveBirth = std::function<absl::Status(const peer::Birth&)>;
   SaveBirth save_birth;
@@ -54,7 +54,7 @@ class ReplicaDriver {
     // The log has undone what was not committed, and takes no more records from this node.
     virtual void leadership_ended() = 0;
     virtual void membership_changed() = 0;
-    // Leader, term or role. A node that was elected calls begin_leading() in here.
+    // The leader, term or role has changed. A newly elected node calls begin_leading() in here.
     virtual void role_changed() = 0;
     // The commit, a durable position or the lease may have moved.
     virtual void progressed() = 0;
@@ -67,7 +67,7 @@ class ReplicaDriver {
                 LeaderWatch& leader_watch, Shipper& shipper, MessageSender& message_sender,
                 Listener& listener);
 
-  // Makes the replica, a follower.
+  // Creates the replica, as a follower.
   void start(ClusterStart start);
   // Gives the engine ClusterView::status(). It has to be called after everything that changes the
   // status; the simulator checks that.
@@ -82,11 +82,11 @@ class ReplicaDriver {
   void note_members(const Session& from, const peer::Members& members) {
     members_before_vote_[from.id] = members;
   }
-  // Another message has come on the session, or it is closed.
+  // Call it when any other message arrives on the session, or the session closes.
   void forget_members(const Session& from) { members_before_vote_.erase(from.id); }
 
   // --- REQUIRES of all that follow: start() was called.
-  // Whoever changes it calls do_ready(), or leaves that to the end of the turn.
+  // After changing the replica, call do_ready() or leave that to the end of the turn.
   replication::Replica& replica() { return *replica_; }
   // Tells the replica what time it is, which may change this node's role. Call it before a message
   // is handled, so that after a stall of the loop neither the message nor this node's leadership is
@@ -95,7 +95,7 @@ class ReplicaDriver {
   // Tells the replica of all sealed records. Always before anything that may end its leadership:
   // otherwise it would not know that they have to be cut off.
   void propose_sealed();
-  // Does what the replica wants.
+  // Carries out the replica's pending output: log changes, messages, commits and role changes.
   void do_ready();
   // Sends the followers what they may be sent now. REQUIRES: this node leads.
   void ship();
@@ -103,10 +103,10 @@ class ReplicaDriver {
   // Gives up leadership, though there is no successor. Commands that wait to be executed here are
   // refused.
   void step_down();
-  // Appends it to the log; it is in force by the end of this turn. REQUIRES: this node leads, no
-  // record is open, may_change_membership().
+  // Appends a membership record, which is in force by the end of this turn. REQUIRES: this node
+  // leads, no record is open, may_change_membership().
   storage::Position change_membership(const replication::Membership& changed);
-  // A read at this clock reading waits until reads_until_us() reaches what this returns.
+  // A read made at `read_us` may be answered once reads_until_us() reaches the returned time.
   int64_t confirm_leadership(int64_t read_us) {
     return confirming_us_ = replica_->confirm_leadership(read_us);
   }
@@ -150,10 +150,9 @@ class ReplicaDriver {
   storage::Lsn lost_membership_lsn_{0};
   replication::Membership lost_membership_;
   storage::Position proposed_;  // leading: end of the log, as the replica knows it
-  int64_t confirming_us_ = 0;   // the newest that confirm_leadership() returned; 0: it is reached
+  int64_t confirming_us_ = 0;   // last result of confirm_leadership(); 0: confirmed
   int64_t advanced_us_ = 0;     // last advance_time()
-  // Since then: when the others were last sent a sign of life, and the longest time that they had
-  // to wait for one.
+  // Since the last advance_time(): the time of the last heartbeat, and the longest gap between two.
   int64_t sign_us_ = 0, silent_us_ = 0;
   struct SyncRequest {
     storage::Lsn through{0};
@@ -161,8 +160,8 @@ class ReplicaDriver {
   };
   std::map<storage::NodeId, SyncRequest> sync_requests_;  // the newest to each follower
   std::optional<storage::Lsn> sync_to_report_;
-  std::optional<replication::Membership> in_options_;  // whose values the node's options have
-  bool doubted_ = false;  // the replica was doubtful at the start, and the log still says so
+  std::optional<replication::Membership> in_options_;  // last copied into the node's options
+  bool doubted_ = false;  // the log is still marked as possibly missing acknowledged records
   bool in_ready_ = false;
 };
 

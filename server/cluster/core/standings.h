@@ -1,5 +1,5 @@
-// What the members tell each other about who should lead, and who is not answering. It is advice:
-// no vote and no commit rests on it. Belongs to the loop.
+// Exchanges hints between members: their priorities for leadership, and which members are silent.
+// No vote or commit depends on these hints. Belongs to the loop.
 #pragma once
 
 #include <map>
@@ -23,19 +23,19 @@ class Standings {
              .announced = options.replica_announced} {}
 
   void receive(storage::NodeId from, const peer::Standing& standing);
-  // REQUIRES, for all others: the cluster has started.
+  // REQUIRES, for all methods below: the cluster has started.
   void link_ready(storage::NodeId peer) const;
   void tick();
 
   // Marks the next leader as deliberately chosen, so that replica-priority does not replace it.
   void choose_next_leader();
-  // Takes that back if this node still leads.
+  // Undoes choose_next_leader() if this node still leads.
   void hand_over_ended();
-  // True if this term's leader was so marked, and no priority has changed since.
+  // True if choose_next_leader() marked this term's leader, and no priority has changed since.
   bool leader_was_chosen() const { return chosen_term_ == cluster_.term(); }
-  // The leader has not heard from it for an election timeout.
+  // True if the leader has not heard from the member for an election timeout.
   bool is_silent(storage::NodeId member) const;
-  // Its replica-announced, as last heard.
+  // The last known value of the member's option replica-announced.
   bool is_announced(storage::NodeId member) const;
 
  private:

@@ -31,7 +31,7 @@ class Succession {
         clock_(clock),
         log_(log) {}
 
-  // One attempt. `to` 0: see Replica::successor. False: there is no such node.
+  // Tries once to transfer leadership. `to` 0: see Replica::successor. False: no such node.
   bool transfer(storage::NodeId to);
   // FAILOVER: see HandOver. REQUIRES: this node leads, !handing_over().
   [[nodiscard]] absl::Status hand_over(const HandOver::Request& request);
@@ -40,15 +40,15 @@ class Succession {
   void abort();
   std::string_view state() const;  // as INFO shows it
 
-  // Goes on with a hand-over.
+  // Advances a hand-over that is in progress.
   void tick();
   // Hands leadership over if this disk is full, as the leader can execute no writes then, or slow,
   // as records that wait for it take memory. Another node's disk may be fine. REQUIRES: this node
   // leads.
   void hand_over_if_disk_is_bad();
-  // Hands leadership over if this log begins after that record: other regions could not catch up.
-  // Nothing tells whether another voter has it, so each is tried in turn, at growing intervals.
-  // REQUIRES: this node leads.
+  // Hands leadership over if this log begins after `backlog_from`, so that other regions could not
+  // catch up. It is unknown which voter has that record, so each is tried in turn, at growing
+  // intervals. REQUIRES: this node leads.
   void hand_over_if_log_lacks(storage::Lsn backlog_from);
   // Hands leadership to a voter with a better replica-priority that has kept up for a while.
   // REQUIRES: this node leads.
@@ -68,8 +68,8 @@ class Succession {
   int64_t next_try_for_backlog_us_ = 0;  // monotonic
   struct Preferred {
     storage::Term term{0};
-    storage::NodeId node{0};  // at the last look
-    storage::Lsn commit{0};   // then
+    storage::NodeId node{0};  // the preferred voter at the last check
+    storage::Lsn commit{0};   // the commit index at the last check
     int64_t next_look_us = 0;
     int tries = 0;
   } preferred_;

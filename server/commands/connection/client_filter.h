@@ -12,19 +12,19 @@
 
 namespace kvorum::server {
 
-// Lives no longer than the command: it points into the arguments.
+// Points into the command's arguments, so it must not outlive the command.
 struct ClientFilter {
   enum class Use : uint8_t { kList, kKill };
   using Condition = std::function<bool(const Session&)>;
 
   // Reads the arguments after the subcommand. False if it has replied with an error.
   [[nodiscard]] bool read(CommandContext& context, Use use);
-  // With ID, they come in the order of the ids.
+  // With the ID filter, the sessions are returned in the order of the ids.
   [[nodiscard]] std::vector<Session*> matching(const CommandContext& context) const;
 
   std::optional<std::vector<uint64_t>> ids;
   std::vector<uint64_t> excluded_ids;
-  // By the filter's name in lower case: of several with one name, the last counts.
+  // Keyed by the filter's name in lower case. If a filter is repeated, the last one counts.
   std::map<std::string, Condition, std::less<>> conditions;
   bool skip_me = false;
 };

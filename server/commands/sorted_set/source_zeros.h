@@ -1,6 +1,6 @@
-// Redis adds the members of one command one by one, and those that come while the sorted set still
-// has its small encoding lose the sign of -0. This does the same to a source's command. Belongs to
-// the loop.
+// Redis adds a command's members one by one, and turns a score of -0 into 0 while the sorted set
+// has its small encoding. This class does likewise for commands replayed from a source (the Redis
+// that REPLICAOF names). Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class SourceZeros {
                 replays_source_before(context.node, 70'200))),
         size_(small_ ? elements_of(context, entry, kType).size() : 0) {}
 
-  // The score that the member gets. `added`: it is a new one.
+  // Returns the score to store. `added`: the member is new.
   [[nodiscard]] double stored(std::string_view name, double score, bool added) {
     if (small_ && added) {
       limits_.add({.name = name}, kType);

@@ -1,5 +1,4 @@
-// The times of a consumer: when it last asked for entries, and when it last got one. Belongs to the
-// loop.
+// Records when a stream consumer last asked for entries and last got one. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +11,10 @@ namespace kvorum::server {
 enum class ConsumerVisit : uint8_t {
   kFoundNothing,  // noted only now and then, so that idle workers who poll make few records
   kSeen,
-  kActive,  // an entry has become pending for it
+  kActive,  // the consumer has got a new pending entry
 };
 
-// Puts the consumer into the edit, if that is due. Returns the event: that it is new, or none.
+// Adds the consumer to `edit` if its times need updating. Returns an event only for a new consumer.
 storage::CollectionEvent note_consumer(CommandContext& context, const Stream& stream,
                                        std::string_view group, std::string_view name,
                                        ConsumerVisit visit, StreamEdit& edit);

@@ -1,6 +1,5 @@
-// How a stream recognises an XADD that a producer sends again: by a token (Redis's "idempotent ID")
-// that it keeps for a time. A token whose time is over counts as absent; later XADDs take it.
-// Belongs to the loop.
+// Detects a repeated XADD by its token (Redis's "idempotent ID"), which the stream keeps for a
+// time. An expired token counts as absent, and later XADDs remove it. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,7 @@ class StreamTokens {
   // `stream` may be null, and must not change while this is used.
   StreamTokens(const CommandContext& context, const Stream* stream);
 
-  // The stream's own, or else what the options say.
+  // The stream's settings and counters, or the defaults from the options if it has none.
   [[nodiscard]] const storage::StreamIdempotence& state() const { return state_; }
   [[nodiscard]] uint64_t count() const;
   [[nodiscard]] uint64_t count_producers() const;
@@ -24,9 +23,9 @@ class StreamTokens {
   [[nodiscard]] std::optional<StreamId> find(std::string_view producer,
                                              std::string_view token) const;
 
-  // Takes a few of the tokens whose time is over. Call it before add().
+  // Removes a few expired tokens. Call it before add().
   void take_some_expired(StreamEdit& edit) const;
-  // Also takes the producer's oldest one if it has too many.
+  // Also removes the producer's oldest token if the producer is at its limit.
   void add(const storage::StreamToken& token, StreamEdit& edit) const;
   void count_duplicate(StreamEdit& edit) const;
 

@@ -1,5 +1,4 @@
-// What the commands share that remove entries from the middle of a stream, and may look at the
-// groups first. Belongs to the loop.
+// Helpers for commands that remove entries from the middle of a stream. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -14,20 +13,20 @@ namespace kvorum::server {
 
 // What becomes of an entry that groups still refer to.
 enum class References : uint8_t {
-  kKeep,     // KEEPREF: it goes, and stays pending
-  kDelete,   // DELREF: it goes, and is no longer pending
-  kRespect,  // ACKED: it stays
+  kKeep,     // KEEPREF: the entry is removed, but stays pending
+  kDelete,   // DELREF: the entry is removed, also from the pending lists
+  kRespect,  // ACKED: the entry is kept
 };
 [[nodiscard]] std::optional<References> parse_references(std::string_view word);
 
-// Up to here every group has been given the entries; kMaxStreamId if there is no group.
+// The ID up to which entries were delivered to every group; kMaxStreamId if there is no group.
 [[nodiscard]] StreamId delivered_to_all(const Stream& stream);
-// In any group, with an ID from `first` to `last`.
+// Visits the pending entries of all groups with an ID from `first` to `last`.
 void visit_pending(const Stream& stream, StreamId first, StreamId last,
                    absl::FunctionRef<void(const StreamPending&)> visit);
 
-// Takes the nodes that lose their last entry, and puts `head`, with another open node if that is
-// one of them. `ids`: of the entries that go, sorted.
+// Removes the stream nodes that lose their last entry, and stores `head`. If the open (newest) node
+// is removed, the last remaining one is reopened. `ids`: the removed entries, sorted.
 void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
                         storage::StreamHead head, StreamEdit& edit);
 

@@ -1,4 +1,4 @@
-// What the commands that count share. Belongs to the loop.
+// Helpers for INCR and related commands. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -9,11 +9,11 @@
 
 namespace kvorum::server {
 
-// Stores the text at the command's key, where `entry` (null: nothing) was, and reports it. The
-// expiry stays.
+// Stores `text` at the command's key, keeps the expiry, and sends the keyspace event. `entry`: the
+// key's old entry, or null.
 void store_number(CommandContext& context, const storage::Entry* entry, std::string_view text,
                   storage::CollectionEvent event);
-// The same for an integer in a shared database, where the amount is logged and not the sum.
+// Increments an integer in a database that several regions write: logs the amount, not the sum.
 void add_to_shared_number(CommandContext& context, const storage::Entry* entry, int64_t amount);
 
 }  // namespace kvorum::server
