@@ -8,10 +8,10 @@
 
 namespace kvorum::server {
 
-// Like Dispatch::execute(), but most commands get -BUSY. kComeAgain: it has to wait for the end of
-// the script; the session stays open.
+// Like Dispatch::execute(), but most commands get -BUSY. kComeAgain: the command has to wait for
+// the end of the script; the session stays open.
 Execution execute_while_busy(Node& node, Session& session, resp::Arguments arguments);
-// Answers -BUSY to a command that got kComeAgain there, and will not come again.
+// Answers -BUSY to a command that execute_while_busy() has postponed and that will not be retried.
 void refuse_while_busy(Node& node, Session& session);
 
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
-// Enters commands into the statistics, the slow log and the latency monitor. Those of another
-// node's client go into its CallReport, as that node counts them. Belongs to the loop.
+// Records commands in the statistics, the slow log and the latency monitor. A forwarded command
+// goes into a CallReport, so that the client's own node counts it. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// The other end of a CallReport: at the client's node it becomes statistics, slow commands and
-// MONITOR lines. Belongs to the loop.
+// Applies a CallReport from the leader at the client's own node: updates the statistics and the
+// slow log, and sends MONITOR lines. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -18,13 +18,12 @@ class Node;
 class Session;
 struct Options;
 
-// What this node wants to be told of its clients' commands.
+// What the leader should report about the commands that this node forwards.
 CallReport::Wanted calls_wanted(const Options& options, const Monitors& monitors);
 
-// Enters the whole entries at the front of `bytes` as the session's, and returns how many bytes
-// they have. Entries that it cannot read are passed over. `before_line` is called with the sequence
-// and the quoted words of each command that MONITOR is about to show, `have_read` with the
-// keys that a command's scripts have read.
+// Applies the complete entries at the front of `bytes` for the session, skips unreadable ones, and
+// returns the bytes consumed. `before_line` gets the sequence number and quoted arguments of each
+// command that MONITOR is about to show. `have_read` gets the keys that a command's scripts read.
 using BeforeMonitorLine = absl::FunctionRef<void(uint64_t sequence, std::string& words)>;
 using ScriptsHaveRead = absl::FunctionRef<void(uint64_t sequence, std::vector<std::string> keys)>;
 size_t replay_call_report(Node& node, Session& session, std::string_view bytes,

@@ -1,4 +1,4 @@
-// The time that the expiry of SET, GETEX and the like stands for. Pure.
+// Converts the expiry argument of SET, GETEX and the like to Unix milliseconds. Pure.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace kvorum::server {
 
-// nullopt: it is not positive, or not below 2^63 ms. REQUIRES: form != kNone.
+// nullopt: `value` is not positive, or the result overflows. REQUIRES: form != kNone.
 [[nodiscard]] inline std::optional<int64_t> expiry_time(int64_t value, ExpiryForm form,
                                                         int64_t now_ms) {
   const bool seconds = form == ExpiryForm::kSeconds || form == ExpiryForm::kUnixSeconds;

@@ -1,5 +1,5 @@
-// What the reply of the command that has just run has to wait for (reply_gates.h). nullopt: for
-// nothing. Belongs to the loop.
+// Chooses the gate of a reply: the condition, such as a commit, that must hold before the reply is
+// sent (reply_gates.h). nullopt: the reply need not wait. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -17,22 +17,22 @@ class Session;
 struct ClusterStatus;
 struct Command;
 
-// The session's own, or the cluster's.
+// The quorum set with CLIENT QUORUM, or else the cluster's default.
 replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Session& session);
 
-// Also notes what the session has seen. `written`: the record that the command answers for, if any.
-// `recorded`: it has just sealed a record of effects.
+// Also updates what the session has seen. `written`: the record that the reply acknowledges, if
+// any. `recorded`: the command has just sealed a record of effects.
 std::optional<Gate> choose_gate(Node& node, Session& session, const Command& command,
                                 storage::Position written, bool recorded, int64_t begin_us);
 
-// -NOPERM, -OOM and others may come from a right, a limit or keys that are not committed. A refusal
-// that only says to ask again shows none of them. `command` is null if there is no such command.
+// The gate of an error reply: -NOPERM, -OOM and others may reveal uncommitted rights, limits or
+// keys. -TRYAGAIN and -BUSY never wait. `command` is null for an unknown command.
 std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error);
 
 // Opens when all that the log has now is committed.
 Gate last_record_gate(Node& node);
 
-// The earliest position that has everything that the last command has shown.
+// The earliest log position that includes all data in the last command's reply.
 storage::Position position_shown(Node& node);
 
 }  // namespace kvorum::server

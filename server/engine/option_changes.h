@@ -21,25 +21,25 @@ class Host;
 
 using OptionValues = SettingValues;  // as text, by name
 
-// Redis has it for its own tests, and no pattern matches it.
+// An option for Redis's own tests. No pattern of CONFIG GET matches it.
 inline constexpr std::string_view kUnlistedOption = "key-load-delay";
-// In place of a value of a shared option: each node goes back to its own.
+// Setting a shared option to this value makes each node return to its own configured value.
 inline constexpr std::string_view kOwnValue = "own";
 
 // Redis' options that are not in the option table.
 [[nodiscard]] OptionValues fixed_values(const Options& options);
 
-// Redis's `save`, "900 1 300 10", as values of the options of [snapshot].
+// Converts Redis's `save`, such as "900 1 300 10", to values of the [snapshot] options.
 [[nodiscard]] absl::Status add_save_rules(std::string_view rules, OptionValues& values);
 
-// The same for `client-output-buffer-limit`: class, hard limit, soft limit and seconds, for one
-// class or more. Adds to `ignored` what of it has no meaning here.
+// Converts `client-output-buffer-limit` (class, hard limit, soft limit and seconds, for one or more
+// classes) to option values. Adds the parts that have no effect here to `ignored`.
 [[nodiscard]] absl::Status add_output_limits(std::span<const std::string_view> words,
                                              OptionValues& values,
                                              std::vector<std::string_view>& ignored);
 
-// True if CONFIG SET changes it for the whole cluster: it decides what a write or a script does at
-// the leader.
+// True if CONFIG SET changes the option for the whole cluster, because it affects what a write or a
+// script does at the leader.
 [[nodiscard]] bool is_shared(const Option& option);
 // True if a change needs Host::change_sockets().
 [[nodiscard]] bool concerns_sockets(const Option& option);
@@ -54,7 +54,7 @@ enum class OptionScope : uint8_t {
 struct OptionChanges {
   OptionValues own = {};
   OptionValues shared = {};                            // a value may be kOwnValue
-  std::vector<std::string_view> without_meaning = {};  // they are taken, as in a redis.conf
+  std::vector<std::string_view> without_meaning = {};  // accepted and ignored, as in a redis.conf
   std::string error = {};                              // the reply; then there are no changes
 };
 

@@ -27,7 +27,7 @@ std::string_view write_refusal(Node& node, const Session& session);
 inline constexpr std::string_view kLoadsSource =
     "LOADING The copy of the source is being loaded: see INFO replication";
 
-// `what`, then that it needs this version, and how the cluster gets it.
+// An error text: `what` needs this format version, and how to upgrade the cluster to it.
 [[nodiscard]] std::string needs_version(Node& node, std::string_view what, uint32_t version);
 
 }  // namespace kvorum::server

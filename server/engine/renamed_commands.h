@@ -19,11 +19,11 @@ struct Options;
 // The names by which the session's client knows the commands.
 [[nodiscard]] const CommandNames& command_names_of(const Options& options, const Session& session);
 
-// Gives the command, and one behind ONCE, their names in the table. `arguments` may then point into
-// `copy`. Returns the error if a name has been taken away, else nothing.
+// Replaces the name of the command, and of one wrapped in ONCE, by its name in the table.
+// `arguments` may then point into `copy`. Returns an error if the name is disabled, else empty.
 [[nodiscard]] std::string use_table_names(const CommandNames& names, resp::Arguments& arguments,
                                           std::vector<std::string_view>& copy);
-// The same for what arrives on a connection: what other nodes send has these names already.
+// The overload for a connection's input. Skips commands of other nodes, which use table names.
 [[nodiscard]] std::string use_table_names(const CommandLookup& commands, const Options& options,
                                           const Session& session, resp::Arguments& arguments,
                                           std::vector<std::string_view>& copy);

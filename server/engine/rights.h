@@ -22,7 +22,7 @@ inline bool is_peer_hello(const Command& command, resp::Arguments arguments) {
          base::equal_ignoring_case(arguments[1], "hello");
 }
 
-// Another region's leader proves region-secret instead.
+// Another region's leader authenticates with region-secret.
 inline bool is_from_region(const Command& command, resp::Arguments arguments) {
   return (command.flags & command_flag::kFromPeers) && arguments.size() >= 2 &&
          base::equal_ignoring_case(arguments[1], "region");
@@ -38,13 +38,13 @@ inline bool is_from_region(const Command& command, resp::Arguments arguments) {
 // Changes nothing. REQUIRES: the arguments fit the command's arity.
 [[nodiscard]] Denial find_denial(Node& node, const Session& session, const Command& command,
                                  resp::Arguments arguments);
-// The same for any user: ACL DRYRUN.
+// Checks the rights of `account` instead of the session's user, as for ACL DRYRUN.
 [[nodiscard]] Denial find_denial(Node& node, Account& account, const Session& session,
                                  const Command& command, resp::Arguments arguments);
-// Counts it, adds it to ACL LOG, and returns the error.
+// Counts the denial, adds it to ACL LOG, and returns the error.
 [[nodiscard]] std::string deny(Node& node, Session& session, const Command& command,
                                const Denial& denial);
-// Both. Empty: it may run.
+// Calls find_denial() and, if needed, deny(). Empty: the command may run.
 [[nodiscard]] inline std::string check_rights(Node& node, Session& session, const Command& command,
                                               resp::Arguments arguments) {
   if (plainly_allowed(session, command, arguments)) return {};
@@ -52,13 +52,13 @@ inline bool is_from_region(const Command& command, resp::Arguments arguments) {
   return denial ? deny(node, session, command, denial) : std::string();
 }
 
-// What an administrator needs in an outage. It goes by the last known users once the node has found
-// that it cannot learn newer ones.
+// True for commands that an administrator needs in an outage. They are checked against the last
+// known users once the node has found that it cannot get newer ones.
 [[nodiscard]] bool serves_in_outage(const Command& command);
 // The error for every command while Users::known() is false.
 [[nodiscard]] std::string why_users_unknown(Node& node);
 
-// For the statistics and ACL LOG of this node, or of the client's own.
+// Records the attempt in the statistics and ACL LOG of the node that the client is connected to.
 void note_denied_attempt(Node& node, const Session& session, DeniedAttempt attempt);
 // "User bob has no permissions to run the 'get' command". `names_object`: the key or channel too.
 [[nodiscard]] std::string denial_text(std::string_view user, const Denial& denial,
@@ -71,8 +71,8 @@ struct GivenPassword {
 [[nodiscard]] std::optional<GivenPassword> password_in(const Command& command,
                                                        resp::Arguments arguments);
 
-// True if a node may run the command though its users may be out of date: it is about the
-// connection, or tells how the node is.
+// True if the command may run while this node's users may be out of date, for example because it
+// only concerns the connection or reports the node's status.
 [[nodiscard]] bool runs_with_stale_users(const Session& session, const Command& command);
 
 }  // namespace kvorum::server

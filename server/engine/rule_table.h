@@ -14,7 +14,7 @@ namespace kvorum::server {
 // A command that is about to run.
 struct Attempt {
   [[nodiscard]] bool is(uint64_t flags) const { return (command.flags & flags) != 0; }
-  // The same, but EXEC has the flags of the commands that it runs, too.
+  // Like is(), but EXEC also has the flags of its queued commands.
   [[nodiscard]] bool does(uint64_t flags) const { return has_flag(session, command, flags); }
   [[nodiscard]] bool leads() const { return node.log().leading(); }
   [[nodiscard]] const ClusterStatus& cluster() const { return node.cluster_status(); }

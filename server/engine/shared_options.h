@@ -35,7 +35,7 @@ class SharedOptions {
   // The new requirepass of this CONFIG SET, if the default user has passwords of its own in the
   // log: as in Redis, it replaces them.
   [[nodiscard]] std::optional<std::string_view> logged_password(resp::Arguments arguments) const;
-  // For the handler. REQUIRES: it runs with the row that writes.
+  // For the handler of CONFIG SET. REQUIRES: the command runs as a write (see row_for()).
   void change(const OptionValues& changes);
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
   // cannot be used; then nothing has changed.
@@ -49,7 +49,7 @@ class SharedOptions {
   // write-timeout-ms. Commands that show options wait meanwhile.
   [[nodiscard]] bool behind() const;
 
-  // Puts in force what the keyspace has. Call it whenever that may have changed.
+  // Applies the options stored in the keyspace. Call it whenever they may have changed.
   void refresh();
   [[nodiscard]] bool has_clusters_value(std::string_view name) const;
   // The options that have the cluster's value, separated by commas.

@@ -1,4 +1,4 @@
-// Bytes of a file or of another server, for a report or an error. Pure.
+// Makes bytes from a file or another server printable in a report or an error. Pure.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace kvorum::server {
 
-// Cut if they are many, and with control bytes escaped.
+// Truncates long input and escapes control bytes.
 [[nodiscard]] std::string shown_text(std::string_view bytes);
 
 }  // namespace kvorum::server

@@ -1,6 +1,6 @@
-// A transaction may change its connection, as with SELECT, or options of its node, and be answered
-// with an error much later, when its record is lost. So may a CONFIG SET that names options of both
-// the node and the cluster. "Not executed" must leave no trace. Belongs to the loop.
+// Restores the connection's state (such as SELECT) and the node's options if a transaction fails
+// after it has run, because its record is lost. Also covers a CONFIG SET that names options of both
+// the node and the cluster. Belongs to the loop.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace kvorum::server {
 
-// A login, a subscription or the like. If its transaction fails, the connection is closed.
+// True for a login, a subscription and the like. If the transaction fails, the connection closes.
 [[nodiscard]] bool cannot_be_undone(const QueuedCommand& queued);
 
 class TransactionUndo {
@@ -22,8 +22,8 @@ class TransactionUndo {
                                                                 const Command& command);
   TransactionUndo(const Session& session, OptionValues options);
 
-  // Call it just after the reply was sealed. `failed`: that is an error already. If it may still
-  // become one and there is something to undo, later commands wait until that is known.
+  // Call it just after the reply was sealed. `failed`: the reply is already an error. If it may
+  // still become one and there is something to undo, later commands wait until that is known.
   void follow_reply(Node& node, Session& session, bool failed);
 
  private:

@@ -15,8 +15,8 @@ namespace kvorum::server {
 [[nodiscard]] bool shows_uncommitted_settings(Node& node, const Session& session,
                                               const Command& command);
 
-// While a script is busy, nothing can wait for a commit. False: uncommitted users would decide a
-// login, or have decided that of the session.
+// Whether the command may run during a busy script, when nothing can wait for a commit. False if a
+// new login, or the session's own, would depend on uncommitted users.
 [[nodiscard]] bool admit_while_busy(Node& node, Session& session, const Command& command);
 
 // Whether the command may run now. It is refused when it has waited for write-timeout-ms.

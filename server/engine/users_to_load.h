@@ -15,9 +15,8 @@ inline constexpr std::string_view kNoUserFile =
     "This Redis instance is not configured to use an ACL file. Users are kept in the log; ACL LOAD "
     "and ACL SAVE need the option aclfile.";
 
-// For the handler.
 [[nodiscard]] absl::StatusOr<UserRules> users_to_load(Node& node, const Session& session);
-// What a follower sends along (ProxyState::attachment): its users, or why it has none.
+// What a follower forwards with ACL LOAD (ProxyState::attachment): its file's users, or the error.
 [[nodiscard]] std::string attachment_of_load(Node& node, const Session& session);
 
 }  // namespace kvorum::server

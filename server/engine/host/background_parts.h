@@ -14,7 +14,7 @@
 
 namespace kvorum::server {
 
-// Is made, used and destroyed on the background thread.
+// Created, used and destroyed on the background thread.
 class PartMaker {
  public:
   virtual ~PartMaker() = default;
@@ -27,7 +27,7 @@ class BackgroundParts {
  public:
   using Open = std::function<absl::StatusOr<std::unique_ptr<PartMaker>>()>;
 
-  // Queues the call of `open` at once. It may be destroyed at any time.
+  // Queues the call of `open` at once. This object may be destroyed at any time.
   BackgroundParts(Host& host, Open open);
   BackgroundParts(const BackgroundParts&) = delete;
   BackgroundParts& operator=(const BackgroundParts&) = delete;
@@ -35,7 +35,7 @@ class BackgroundParts {
 
   // nullopt: none is ready now.
   std::optional<std::string> next();
-  // The maker has ended, well or not. What it has left elsewhere may be looked at.
+  // True once the PartMaker has finished or failed. The loop may then read data shared with it.
   [[nodiscard]] bool made() const { return work_ == nullptr; }
   // next() has given out everything.
   [[nodiscard]] bool finished() const { return made() && parts_.empty() && status_.ok(); }
@@ -50,7 +50,7 @@ class BackgroundParts {
 
   Host& host_;
   std::shared_ptr<Work> work_;
-  bool busy_ = false;  // a job is out
+  bool busy_ = false;  // a background job is in progress
   std::deque<std::string> parts_;
   absl::Status status_;
 };

@@ -50,7 +50,7 @@ class Dialler {
   virtual size_t unsent_bytes(Slot /*slot*/) { return 0; }
   // Writes to the sockets now, as the turn may take long. Errors are reported at its end.
   virtual void flush_now() {}
-  // Leaves what arrives in the socket, or reads again. REQUIRES: it is connected.
+  // Stops or resumes reading from the socket. REQUIRES: the slot is connected.
   virtual void pause_input(Slot /*slot*/, bool /*pause*/) {}
   // Frees the slot. No event of its connection follows.
   virtual void hang_up(Slot /*slot*/) {}

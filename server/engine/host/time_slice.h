@@ -1,4 +1,4 @@
-// How long the loop may do work of its own before it looks at its clients again.
+// A time budget for background work on the loop, after which clients are served again.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// Removes keys and hash fields when they are due, or hides them where no record can be made, and
-// in databases that other regions write. A few fields are removed by any look-up of the key. Of a
-// pile, a command removes those that it names, and the rest is left to slices. Belongs to the loop.
+// Removes due (expired) keys and hash fields. Only hides them if no record can be made, or if
+// another region or a source writes the database. A "pile" is more due fields than one look-up
+// removes: commands remove those they name, and the rest go in slices. Belongs to the loop.
 #pragma once
 
 #include <functional>
@@ -24,7 +24,7 @@ namespace kvorum::server {
 class HiddenFields;
 class ToldExpired;
 
-// True if some fields of the hash last, and more are due than a look-up removes.
+// True if more fields are due than one look-up removes, but not all fields of the hash.
 [[nodiscard]] bool is_pile(const storage::Entry& hash, storage::DueFields due);
 
 // True if this node may now make records that no command has asked for: expiry and eviction.
@@ -46,7 +46,7 @@ class Expiry {
   ~Expiry();
 
   // --- What is due.
-  // More of its fields are due than one slice removes, and others are not.
+  // True if more of the entry's fields are due than one slice removes, but not all of them.
   bool has_pile(const storage::Entry& entry) const;
   bool expired(const storage::Entry& entry) const {
     return entry.expiry_ms() != 0 && (entry.expiry_ms() <= clock_.due_ms() || entry.told_expired());
@@ -66,7 +66,7 @@ class Expiry {
   // The key or a field is due only by a clock that may be wrong (ClockDoubt). The leader leaves
   // such a key as it is.
   bool doubted(const storage::Entry& entry) const;
-  // The same for any unconfirmed clock. After a short stop such a key is only hidden from reads.
+  // Like doubted(), but also after a short downtime, when such a key is only hidden from reads.
   bool may_still_live(const storage::Entry& entry) const;
 
   // --- For look-ups. Each returns what commands see of the entry afterwards; null: nothing.
@@ -77,7 +77,7 @@ class Expiry {
   const storage::Entry* without_named_fields(int database, const storage::Entry& hash,
                                              std::span<const std::string_view> names);
 
-  // --- For a command that may be rolled back: what it has removed has to be removed again.
+  // --- Tracks what expires during a command, so that it can be removed again after a rollback.
   void begin_noting() { noted_.emplace(); }
   std::vector<Removed> end_noting() {
     return std::exchange(noted_, std::nullopt).value_or(std::vector<Removed>());
@@ -99,15 +99,15 @@ class Expiry {
   void expire(int database, const storage::Entry& entry);
   bool hides_due(int database) const { return changes_.hides_due(database); }
   bool due_only_by_clock(const storage::Entry& entry) const;
-  // What is due of it is not removed now.
+  // True if the due key or its due fields must be hidden instead of removed.
   bool only_hides(int database, const storage::Entry& entry) const;
-  // The reply shows something as expired that stays in the keyspace.
+  // Makes the reply wait for the commit of the record that set the hidden entry's expiry.
   void depend_on_expiry_of(const storage::Entry& entry);
   bool may_delete_expired() const;
   const storage::Entry* without_due_fields(int database, const storage::Entry& hash);
   const storage::Entry* expire_fields(int database, const storage::Entry& hash,
                                       storage::DueFields due);
-  // Now, unless clients were told of a later time.
+  // The current time, or a later one up to which clients have already seen fields as expired.
   storage::ExpiryMs fields_due_until(const storage::Entry& hash) const;
   bool expire_some_fields();
   const storage::Entry* remove_as_expired(int database, std::string_view key,

@@ -1,6 +1,6 @@
-// Holds back a command that would have to remove a pile of expired things before it can answer:
-// HLEN of a hash with a million due fields, RANDOMKEY where nearly all keys have expired. The pile
-// goes in slices meanwhile, and other clients are served. Belongs to the loop.
+// Postpones a command that would first have to remove a "pile", a large number of expired items:
+// HLEN of a hash with a million expired fields, RANDOMKEY when nearly all keys have expired. The
+// pile is removed in slices while other clients are served. Belongs to the loop.
 #pragma once
 
 #include <utility>
@@ -30,7 +30,7 @@ class ExpiryPiles {
                                            command_flag::kGivesRequestId;
 
   // True: the command has to be tried again later. May make a record that removes a slice.
-  // REQUIRES: no command runs; of a ONCE, this is the command in it.
+  // REQUIRES: no command is running. For ONCE, pass the command that it wraps.
   [[nodiscard]] bool delay(const Session& session, const Command& command,
                            resp::Arguments arguments);
   void tick() { slices_left_ = kSlicesPerTick; }

@@ -24,7 +24,7 @@ class KeyWaiters;
 class Tracking;
 class Transactions;
 
-// Who has to hear of each change.
+// The components that are notified of each change.
 struct ChangeListeners {
   Transactions& transactions;
   KeyWaiters& waiters;
@@ -53,8 +53,8 @@ class KeyChanges {
                                        : regions_.status.foreign;
   }
   bool is_foreign(int database) const { return (foreign_databases() >> database & 1) != 0; }
-  // Due keys and fields of this database are hidden, and no look-up removes them: a renewal may be
-  // on its way from whoever else writes it.
+  // True if expired keys and fields of this database are hidden instead of removed: another region
+  // or the source may have extended the expiry.
   bool hides_due(int database) const {
     return regions_.status.is_shared(database) || is_foreign(database);
   }
@@ -66,21 +66,20 @@ class KeyChanges {
       return regions_->change(effect);
     return apply_here(effect);
   }
-  // The same, but other regions are not told.
+  // Like apply(), but the effect is not sent to other regions.
   bool apply_here(const storage::Effect& effect);
-  // The same for a change of a collection (EffectKind::kChange), with all its events: the key may
-  // appear, and goes with the last element.
+  // Like apply(), for a change of a collection (EffectKind::kChange). Also sends its keyspace
+  // events, including those for creating the key and for deleting it with its last element.
   void apply_to_collection(const storage::Effect& effect);
   [[nodiscard]] uint64_t room_in_record() const {
     return max_record_bytes_ - std::min(max_record_bytes_, log_.open_bytes());
   }
   [[nodiscard]] bool record_too_long() const { return log_.open_bytes() > max_record_bytes_; }
 
-  // --- Records of their own. REQUIRES: this node leads, no record is open.
+  // --- Each of these makes a whole record. REQUIRES: this node leads, no record is open.
   // Applies effects that a deposed leader had given this stamp, and that are newer than what is
   // there (orphan_merge.h).
   void merge(storage::Stamp stamp, std::string_view effects);
-  // Forgets tombstones up to `horizon`.
   void forget_tombstones(storage::Hlc horizon);
 
  private:

@@ -17,7 +17,7 @@ struct Options;
 // 2^53, up to which JavaScript's numbers are exact.
 [[nodiscard]] uint64_t first_client_id(const Options& options, std::string_view run_id);
 [[nodiscard]] uint64_t next_client_id(const Options& options, uint64_t id);
-// The node that has given the id, if it is another one than this; else 0.
+// The node that has assigned the client id; 0 unless that is another node.
 [[nodiscard]] storage::NodeId other_node_of_client(const Options& options, uint64_t id);
 
 }  // namespace kvorum::server

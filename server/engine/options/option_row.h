@@ -27,15 +27,15 @@ struct OptionRow {
 
 std::vector<OptionRow> tls_rows();
 std::vector<OptionRow> region_rows();
-// What the names, addresses and secret of [region] have to be. OK for any other option.
+// Validates the names, addresses and secret of [region]. OK for any other option.
 [[nodiscard]] absl::Status check_region_value(const Option& option, std::string_view text);
 std::vector<OptionRow> migration_rows();
-// The same for replicaof.
+// Validates replicaof.
 [[nodiscard]] absl::Status check_migration_value(const Option& option, std::string_view text);
 std::vector<OptionRow> process_rows();
-// The same for the options of [process] that take several words.
+// Validates the options of [process] that take several words.
 [[nodiscard]] absl::Status check_process_value(const Option& option, std::string_view text);
-// All of them, in the order of the manual.
+// The rows of all options, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 
 }  // namespace kvorum::server

@@ -1,4 +1,4 @@
-// Users' rules or options' values by name, and their bytes between nodes and on disk. Pure.
+// A map of ACL rules or option values by name, and its encoding for peers and the disk. Pure.
 #pragma once
 
 #include <functional>

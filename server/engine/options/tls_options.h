@@ -12,12 +12,12 @@ inline bool dials_with_tls(const Options& options) {
   return options.tls_replication || options.tls_cluster;
 }
 
-// The same for a source, and for the target of MIGRATE.
+// This node connects with TLS to a source (REPLICAOF) and to the target of MIGRATE.
 inline bool dials_source_with_tls(const Options& options) {
   return options.source_tls == "auto" ? dials_with_tls(options) : options.source_tls == "yes";
 }
 
-// It opens TLS connections, to nodes, regions or a source, so it needs a certificate for that.
+// This node opens TLS connections to nodes, regions or a source, so it needs a certificate.
 inline bool opens_tls_connections(const Options& options) {
   return dials_with_tls(options) || options.region_tls || dials_source_with_tls(options);
 }

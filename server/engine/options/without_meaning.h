@@ -6,7 +6,7 @@
 
 namespace kvorum::server {
 
-// They tune what kvorum does not have, or choose where kvorum has one way, and that a safe one.
+// These directives tune features that kvorum lacks, or behaviour that is fixed at a safe choice.
 [[nodiscard]] std::span<const std::string_view> directives_without_meaning();
 
 }  // namespace kvorum::server

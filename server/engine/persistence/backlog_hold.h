@@ -1,4 +1,4 @@
-// Says which files a region's backlog keeps on the disk (docs/internals/region-protocol.md). Pure.
+// Decides which files to keep for the backlog: the records that other regions may still need. Pure.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ namespace kvorum::server {
 // A finished snapshot.
 struct PublishedSnapshot {
   std::string path;
-  storage::Lsn lsn{0};  // of its cut
+  storage::Lsn lsn{0};  // the last record that the snapshot includes
   uint64_t wall_ms = 0;
   uint64_t bytes = 0;
   bool names_members = true;  // a restored directory's may have no members
@@ -22,7 +22,6 @@ struct PublishedSnapshot {
 
 class BacklogHold {
  public:
-  // How far the log is.
   struct Log {
     storage::Lsn applied{0};  // RegionStatus shows the state after this record
     storage::Lsn safe{0};     // committed, and synced here
@@ -37,12 +36,12 @@ class BacklogHold {
     [[nodiscard]] bool keeps(size_t snapshot) const { return snapshot == base || snapshot == next; }
   };
 
-  // Call it often, with RegionStatus::backlog_from. A higher value counts only when the record that
-  // has brought it is safe: that may be undone, or lost in a power cut.
+  // Call it often, with RegionStatus::backlog_from. A higher value takes effect only once the
+  // record that raised it is committed and synced, as it could be undone or lost until then.
   void note(storage::Lsn backlog_from, const Log& log);
   // The first record of the backlog; Lsn::max(): there is none.
   [[nodiscard]] storage::Lsn from() const { return from_; }
-  // `snapshots`: oldest first. `oldest_lsn`: of the log.
+  // `snapshots`: oldest first. `oldest_lsn`: the first record that is still in the log.
   [[nodiscard]] Files files(std::span<const PublishedSnapshot> snapshots,
                             storage::Lsn oldest_lsn) const;
 

@@ -25,12 +25,12 @@ class Dump {
   void begin();
   // Once per tick.
   void step();
-  // False: none is in progress.
+  // False: no dump is in progress.
   bool cancel();
   bool in_progress() const { return stage_ != Stage::kIdle; }
-  // How the last one ended.
+  // The result of the last dump.
   const absl::Status& outcome() const { return outcome_; }
-  // True if a rule of `save` asks for a new one.
+  // True if a rule of `save` asks for a new dump.
   bool due() const;
   // Scripts copy the file when LASTSAVE changes, so a snapshot alone must not change that.
   void show_in(SaveFigures& figures) const;

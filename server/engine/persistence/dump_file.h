@@ -21,8 +21,8 @@ struct DumpPlace {
 enum class DumpOwner : uint8_t { kNoFile, kThisServer, kOther };
 [[nodiscard]] DumpOwner find_dump_owner(const DumpPlace& place);
 
-// Each step of the result writes some of the dump, and the last gives it its name. It hands out no
-// parts, and fails rather than write more than `max_bytes`.
+// Returns a PartMaker whose steps write the dump; the last step renames the file into place. It
+// produces no parts, and fails rather than write more than `max_bytes`.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(
     const DumpPlace& place, const std::string& snapshot, uint64_t max_bytes);
 void remove_unfinished_dump(const DumpPlace& place);

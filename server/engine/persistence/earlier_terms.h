@@ -10,8 +10,8 @@
 
 namespace kvorum::server {
 
-// Makes `terms` begin where `plan` does. Of a segment with only one term, little is read. After an
-// error `terms` is unchanged.
+// Extends `terms` back to the start of `plan`. A segment with only one term is not read in full.
+// After an error `terms` is unchanged.
 [[nodiscard]] absl::Status add_earlier_terms(storage::FileSystem& files,
                                              const storage::LogPlan& plan,
                                              replication::TermIndex& terms);

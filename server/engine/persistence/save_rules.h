@@ -9,7 +9,7 @@
 
 namespace kvorum::server {
 
-// True if a file of this age, which lacks so many records, is to be renewed.
+// True if a file that is `age_ms` old and lacks `changes` records should be written again.
 inline bool save_rule_applies(const Options& options, int64_t age_ms, uint64_t changes) {
   const auto applies = [&](int64_t seconds, uint64_t least_changes) {
     return seconds != 0 && (age_ms - 1) / 1000 >= seconds && changes >= least_changes;

@@ -1,5 +1,4 @@
-// A copy of this node's data for somebody else: parts that are made of a snapshot. Belongs to the
-// loop.
+// Converts a snapshot into parts, to send this node's data elsewhere. Belongs to the loop.
 #pragma once
 
 #include <functional>
@@ -18,17 +17,17 @@ class SnapshotParts {
   // Runs on the background thread. It has to open the file at once.
   using Open = std::function<absl::StatusOr<std::unique_ptr<PartMaker>>(const std::string& path)>;
 
-  // Uses a snapshot whose cut is `at_least` or later, and has one taken if need be. It may be
-  // destroyed at any time.
+  // Uses a snapshot that includes the record `at_least`, and starts one if there is none. This
+  // object may be destroyed at any time.
   SnapshotParts(Host& host, const RecordLog& log, Persistence& persistence, storage::Lsn at_least,
                 Open open);
 
   // nullopt: none is ready now. Call it with each tick at least, while parts are wanted.
   std::optional<std::string> next();
   [[nodiscard]] bool finished() const { return parts_.has_value() && parts_->finished(); }
-  // After an error it is of no use.
+  // An error is permanent.
   [[nodiscard]] const absl::Status& status() const { return parts_ ? parts_->status() : status_; }
-  // The snapshot's cut; until the first part, the earliest that it may be.
+  // The last record that the snapshot includes. Until the first part, only a lower bound.
   [[nodiscard]] storage::Lsn cut() const { return cut_; }
 
  private:
@@ -39,7 +38,7 @@ class SnapshotParts {
   Persistence& persistence_;
   storage::Lsn cut_;
   const Open open_;
-  bool asked_ = false;  // for a snapshot
+  bool asked_ = false;  // this object has started a snapshot
   std::shared_ptr<const PublishedSnapshot> snapshot_;
   std::optional<BackgroundParts> parts_;
   absl::Status status_;

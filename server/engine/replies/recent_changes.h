@@ -14,7 +14,7 @@ namespace kvorum::server {
 
 class RecentChanges {
  public:
-  // `number` rises. `author`: a session's id, or 0.
+  // `number` increases from change to change. `author`: a session's id, or 0.
   void note(std::string_view key, uint64_t number, uint64_t author) {
     Slot& slot = slots_[index_of(key)];
     if (slot.author != author) slot.by_another = slot.newest;

@@ -19,15 +19,14 @@ struct Command;
 // What a blocked session waits for, and what to answer when it gives up.
 struct Blocked {
   int64_t since_us = 0;     // monotonic; set by WaitingSessions::block
-  int64_t came_us = 0;      // the same, but earlier if it has waited for another leader before
+  int64_t came_us = 0;      // since_us, or earlier if the wait began at a previous leader
   uint64_t number = 0;      // unique, and growing; set with since_us if it waits for keys
   int64_t deadline_us = 0;  // 0: for ever
   bool unblockable = true;  // CLIENT UNBLOCK may end it
   // Called after every commit and at every tick. True: the wait is over, and this has written the
   // reply or set `elsewhere`.
   std::function<bool(Session&)> try_finish;
-  // Another node has become the leader and has to execute the command: its arguments, to be sent
-  // there.
+  // The command's arguments, set if it has to be forwarded to a new leader.
   std::vector<std::string> elsewhere;
   // Writes the reply of a wait that timed out.
   std::function<void(Session&)> on_timeout;

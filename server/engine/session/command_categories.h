@@ -16,9 +16,9 @@ uint64_t shown_flags(const Command& command);
 
 // Every ACL category, in Redis' order.
 std::span<const std::string_view> all_categories();
-// Those of a command: what its flags say, and its group's or its own.
+// The categories that the command's flags imply, plus those of its group or its own.
 std::vector<std::string_view> categories(const Command& command);
-// Any case; false for a category that does not exist.
+// Case-insensitive; false for an unknown category.
 bool has_category(const Command& command, std::string_view category);
 
 }  // namespace kvorum::server

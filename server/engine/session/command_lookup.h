@@ -1,4 +1,4 @@
-// Finds the row of a command in the table, which is built on the engine and given to it.
+// Finds a command's row in the command table, which is defined outside the engine.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace kvorum::server {
 
-// The error for arguments that begin with the name of no command.
+// The error reply for an unknown command.
 [[nodiscard]] std::string unknown_command(resp::Arguments arguments);
 
 class CommandLookup {

@@ -17,7 +17,7 @@ struct ConnectionFacts {
   bool tls = false;
   // With tls-auth-clients-user, the name in the client's verified certificate; else empty.
   std::string certificate_user;
-  uintptr_t host_tag = 0;  // the host's own
+  uintptr_t host_tag = 0;  // opaque to the node
 
   // How often bytes of the client have arrived. 0: the host does not count; then every linearizable
   // read at a follower asks for an index of its own.

@@ -1,5 +1,5 @@
-// The two ends of a client whose commands run at the leader, as far as the engine has to know them.
-// server/cluster/forwarding/ keeps them up to date.
+// The engine's state for a client whose commands are forwarded to the leader, at both nodes.
+// server/cluster/forwarding/ keeps it up to date.
 #pragma once
 
 #include <cstddef>
@@ -16,14 +16,14 @@ class CallReport;
 class RemoteClient;
 class ReplyRecorder;
 
-// The oldest of a session's forwarded commands, if it is one that waits.
+// The state of a session's oldest forwarded command, if that blocks at the leader.
 struct LeaderWait {
   enum class Kind : uint8_t { kNone, kFollowers /* WAIT */, kKey };
   enum class Unblock : uint8_t { kNo, kAsTimeout, kWithError };
 
   Kind kind = Kind::kNone;
   Unblock unblock = Unblock::kNo;  // what CLIENT UNBLOCK wants, until the command is back or done
-  uint32_t unblocked = 0;          // how many of the session's commands it has ended
+  uint32_t unblocked = 0;          // how many commands CLIENT UNBLOCK has ended
 };
 
 // At the client's own node.
@@ -33,7 +33,7 @@ struct ForwardingState {
   uint32_t commands = 0;
   bool watches = false;     // a WATCH was forwarded, so its EXEC has to be too
   size_t watched_keys = 0;  // named by the WATCH commands, while `watches`
-  size_t bytes = 0;         // what the commands take here; at the leader: the unexecuted ones
+  size_t bytes = 0;         // memory of the commands; at the leader: of the unexecuted ones
   // Replies that are not in the output yet, as they have come in part or wait for a forwarded one.
   size_t held_output_bytes = 0;
   LeaderWait leader_wait;
@@ -46,9 +46,9 @@ struct ProxyState {
   uint32_t source_version = 0;     // of the membership that was in force when that command began
   ReplyRecorder* reply_recorder = nullptr;
   CallReport* call_report = nullptr;            // set if the other node counts its commands
-  const CommandNames* command_names = nullptr;  // those of the other node
+  const CommandNames* command_names = nullptr;  // the other node's rename-command settings
   std::string_view attachment;                  // of the command that runs (users_to_load.h)
-  // Its last write was lost with an earlier leader, as long as Session::last_write is still this.
+  // While Session::last_write equals this, the client's last write was lost with an earlier leader.
   std::optional<storage::Position> write_lost_at;
 };
 

@@ -1,4 +1,4 @@
-// Where a command's keys stand, as Redis describes that. Pure.
+// Redis's key specifications: which arguments of a command are keys. Pure.
 #pragma once
 
 #include <string_view>
@@ -8,9 +8,9 @@
 
 namespace kvorum::server {
 
-// One place where keys stand, in COMMAND INFO's terms: from argument `first` to the one `last`
-// places after it (negative: counted from the end). If they are `counted`, the argument `first`
-// says how many come behind it. `first` 0: options say where they are.
+// One range of keys, as in COMMAND INFO: from argument `first` to the one `last` places after it
+// (negative: counted from the end). If `counted`, argument `first` is the number of keys that
+// follow. `first` 0: the positions depend on the command's options.
 struct KeySpec {
   std::vector<std::string_view> flags;
   int first = 0, last = 0, step = 0;

@@ -1,4 +1,4 @@
-// As whom a session acts, and how it has shown that. Only Logins (access/logins.h) changes it.
+// A session's user, and how it has authenticated. Only Logins (access/logins.h) changes this state.
 #pragma once
 
 #include <array>
@@ -31,11 +31,11 @@ struct Login {
   std::shared_ptr<Account> account;  // null: the default user, with every right
   bool restricted = false;           // the account lacks some right
   bool revoked = false;              // the session ends when its commands are answered
-  bool awaits_users = false;         // it connected before the users were loaded or committed
+  bool awaits_users = false;         // connected before the users were loaded or committed
   Credential credential;
-  // When it logged in (monotonic), if the node was not sure then that its users were the cluster's.
-  // The credential is checked again at each change of users, until the node is sure of that time.
-  // 0: it is verified.
+  // The time of the login (monotonic), if this node's users may have been stale then. The
+  // credential is checked again at each change of users, until they are known to be current as of
+  // that time. 0: the login is verified.
   int64_t unverified_us = 0;
 };
 
@@ -44,7 +44,7 @@ struct RemoteLogin {
   std::string user = "default";
   uint64_t user_id = 0;
   bool verified = true;
-  Credential credential;  // of a verified login, only Evidence::kRescue is told
+  Credential credential;  // for a verified login, only Evidence::kRescue is sent
 
   bool operator==(const RemoteLogin&) const = default;
 };

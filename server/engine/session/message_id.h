@@ -1,5 +1,5 @@
-// Names a message of a forwarded command that makes no record, such as PUBLISH. If the leader is
-// lost the command is sent again, and by this id every node knows whether it has had the message.
+// Identifies a pub/sub message of a forwarded command that makes no record, such as PUBLISH. The
+// command is sent again if the leader is lost, and nodes use this id to drop duplicates.
 #pragma once
 
 #include <cstdint>

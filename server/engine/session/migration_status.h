@@ -8,8 +8,8 @@ namespace kvorum::server {
 // What the log says of the source, the Redis or Valkey that REPLICAOF has named.
 enum class SourcePhase : uint8_t {
   kNone,
-  kLoading,    // the data is a part of its copy
-  kFollowing,  // only its commands change the data
+  kLoading,    // the source's full copy (RDB) is only partly loaded
+  kFollowing,  // only the source's commands change the data
 };
 
 struct MigrationStatus {

@@ -14,7 +14,7 @@ struct Command;
 
 // What MULTI may queue: a record holds the whole transaction.
 inline constexpr size_t kMaxTransactionBytes = size_t{1} << 30;
-// Commands and arguments: one message takes them to the leader.
+// The limit on commands plus arguments, as one message carries them all to the leader.
 inline constexpr size_t kMaxTransactionFields = 16'000'000;
 
 // A command queued by MULTI: its arguments, owned.

@@ -14,7 +14,7 @@ namespace kvorum::server {
 // The whole text has to be a number for strtold; "nan" and leading white space are refused.
 [[nodiscard]] bool parse_long_double(std::string_view text, long double& value);
 
-// The same with strtod, of any length.
+// Like parse_long_double(), but with strtod and for a text of any length.
 [[nodiscard]] bool parse_double(std::string_view text, double& value);
 
 // Seventeen decimals without trailing zeros: what people write comes back as they wrote it.

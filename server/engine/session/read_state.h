@@ -17,7 +17,7 @@ struct ReadWait {
   int64_t since_us = 0;  // TurnClock::patience_us()
   // For INFO and the like: the newest write that was answered when the wait began.
   storage::Lsn answered_lsn{0};
-  // At a leader: it waits for the commit of users or options (uncommitted_settings.h).
+  // At a leader: the command waits for the commit of users or options (uncommitted_settings.h).
   bool for_settings = false;
   // For a linearizable read at a follower (read_index.h). `round`: the round of requests that it
   // waits for. `inputs`: ConnectionFacts::inputs when it began to wait. `index_lsn`: the leader's
@@ -35,7 +35,7 @@ struct ReadState {
   // log or lost. Always the record's own position: positions of one history are ordered.
   storage::Position seen;
   std::optional<ReadWait> wait;
-  // Reads that came with this input or before have an index already, and it is applied.
+  // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
 };
 

@@ -18,15 +18,15 @@ struct SharedChange;
 
 namespace kvorum::server {
 
-// What the log says, at every node.
+// The region's state according to the log. Every node has it.
 struct RegionStatus {
   [[nodiscard]] bool is_shared(int database) const { return (shared >> database & 1) != 0; }
   [[nodiscard]] bool is_foreign(int database) const { return (foreign >> database & 1) != 0; }
 
   bool active = false;  // this cluster is a region, or is becoming one
-  // Bit n stands for the clients' database n. Foreign: another region writes it.
+  // Bit n stands for database n. Shared: all regions write it. Foreign: another region writes it.
   uint32_t shared = 0, foreign = 0;
-  bool writes_users = true;  // and functions: it is the primary, or no region
+  bool writes_users = true;  // and functions; true in the primary region, and without regions
   // Every region has this format version or a later one, so records may use it. 0: not known.
   uint32_t common_version = 0;
   // The first record that other regions or a merge may still need. Every node keeps the log from
@@ -42,18 +42,18 @@ inline constexpr std::string_view kExpiryUnknown =
 struct ClockDoubt {
   [[nodiscard]] bool refuses_keys() const { return refuses_up_to != storage::Hlc{0}; }
 
-  // What expires by then is certainly due. Nothing later is removed unless a write names it.
+  // Expiry times up to this have certainly passed. Only a write removes a key that expires later.
   int64_t due_ms = INT64_MAX;
-  // Keys that were last changed by then may have got their expiry from another clock.
+  // Keys last changed up to this stamp may have got their expiry from another clock.
   storage::Hlc hides_up_to{0};
-  // The same if the gap is too long for an ordinary restart: then reads of them are refused too.
+  // Like hides_up_to, after a gap too long for an ordinary restart: reads of such keys are refused.
   storage::Hlc refuses_up_to{0};
 };
 
 class RegionInterface : public LoopParticipant {
  public:
   // --- Commands. REQUIRES: RegionStatus::active.
-  // For a command that is about to run at this node: whether it may, now. Never kForwarded.
+  // Decides whether a command may run at this node now. Never returns kForwarded.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
   // For a command inside a transaction, a script or ONCE, and for one that has waited for a key:
   // why it cannot run in this region; empty: it can. Valid until the next record is sealed.
@@ -84,7 +84,7 @@ struct RegionHandle {
 
   RegionStatus status;
   ClockDoubt doubt;
-  RegionInterface* implementation = nullptr;  // null in a node without that part
+  RegionInterface* implementation = nullptr;  // null in a node made without regions
 };
 
 }  // namespace kvorum::server

@@ -1,4 +1,4 @@
-// What a session has to do with regions (docs/operate/regions.md).
+// A session's state for regions (docs/operate/regions.md).
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,13 @@ namespace kvorum::server {
 struct RegionSession {
   // CLIENT REGIONS, encoded as replication::WriteQuorum::setting(); nullopt: the option holds.
   std::optional<uint16_t> read_quorum, write_quorum;
-  // The round of questions to the other regions that its next command waits for; 0: none.
+  // The round of read-quorum requests that the session's next command waits for; 0: none.
   uint64_t round = 0;
   int64_t asked_us = 0;  // TurnClock::patience_us()
-  // ConnectionFacts::inputs when it began to wait, and when a round was last completed for it. One
-  // round serves all commands that had come before it began.
+  // ConnectionFacts::inputs at the request for the round that the session waits for, and for its
+  // last completed one. A round serves all commands that arrived before it began.
   uint64_t asked_inputs = 0, answered_inputs = 0;
-  // It is the leader of another region, and has proven the secret.
+  // The other end is the authenticated leader of another region.
   bool is_link = false;
 };
 

@@ -14,7 +14,7 @@ class Session;
 class SessionList {
  public:
   [[nodiscard]] bool empty() const { return sessions_.empty(); }
-  // One that is listed already keeps its place.
+  // A session that is already listed keeps its place.
   void add(Session& session) {
     const auto [place, added] = places_.try_emplace(&session);
     if (added) place->second = sessions_.insert(sessions_.end(), &session);

@@ -17,7 +17,7 @@ enum class Subscription : uint8_t { kChannel = 0, kPattern = 1, kShardChannel = 
 inline constexpr Subscription kSubscriptionKinds[] = {
     Subscription::kChannel, Subscription::kPattern, Subscription::kShardChannel};
 
-// Of one session. PubSub has the index of all, and changes both.
+// One session's subscriptions. PubSub keeps them in step with its index of all sessions.
 class Subscriptions {
  public:
   using Names = absl::btree_set<std::string>;

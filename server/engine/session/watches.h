@@ -1,4 +1,4 @@
-// The keys that one session watches. Transactions has the index of all, and changes both.
+// The keys that one session watches. Transactions keeps them in step with its index of all watches.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ class Watches {
   using Key = std::pair<int, std::string>;  // database, key
 
   const std::vector<Key>& keys() const { return keys_; }
-  bool touched() const { return touched_; }  // one has changed: EXEC answers nil
+  bool touched() const { return touched_; }  // a watched key has changed: EXEC answers nil
 
  private:
   friend class Transactions;

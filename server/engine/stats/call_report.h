@@ -22,9 +22,9 @@ class CallReport {
  public:
   // What the client's node wants to be told besides statistics.
   struct Wanted {
-    int64_t slow_us = -1;  // commands that take so long; -1: none
+    int64_t slow_us = -1;  // report commands that take at least this long; -1: none
     bool monitored = false;
-    int64_t request_bytes = -1, reply_bytes = -1;  // commands with so many; -1: none
+    int64_t request_bytes = -1, reply_bytes = -1;  // thresholds for large commands; -1: none
 
     bool operator==(const Wanted&) const = default;
   };
@@ -33,8 +33,8 @@ class CallReport {
   static constexpr char kCallsEntry = 'c', kErrorEntry = 'e', kMonitorEntry = 'm', kKeysEntry = 'k';
   static constexpr char kDeniedEntry = 'd';
   static constexpr std::string_view kMeasureEntries = "sqr";  // in the order of Measure
-  // Of the names of the keys that one command's scripts read. More would not fit into the message
-  // that has the reply, and so would come too late.
+  // The limit on the key names reported for one command's scripts. More would not fit into the
+  // message that carries the reply, and so would arrive too late.
   static constexpr size_t kMaxKeyBytes = size_t{16} << 10;
 
   void want(Wanted wanted) { wanted_ = wanted; }
@@ -49,7 +49,7 @@ class CallReport {
                                                                         : wanted_.reply_bytes);
   }
 
-  // `again`: a waiter that is tried again only adds its time and its failure.
+  // `again`: a blocked command is retried, so only its time and its failure are added.
   void add_call(const Command& command, int64_t duration_us, bool failed, bool again);
   void add_rejected(const Command& command);
   void add_error(std::string_view reply);

@@ -8,7 +8,7 @@
 
 namespace kvorum::server {
 
-// Each has a log of its own.
+// Each measure has its own log.
 enum class Measure : uint8_t { kMicroseconds, kRequestBytes, kReplyBytes };
 inline constexpr size_t kMeasures = 3;
 
@@ -17,7 +17,7 @@ constexpr bool reaches_threshold(uint64_t value, int64_t threshold) {
   return value >= static_cast<uint64_t>(threshold);
 }
 
-// At least request_bytes(), and quick enough for every command.
+// An upper bound of request_bytes() that is cheap enough to compute for every command.
 inline uint64_t request_bytes_at_most(resp::Arguments arguments) {
   constexpr uint64_t kLongestFraming = 16;
   uint64_t bytes = kLongestFraming * (arguments.size() + 1);
@@ -25,7 +25,7 @@ inline uint64_t request_bytes_at_most(resp::Arguments arguments) {
   return bytes;
 }
 
-// Of the command as an array of bulk strings.
+// The size of the command as a RESP array of bulk strings.
 inline uint64_t request_bytes(resp::Arguments arguments) {
   const auto header_bytes = [](size_t number) {
     uint64_t bytes = 4;  // "$0\r\n"

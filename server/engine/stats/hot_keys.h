@@ -17,9 +17,9 @@ struct HotKeys {
     double user_seconds = 0, system_seconds = 0;
   };
 
-  // A command has run. Those of a transaction count one by one, a script by its declared keys.
+  // Counts a finished command. A transaction counts per command, a script by its declared keys.
   void add(const CommandContext& context, uint64_t duration_us, uint64_t reply_bytes);
-  // Moves `end` while it is active, and ends it when its time is over.
+  // Updates `end` while the measurement is active, and stops it after duration_s.
   void look_at(const Clocks& now);
 
   // --- What HOTKEYS START has asked for.
