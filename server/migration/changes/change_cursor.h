@@ -1,5 +1,5 @@
-// Reads the committed changes after a position, once it has made sure that the position is of this
-// history. Belongs to the loop.
+// Reads the committed changes after a position for CHANGES, after checking that the position
+// belongs to this cluster's log. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +15,14 @@
 
 namespace kvorum::server {
 
-// What a reader of changes has come to.
 enum class ReadProgress : uint8_t {
   kAtEnd,
-  kMore,    // it has done enough for one reply
-  kWaits,   // for the disk, or until this node has come to the position
-  kFailed,  // for good
+  kMore,    // enough was read for one reply
+  kWaits,   // for the disk, or until this node has reached the position
+  kFailed,  // permanently
 };
 
-// After the newest committed record that this node has, and before the oldest.
+// The positions after this node's newest committed record, and before its oldest one.
 [[nodiscard]] ChangePosition newest_change_position(const RecordLog& log);
 [[nodiscard]] ChangePosition oldest_change_position(const RecordLog& log);
 
@@ -33,12 +32,12 @@ class ChangeCursor {
   ChangeCursor(Node& node, LargeRecords& large_records, const ChangePosition& position)
       : node_(node), large_records_(large_records), position_(position) {}
 
-  // Whole records, or one part of a large one.
+  // Adds whole records, or one part of a large record, to the reply.
   ReadProgress read(ChangeReply& reply);
   [[nodiscard]] const ChangePosition& position() const { return position_; }
   // The reply after kFailed.
   [[nodiscard]] const std::string& error() const { return error_; }
-  // It knows that this node has records for it.
+  // True if this node is known to have more records for the cursor.
   [[nodiscard]] bool reads_disk() const {
     return large_ != nullptr ||
            (scan_.has_value() && scan_->position() < newest_settled(node_.log()).position.lsn);
@@ -56,7 +55,7 @@ class ChangeCursor {
   LargeRecords& large_records_;
   ChangePosition position_;
   std::optional<LogScan> scan_;
-  // The record that scan_ has read last, until its last part is given; and where the next begins.
+  // The large record that is being returned in parts, and the position of its next part.
   std::shared_ptr<LargeRecord> large_;
   ChangePosition next_part_;
   std::string error_;

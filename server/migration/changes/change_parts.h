@@ -24,9 +24,9 @@ class ChangePartWriter final : private storage::ChangeSink {
   // `shared`: as for EffectCommands. `for_server`: see ChangeSink::is_server.
   ChangePartWriter(uint32_t shared, bool for_server) : shared_(shared), for_server_(for_server) {}
 
-  // `event`: in place of the effect's own. The reader has to give it to the effects that stay.
+  // `event` overrides the effect's event. For effects that stay encoded, the reader must apply it.
   void add_effect(const storage::Effect& effect, std::string_view event = {});
-  // Finishes the open part. Afterwards there is at least one.
+  // Finishes the open part. Afterwards there is at least one part.
   void end();
   [[nodiscard]] bool has_parts() const { return !parts_.empty(); }
   [[nodiscard]] std::vector<std::string> take_parts() { return std::exchange(parts_, {}); }

@@ -1,4 +1,4 @@
-// A place in the change stream, and its text. Pure.
+// A position in the change stream (CHANGES), and its text form. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,22 +10,22 @@
 
 namespace kvorum::server {
 
-// After a record of the log. The stamp tells it from a record of another history in that place.
+// The position after a record. The stamp tells apart records of different histories at one lsn.
 struct ChangePosition {
   uint32_t cluster = 0;
-  storage::Position record;  // term 0: whichever is there
+  storage::Position record;  // term 0 matches any record at that lsn
   storage::Hlc stamp{0};
   // Not 0: inside that record, after so many bytes of its parts (large_record.h).
   uint64_t inside = 0;
 
-  // The last record that it has passed whole.
+  // The last record that lies wholly before this position.
   [[nodiscard]] storage::Lsn passed() const {
     return inside == 0 ? record.lsn : record.lsn.previous();
   }
   bool operator==(const ChangePosition&) const = default;
 };
 
-// Before a step of a snapshot that one node gives out.
+// The position before a step of a snapshot. Valid only at the node that serves the snapshot.
 struct SnapshotPosition {
   uint64_t reader = 0;
   uint64_t step = 0;

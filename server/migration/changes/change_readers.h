@@ -1,7 +1,6 @@
-// The cursors of the change stream at this node. They outlast a command, so that the next one need
-// not search the log, whichever connection it comes by. The log after the position of each call is
-// kept until a minute after that call has ended: its reply may be lost, and its cursor has gone on
-// or may be dropped. Belongs to the loop.
+// This node's cursors for CHANGES. They outlast a command, so that the next call, on any
+// connection, need not search the log. The log after a call's position is kept for a minute after
+// the call ends, so that a client can repeat a call whose reply was lost. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,14 +20,14 @@ class ChangeReaders {
 
   explicit ChangeReaders(Node& node) : node_(node), large_records_(node) {}
 
-  // Nobody else gets a cursor while the result lives.
+  // The caller has exclusive use of the cursor while it holds the pointer.
   std::shared_ptr<ChangeCursor> cursor_at(const ChangePosition& position);
-  // Null: too many are being read.
+  // Null: too many snapshots are being read.
   std::shared_ptr<SnapshotCursor> begin_snapshot(bool for_server);
-  // Null: it is another node's, was left alone for too long, or has gone on.
+  // Null: the cursor is at another node, has timed out, or has moved past this position.
   std::shared_ptr<SnapshotCursor> snapshot_at(const SnapshotPosition& position);
 
-  // Forgets those that nobody has used for a minute.
+  // Drops the cursors that have been unused for a minute.
   void tick();
   [[nodiscard]] bool any() const { return !cursors_.empty() || !snapshots_.empty(); }
   // See RecordLog::set_oldest_reader.
@@ -43,7 +42,7 @@ class ChangeReaders {
 
     std::shared_ptr<Cursor> cursor;
     int64_t used_us = 0;  // monotonic
-    // Where the call began that has the cursor, until hold_ended_calls() has seen its end.
+    // The start position of the call that uses the cursor; cleared by hold_ended_calls().
     std::optional<storage::Lsn> asked_after = {};
   };
 

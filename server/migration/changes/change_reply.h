@@ -34,10 +34,10 @@ struct ChangeRequest {
 
 class ChangeReply final : public storage::ChangeSink {
  public:
-  // Both outlive this.
+  // Both arguments outlive this object.
   ChangeReply(Session& session, const ChangeRequest& request);
 
-  // For the changes of the next record, or with nullopt of the next key of a snapshot.
+  // Sets the record that the next changes come from; nullopt: they come from a key of a snapshot.
   void set_origin(const std::optional<ChangePosition>& position, uint64_t unix_ms) {
     position_ = position;
     position_text_.clear();
@@ -68,7 +68,7 @@ class ChangeReply final : public storage::ChangeSink {
 
   Session& session_;
   const ChangeRequest& request_;
-  // One of them has to allow a key; nullopt: the user may read all.
+  // The user's ACL selectors, one of which has to allow a key; nullopt: all keys may be read.
   std::optional<std::vector<const Selector*>> selectors_;
   std::optional<ChangePosition> position_;
   std::string position_text_;  // made when it is first needed

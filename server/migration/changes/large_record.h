@@ -27,7 +27,7 @@ class LargeRecord {
   LargeRecord(Node& node, const storage::RecordView& record, bool for_server);
 
   [[nodiscard]] bool for_server() const { return for_server_; }
-  // Adds the part that begins at `position`, and moves that to its end.
+  // Adds the part that begins at `position` to the reply, and advances `position` past it.
   Given give_part(ChangePosition& position, ChangeReply& reply);
 
  private:
@@ -35,11 +35,11 @@ class LargeRecord {
   const bool for_server_;
   const uint32_t shared_;  // as for EffectCommands
   BackgroundParts making_;
-  std::map<uint64_t, std::string> parts_;  // by the bytes of all parts before
+  std::map<uint64_t, std::string> parts_;  // keyed by byte offset
   uint64_t made_bytes_ = 0;
 };
 
-// Those that a cursor still holds.
+// The large records that some cursor still holds.
 class LargeRecords {
  public:
   explicit LargeRecords(Node& node) : node_(node) {}

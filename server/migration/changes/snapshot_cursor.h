@@ -1,4 +1,4 @@
-// Gives out a snapshot as changes that build it from nothing, and then the position of its cut.
+// Returns a snapshot as the changes that rebuild it, and then the log position to continue from.
 // Belongs to the loop.
 #pragma once
 
@@ -27,7 +27,7 @@ class SnapshotCursor {
   // Never kAtEnd. After kMore, `next` is the position to go on from. REQUIRES: has_step(step).
   ReadProgress read(uint64_t step, ChangeReply& reply, std::string& next);
   [[nodiscard]] std::string error() const;
-  // It has no file open any more.
+  // True once the snapshot was read to its end, or reading has failed.
   [[nodiscard]] bool ended() const { return parts_.finished() || !parts_.status().ok(); }
   [[nodiscard]] size_t part_bytes() const { return part_.size(); }
   [[nodiscard]] storage::Lsn needs_after() const { return parts_.cut(); }
@@ -35,7 +35,7 @@ class SnapshotCursor {
  private:
   Node& node_;
   const uint64_t id_;
-  // The background thread's until the first part is made.
+  // Belongs to the background thread until the first part is made.
   const std::shared_ptr<storage::SnapshotInfo> info_ = std::make_shared<storage::SnapshotInfo>();
   SnapshotParts parts_;
   std::string part_;  // see change_parts.h

@@ -1,5 +1,5 @@
-// What the table of commands, INFO and a whole node need of migration. The syntax of each command
-// stands where it is defined.
+// Migration's entry points for the command table, INFO and NodeParts. Each command's syntax is
+// documented at its definition.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,6 @@ inline constexpr std::string_view kDataIsRepaired =
 class InfoLines;
 struct QueuedCommand;
 
-// For NodeParts.
 std::unique_ptr<LoopParticipant> make_migration(Node& node);
 
 // replicaof_command.cc
@@ -33,7 +32,7 @@ bool write_replication_for_sentinel(Node& node, const Session& session, InfoLine
 // sync_commands.cc
 void sync_command(CommandContext& context);
 void psync_command(CommandContext& context);
-// Takes what a Redis replica says by REPLCONF, and leaves the reply to the caller.
+// Records a Redis replica's REPLCONF arguments. The caller writes the reply.
 void note_replconf(CommandContext& context);
 
 void changes_command(CommandContext& context);

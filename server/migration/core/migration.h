@@ -22,7 +22,7 @@ class Migration final : public LoopParticipant, private Dialler::Events {
   Source& source() { return source_; }
   OutsideReplicas& replicas() { return replicas_; }
   ChangeReaders& readers() { return readers_; }
-  // It goes on if its client leaves. REQUIRES: see KeyTransfer.
+  // Starts a MIGRATE, which continues if its client disconnects. REQUIRES: see KeyTransfer.
   std::shared_ptr<const KeyTransfer> begin_transfer(KeyTransfer::Order order);
 
   void keyspace_changed() override { source_.keyspace_changed(); }
@@ -43,9 +43,9 @@ class Migration final : public LoopParticipant, private Dialler::Events {
   Source source_;
   OutsideReplicas replicas_;
   ChangeReaders readers_;
-  // Only the last one may have a connection. The others wait for their commit.
+  // Only the last transfer may have a connection. The others wait for their commit.
   std::vector<std::shared_ptr<KeyTransfer>> transfers_;
-  std::optional<uint64_t> turn_;  // of the loop, in which the last slices were done
+  std::optional<uint64_t> turn_;  // the loop turn in which work was last done
   bool source_busy_ = false;
 };
 

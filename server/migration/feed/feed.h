@@ -1,6 +1,6 @@
-// The commands that one replica gets after its copy, made of this node's committed records. Offsets
-// count their bytes. Nothing is kept of them but a few marks: what a replica has missed is made of
-// the log again. Belongs to the loop.
+// The replication stream for one Redis replica after its full copy, generated from committed
+// records. Offsets count its bytes. The stream is not buffered: for a partial resync it is
+// generated from the log again, starting at a Mark. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@ namespace kvorum::server {
 
 class Feed final : private storage::ChangeSink {
  public:
-  // The replica has all up to the record `after`, and calls that `offset`.
+  // The replica has all records up to `after`, which is its replication offset `offset`.
   Feed(Node& node, std::string id, storage::Lsn after, int64_t offset);
 
   [[nodiscard]] const std::string& id() const { return id_; }
@@ -34,15 +34,15 @@ class Feed final : private storage::ChangeSink {
 
   [[nodiscard]] storage::Lsn position() const { return scan_->position(); }
   void acknowledged(int64_t offset);
-  // The replica has said that it has the records up to this one.
+  // The newest record that the replica has acknowledged.
   [[nodiscard]] storage::Lsn acknowledged_lsn() const;
-  // Goes on after this offset, with a new id. False: it cannot.
+  // Continues the stream after `offset`, under a new id. False: a partial resync is impossible.
   [[nodiscard]] bool resume(int64_t offset);
   // See RecordLog::set_oldest_reader.
   [[nodiscard]] storage::Lsn needs_after() const { return marks_.front().lsn; }
 
  private:
-  // From here on the bytes follow from the log alone, up to the next mark.
+  // A point from which the log alone determines the stream, up to the next mark.
   struct Mark {
     int64_t offset = 0;
     storage::Lsn lsn{0};

@@ -1,5 +1,5 @@
-// The replication ids that replicas get: 16 digits for the cluster, 8 for the place of the node,
-// and 16 random ones. Belongs to the loop.
+// The replication ids that replicas get: 16 digits for the cluster, 8 for a hash of the node's id,
+// port and directory, and 16 random ones. Belongs to the loop.
 #pragma once
 
 #include <string>
@@ -10,11 +10,11 @@
 namespace kvorum::server {
 
 [[nodiscard]] std::string new_feed_id(Node& node);
-// How all ids of this cluster begin.
+// The prefix of all ids of this cluster.
 [[nodiscard]] std::string own_feed_prefix(Node& node);
 [[nodiscard]] bool is_own_feed_id(Node& node, std::string_view id);
-// Another cluster has given it, at a node with this one's id, port and directory. So this node has
-// most likely lost the data that the replica has.
+// True if another cluster issued the id, at a node with this node's id, port and directory. This
+// node has then most likely lost the data that the replica has.
 [[nodiscard]] bool is_predecessors_feed_id(Node& node, std::string_view id);
 
 // Sent to a source as a capability, which Redis ignores. A node that gets its own mark knows that

@@ -15,23 +15,23 @@
 
 namespace kvorum::server {
 
-// What it has said by REPLCONF.
+// What the replica has announced with REPLCONF.
 struct ReplconfOptions {
-  std::string host;  // empty: that of its connection
+  std::string host;  // empty: use the connection's address
   uint16_t port = 0;
   storage::RdbReaderKind reader = storage::RdbReaderKind::kRedis;
   bool takes_end_mark = false;
   bool only_copy = false;
   CopyContents contents = CopyContents::kAll;
-  bool of_own_cluster = false;  // it has sent own_cluster_mark()
+  bool of_own_cluster = false;  // the replica has sent own_cluster_mark()
 };
 
 class OutsideReplica {
  public:
-  // From now on the session gets no replies. It outlives this.
+  // From now on the session gets no replies. The session outlives this object.
   OutsideReplica(Node& node, Session& session, ReplconfOptions options);
 
-  // One of these comes next. `uses_psync`: it has said PSYNC, so it acknowledges and may resume.
+  // Call one of these two first. `uses_psync`: the replica acknowledges offsets and may resume.
   void begin_with_copy(bool uses_psync);
   void go_on_with(std::shared_ptr<Feed> feed);
   // After go_on_with(): asks for an ACK at once, and calls `then` when the first one comes.
@@ -41,16 +41,16 @@ class OutsideReplica {
   void write(TimeSlice& time);
   [[nodiscard]] bool has_more() const;
   void tick();
-  // The connection ends.
+  // Closes the connection.
   void drop(std::string_view reason);
 
-  // Null until it has its copy, and if it cannot resume.
+  // Null until the replica has its full copy, and if it does not use PSYNC.
   [[nodiscard]] std::shared_ptr<Feed> resumable_feed() const {
     return uses_psync_ ? feed_ : nullptr;
   }
   // See RecordLog::set_oldest_reader.
   [[nodiscard]] storage::Lsn needs_after() const;
-  // The last record that it is known to have; Lsn::max() until it has loaded its copy.
+  // The last record that the replica is known to have; Lsn::max() until it has loaded its copy.
   [[nodiscard]] storage::Lsn position() const;
   [[nodiscard]] FollowerView view() const;
 

@@ -1,5 +1,5 @@
-// All replicas that are no members of the cluster, and the feeds of those that may come back.
-// Belongs to the loop.
+// The Redis replicas that follow this node, and the feeds (replication streams) of disconnected
+// ones that may resume. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +17,19 @@ class OutsideReplicas {
  public:
   explicit OutsideReplicas(Node& node) : node_(node) {}
 
-  // They count from the session's SYNC or PSYNC on.
+  // The options take effect with the session's SYNC or PSYNC.
   ReplconfOptions& options_of(const Session& session) { return options_[session.id]; }
-  // REQUIRES: it is no replica yet.
+  // REQUIRES: the session is not a replica yet.
   OutsideReplica& add(Session& session);
-  // Null: it is none.
+  // Null: the session is not a replica.
   OutsideReplica* find(const Session& session);
-  // The feed with this id, wound back to the offset; null: there is none that can be. A connection
-  // that still has it ends.
+  // Returns the feed with this id, rewound to `offset`; null if it is unknown or cannot resume
+  // there. Closes any connection that still uses the feed.
   std::shared_ptr<Feed> take_feed(std::string_view id, int64_t offset);
   void session_closed(const Session& session);
 
   [[nodiscard]] bool any() const { return !replicas_.empty(); }
-  // A slice of work for each.
+  // Writes to each replica for one time slice.
   void write();
   [[nodiscard]] bool has_more() const;
   void tick();

@@ -1,5 +1,5 @@
-// Logs the source's copy, which is in a file, as ordinary records. Followers get them as any
-// others. Belongs to the loop; the background thread reads the file.
+// Loads the source's full copy (an RDB file) into the log as ordinary records, which are replicated
+// as usual. Belongs to the loop; the background thread reads the file.
 #pragma once
 
 #include <cstdint>
@@ -22,11 +22,11 @@ class CopyLoader {
   // Logs the next script that the source's commands may name by its SHA-1. False: none is left.
   // REQUIRES: has_all_keys(); no record is open.
   bool load_script(SourceSession& session);
-  // Returns why a library cannot be taken; empty: all are.
+  // Loads the function libraries. Returns the first error, or empty.
   [[nodiscard]] std::string finish(SourceSession& session);
-  // kFailedPrecondition and kDataLoss: the copy cannot be taken. Else the disk has failed.
+  // kFailedPrecondition, kDataLoss: the copy is unsupported or corrupt. Others are disk errors.
   [[nodiscard]] const absl::Status& status() const { return parts_.status(); }
-  // The one that the commands after the copy begin in. REQUIRES: has_all_keys().
+  // The database that is selected when the commands after the copy begin. REQUIRES: has_all_keys().
   [[nodiscard]] int database() const;
 
   // What the file has besides its keys.

@@ -15,7 +15,7 @@ class Node;
 
 class RoomSearch {
  public:
-  // `bytes` were too many. A file at `path` is made and removed.
+  // `bytes`: the size that did not fit. A trial file is written at `path`, and removed.
   RoomSearch(Node& node, std::string path, uint64_t bytes)
       : node_(node), path_(std::move(path)), bytes_(bytes) {}
 

@@ -1,5 +1,5 @@
-// The Redis or Valkey that the cluster follows. At every node it reads the state from the keyspace;
-// at the leader it keeps a link, and begins and ends following. Belongs to the loop.
+// The source: the Redis or Valkey that the cluster follows (REPLICAOF). Every node reads its state
+// from the keyspace; the leader keeps the link, and starts and ends following. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,31 +21,31 @@ class Source {
  public:
   explicit Source(Node& node) : node_(node), check_(node), visitors_(node) {}
 
-  // nullopt: there has never been one.
+  // nullopt: the cluster has never had a source.
   [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }
   void keyspace_changed();
-  // Null unless this node leads and has one.
+  // Null unless this node leads and has a link to the source.
   SourceLink* link();
   SwitchCheck& switch_check() { return check_; }
-  // The one that has dialled on this slot; null: the slot is not a probe's.
+  // The probe that uses this slot, or null.
   SourceProbe* probe(Dialler::Slot slot);
   VisitingSentinels& visitors() { return visitors_; }
-  // Why the leader does not follow, or not now; empty: all is well.
+  // Why the migration is stopped or delayed; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
-  // Looks up no names. A member under another name refuses PSYNC, see own_cluster_mark().
+  // Does not resolve host names. A member under another name refuses PSYNC (own_cluster_mark()).
   [[nodiscard]] std::optional<storage::NodeId> member_at(std::string_view address) const;
-  // Why it cannot follow that server; empty: it can.
+  // Why the cluster cannot follow the server at `address`; empty: it can.
   [[nodiscard]] std::string obstacle(std::string_view address) const;
   // Why an operator must not end following now; empty: it may end.
   [[nodiscard]] std::string obstacle_to_ending() const;
-  // Both add to the open record, or open one. REQUIRES: this node leads.
-  // Begins, or takes another address. REQUIRES: no obstacle().
+  // follow() and end() add to the open record, or open one. REQUIRES: this node leads.
+  // Starts following, or changes the source's address. REQUIRES: no obstacle().
   void follow(const std::string& address);
-  // A part of a copy is removed. REQUIRES: it follows.
+  // Stops following, and removes a partly loaded copy. REQUIRES: the cluster follows a source.
   void end();
 
-  // The source takes no writes any more: it follows this cluster, which has it up to `offset`.
+  // Call it when the source has stopped taking writes at `offset` to become this cluster's replica.
   void became_replica(int64_t offset) { switch_at_ = offset; }
 
   // REQUIRES, for all three: no record is open. True: there is more to do at once.
@@ -67,7 +67,7 @@ class Source {
   void report_progress();
 
   Node& node_;
-  std::string stored_;  // as the keyspace had it at the last look
+  std::string stored_;  // the encoded state, as last read from the keyspace
   std::optional<SourceState> state_;
   SwitchCheck check_;
   VisitingSentinels visitors_;
@@ -77,16 +77,16 @@ class Source {
   std::string descendant_;      // the id of the last server that has passed that probe
   bool has_logged_in_ = false;  // at the present address
   std::optional<SourceLink> link_;
-  std::optional<RoomSearch> room_;  // after a copy that has found none
+  std::optional<RoomSearch> room_;  // set after a copy did not fit on the disk
   bool option_refused_ = false;     // replicaof has met an obstacle
   std::string trouble_;
-  std::optional<storage::Term> stopped_in_;  // by a final failure
-  bool cleaned_ = false;                     // of the files that a crash has left
+  std::optional<storage::Term> stopped_in_;  // the term in which a permanent failure occurred
+  bool cleaned_ = false;                     // temporary files left by a crash were removed
   std::optional<int64_t> switch_at_;
   bool told_following_ = false;
   // Monotonic.
   int64_t dial_at_us_ = 0, pause_us_ = 0, copy_pause_us_ = 0, reported_us_ = 0, followed_us_ = 0;
-  std::optional<int64_t> sentinels_due_us_;  // by then one should have logged in here
+  std::optional<int64_t> sentinels_due_us_;  // a Sentinel should have logged in here by then
 };
 
 }  // namespace kvorum::server

@@ -21,13 +21,13 @@ class SourceCommands {
   SourceCommands(Node& node, SourceSession& session, Spool& input, SwitchCheck& check,
                  int64_t offset);
 
-  // Runs about as many as make one record, and leaves that open. True: there may be more at once.
+  // Runs about one record's worth of commands, and leaves the record open. True: more may be ready.
   bool run_some(TimeSlice& time);
-  // After the last command or transaction that was run.
+  // The replication offset after the last command or transaction that was run.
   [[nodiscard]] int64_t offset() const { return offset_; }
-  // The offset after the last of them that could change data; nullopt: there was none.
+  // The offset after the last command that could change data; nullopt: there was none.
   [[nodiscard]] std::optional<int64_t> last_write_offset() const { return last_write_offset_; }
-  // Not empty: why it cannot go on. No record is open then.
+  // Why replay has failed, or empty. After a failure no record is open.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
@@ -42,7 +42,7 @@ class SourceCommands {
   resp::Parser parser_;
   std::string piece_;  // of the input
   size_t piece_read_ = 0;
-  int64_t offset_, parsed_until_;  // the second counts what the parser was given
+  int64_t offset_, parsed_until_;  // parsed_until_: the end of the bytes given to the parser
   std::optional<int64_t> last_write_offset_;
   // An open MULTI: its commands, and their bytes.
   std::optional<std::vector<std::vector<std::string>>> transaction_;

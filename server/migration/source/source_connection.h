@@ -1,5 +1,5 @@
-// One socket to the source: dials, greets, judges whether the source can go on, and tells the copy
-// from the commands. Belongs to the loop.
+// One connection to the source (source.h): does the handshake, checks that a partial resync is
+// possible, and separates the full copy (RDB) from the commands. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ inline constexpr Dialler::Slot kSourceSlot = 1;
 struct SourceFailure {
   enum class Kind : uint8_t {
     kPassing,
-    kNoRoom,    // for what the source sends
+    kNoRoom,    // the disk is too full for what the source sends
     kFinal,     // another attempt would end in the same way
     kSwitched,  // the source has become this cluster's replica, at the offset that was asked for
   };
@@ -40,8 +40,8 @@ class SourceConnection {
   // --- See Dialler::Events.
   void connected();
   void closed(std::string_view reason);
-  // Takes from the front of `bytes`, and returns that if it is a piece of the copy. Once streams(),
-  // it takes nothing: the bytes are commands.
+  // Consumes bytes from the front of `bytes`, and returns them if they are part of the copy. Once
+  // streams() is true it consumes nothing: the bytes are commands.
   std::string_view take(std::string_view& bytes);
 
   void tick();
@@ -49,9 +49,9 @@ class SourceConnection {
   // REQUIRES: streams().
   void acknowledge(int64_t offset);
 
-  // After one it does nothing more.
+  // After a failure the connection does nothing more.
   [[nodiscard]] const std::optional<SourceFailure>& failure() const { return failure_; }
-  // Why it probably will not get through; empty: there is no sign of that.
+  // A warning if the source's first answer is overdue; otherwise empty.
   [[nodiscard]] std::string doubt() const;
   [[nodiscard]] bool streams() const;
   [[nodiscard]] const SourceWire& wire() const { return wire_; }

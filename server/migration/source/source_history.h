@@ -1,5 +1,5 @@
-// Tells from a source's INFO whether it can go on where this cluster is. That is asked before
-// PSYNC, because a PSYNC that it cannot continue makes the source fork. Pure; any thread.
+// Decides from a source's INFO whether it can give this cluster a partial resync. Checked before
+// PSYNC, because a full resync makes the source fork. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -10,21 +10,21 @@
 namespace kvorum::server {
 
 enum class SourceHistory : uint8_t {
-  kAsk,                  // it can go on, or INFO does not tell
-  kFailingOver,          // it waits in FAILOVER for its new master, and takes no writes
-  kSwitched,             // a switch to this cluster has made it a replica, exactly at this offset
-  kOurReplica,           // it has become a replica of this cluster in another way
+  kAsk,                  // send PSYNC: the source can resume, or INFO does not tell
+  kFailingOver,          // the source waits in FAILOVER for its new master, and takes no writes
+  kSwitched,             // the source has switched roles with this cluster, exactly at this offset
+  kOurReplica,           // the source has become a replica of this cluster in another way
   kCatchesUp,            // a replica that does not have this offset yet
-  kUnrelated,            // it has restarted without its history, or is another server
-  kLacksWrites,          // it has lost writes that this cluster has
-  kPromotedLacksWrites,  // it has replaced the old source, but lacks writes that this cluster has
-  kBacklogGone,          // it no longer has the commands after this offset
-  kPromoted,  // it has replaced the old source and has all writes, but can only give a new copy
+  kUnrelated,            // the source has restarted without its history, or is another server
+  kLacksWrites,          // the source has lost writes that this cluster has
+  kPromotedLacksWrites,  // a promoted replica that lacks writes that this cluster has
+  kBacklogGone,          // the source no longer has the commands after this offset
+  kPromoted,             // a promoted replica with all writes, which needs a full resync
 };
 
-// Where this cluster is in the source's commands.
+// This cluster's position in the source's replication stream.
 struct SourcePosition {
-  std::string id;  // "?": it has no copy yet
+  std::string id;  // the replication id; "?": the cluster has no copy yet
   int64_t offset = 0;
   int64_t last_write_offset = 0;  // after this offset only PINGs and messages have come
   // The source's address has changed. Only that tells a promoted replica from a source that has

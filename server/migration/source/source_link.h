@@ -1,6 +1,6 @@
-// The leader's link to the source: takes its copy if there is none yet, logs its commands, and
-// acknowledges what is committed. It outlasts its connection while it has something to log, and
-// dials again meanwhile. It lasts for one leadership at most. Belongs to the loop.
+// The leader's link to the source (source.h): loads the full copy if needed, logs the source's
+// commands, and acknowledges the committed ones. While received data remains to be logged, the link
+// survives a lost connection and redials. It ends with the leadership. Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@
 
 namespace kvorum::server {
 
-// In the data directory, while a link lasts.
+// A link's temporary files in the data directory.
 inline constexpr std::array<std::string_view, 2> kSourceFiles = {"source-copy.part",
                                                                  "source-commands.part"};
 
@@ -29,8 +29,8 @@ class SourceLink {
     bool follows = false;  // the copy is loaded, and commands come
     bool copies = false;
     bool logged_in = false;  // at any time
-    bool stalled = false;    // something has come, and for seconds nothing was committed
-    uint64_t copy_bytes = 0, copy_received_bytes = 0;  // the first is 0 if the source has not said
+    bool stalled = false;    // data has arrived, but nothing was committed for seconds
+    uint64_t copy_bytes = 0, copy_received_bytes = 0;  // copy_bytes 0: the size is unknown
     int64_t received_offset = 0, committed_offset = 0;
     int64_t silent_us = 0;
     bool out_of_memory = false;
@@ -42,11 +42,11 @@ class SourceLink {
   SourceLink(const SourceLink&) = delete;
   SourceLink& operator=(const SourceLink&) = delete;
 
-  // False after a change of leader, or if its records were taken back.
+  // False after a change of leader, or after records were undone.
   [[nodiscard]] bool is_current() const { return fence_.holds(); }
-  // After one it does nothing more.
+  // After a failure the link does nothing more.
   [[nodiscard]] const std::optional<SourceFailure>& failure() const { return failure_; }
-  // Why it has no connection now; empty: it has one, or will have soon.
+  // Why the link has no connection; empty: it has one, or will have soon.
   [[nodiscard]] std::string trouble() const;
   [[nodiscard]] Figures figures() const;
   // The source's replication id; "?" until it has begun a copy.
@@ -88,7 +88,7 @@ class SourceLink {
   std::optional<SourceConnection> connection_;
   std::string lost_;                  // why the last connection has ended, until one streams
   std::optional<int64_t> redial_us_;  // TurnClock::patience_us(), as the other times
-  // The first connection has come as far as the commands. They follow this offset of this id.
+  // The first connection has reached the command stream, which starts after first_offset_ of id_.
   bool begun_ = false;
   int64_t first_offset_;
   std::string id_;
@@ -100,7 +100,7 @@ class SourceLink {
   std::optional<CopyLoader> loader_;
   std::optional<SourceSession> session_;
   std::optional<SourceCommands> commands_;
-  bool commands_wait_ = false;  // commands_ has taken some from input_ that it has not run
+  bool commands_wait_ = false;  // commands_ holds input that it has not run yet
   // Records that are not committed yet, with the offsets that they reach.
   std::deque<std::pair<storage::Lsn, int64_t>> uncommitted_;
   int64_t committed_offset_ = 0;

@@ -1,6 +1,5 @@
-// A short second connection to the source, which asks for its time and counts its Sentinels; or one
-// to the server that a Sentinel has named in its place, which asks where its data comes from.
-// Belongs to the loop.
+// A short-lived extra connection. It asks the source for its time and its number of Sentinels, or
+// asks a new master that a Sentinel has named for its replication history. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +20,7 @@ class SourceProbe {
   // A field is nullopt if the source has not told it.
   struct Answers {
     std::optional<int64_t> time_of_day_us;  // the source's
-    int64_t time_read_us = 0;               // monotonic: when that has arrived
+    int64_t time_read_us = 0;               // monotonic: when time_of_day_us arrived
     std::optional<uint64_t> sentinels;
     std::string replication_info;  // only on kNewMasterProbeSlot, which asks for nothing else
     bool denied = false;           // masteruser lacks a right

@@ -1,5 +1,4 @@
-// Runs the source's commands at the leader, by the handlers that clients' commands have. Belongs to
-// the loop.
+// Runs the source's commands at the leader, with the usual command handlers. Belongs to the loop.
 #pragma once
 
 #include <string>
@@ -15,12 +14,12 @@ class SourceSession final : private SessionOwner {
   SourceSession& operator=(const SourceSession&) = delete;
   ~SourceSession();
 
-  // Adds what the command does to the open record. Returns why it cannot be taken; empty: it can.
-  // After an error the open record is gone.
+  // Runs the command and adds its changes to the open record. Returns the error, or empty. An error
+  // abandons the open record.
   [[nodiscard]] std::string run(resp::Arguments arguments);
-  // Seals the open record, and lets those go on that waited for its keys.
+  // Seals the open record, and serves the clients that are blocked on its keys.
   void seal();
-  // Forgets the open record, if there is one.
+  // Abandons the open record, if there is one.
   void take_back();
   [[nodiscard]] int database() const { return session_.database; }
 

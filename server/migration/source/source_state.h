@@ -15,21 +15,21 @@ namespace kvorum::server {
 struct SourceState {
   SourcePhase phase = SourcePhase::kLoading;  // kNone: following has ended
   std::string address;
-  // The data is the source's after so many bytes of its commands. Until there is a copy the id is
+  // The source's replication id and offset that the data matches. Until there is a copy the id is
   // "?", as in PSYNC.
   std::string id = "?";
   int64_t offset = 0;
   int64_t last_write_offset = 0;  // after this offset only PINGs and messages have come
   std::string id_address = {};    // where that id was last heard; differs after a failover
-  int database = 0;               // that its commands have selected there
+  int database = 0;               // selected by the source's commands at `offset`
   storage::Lsn ended_at{0};       // the record that has ended following
 };
 
 // nullopt: the cluster has never had a source.
 [[nodiscard]] std::optional<SourceState> parse_source_state(std::string_view text);
-// Adds it to the open record, or opens one.
+// Adds the state to the open record, or opens one.
 void save_source_state(Node& node, const SourceState& state);
-// Empties the clients' databases and removes the functions, in the same way.
+// Empties the clients' databases and removes the functions, in the open record or a new one.
 void remove_copy_of_source(Node& node);
 [[nodiscard]] uint64_t keys_of_clients(const storage::Keyspace& keyspace);
 [[nodiscard]] bool has_functions(const storage::Keyspace& keyspace);

@@ -1,5 +1,5 @@
-// A replica's side of Redis's protocol, up to where the commands begin: the handshake, and the
-// frame around the copy. The bytes may be anything. Pure; one thread.
+// The replica's side of Redis's replication protocol before the command stream: the handshake, and
+// the framing of the full copy (RDB). The input is untrusted. Pure; one thread.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ class SourceWire {
   struct Greeting {
     std::string user, password;
     int64_t port = 0;  // at which this node listens
-    // What to go on from; "?": a copy is wanted.
+    // The replication id and offset to resume from; "?" asks for a full copy.
     std::string id;
     int64_t offset = 0;
     std::string host = {};  // at which this node is reached; empty: that of the connection
@@ -28,8 +28,8 @@ class SourceWire {
 
   explicit SourceWire(Greeting greeting);
 
-  // Takes what belongs to the present stage from the front of `bytes`. Returns it if that is a
-  // piece of the copy; the last one may end with a mark. REQUIRES: the stage is before kCommands.
+  // Consumes the current stage's bytes from the front of `bytes`. Returns them if they are part of
+  // the copy; the last part may include the end mark. REQUIRES: the stage is before kCommands.
   std::string_view take(std::string_view& bytes);
   // What has to be sent now.
   [[nodiscard]] std::string take_output();
@@ -38,11 +38,11 @@ class SourceWire {
   [[nodiscard]] const std::string& failure() const { return failure_; }
   // After kGreeting: the source's INFO; empty if it was not asked for, or refused.
   [[nodiscard]] const std::string& info() const { return info_; }
-  // After kAsking: the source sends a copy, and what that copy or the next command follows.
+  // After kAsking: whether a full copy follows, and the id and offset at which the commands start.
   [[nodiscard]] bool copies() const { return copies_; }
   [[nodiscard]] const std::string& id() const { return greeting_.id; }
   [[nodiscard]] int64_t offset() const { return greeting_.offset; }
-  // 0: it has not said.
+  // 0: the source has not announced the size.
   [[nodiscard]] uint64_t copy_bytes() const { return copy_bytes_; }
 
  private:
@@ -61,7 +61,7 @@ class SourceWire {
   bool awaits_login_ = false;
   size_t replconfs_due_ = 0;
   std::string info_;
-  size_t info_left_ = 0;  // of its bytes and its line end
+  size_t info_left_ = 0;  // unread bytes of the INFO reply, with its line end
   bool copies_ = false;
   uint64_t copy_bytes_ = 0, copy_left_ = 0;
   std::string end_mark_, copy_tail_;  // the mark may begin in the tail of what has come

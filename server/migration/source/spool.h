@@ -1,5 +1,5 @@
-// Bytes that wait in their order: in memory, and beyond a limit in a temporary file. Belongs to the
-// loop; the background thread writes and reads the file.
+// A FIFO queue of bytes that spills to a temporary file above a memory limit. Belongs to the loop;
+// the background thread writes and reads the file.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ namespace kvorum::server {
 
 class Spool {
  public:
-  // With a limit of 0 everything goes to the file. It is removed at the end.
+  // With `memory_bytes` 0 everything goes to the file. The destructor removes the file.
   Spool(Host& host, std::string path, size_t memory_bytes);
   Spool(const Spool&) = delete;
   Spool& operator=(const Spool&) = delete;
@@ -33,7 +33,7 @@ class Spool {
   [[nodiscard]] bool empty() const { return ready_.empty() && !uses_file(); }
   // take() has more, now or later.
   [[nodiscard]] bool has_more() const { return status_.ok() ? !empty() : !ready_.empty(); }
-  // All that was added and is not in memory to be taken is in the file.
+  // True if no bytes wait to be written to the file, and no file job is running.
   [[nodiscard]] bool written() const { return !busy_ && unwritten_.empty(); }
   [[nodiscard]] size_t memory_bytes() const { return ready_bytes_ + unwritten_.size(); }
   [[nodiscard]] uint64_t file_bytes() const { return written_; }

@@ -1,6 +1,6 @@
-// Finds what would make the switch lose data: Sentinels at the source, which would promote one of
-// its replicas beside this cluster, and a clock that is ahead of the source's, by which keys would
-// expire. Only the leader checks. Belongs to the loop.
+// Checks that the switch, in which this cluster takes over from its source, loses no data. The
+// source's Sentinels would promote a second master, and a clock that is ahead of the source's would
+// expire keys early. Only the leader checks. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -22,13 +22,13 @@ class SwitchCheck {
   void heard_hello(std::string_view message);
   // `listens`: the source's commands are arriving and being run, so its Sentinels would be heard.
   void tick(const std::string& address, bool listens);
-  // This node does not lead, or follows no source.
+  // Resets all findings. Call it when this node does not lead, or follows no source.
   void forget();
 
-  // Asks the source anew, until probe() is null.
+  // Starts a new probe of the source. probe() is null again once finish_probe() has its answers.
   void ask(const std::string& address);
   SourceProbe* probe() { return probe_.has_value() ? &*probe_ : nullptr; }
-  // Takes the answers of a probe that is over. True: there was one.
+  // Collects the answers of a finished probe. False: there is no finished probe.
   bool finish_probe();
 
   [[nodiscard]] size_t sentinels() const;
@@ -36,7 +36,7 @@ class SwitchCheck {
   [[nodiscard]] std::optional<int64_t> clock_ahead_ms() const;
   // Why the source must not become this cluster's replica now, and what to do; empty: it may.
   [[nodiscard]] std::string obstacle() const;
-  // Its parts that concern known Sentinels, and the clock.
+  // The parts of obstacle() that concern known Sentinels, and the clock.
   [[nodiscard]] std::string sentinel_obstacle() const;
   [[nodiscard]] std::string clock_obstacle() const;
 

@@ -21,9 +21,9 @@ class VisitingSentinels {
 
   explicit VisitingSentinels(Node& node) : node_(node) {}
 
-  // The Sentinel on this connection takes this node for a replica of that server.
+  // Records that the Sentinel on this session has sent SLAVEOF `address`.
   void told(const Session& session, const std::string& address);
-  // Null: it has given none.
+  // Null: the session has sent no SLAVEOF.
   [[nodiscard]] const Order* order_of(const Session& session) const;
   [[nodiscard]] bool is_recent(const Order& order) const;
   void session_closed(const Session& session) { orders_.erase(session.id); }
@@ -31,10 +31,10 @@ class VisitingSentinels {
   void note_visit() { visited_ = true; }
   [[nodiscard]] bool visited() const { return visited_; }
 
-  // The cluster is to follow that server in place of its present source.
+  // Requests that the cluster follow `address` instead of its current source.
   void want(const std::string& address);
-  // The wanted address is not followed, nor wanted again while that order is recent. False: it has
-  // been refused before.
+  // Drops the wanted address, and ignores it while its order is recent. False: the previous refusal
+  // was for the same address.
   bool refuse();
   // Call it at each tick. Returns the wanted address if this node leads, and else passes it on to
   // the leader. `present`: the source's address; empty: the cluster follows none.

@@ -22,17 +22,17 @@ class KeyTransfer {
  public:
   struct Order {
     std::string address;
-    int64_t timeout_ms = 0;  // of silence
+    int64_t timeout_ms = 0;  // the longest time without progress
     // AUTH and SELECT. The keys follow only if all of these have succeeded.
     std::string preparation;
     size_t preparing_commands = 0;
-    std::string restores;  // one for each key
+    std::string restores;  // a RESTORE command for each key
     std::vector<std::string> keys;
-    int database = 0;  // here
+    int database = 0;  // the local database
     bool keeps_keys = false;
   };
 
-  // REQUIRES: this node leads, and no other one is under way.
+  // REQUIRES: this node leads, and no other transfer is under way.
   KeyTransfer(Node& node, Order order);
 
   // --- See Dialler::Events.
@@ -43,14 +43,14 @@ class KeyTransfer {
   // REQUIRES: no record is open.
   void work();
 
-  // Set at the end: the error; empty: all keys are at the target.
+  // nullopt while the transfer runs. Then the error, or empty if all keys are at the target.
   [[nodiscard]] const std::optional<std::string>& outcome() const { return outcome_; }
   // The record that has deleted the keys.
   [[nodiscard]] storage::Position record() const { return record_; }
 
  private:
   enum class Step : uint8_t {
-    kSettling,  // the values that it has read are not committed yet
+    kSettling,  // the values to send are not committed yet
     kDialling,
     kPreparing,
     kRestoring,
@@ -59,7 +59,7 @@ class KeyTransfer {
     kEnded,
   };
 
-  // It holds no writes back any more.
+  // True once the transfer no longer holds other writes back.
   [[nodiscard]] bool released() const { return step_ >= Step::kCommitting; }
   void take(const resp::Reply& reply);
   void stop_sending(std::string_view error);
