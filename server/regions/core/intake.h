@@ -1,5 +1,4 @@
-// Takes the records of other regions from the links, checks them, and logs them with what they do.
-// Belongs to the loop.
+// Validates, applies and logs the records that arrive from other regions. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,7 @@ class Intake {
   Intake(Node& node, Ledger& ledger, Merger& merger, Links& links)
       : node_(node), ledger_(ledger), merger_(merger), links_(links) {}
 
-  // Makes at most one record. True: it has, and there may be more.
+  // Logs one batch as one local record. True: a record was made, and more may be waiting.
   bool step(TimeSlice& time);
   [[nodiscard]] uint64_t records() const { return records_; }
 
@@ -24,10 +23,10 @@ class Intake {
   // The link whose next record has the lowest stamp; null: none has one.
   Link* next_link();
   void prefetch(RecordQueue& queue);
-  // Why it cannot be taken; empty: it can.
+  // Why the record must be rejected; empty: it is valid.
   [[nodiscard]] std::string objection_to(const storage::RegionRecord& record) const;
   [[nodiscard]] bool fits(const storage::Item& item, const storage::RegionRecord& record) const;
-  // True if it has changed the table.
+  // True if the record has changed the table of regions.
   bool apply(const storage::RegionRecord& record);
 
   Node& node_;

@@ -31,12 +31,12 @@ inline constexpr std::string_view kDirectoryUnverified =
 
 class Quorums {
  public:
-  // `round` counts across leaderships, as sessions outlive them.
+  // `round` numbers the read-quorum requests. It outlives a leadership, as sessions do.
   Quorums(Node& node, const Ledger& ledger, const Merger& merger, Links& links, uint64_t& round);
 
-  // For a command on keys that is about to run.
+  // Decides whether a command on keys runs now, waits for its read quorum, or is refused.
   [[nodiscard]] Placement place(Session& session, const Invocation& invocation, bool writes);
-  // For a command inside the script that place() has just let run. Empty: it may.
+  // The error for a command inside the script that place() has just admitted; empty: it may run.
   [[nodiscard]] std::string_view refusal_inside(const Session& session,
                                                 const Invocation& invocation) const;
   // See RegionInterface::extend_gate and confirmed.
@@ -44,9 +44,9 @@ class Quorums {
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const { return confirmed_; }
 
   void want_round() { round_wanted_ = true; }
-  // The round to ask the links for, at the end of a turn.
+  // Starts a new round if one is wanted, and returns the current one. Call it at the end of a turn.
   uint64_t begin_round();
-  // True if commands or replies that wait may go on.
+  // Collects the links' acknowledgements. True if waiting commands or replies may proceed.
   bool follow_links();
 
  private:
@@ -64,12 +64,12 @@ class Quorums {
   const Merger& merger_;
   Links& links_;
   uint64_t& round_;
-  const uint64_t first_round_;  // nobody waits for this one
+  const uint64_t first_round_;  // no session waits for this round
   bool round_wanted_ = false;
   // What has arrived over a link stays true when the link is lost.
   absl::btree_map<storage::RegionId, LoggedAndShown<storage::Lsn>> confirmed_by_;
   absl::btree_map<storage::RegionId, LoggedAndShown<uint64_t>> answered_by_;
-  // Its command was let run because the keys that it names are merged, though others are not.
+  // The session whose command was admitted because its own keys are merged, though others are not.
   uint64_t session_judged_by_keys_ = 0;
   std::array<storage::Lsn, kAllGate> confirmed_{};  // by Gate::regions - 1
   size_t members_;

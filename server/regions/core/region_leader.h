@@ -1,6 +1,6 @@
-// All that a region does at its leader. It lasts for one leadership, and ends early if records are
-// undone: the next one learns everything from the log. A region's only node has one also while a
-// full disk keeps it from leading: that one only sends. Belongs to the loop.
+// The work of a region's leader. An instance lasts for one leadership, or until records are undone;
+// the next one recovers its state from the log. A region's only node also has an instance, which
+// only sends, while a full disk keeps it from leading. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -25,15 +25,15 @@ class RegionLeader {
                DiskReserve& reserve, uint64_t& round, bool& directory_checked,
                std::function<void()> saved);
 
-  // False: it has to be replaced.
+  // False: this object is stale and has to be replaced.
   [[nodiscard]] bool is_current() const;
-  // It can greet other regions. After a verdict it sends nothing, and on a full disk it cannot log
-  // that it has stopped: the others would wait for its links.
+  // True if links to other regions should be open. A region that must stop (Links::verdict()) sends
+  // nothing, and on a full disk cannot log that it has stopped: others would wait on its links.
   [[nodiscard]] bool links_wanted() const {
     return ledger_.committed() != nullptr && !links_.verdict().has_value();
   }
 
-  // It has only just begun to lead, and its links may soon bring the other regions' clocks.
+  // True early in the leadership, when links may soon report the other regions' clocks.
   [[nodiscard]] bool awaits_first_links() const;
 
   Ledger& ledger() { return ledger_; }
@@ -44,7 +44,7 @@ class RegionLeader {
   [[nodiscard]] const RegionTime& time() const { return time_; }
   [[nodiscard]] const BacklogRoom& room() const { return room_; }
   [[nodiscard]] const Intake& intake() const { return intake_; }
-  // As far as its link or its records tell.
+  // The records that `region` is known to have, according to its link and its own records.
   [[nodiscard]] storage::VersionVector vector_of(storage::RegionId region) const;
 
   // Adds the removal to the open record, or opens one.
@@ -53,7 +53,7 @@ class RegionLeader {
   // REQUIRES, for these: no record is open.
   void end_turn();
   void tick();
-  // Busy: work remains. Pausing: it waits until clients have had their share of the time.
+  // busy(): work remains. pausing(): work waits until clients have had their share of the time.
   [[nodiscard]] bool busy() const { return busy_; }
   [[nodiscard]] bool pausing() const { return pausing_; }
 
@@ -88,13 +88,13 @@ class RegionLeader {
   BacklogRoom room_;
   std::unique_ptr<OwnRecordSearch> search_;
   storage::Lsn merged_lsn_{0};  // the newest record that merge() has made
-  // What the newest empty record has told.
+  // The state at the last heartbeat, the empty record that beat() makes.
   storage::Lsn beat_data_lsn_{0};
   bool beat_was_merging_ = false;
   // Monotonic.
   int64_t beat_us_ = 0, resume_us_ = 0, watched_us_ = 0, worked_until_us_ = 0, pause_until_us_ = 0;
   int64_t clocks_asked_us_ = 0;
-  uint64_t commands_ = 0;  // when work was last done
+  uint64_t commands_ = 0;  // the node's command count when work was last done
   uint64_t turn_ = 0;      // of the loop, at the last end_turn()
   bool busy_ = false, pausing_ = false;
 };

@@ -1,5 +1,4 @@
-// Why a command or an effect is not possible in this region, in words for clients. Belongs to the
-// loop.
+// The error replies for commands and effects that this region must refuse. Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -17,10 +16,10 @@ class RegionRefusals {
   // `restored`: this cluster is not the one that the table names.
   RegionRefusals(const storage::RegionTable& table, bool restored);
 
-  // Why no command on keys is served; empty: they are.
+  // The error for every command on keys; empty: keys are served.
   [[nodiscard]] std::string_view of_all_keys() const { return of_all_keys_; }
-  // Why these cannot be written here; empty: they can. Bit n stands for database n, the system
-  // database for users and functions.
+  // The error for a write to `databases`; empty: it is allowed. Bit n stands for database n, and
+  // the system database's bit for users and functions.
   [[nodiscard]] std::string_view of_writing(uint32_t databases) const;
 
  private:

@@ -1,5 +1,5 @@
-// Plugs regions into the engine. At every node it reads the table of regions from the keyspace; at
-// the leader it keeps a RegionLeader, and passes on to it. Belongs to the loop.
+// Plugs regions into the engine. Every node reads the table of regions from the keyspace; the
+// leader also keeps a RegionLeader and delegates to it. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -20,24 +20,24 @@ class Regions final : public RegionInterface {
   explicit Regions(Node& node);
   ~Regions() override;
 
-  // Null: this cluster is no region.
+  // Null: this cluster is not a region.
   [[nodiscard]] const storage::RegionTable* table() const { return table_ ? &*table_ : nullptr; }
-  // Its data is a region's, but it is another cluster, or has lost that region's backlog.
+  // True if a region's data was restored into another cluster, or the region's backlog is lost.
   [[nodiscard]] bool restored() const { return restored_; }
   [[nodiscard]] const RegionRefusals& refusals() const { return refusals_; }
   // Null unless this node leads a region that serves or joins. Valid until the turn ends.
   RegionLeader* leader();
   [[nodiscard]] const RegionAlarms& alarms() const { return alarms_; }
   RegionConnections& connections() { return *connections_; }
-  // Why the option region-join does not make this cluster a region; empty: it is not set, or does.
+  // Why region-join cannot take effect; empty: it can, or the option is not set.
   [[nodiscard]] std::string obstacle_to_joining() const;
-  // Why a cluster that is no region serves no keys to such a session; empty: it does.
+  // The error for the session's commands on keys while this cluster is not a region; empty: none.
   [[nodiscard]] std::string refusal_without_table(const RegionSession& session) const;
 
-  // Both add to the open record, or open one. REQUIRES: this node leads.
+  // create() and leave() add to the open record, or open one. REQUIRES: this node leads.
   // The cluster becomes the first region.
   void create();
-  // It becomes an ordinary one again, with its data.
+  // The region becomes an ordinary cluster again, and keeps its data.
   void leave();
 
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
@@ -87,10 +87,10 @@ class Regions final : public RegionInterface {
   storage::Lsn floor_{0};
   RegionRefusals refusals_;
   bool restored_ = false;
-  bool homes_moved_ = false;  // since the commands that wait for keys were looked at
+  bool homes_moved_ = false;  // the table has changed since blocked commands were last checked
   bool directory_checked_ = false;
   uint64_t round_ = 0;
-  // A region-name that others count as a member, though this cluster is no region, and who says so.
+  // Set if region lost_name_told_by_ lists this cluster's region-name, though it is not a region.
   std::string lost_name_, lost_name_told_by_;
   bool was_region_ = false;  // since this process started
   std::unique_ptr<RegionLeader> leader_;

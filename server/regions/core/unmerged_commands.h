@@ -8,8 +8,8 @@
 
 namespace kvorum::server {
 
-// In a long merge it judges a script by the keys that it declares. So ask again for each command
-// inside a script.
+// During a long merge a script is judged only by its declared keys, so call this again for each
+// command inside the script.
 [[nodiscard]] bool meets_unmerged_key(Node& node, const Merger& merger, const Session& session,
                                       const Invocation& invocation);
 

@@ -1,5 +1,5 @@
-// One address of another region's node: dials it again and again, proves the secret, and says why
-// there is no connection. Belongs to the loop.
+// The outgoing connection to one node of another region: dials, authenticates with region-secret,
+// redials, and keeps the reason for the last failure. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -21,9 +21,9 @@ class DialledAddress {
   DialledAddress& operator=(const DialledAddress&) = delete;
 
   void tick();
-  // Ends its connection. Of a channel that is open, Events::closed tells `reason`.
+  // Closes the connection. If a channel is open, Events::closed reports `reason`.
   void give_up(std::string_view reason);
-  // A link has ended, so this node may be about to lead: asks it often again.
+  // Redials more often for a while: after a lost link, the remote node may become the leader.
   void hurry();
 
   // See Dialler::Events.
@@ -32,9 +32,9 @@ class DialledAddress {
   void closed(std::string_view reason);
 
   [[nodiscard]] const std::string& address() const { return address_; }
-  // Null: there is none.
+  // Null unless the connection is open and authenticated.
   [[nodiscard]] const std::shared_ptr<ProvenChannel>& channel() const { return channel_; }
-  // Empty: there is none.
+  // Why the last attempt to connect has failed; empty: no failure.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
  private:

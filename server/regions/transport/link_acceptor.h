@@ -19,7 +19,7 @@ class LinkAcceptor {
  public:
   explicit LinkAcceptor(const LinkSetting& setting) : setting_(setting) {}
 
-  // A command REPLCONF REGION.
+  // Handles the command REPLCONF REGION.
   void handle(CommandContext& context);
   void session_closed(const Session& session);
   // Closes the sessions that take too long to prove the secret, or to read their last bytes.
@@ -29,8 +29,8 @@ class LinkAcceptor {
  private:
   struct Caller {
     Session* session = nullptr;
-    std::string challenge = {};                   // until its proof has come
-    std::shared_ptr<ProvenChannel> channel = {};  // from then until the end
+    std::string challenge = {};                   // set until the caller's proof arrives
+    std::shared_ptr<ProvenChannel> channel = {};  // set once the proof is accepted
     int64_t deadline_us = 0;                      // while it has no channel
     bool counts_this_name = false;                // its HELLO lists this node's region-name
   };

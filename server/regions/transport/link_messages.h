@@ -13,14 +13,14 @@
 
 namespace kvorum::server::link {
 
-// The most that a sender may have under way or waiting at the receiver, but for one message.
+// The flow-control window: bytes in flight or queued at the receiver. One message may exceed it.
 inline constexpr uint64_t kWindowBytes = uint64_t{16} << 20;
 
 // The first message of each side.
 struct Hello {
   uint32_t version = 0;
   storage::RandomId federation{};
-  storage::RegionId id{0};  // 0: it wants to join
+  storage::RegionId id{0};  // 0: the sender wants to join
   std::string name = {};
   storage::RandomId incarnation{};
   storage::Term term{0};  // of the sender's leadership
@@ -28,29 +28,29 @@ struct Hello {
   bool has_users = false;
 };
 
-// The last one.
+// The last message before the sender closes the link.
 struct Refusal {
   enum class Cause : uint8_t {
     kOther = 0,
     kNotYet = 1,      // nothing is wrong: try again soon
-    kRemoved = 2,     // the receiver is
+    kRemoved = 2,     // the receiving region was removed
     kRolledBack = 3,  // the receiver has lost records that it had committed
   };
   Cause cause = Cause::kOther;
   std::string text = {};
 };
 
-// Asks for all records that the vector lacks. Those of earlier epochs are dropped.
+// Asks for all records that `has` lacks. Records in flight for an earlier `epoch` are dropped.
 struct Start {
   uint64_t epoch = 0;
   storage::VersionVector has = {};
-  std::vector<storage::RegionId> direct = {};  // their records come over links of their own
+  std::vector<storage::RegionId> direct = {};  // regions that the sender has its own links to
 };
 
 struct Records {
   // The first byte of each entry.
   static constexpr char kRecord = 1;
-  static constexpr char kWait = 2;  // a vector: go on when you have that much
+  static constexpr char kWait = 2;  // a version vector that the receiver must reach first
 
   uint64_t epoch = 0;
   storage::Hlc newest{0};  // no record has a higher stamp
@@ -65,8 +65,8 @@ struct Clocks {
 
 struct Status {
   storage::VersionVector committed = {};
-  storage::VersionVector shown = {};  // of that, what clients see: quorums go by this
-  uint64_t taken_bytes = 0;  // of all Records and CopyPart so far, as their `entries` and `effects`
+  storage::VersionVector shown = {};  // the part that clients see; used for quorums
+  uint64_t taken_bytes = 0;  // bytes consumed so far of Records::entries and CopyPart::effects
   Clocks clocks = {};
   // Read quorums: the sender's newest round, and the receiver's that `shown` answers.
   uint64_t asks = 0, answers = 0;
@@ -83,7 +83,7 @@ struct CopyEnd {
   storage::RegionMark mark = {};
 };
 
-// Keys at rest, to be compared once the receiver shows `has`. The answer names those that differ.
+// Digests of idle keys, compared once the receiver shows `has`. The answer lists those that differ.
 struct Check {
   struct Key {
     uint8_t database = 0;
@@ -107,9 +107,9 @@ struct Notice {
   storage::RegionId origin{0};
   storage::Term term{0};
   uint64_t number = 0;                          // rises within a term
-  std::vector<storage::RegionId> reached = {};  // it has been sent to these
+  std::vector<storage::RegionId> reached = {};  // regions that the notice was already sent to
   uint32_t version = 0;
-  uint64_t limit_bytes = 0;  // above which it evicts; 0: it never does
+  uint64_t limit_bytes = 0;  // the origin evicts above this size; 0: never
   bool ranks_by_use = false;
   std::vector<Use> uses = {};
 };
@@ -118,7 +118,7 @@ using Message =
     std::variant<Hello, Refusal, Start, Records, Status, CopyPart, CopyEnd, Check, Notice>;
 
 [[nodiscard]] std::string encode(const Message& message);
-// Views point into `bytes`. nullopt: they are no message.
+// Views in the result point into `bytes`. nullopt: the message is malformed.
 [[nodiscard]] std::optional<Message> decode(std::string_view bytes);
 
 }  // namespace kvorum::server::link

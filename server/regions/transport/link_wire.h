@@ -31,10 +31,10 @@ inline constexpr size_t kMaxDataBytes = kMaxUnitBytes - 128;
 enum class End : uint8_t { kDialler, kAcceptor };
 
 void append_unit(End from, std::initializer_list<std::string_view> fields, std::string& out);
-// A DATA unit up to its bytes. The caller appends those, and CR LF.
+// Appends the head of a DATA unit. The caller appends the payload and CR LF.
 void append_data_head(End from, int64_t timeout_ms, size_t bytes, std::string& out);
 
-// Covers both nonces, so it is of no use on another connection.
+// The proof covers both nonces, so it cannot be replayed on another connection.
 [[nodiscard]] std::string proof_of_dialler(std::string_view secret, std::string_view challenge,
                                            std::string_view nonce, std::string_view name);
 // Covers the dialler's proof. `role`: kLeader, kFollower or kNone.

@@ -1,5 +1,5 @@
-// Messages as one stream of bytes that may be cut anywhere. Each message follows its length: four
-// bytes, the lowest first. So short messages share a unit, and long ones take many.
+// Frames messages as a byte stream, each after its length (4 bytes, little-endian). The stream may
+// be cut anywhere, so short messages share a DATA unit (link_wire.h) and long ones span many.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@ class OutgoingMessages {
 
  private:
   std::deque<std::string> messages_;
-  size_t taken_ = 0;  // of the first one, its length included
+  size_t taken_ = 0;  // bytes taken of the first message, including its length
   size_t bytes_ = 0;
 };
 
@@ -29,7 +29,7 @@ class IncomingMessages {
   explicit IncomingMessages(size_t max_message_bytes) : max_bytes_(max_message_bytes) {}
 
   // Takes bytes off the front of `input` until a message is whole, and moves that into `message`.
-  // REQUIRES: it has not returned kBadLength.
+  // REQUIRES: no earlier call has returned kBadLength.
   Result next(std::string_view& input, std::string& message);
 
  private:

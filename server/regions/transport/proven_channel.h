@@ -1,4 +1,4 @@
-// A connection after the proof, the same at both ends: messages, heartbeats, and the timeout.
+// Either end of an authenticated connection between regions: messages, heartbeats, and the timeout.
 // Belongs to the loop.
 #pragma once
 
@@ -33,11 +33,11 @@ struct LinkSetting {
 class ProvenChannel final : public RegionChannel,
                             public std::enable_shared_from_this<ProvenChannel> {
  public:
-  // The connection, as its owner has it.
+  // Callbacks to the owner of the underlying connection.
   struct Socket {
     std::function<size_t()> unsent_bytes;
     std::function<void(std::string bytes)> write;
-    // Called once, however the channel ends. The owner forgets it then.
+    // Called once, however the channel ends. The owner then drops the channel.
     std::function<void(int64_t pause_us)> end;
   };
 
@@ -49,13 +49,13 @@ class ProvenChannel final : public RegionChannel,
   [[nodiscard]] bool dialled() const override { return end_ == link_wire::End::kDialler; }
   [[nodiscard]] const std::string& address() const override { return address_; }
 
-  // --- For the owner. Those that call Events may end any channel.
+  // --- For the owner. A method that calls Events may cause any channel to end.
   // `unit`: without REPLCONF REGION.
   void receive(resp::Arguments unit);
   void tick();
-  // Gives the socket as much as it should hold, and carries out close().
+  // Fills the socket's buffer up to a limit, and completes a pending close().
   void flush();
-  // Ends it, and calls Events::closed unless close() has come first.
+  // Ends the channel, and calls Events::closed unless close() was called before.
   void fail(std::string_view reason);
 
  private:

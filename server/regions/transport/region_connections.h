@@ -21,17 +21,17 @@ class Session;
 
 inline constexpr size_t kMaxRegionMessageBytes = storage::kMaxTravellingBytes + (size_t{4} << 20);
 
-// One connection whose other end has proven the secret. After its end all functions do nothing.
+// One authenticated connection. Once it has ended, all methods do nothing.
 class RegionChannel {
  public:
   virtual ~RegionChannel() = default;
   // Messages arrive whole and in order, or the connection ends. The caller limits how much it has
   // under way. REQUIRES: 1 to kMaxRegionMessageBytes bytes.
   virtual void send(std::string message) = 0;
-  // Of what was sent, and still waits for the socket.
+  // The bytes given to send() that have not been passed to the socket yet.
   [[nodiscard]] virtual size_t queued_bytes() const = 0;
-  // Ends it after what was sent, as far as that can be delivered at once. No event follows. If this
-  // end has dialled, it does not dial that address again for `pause_us`.
+  // Closes the channel after writing what can be written at once. No event follows. If this end has
+  // dialled, it does not dial that address again for `pause_us`.
   virtual void close(int64_t pause_us) = 0;
   [[nodiscard]] virtual bool dialled() const = 0;
   [[nodiscard]] virtual const std::string& address() const = 0;  // of the other end
@@ -46,9 +46,9 @@ class RegionConnections {
     std::function<void(RegionChannel& channel, std::string_view reason)> closed;
     // False: there is a link to the region of this name, so its other nodes need not be dialled.
     std::function<bool(std::string_view name)> wanted;
-    // The names of the other regions, separated by commas. Whoever is dialled is told them.
+    // The names of the other regions, separated by commas. Sent in HELLO to each dialled node.
     std::function<std::string()> members = [] { return std::string(); };
-    // This cluster does not serve as a region, but the region `by` counts one of its region-name.
+    // This cluster does not serve as a region, but region `by` lists its region-name as a member.
     std::function<void(std::string_view by)> counted_as_member = [](std::string_view) {};
   };
   // Why an address has no connection, in words for an operator.
@@ -60,23 +60,22 @@ class RegionConnections {
   static std::unique_ptr<RegionConnections> make(Node& node, Events events);
   virtual ~RegionConnections() = default;
 
-  // At every node, with each tick. `name`: this region's; empty: it is none. `leads`: connections
-  // are accepted, and `addresses` are dialled again and again. When that ends, all connections end,
-  // without events. Closes those that have been silent for region-timeout-ms, and keeps idle ones
-  // alive.
+  // Call it each tick, at every node. `name`: this region's name; empty: not a region. While
+  // `leads`, connections are accepted and `addresses` are dialled; afterwards all connections close
+  // without events. Also sends heartbeats, and closes connections silent for region-timeout-ms.
   virtual void tick(std::string_view name, bool leads,
                     const std::vector<std::string>& addresses) = 0;
   // Hands what was sent in this turn to the sockets.
   virtual void end_turn() = 0;
-  // The handler of the command by which another region's leader speaks to this node.
+  // Handles REPLCONF REGION, which another region's leader sends.
   virtual void handle(CommandContext& context) = 0;
   virtual void session_closed(Session& session) = 0;
   virtual Dialler::Events& dialler_events() = 0;
-  // Of the addresses that are dialled. A node that merely does not lead is no trouble.
+  // The dialled addresses that fail. Reaching a follower does not count as a failure.
   [[nodiscard]] virtual std::vector<Trouble> troubles() const = 0;
 };
 
-// Of a node that has the part for regions.
+// REQUIRES: the node was made with make_regions().
 RegionConnections& region_connections_of(Node& node);
 
 }  // namespace kvorum::server
