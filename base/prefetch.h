@@ -3,8 +3,8 @@
 
 namespace kvorum::base {
 
-// Use this, never the builtin alone: GCC takes a function that only prefetches for one without an
-// effect, and drops the calls of it. The empty statement is such an effect.
+// Use this instead of the bare builtin: GCC drops calls of a function that only prefetches, as it
+// has no side effect. The empty asm statement counts as one.
 inline void prefetch(const void* address) {
   __builtin_prefetch(address);
   asm volatile("");

@@ -36,7 +36,7 @@ class Ring {
   T& back() { return *place(size_ - 1); }
   const T& back() const { return *place(size_ - 1); }
 
-  // How many items are `before`. REQUIRES: those come first.
+  // The number of items that satisfy `before`. REQUIRES: they precede all other items.
   template <class Predicate>
   [[nodiscard]] size_t partition_point(const Predicate& before) const {
     size_t low = 0;
@@ -61,7 +61,7 @@ class Ring {
   }
   void pop_front() {
     std::destroy_at(&front());
-    // Beginning anew keeps a queue that is mostly short at the same few addresses.
+    // Restarting at slot 0 keeps a mostly short queue in the same few cache lines.
     first_ = --size_ == 0 ? 0 : (first_ + 1) & (capacity_ - 1);
   }
   void pop_back() { std::destroy_at(place(--size_)); }

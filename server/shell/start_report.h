@@ -1,5 +1,4 @@
-// The first lines of the log: which node this is, what durability is in force, and what of the
-// configuration is not.
+// Logs at startup which node this is, its durability, and which settings have no effect.
 #pragma once
 
 #include <string>

@@ -9,11 +9,11 @@
 
 namespace kvorum::storage {
 
-// In the order in which they expire. Valid until the hash changes.
+// The names are ordered by expiry time, and valid until the hash changes.
 [[nodiscard]] std::vector<std::string_view> names_of_due_fields(const Entry& hash,
                                                                 const DueFields& due);
 
-// `old`: what the key holds before the change; null: nothing. Valid as long as both are.
+// `old`: the key's entry before the change, or null. The result points into `old` and `change`.
 // REQUIRES: is_change(ValueType::kHash, change).
 [[nodiscard]] std::vector<std::string_view> changed_fields(const Entry* old,
                                                            std::string_view change);

@@ -22,11 +22,11 @@ class EntryPool {
  public:
   // Names the size of a block. 0: such blocks are not kept.
   using SizeClass = uint8_t;
-  // A kept block would hide a use after free.
+  // Nothing is pooled under AddressSanitizer, as that would hide a use after free.
   static constexpr size_t kMaxBlockBytes = base::kAddressSanitizer ? 0 : 512;
   static constexpr size_t kMaxBytesOfClass = size_t{256} << 10;
 
-  // What has to be allocated for an entry, so that its block fits all others of its class.
+  // The size to allocate for an entry, rounded up so that any entry of its class can reuse it.
   static constexpr size_t block_bytes(size_t bytes) {
     return bytes <= kMaxBlockBytes ? allocation_bytes(bytes) : bytes;
   }
@@ -68,8 +68,8 @@ class EntryPool {
  private:
   static constexpr size_t kStep = 16;
   static constexpr size_t kClasses = kMaxBlockBytes / kStep + 1;
-  // Many at once: a prefetch holds the processor up until the page tables have been read, and only
-  // prefetches in a row wait for that together.
+  // Blocks are prefetched in batches: a prefetch stalls on a TLB miss, and only consecutive
+  // prefetches overlap those stalls.
   static constexpr size_t kPrefetched = 32;
 
   static void prefetch_last(const std::vector<void*>& blocks, size_t bytes) {

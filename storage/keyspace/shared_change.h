@@ -10,8 +10,8 @@
 
 namespace kvorum::storage {
 
-// The numbers are part of the formats. Behind each: the kind of SharedChange::effect, and what it
-// holds besides database, key and event.
+// The numbers are part of the formats. Each comment gives the kind of SharedChange::effect, and
+// what that holds besides database, key and event.
 enum class ChangeKind : uint8_t {
   kOverwrite = 1,    // kSet or kDelete, as it is: the result depends on nothing before it
   kKeepExpiry = 2,   // kSet of a string, whose expiry is not used
@@ -39,7 +39,7 @@ enum class ChangeKind : uint8_t {
   kEvictIfSame = 16,
 };
 
-// Expiry and eviction: no client has asked for these.
+// True for expiry and eviction, which no client has asked for.
 [[nodiscard]] constexpr bool frees_key(ChangeKind kind) {
   return kind == ChangeKind::kDeleteIfDue || kind == ChangeKind::kEvictIfDue ||
          kind == ChangeKind::kEvictIfSame;

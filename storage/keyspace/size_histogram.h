@@ -14,7 +14,7 @@ namespace kvorum::storage {
 
 class SizeHistogram {
  public:
-  // Bin 0 has the size 0, and bin n those from 2^(n-1) up to twice as much. No value reaches 2^32.
+  // Bin 0 counts size 0, and bin n the sizes in [2^(n-1), 2^n). No value reaches 2^32.
   static constexpr size_t kBins = 33;
   using Bins = std::array<uint64_t, kBins>;
 

@@ -9,9 +9,9 @@
 namespace kvorum::storage {
 
 inline constexpr std::string_view kSourceKey = "source";
-// The first word of its value while the databases have only a part of the source's copy.
+// The first word of kSourceKey's value while the source's full copy is only partly loaded.
 inline constexpr std::string_view kSourceIsLoading = "loading";
-// Which server has made the copy, as that says: "Redis 7.0.15". Since version 13.
+// The key for the server name and version in the copy, such as "Redis 7.0.15". Since version 13.
 inline constexpr std::string_view kSourceServerKey = "source-server";
 
 // True while the keyspace has only a part of the source's copy.

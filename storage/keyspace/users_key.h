@@ -9,7 +9,7 @@
 
 namespace kvorum::storage {
 
-// A hash: by each user's name an id of 8 bytes, then its rules, with hashes of its passwords.
+// A hash from each user's name to an 8-byte id followed by its ACL rules, with hashed passwords.
 inline constexpr std::string_view kUsersKey = "users";
 
 // Null if there are none.

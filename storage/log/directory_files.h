@@ -26,7 +26,7 @@ inline constexpr std::string_view kDumpChecksumName = "kvorum-dump";
 inline constexpr std::string_view kUnfinishedDumpName = "kvorum-dump.tmp";
 // What the node's configuration said when it was last read.
 inline constexpr std::string_view kSettingsReadName = "settings-read";
-// The root of a fresh ext4 volume has it.
+// Exists in the root of a fresh ext4 volume.
 inline constexpr std::string_view kLostAndFoundName = "lost+found";
 
 // A snapshot, finished or not.
@@ -44,7 +44,7 @@ inline constexpr std::string_view kLostAndFoundName = "lost+found";
 // Makes the file durably, unless it exists. Blocks.
 [[nodiscard]] absl::Status put_empty_file(FileSystem& files, const std::string& directory,
                                           std::string_view name);
-// kUnavailable: another process holds it.
+// kUnavailable: another process holds the lock.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<FileLock>> lock_directory(FileSystem& files,
                                                                        const std::string& path);
 [[nodiscard]] std::string without_slashes(std::string path);

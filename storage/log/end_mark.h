@@ -50,14 +50,13 @@ struct EndMark {
   std::optional<Progress> progress;  // none: the contents are old or unreadable
   // No reboot, new mount or failed write can have dropped what the writer had not synced.
   bool cache_kept = false;
-  // The files are not those that the writer left: a copy was put over them.
+  // True if the files were overwritten with a copy since the writer left them.
   bool replaced = false;
 };
 
 [[nodiscard]] bool is_end_mark_file(std::string_view name);
 
-// The newest mark of this instance, if there is one. Beside a running server, read it before the
-// log.
+// The newest mark of this instance, if any. If the server is running, read the mark before the log.
 [[nodiscard]] absl::StatusOr<std::optional<EndMark>> read_end_mark(FileSystem& files,
                                                                    const std::string& directory,
                                                                    const InstanceId& instance,

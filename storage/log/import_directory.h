@@ -18,14 +18,14 @@ class ImportDirectory {
   // `files` outlives this. `first_start`: a server imports, not kvorum-wal.
   ImportDirectory(FileSystem& files, const std::string& path, bool first_start);
 
-  // Makes and locks the directory, and removes what an interrupted import has left. `shared`: it
-  // may hold files of others. kAlreadyExists: it is in use, or not empty. kUnavailable: another
-  // process holds it. kFailedPrecondition: a first start has found an interrupted kvorum-wal, which
-  // may have had another source.
+  // Creates and locks the directory, and cleans up after an interrupted import. `shared`: other
+  // programs' files are allowed. kAlreadyExists: the directory is in use, or not empty.
+  // kUnavailable: another process holds the lock. kFailedPrecondition: a first start has found an
+  // interrupted import of kvorum-wal, which may have had another source.
   [[nodiscard]] absl::Status begin(bool shared);
   // Call it when the snapshot is there, durably. See finish_restored_directory.
   [[nodiscard]] absl::Status finish(const Identity& identity);
-  // After an error, also one of begin(): removes what this import has made.
+  // Removes what this import has created. Call it after any error, including one of begin().
   [[nodiscard]] absl::Status discard();
 
  private:

@@ -1,5 +1,5 @@
-// What recovery has read may be only in the page cache. It is synced before the log goes on behind
-// it. Blocks on the disk; one thread at a time.
+// Syncs the recovered log before anything is appended, as recovery may have read data that is only
+// in the page cache. Blocks on the disk; one thread at a time.
 #pragma once
 
 #include <cstdint>

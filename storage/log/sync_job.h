@@ -37,7 +37,7 @@ struct SyncJob {
 
   std::shared_ptr<SegmentSyncer> syncer;
   uint64_t segment = 0;
-  uint64_t end = 0;  // of a sector, so that later writes leave the synced bytes alone
+  uint64_t end = 0;  // at a sector boundary, so that later writes leave the synced bytes alone
   Position last;     // the newest record before `end`
   SegmentSyncer::Outcome outcome = {};
 };

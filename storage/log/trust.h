@@ -28,7 +28,7 @@ enum class Lack : uint8_t {
 enum class Kept : uint8_t {
   kOnDisk,
   kInCache,      // partly in the kernel's cache, which is intact
-  kInLostCache,  // the same, and nothing proves that the cache is intact
+  kInLostCache,  // partly in the kernel's cache, which may have been lost
   kUnknown,      // the end mark is gone
 };
 
@@ -44,7 +44,7 @@ enum class Trust : uint8_t {
   kWarned,       // starts with what it has, as nobody has more
   kRefused,      // does not start
   kDoubtful,     // does not vote until it has caught up
-  kDamaged,      // the same, and may have lost a change of members
+  kDamaged,      // like kDoubtful, and may have lost a membership change
   kNewInstance,  // starts as a wiped node does
 };
 
@@ -64,7 +64,7 @@ struct TrustRow {
 // Exactly one row matches.
 [[nodiscard]] const TrustRow& decide_trust(const Evidence& evidence);
 
-// What a start has read.
+// What the node has read from its data directory at startup.
 struct Findings {
   const std::string& directory;
   const Identity& identity;
@@ -88,8 +88,8 @@ struct TrustVerdict {
 // Adds to `log` what Wal::start and the replica have to know of the verdict and the mark.
 void apply_trust(Trust trust, const std::optional<EndMark>& mark, RecoveredLog& log);
 
-// No segment is left, not even behind damage. Those would still tell the node's vote and how far
-// its log went, so that it could stay a voter.
+// True if no segment is left, not even after a damaged one. Any segment would still show the node's
+// vote and how far its log went, so that it could stay a voter.
 [[nodiscard]] bool is_empty(const RecoveredLog& log);
 
 }  // namespace kvorum::storage

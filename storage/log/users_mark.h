@@ -1,6 +1,5 @@
-// An empty file that says that the data in its directory has users. A server listens while it
-// loads, and must know beforehand that it may not let clients in by its configuration alone. Blocks
-// on the disk.
+// An empty marker file: the data in this directory has ACL users. A server listens while it loads,
+// and must know beforehand that its configuration alone cannot admit clients. Blocks on the disk.
 #pragma once
 
 #include <string>
@@ -13,7 +12,7 @@ namespace kvorum::storage {
 
 inline constexpr std::string_view kUsersMarkName = "has-users";
 
-// True, too, if that cannot be told.
+// Also true if the check fails.
 [[nodiscard]] bool has_users_mark(FileSystem& files, const std::string& directory);
 [[nodiscard]] absl::Status put_users_mark(FileSystem& files, const std::string& directory);
 [[nodiscard]] absl::Status remove_users_mark(FileSystem& files, const std::string& directory);

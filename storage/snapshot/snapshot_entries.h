@@ -29,7 +29,7 @@ class SnapshotEntries {
     return absl::DataLossError(
         base::concat(reader_->path(), ": offset ", block_.offset, ": malformed entry"));
   }
-  // The table of that entry.
+  // The database of the entry that next() has returned last.
   [[nodiscard]] uint8_t database() const { return block_.database; }
 
  private:

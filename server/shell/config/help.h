@@ -6,9 +6,9 @@
 
 namespace kvorum::server {
 
-// packaging/man/from_help.cmake turns it into the manual page, and relies on its indentation.
+// packaging/man/from_help.cmake turns this text into the man page, and relies on its indentation.
 [[nodiscard]] std::string help_text();
-// One line, without its end.
+// One line, without a newline.
 [[nodiscard]] std::string version_text(std::string_view commit);
 
 }  // namespace kvorum::server

@@ -1,6 +1,6 @@
-// What another node sends while a script keeps this one busy. A second parser shows the messages,
-// as one of them may be SCRIPT KILL. The connection's own parser, whose current command may be what
-// runs the script, gets all bytes afterwards. Loop thread only.
+// Buffers a peer's input while a script keeps this node busy. A second parser previews the
+// messages, as one may be SCRIPT KILL. The connection's own parser, whose current command may be
+// running the script, gets all bytes afterwards. Loop thread only.
 #pragma once
 
 #include <cstddef>
@@ -16,13 +16,13 @@ namespace kvorum::server {
 class HeldInput {
  public:
   using Look = std::function<void(resp::Arguments message)>;
-  // No more should be added than this: the rest can stay in the socket.
+  // The caller should stop reading at this size, and leave the rest in the socket.
   static constexpr size_t kMaxBytes = 64 << 20;
 
-  // Shows the messages that `own` has received and not returned yet.
+  // Calls `look` for the messages that `own` has buffered and not returned yet.
   HeldInput(const resp::Parser& own, const resp::Limits& limits, Look look);
 
-  // Keeps the bytes, and shows the messages that are whole now.
+  // Buffers the bytes, and calls `look` for each message that they complete.
   void add(std::string_view bytes);
   size_t size() const { return bytes_.size(); }
   // Moves as much as the parser takes.

@@ -26,7 +26,7 @@ class InputQueue {
 
   // Connections get execute_queued() in the order in which they were added, then finish_queued().
   void add(Connection& connection) { queue_.push_back(&connection); }
-  // Ends its deferral at the next tick(), so that a stuck write does not delay earlier replies.
+  // The next tick() calls stop_deferring(), so that a stuck write does not delay earlier replies.
   void defer(Connection& connection) { deferred_.push_back(&connection); }
   void tick();
   void forget(Connection& connection);
@@ -34,7 +34,7 @@ class InputQueue {
   // Reads the clock and looks for blocked clients that have left. Call it before executing input
   // that has arrived since the last call.
   void prepare();
-  // This turn has executed enough.
+  // True once this turn has used up its time for executing input.
   bool turn_is_long();
   // Executes queued input until the turn is long. Call it after the poll.
   void serve();

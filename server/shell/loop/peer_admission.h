@@ -18,7 +18,7 @@ inline bool is_between_servers(resp::Arguments arguments) {
   return base::equal_ignoring_case(arguments[0], "replconf");
 }
 
-// Who may say a command. A node's HELLO and a region's commands need no room among the clients.
+// The sender that a command implies. A node's HELLO and a region's commands need no client slot.
 enum class Speaker : uint8_t { kClient, kGreetingNode, kNode, kRegion };
 Speaker speaker_of(resp::Arguments arguments);
 
@@ -26,17 +26,17 @@ Speaker speaker_of(resp::Arguments arguments);
 resp::Limits peer_limits();
 resp::Limits client_limits(const Options& options);
 
-// A connection may be another node's or another region's.
+// True if other nodes or other regions may connect to this node.
 inline bool expects_other_servers(const Options& options) {
   return options.peers.size() > 1 || !options.region_secret.empty();
 }
 
-// Why it may not be another node, as a static text; empty: it may. `tls` is null for a plain
-// connection. `dialled_hosts` are those of the members, which may be others than those of the
-// option peers.
+// Why the connection is not accepted as a peer's, as a static text; empty: it is accepted. `tls` is
+// null for a plain connection. `dialled_hosts`: the members' hosts, which may differ from those in
+// the option peers.
 std::string_view peer_refusal(const Options& options, const TlsStream* tls,
                               std::vector<std::string> dialled_hosts);
-// The same for another region's link.
+// Like peer_refusal(), for a link from another region.
 std::string_view region_refusal(const Options& options, const TlsStream* tls);
 
 }  // namespace kvorum::server

@@ -14,10 +14,10 @@
 
 namespace kvorum::server {
 
-// The next keys of a pipeline are prefetched when so few commands are left before them.
+// The next batch of keys is prefetched this many commands before it is needed.
 inline constexpr size_t kPrefetchDistance = 3;
 
-// Keys of the session's database. One that has just written will probably do so again.
+// Prefetches keys of the session's database. After a write, expects another write.
 inline void prefetch_keys(Node& node, const Session& session,
                           std::span<const std::string_view> keys) {
   node.keyspace().prefetch(session.database, keys);

@@ -8,8 +8,8 @@
 
 namespace kvorum::server {
 
-// Blocks. Call it before signals are handled, so that they end it. REQUIRES: `listeners` are
-// closed.
+// Blocks. Call it before signal handlers are installed, so that a signal ends the import. REQUIRES:
+// `listeners` are closed.
 [[nodiscard]] absl::Status import_before_start(Host& host, const OptionTable& options,
                                                Listeners& listeners);
 

@@ -19,10 +19,10 @@ class ThreadChoice {
 
   // Sets the default of `io-threads`: by the cores, or to the variable KVORUM_IO_THREADS.
   absl::Status find_default();
-  // Starts the threads that the options ask for, as far as the system allows that beside so many
-  // clients. Warns if it does not.
+  // Starts the threads that the options ask for, as far as the limit of open files leaves room for
+  // `clients` connections. Warns if there are fewer threads.
   void follow_options(size_t clients);
-  // Whether a client should move to a thread, after a turn of the loop that served so many.
+  // Whether a client should move to an I/O thread, given how many clients this turn has served.
   bool wants_to_move(size_t clients_in_turn) const;
 
  private:

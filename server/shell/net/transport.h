@@ -54,11 +54,11 @@ class TransportEvents {
   virtual std::span<char> input_room() = 0;
   // Never kNotNow.
   virtual void received(Transfer transfer) = 0;
-  // The end of Transport::connect().
+  // Transport::connect() has completed.
   virtual void connected(const absl::Status& /*status*/) {}
-  // The end of Transport::write_later().
+  // Transport::write_later() has completed.
   virtual void write_finished(bool /*succeeded*/) {}
-  // The end of Transport::wait_for_room().
+  // Transport::wait_for_room() has completed.
   virtual void has_room() {}
   // From HangUps (threads/hang_ups.h), not from the transport. Input may still follow.
   virtual void hung_up() {}
@@ -103,13 +103,13 @@ class Transport {
   virtual void stop_reading() = 0;
   // Reads without a turn of the loop. The loop will see the end of the input again.
   virtual Transfer read_now(std::span<char> room) = 0;
-  // Inside TransportEvents::received(): commands that were parsed on the way; null: none.
+  // Inside TransportEvents::received(): the commands that an I/O thread has parsed; null: none.
   virtual const resp::FoundCommands* found_commands() const { return nullptr; }
   // Closing a socket with unread input resets the connection, which may cost the other side what it
   // has not read yet. Call this just before.
   virtual void discard_input();
   Readiness poll_now() const;
-  // The same for many, with one system call.
+  // Polls many transports with one system call.
   static std::vector<Readiness> poll_now(std::span<const Transport* const> transports);
 
   // --- Writing. When write_now() has not taken everything, there are two ways to go on. Either
@@ -126,7 +126,7 @@ class Transport {
   // has_room() follows once. The caller keeps its bytes and may go on with write_now() at any time,
   // without a turn of the loop. REQUIRES: opened by connect(), or !all_sent().
   virtual void wait_for_room() = 0;
-  // close() would drop nothing of what write_now() has taken.
+  // True if close() would lose none of the bytes that write_now() has accepted.
   virtual bool all_sent() const { return true; }
   // Bytes that were written, and would be lost if the connection were reset now.
   virtual size_t unconfirmed_bytes() const = 0;
@@ -136,7 +136,7 @@ class Transport {
   virtual SocketAddresses addresses() const = 0;
   // For CLIENT LIST and poll(). Only the transport reads or writes it.
   virtual int descriptor() const = 0;
-  // What it means that poll() has reported these events for descriptor().
+  // Interprets the events that poll() has reported for descriptor().
   virtual Readiness readiness(int events) const = 0;
   // See dead_peer.h.
   virtual void probe_when_idle(int seconds) = 0;

@@ -10,7 +10,7 @@
 
 namespace kvorum::server {
 
-// Of the process's group and its parents, for a controller such as "cpu". Some may not exist.
+// The directories of this cgroup and its parents for a controller such as "cpu"; not all may exist.
 std::vector<std::string> cgroup_directories(const std::string& root, std::string_view controller);
 
 struct CgroupMemory {
@@ -22,7 +22,7 @@ struct CgroupMemory {
   }
 };
 
-// Of the group that is nearest to its limit; nullopt: none has a limit.
+// The memory use of the group that is nearest to its limit; nullopt: no group has a limit.
 std::optional<CgroupMemory> read_cgroup_memory(const std::string& root);
 
 }  // namespace kvorum::server

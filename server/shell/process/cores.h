@@ -11,7 +11,7 @@ namespace kvorum::server {
 // one; nullopt: there is no quota. `root` is put before the paths in /proc and /sys.
 std::optional<int64_t> cores_of_quota(const std::string& root);
 
-// By the affinity and the quota.
+// The cores that the CPU affinity and the cgroup quota allow.
 int64_t usable_cores();
 
 // The default of `io-threads`.

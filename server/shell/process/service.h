@@ -13,8 +13,8 @@ namespace kvorum::server {
 
 enum class ServicePhase : uint8_t {
   kStarting,
-  kListening,  // it has its data directory and its sockets
-  kReady,      // it has loaded its data or, in a cluster, waits for the other nodes
+  kListening,  // the server has its data directory and its sockets
+  kReady,      // the server has loaded its data or, in a cluster, waits for the other nodes
   kStopping,
 };
 
@@ -26,9 +26,9 @@ class Service {
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
-  // Goes into the background if the options say so. The process that was started waits until the
-  // server is ready or has ended, and gets the code to exit with; the server gets nothing.
-  // REQUIRES: no thread has been started.
+  // Forks into the background if the options say so. The parent waits until the server is ready or
+  // has ended, and returns its exit code. The server returns nullopt. REQUIRES: no thread has been
+  // started.
   [[nodiscard]] std::optional<int> daemonize();
   // Does nothing for a phase that has begun before. REQUIRES: the log is open.
   void begin(ServicePhase phase);
@@ -45,7 +45,7 @@ class Service {
   const Options& options_;
   std::string_view manager_ = "no";
   ServicePhase phase_ = ServicePhase::kStarting;
-  int to_parent_ = -1;  // a pipe, while the process that was started waits
+  int to_parent_ = -1;  // a pipe, open while the parent waits
   bool has_pid_file_ = false;
 };
 

@@ -8,7 +8,7 @@ class Node;
 // Begins a clean stop, as shutdown-on-sigterm or shutdown-on-sigint wants it. On the loop.
 void stop_for_signal(Node& node, int number);
 
-// Until the loop takes them over, SIGUSR1 is ignored, and SIGHUP unless the terminal was closed.
+// Ignores SIGUSR1 and SIGHUP until the loop handles them, except a SIGHUP from a closed terminal.
 void ignore_reload_signals();
 
 // A second SIGTERM or SIGINT ends the process within a second, even if a script or a sync holds up

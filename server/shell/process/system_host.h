@@ -28,7 +28,7 @@ class SystemHost : public Host {
   CycleClock cycle_clock_;
 };
 
-// One of the standard files is a terminal that has been closed.
+// True if standard input, output or error is a terminal that has been closed.
 bool terminal_closed();
 
 }  // namespace kvorum::server

@@ -16,15 +16,15 @@ class HangUps {
   HangUps(const HangUps&) = delete;
   HangUps& operator=(const HangUps&) = delete;
 
-  // Until then nothing is watched. It may be called again.
+  // Nothing is watched before open(). Calling it again is harmless.
   absl::Status open();
 
   // Does nothing if the client is watched already, or if the system has no room for that.
   void watch(TransportEvents& client, int socket);
   // Call it before the socket is closed.
   void forget(TransportEvents& client);
-  // Calls hung_up() of those that have hung up by now, and forgets them. Call it when input has
-  // arrived, before that is executed.
+  // Calls hung_up() for each client that has disconnected, and stops watching it. Call it after
+  // reading input and before executing it.
   void look();
 
  private:

@@ -15,7 +15,7 @@ namespace kvorum::server {
 
 class IoThread {
  public:
-  // The doorbell, and what libuv opens for a loop.
+  // File descriptors per thread: the doorbell's, and those that libuv opens for a loop.
   static constexpr size_t kOpenFiles = 8;
 
   // `reports` outlives the thread. `number` is for its name.

@@ -30,17 +30,17 @@ class IoThreads {
   // `loop` outlives this object.
   explicit IoThreads(uv_loop_t* loop) : loop_(loop) {}
 
-  // New connections go to so many threads from now on; after an error, to those that there are.
-  // Threads beyond that number keep their connections.
+  // Sets the number of threads that get new connections; after an error, only those that have
+  // started do. Surplus threads keep their connections.
   absl::Status use(size_t threads);
-  // Ends those of them that have no connections any more. True if there were some.
+  // Stops the surplus threads that have no connections left. True if any was stopped.
   bool end_unused();
   size_t in_use() const { return in_use_; }
   size_t started() const { return workers_.size(); }
-  // How many files so many threads need.
+  // The file descriptors needed for this number of threads.
   static size_t open_files(size_t threads);
-  // Sockets that close() has left to the threads, beyond those which open_files() allows for.
-  // `leaving`: clients that are about to join them.
+  // The number of sockets that threads still have to close, beyond the reserve in open_files().
+  // `leaving`: clients that are about to be closed too.
   size_t excess_closing(size_t leaving) const;
   // REQUIRES: all transports have been closed. The loop must run once more before it is closed.
   void close();
@@ -58,7 +58,7 @@ class IoThreads {
   void count_prefetch(size_t keys);
 
   // --- For ThreadTransport.
-  // Returns the thread with the fewest. REQUIRES: in_use() > 0.
+  // Returns the thread with the fewest connections. REQUIRES: in_use() > 0.
   Worker& add_connection();
   void connection_closes(Worker& worker);
   void call_later(ThreadTransport& transport);
@@ -75,13 +75,13 @@ class IoThreads {
   bool open_ = false;
   Mailbox<Report> reports_;
   std::vector<std::unique_ptr<Worker>> workers_;
-  size_t in_use_ = 0;  // the first ones
+  size_t in_use_ = 0;  // the first in_use_ workers get new connections
   size_t connections_ = 0, closing_ = 0;
-  // An event may run a script, which calls collect_now(). That has to go on at the same place.
+  // Members, as an event may run a script whose collect_now() must resume at the same report.
   Mail<Report> taken_;
   size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;
   std::deque<ThreadTransport*> due_;
-  uv_idle_t calling_due_;  // active while there are some
+  uv_idle_t calling_due_;  // active while due_ is not empty
   HangUps hang_ups_;
   IoThreadFigures figures_;
 };

@@ -1,5 +1,5 @@
-// What the loop and the I/O threads tell each other. A side gathers the letters of one turn in a
-// Mail and posts them at once, so it takes one lock and at most one system call for all of them.
+// Messages ("letters") between the loop and the I/O threads. Each side batches those of one turn in
+// a Mail, so that posting them takes one lock and at most one system call.
 #pragma once
 
 #include <cstddef>
@@ -27,8 +27,8 @@ struct Order {
     kEndIfSilent,   // see dead_peer.h
     kDiscardInput,  // what is in the socket
     kShutDown,      // both directions
-    kClose,         // the last one
-    kStopThread,    // about no connection
+    kClose,         // the connection's last order
+    kStopThread,    // not for a connection
   };
 
   ServedSocket* socket;
@@ -43,7 +43,7 @@ struct Report {
     kInputEnded,   // ServedSocket::input_end() says how
     kSent,         // all that was to be written is in the socket
     kWriteFailed,  // nothing more is written
-    kClosed,       // the last one: the thread will not touch the connection again
+    kClosed,       // the last report: the thread will not touch the connection again
   };
 
   ThreadTransport* transport;
@@ -55,7 +55,7 @@ struct Report {
 template <class Letter>
 struct Mail {
   bool empty() const { return letters.empty(); }
-  // Enough for the other side to begin with, while this one goes on.
+  // True if the batch is worth posting early, so that the other side can start on it.
   bool is_full() const { return letters.size() >= 64 || bytes.size() >= size_t{256} * 1024; }
   void clear() {
     constexpr size_t kKeptBytes = size_t{2} << 20;
@@ -76,7 +76,7 @@ struct Mail {
 template <class Letter>
 class Mailbox {
  public:
-  // It rings when mail has come to an empty box.
+  // The bell rings when mail arrives in an empty box.
   Doorbell& bell() { return bell_; }
 
   // Leaves `mail` empty.

@@ -30,12 +30,12 @@ class ServedSocket final : private TransportEvents {
   ServedSocket(IoThread& thread, ThreadTransport& other_half, SocketKind kind,
                std::shared_ptr<TlsStream> tls);
 
-  // Any but kWrite and kStopThread.
+  // REQUIRES: the order is neither kWrite nor kStopThread.
   void carry_out(const Order& order);
   void write(std::string_view bytes);
 
   // --- For the loop.
-  // How much of all writes the socket has taken.
+  // The total bytes written to the socket.
   uint64_t sent_bytes() const { return sent_bytes_.load(std::memory_order_acquire); }
   // REQUIRES: kInputEnded has been reported.
   Transfer input_end() const { return input_end_; }
@@ -62,9 +62,9 @@ class ServedSocket final : private TransportEvents {
   Transport* transport_ = nullptr;
   size_t readable_bytes_ = kMaxUnusedInputBytes;
   bool in_long_argument_ = false;  // no argument began in the last read, and that was full
-  Transfer input_end_;             // kDone until there is one
+  Transfer input_end_;             // kDone until the input ends
   size_t writing_bytes_ = 0;       // of the transport's write_later(); 0: none is under way
-  std::string unwritten_;          // what has to wait for that
+  std::string unwritten_;          // output that waits for write_later() to finish
   bool write_failed_ = false;
   bool asked_if_sent_ = false;
   std::atomic<uint64_t> sent_bytes_ = 0;

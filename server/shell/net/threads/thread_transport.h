@@ -60,7 +60,7 @@ class ThreadTransport final : public Transport {
   // --- For IoThreads.
   // `at_once`: events may be called. Otherwise they follow in a later turn of the loop.
   void take_input(std::string_view bytes, const resp::FoundCommands& found, bool at_once);
-  // Any kind but kInput and kClosed.
+  // REQUIRES: `kind` is neither kInput nor kClosed.
   void take_report(Report::Kind kind, bool at_once);
   void call_due_events();
   // Deletes this object.
@@ -92,7 +92,7 @@ class ThreadTransport final : public Transport {
   uint64_t known_sent_bytes_ = 0;  // served_->sent_bytes() when it was last looked at
   resp::FoundCommands found_;
   std::string unread_;  // input that could not be delivered when it came
-  Transfer input_end_;  // kDone until the thread has reported one
+  Transfer input_end_;  // kDone until the thread reports the end of the input
   const SocketKind kind_;
   const SocketAddresses addresses_;
 };
