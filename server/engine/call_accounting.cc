@@ -74,8 +74,6 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
   Node& node = context.node;
   Session& session = context.session;
   ++session.activity.commands_processed;
-  // A command inside a transaction or a script is part of the time of that.
-  if (!session.inside.any()) node.statistics().commands_us += static_cast<uint64_t>(duration_us);
   if (session.proxy.call_report == nullptr) {
     count_own_call(context, duration_us, reply);
   } else {

@@ -433,6 +433,7 @@ void Dispatch::call(CommandContext& context) {
   const Command& command = context.command;
   const size_t reply_begin = session.output.buffer().size();
   const int64_t begin_us = node_.clock().monotonic_us();
+  ++running_calls_;
   command.handler(context);
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
@@ -446,7 +447,9 @@ void Dispatch::call(CommandContext& context) {
   node_.clock().command_ended(node_.host().rough_monotonic_us());
   if (monitors_.anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
   if (tracking_.anyone()) tracking_.command_ran(context);
-  account_for_call(context, node_.clock().monotonic_us() - begin_us,
+  const int64_t duration_us = node_.clock().monotonic_us() - begin_us;
+  if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
+  account_for_call(context, duration_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
 }
 

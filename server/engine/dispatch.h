@@ -113,6 +113,7 @@ class Dispatch {
   WaitingSessions& waits_;
   Monitors& monitors_;
   Tracking& tracking_;
+  int running_calls_ = 0;  // more than one inside EXEC or a script
   bool serving_ = false;
   bool options_ask_for_regions_ = false;
 };
