@@ -218,7 +218,8 @@ class Replica {
   // TimeoutNow has been sent in the current transfer.
   bool transfer_announced() const { return transferring() && !timeout_now_due_; }
   // While this is set, TimeoutNow waits as it does for a target that lacks records, and a leader
-  // whose removal is committed does not step down.
+  // whose removal is committed does not step down. Otherwise such a leader steps down here or in
+  // tick(), once a Ready has reported the commit of its whole log; so it must stop proposing.
   void hold_transfer(bool held);
   // Sends TimeoutNow though the target has not caught up. It can only win if it has all committed
   // records; uncommitted ones that it lacks are lost.

@@ -121,42 +121,52 @@ Node::~Node() = default;
 
 std::unique_ptr<DiskWriter> Node::make_disk_writer() {
   DiskWriter::Events events = {
-      [this](const storage::WriteResult& result, const storage::HardState& saved) {
-        if (!result.status.ok()) log_.lose_tail(result.written, result.status);
-        cluster_interface_->log_persisted(std::min(result.durable, log_.last()), saved);
-      },
-      [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
-      [this](const absl::Status& reason) { on_fatal(reason); }};
+      .written =
+          [this](const storage::WriteResult& result, const storage::HardState& saved) {
+            if (!result.status.ok()) log_.lose_tail(result.written, result.status);
+            cluster_interface_->log_persisted(std::min(result.durable, log_.last()), saved);
+          },
+      .orphans_saved = [this](const std::string& path) { cluster_interface_->orphans_saved(path); },
+      .fatal = [this](const absl::Status& reason) { on_fatal(reason); }};
   return std::make_unique<DiskWriter>(host_, std::move(events));
 }
 
 std::unique_ptr<RecordApplier> Node::make_applier() {
   RecordApplier::Events events = {
-      [this](const storage::RecordView& record) { tracking_->applying(record, keyspace()); },
-      [this](const storage::Effect& effect, uint64_t unix_ms, Position record) {
-        notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
-        publications_.publish(record);
-      },
-      [this](const storage::Effect& effect, Position record) {
-        publications_.notify('g', "del", effect.key, effect.database);
-        publications_.publish(record);
-      },
-      [this](const storage::RecordView& record) { cluster_interface_->command_applied(record); },
-      [this] { access_->refresh(); }};
+      .applying_record =
+          [this](const storage::RecordView& record) { tracking_->applying(record, keyspace()); },
+      .applying =
+          [this](const storage::Effect& effect, uint64_t unix_ms, Position record) {
+            notify_effect(publications_, keyspace(), effect, static_cast<int64_t>(unix_ms));
+            publications_.publish(record);
+          },
+      .emptied =
+          [this](const storage::Effect& effect, Position record) {
+            publications_.notify('g', "del", effect.key, effect.database);
+            publications_.publish(record);
+          },
+      .command_applied =
+          [this](const storage::RecordView& record) {
+            cluster_interface_->command_applied(record);
+          },
+      .users_changed = [this] { access_->refresh(); }};
   return std::make_unique<RecordApplier>(std::move(events));
 }
 
 RecordLog::Events Node::log_events() {
-  return {
-      [this](Position kept, const absl::Status& reason) { on_tail_lost(kept, reason); },
-      [this](Lsn lsn, storage::Digest digest) { cluster_interface_->digest_reached(lsn, digest); },
-      [this] {
-        if (regions_ != nullptr) regions_->keyspace_changed();
-        if (migration_ != nullptr) migration_->keyspace_changed();
-        shared_options_->refresh();
-        access_->refresh();
-      },
-      [this](bool sealed) { regions_->record_ends(sealed); }};
+  return {.tail_lost = [this](Position kept,
+                              const absl::Status& reason) { on_tail_lost(kept, reason); },
+          .digest_reached =
+              [this](Lsn lsn, storage::Digest digest) {
+                cluster_interface_->digest_reached(lsn, digest);
+              },
+          .keyspace_changed =
+              [this] {
+                for (LoopParticipant* each : participants_) each->keyspace_changed();
+                shared_options_->refresh();
+                access_->refresh();
+              },
+          .record_ends = [this](bool sealed) { regions_->record_ends(sealed); }};
 }
 
 absl::Status Node::start() {

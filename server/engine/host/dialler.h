@@ -42,7 +42,7 @@ class Dialler {
   // The bytes leave at the end of the turn. REQUIRES: the slot is connected.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): those that override it keep the bytes
   virtual void send(Slot /*slot*/, std::string /*bytes*/) {}
-  // Sends `head`, then `body`, which need not be copied while it waits for the socket.
+  // Sends `head`, then `body` (not null), which is not copied while it waits for the socket.
   virtual void send_shared(Slot slot, std::string head,
                            const std::shared_ptr<const std::string>& body) {
     send(slot, std::move(head) + *body);

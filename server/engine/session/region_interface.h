@@ -21,7 +21,6 @@ namespace kvorum::server {
 // The region's state according to the log. Every node has it.
 struct RegionStatus {
   [[nodiscard]] bool is_shared(int database) const { return (shared >> database & 1) != 0; }
-  [[nodiscard]] bool is_foreign(int database) const { return (foreign >> database & 1) != 0; }
 
   bool active = false;  // this cluster is a region, or is becoming one
   // Bit n stands for database n. Shared: all regions write it. Foreign: another region writes it.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/shown_text.h"
@@ -22,6 +23,7 @@ KeyTransfer::KeyTransfer(Node& node, Order order)
       record_(node.log().last()),
       heard_us_(node.clock().patience_us()),
       reader_({.max_depth = 1, .max_elements = 16, .max_bulk_bytes = 4096}) {
+  CHECK(node.log().leading());
   node.migration_status().holds_writes = true;
 }
 

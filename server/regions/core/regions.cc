@@ -322,7 +322,7 @@ bool Regions::names_doubted_key(const Session& session, const Command& command,
   // (Expiry::only_hides).
   const bool replaces = blind && (status.is_shared(session.database) || !session.inside.any());
   const bool builds_on_it = (command.flags & kWrite) && !(command.flags & kScript) && !replaces &&
-                            !status.is_foreign(session.database);
+                            !node_.keys().changes().is_foreign(session.database);
   const Expiry& expiry = node_.keys().expiry();
   bool doubted = false;
   for_each_key(command, arguments, [&](std::string_view key) {
