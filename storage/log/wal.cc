@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/log/log_plan.h"
 #include "storage/log/recovered_sync.h"
 #include "storage/log/recovery_aside.h"
 #include "storage/log/segment.h"
+#include "storage/log/wal_job.h"
 
 namespace kvorum::storage {
 namespace {
@@ -22,11 +24,13 @@ constexpr uint64_t kSyncPatienceMs = 2000;
 
 }  // namespace
 
+Wal::~Wal() = default;
+
 Wal::Wal(FileSystem& files, WalOptions options, const Identity& identity,
          const RecoveredLog& recovered, std::vector<Spare> spares)
     : files_(files),
       options_(std::move(options)),
-      writer_(
+      writer_(std::make_unique<WalWriter>(
           files,
           WalWriter::Options{
               .directory = options_.directory,
@@ -41,7 +45,7 @@ Wal::Wal(FileSystem& files, WalOptions options, const Identity& identity,
               .next_segment_exists = recovered.next_segment_exists,
               .previous_segment = recovered.segments.empty() ? 0 : recovered.segments.back().number,
               .previous_end = recovered.segments.empty() ? 0 : recovered.segments.back().end,
-          }),
+          })),
       hard_state_(recovered.hard_state),
       membership_(recovered.membership),
       commit_(recovered.commit),
@@ -228,6 +232,8 @@ void Wal::plan_sync(WriteJob& job, uint64_t now_ms) {
   if (job.sync_follows_ || (!due && !unsynced_since_ms_.has_value())) unsynced_since_ms_ = now_ms;
 }
 
+std::unique_ptr<SyncJob> Wal::take_sync_job() { return std::move(ready_sync_); }
+
 void Wal::finish(std::unique_ptr<SyncJob> job) {
   CHECK(sync_is_out_ && finished_sync_ == nullptr);
   sync_is_out_ = false;
@@ -245,9 +251,9 @@ std::unique_ptr<WriteJob> Wal::take_job(uint64_t now_ms) {
       finished_sync_ == nullptr) {
     const bool unsynced = unsynced_since_ms_.has_value();
     if (!unsynced) sync_requested_ = false;
-    const bool mark_is_old = options_.fsync == FsyncPolicy::kAlways && writer_.marked_unsynced();
+    const bool mark_is_old = options_.fsync == FsyncPolicy::kAlways && writer_->marked_unsynced();
     // Without writes, a crash would bring the doubt back, perhaps when no other copy is left.
-    const bool doubt_has_ended = must_begin_segment_ && writer_.open();
+    const bool doubt_has_ended = must_begin_segment_ && writer_->open();
     if (!mark_is_old && !doubt_has_ended && (!unsynced || !sync_is_due(now_ms))) return nullptr;
   }
   return make_job(now_ms, false);
@@ -259,7 +265,7 @@ std::unique_ptr<WriteJob> Wal::take_stop_job(uint64_t now_ms) {
 }
 
 bool Wal::needs_segment(uint64_t job_bytes) const {
-  if (must_begin_segment_ || cut_.has_value() || !writer_.takes_frames()) return true;
+  if (must_begin_segment_ || cut_.has_value() || !writer_->takes_frames()) return true;
   const uint64_t end = segments_.back().end;
   const bool only_its_start = end <= options_.sector_bytes;
   return !only_its_start && end + job_bytes > options_.segment_bytes;
@@ -306,7 +312,7 @@ void Wal::settle_spares(WriteJob& job) {
 std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   std::unique_ptr<WriteJob> job = std::move(free_job_);
   if (job == nullptr) job = std::make_unique<WriteJob>();
-  job->writer_ = &writer_;
+  job->writer_ = writer_.get();
   job->opening_ = opening_;
   job->before_ = state();
   job->hard_state_ = std::exchange(pending_hard_state_, std::nullopt);
@@ -347,7 +353,7 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   cut_.reset();
   job_last_ = job->last_.lsn;
   // No need for a spare if an earlier try has left a file for the next segment.
-  const bool needs_spare = job->begin_segment_ && !writer_.next_segment_exists();
+  const bool needs_spare = job->begin_segment_ && !writer_->next_segment_exists();
   job->spare_ = needs_spare ? lend_spare(options_.held_spares) : std::nullopt;
   job->last_resort_ = lend_spare(0);
   job_is_out_ = true;
@@ -361,10 +367,10 @@ WriteResult Wal::finish(std::unique_ptr<WriteJob> job) {
   settle_spares(*job);
   if (std::exchange(job->found_full_, false)) {
     ++found_full_;
-    free_when_full_ = writer_.free_when_full();
+    free_when_full_ = writer_->free_when_full();
   }
-  syncs_ = writer_.syncs();
-  last_sync_us_ = writer_.last_sync_us();
+  syncs_ = writer_->syncs();
+  last_sync_us_ = writer_->last_sync_us();
   const absl::Status status = std::exchange(job->status_, absl::OkStatus());
   if (status.ok() || absl::IsResourceExhausted(status)) {
     if (!status.ok()) settle_cut(*job);
@@ -393,7 +399,7 @@ void Wal::note_segment(const WriteJob& job) {
       segments_.clear();
     }
     synced_ = job.before_.last;  // the old segment was synced before
-    Segment begun{writer_.segment(), job.before_.last.lsn.next(), job.before_.last_hlc, 0, 0};
+    Segment begun{writer_->segment(), job.before_.last.lsn.next(), job.before_.last_hlc, 0, 0};
     if (job.left_empty_.has_value()) {
       const WriteJob::Empty& empty = *job.left_empty_;
       segments_.push_back(
@@ -406,9 +412,9 @@ void Wal::note_segment(const WriteJob& job) {
       segments_.push_back(begun);
     }
   }
-  if (writer_.open()) {
-    segments_.back().end = writer_.end();
-    segments_.back().file_bytes = writer_.file_bytes();
+  if (writer_->open()) {
+    segments_.back().end = writer_->end();
+    segments_.back().file_bytes = writer_->file_bytes();
   }
 }
 
@@ -425,14 +431,14 @@ void Wal::note_success(const WriteJob& job) {
   written_hlc_ = job.last_hlc_;
   segments_.back().last_hlc = written_hlc_;
   // A truncation begins a segment, so records that were synced in this one are still in the log.
-  if (job.finished_sync_ != nullptr && job.finished_sync_->segment == writer_.segment()) {
+  if (job.finished_sync_ != nullptr && job.finished_sync_->segment == writer_->segment()) {
     synced_ = std::max(synced_, job.finished_sync_->last);
   }
-  if (writer_.synced() == writer_.end()) {
+  if (writer_->synced() == writer_->end()) {
     synced_ = written_;
     unsynced_since_ms_.reset();
   } else if (job.sync_follows_) {
-    ready_sync_ = writer_.make_sync_job(written_);
+    ready_sync_ = writer_->make_sync_job(written_);
     sync_is_out_ = true;
   }
   if (job.ends_segment_) {
@@ -454,7 +460,7 @@ void Wal::note_disk_full(WriteJob& job) {
     unsynced_since_ms_.reset();
   }
   // The failed batch is durably gone, so the segment can be continued if it is still open.
-  must_begin_segment_ = !writer_.open();
+  must_begin_segment_ = !writer_->open();
   if (job.hard_state_.has_value() && !pending_hard_state_.has_value()) {
     pending_hard_state_ = job.hard_state_;
   }
@@ -552,8 +558,8 @@ Lsn Wal::oldest_lsn() const {
 LogPlan Wal::plan(Lsn first) const {
   LogPlan plan;
   plan.directory = options_.directory;
-  plan.incarnation = writer_.identity().incarnation;
-  plan.instance = writer_.identity().instance;
+  plan.incarnation = writer_->identity().incarnation;
+  plan.instance = writer_->identity().instance;
   plan.last = written_;
   if (first < oldest_lsn()) return plan;
   for (const Segment& segment : segments_) {

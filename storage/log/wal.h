@@ -19,14 +19,20 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "storage/log/frame.h"
 #include "storage/log/identity.h"
-#include "storage/log/log_plan.h"
 #include "storage/log/record.h"
-#include "storage/log/wal_job.h"
 
 namespace kvorum::storage {
 
+class RetireJob;
+class WalWriter;
+class WriteJob;
+struct LogOpening;
+struct LogPlan;
+struct LogState;
 struct RecoveredLog;
+struct SyncJob;
 
 struct WalOptions {
   std::string directory;
@@ -84,6 +90,7 @@ class Wal {
                                                                   const Identity& identity,
                                                                   const RecoveredLog& recovered);
   bool begun() const { return opening_ == nullptr; }
+  ~Wal();
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
 
@@ -135,7 +142,7 @@ class Wal {
   WriteResult finish(std::unique_ptr<WriteJob> job);
 
   // With everysec a finished write job may leave a sync to run beside the next ones; or null.
-  std::unique_ptr<SyncJob> take_sync_job() { return std::move(ready_sync_); }
+  std::unique_ptr<SyncJob> take_sync_job();
   // Its outcome, also an error, comes with the next write job, which is due at once.
   void finish(std::unique_ptr<SyncJob> job);
 
@@ -246,7 +253,7 @@ class Wal {
 
   FileSystem& files_;
   WalOptions options_;
-  WalWriter writer_;  // the job's while one is out
+  const std::unique_ptr<WalWriter> writer_;  // the job's while one is out
   std::shared_ptr<const LogOpening> opening_;
 
   std::vector<Batch> queue_;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "storage/log/record.h"
 #include "storage/log/wal.h"
+#include "storage/log/wal_job.h"
 
 namespace kvorum::storage {
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "storage/log/wal_job.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/log/wal.h"
 #include "tests/simulation/scenario.h"
 #include "tests/simulation/scenario_support.h"
 

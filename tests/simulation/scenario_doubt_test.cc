@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "storage/log/wal.h"
 #include "tests/simulation/scenario_damage.h"
 #include "tests/simulation/scenario_support.h"
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 
+#include "storage/log/wal.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {

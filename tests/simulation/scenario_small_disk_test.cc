@@ -12,6 +12,7 @@
 #include "resp/reply_reader.h"
 #include "resp/request.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/log/wal.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {

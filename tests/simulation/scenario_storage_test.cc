@@ -11,6 +11,7 @@
 
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/frame.h"
+#include "storage/log/wal.h"
 #include "tests/simulation/scenario_damage.h"
 #include "tests/simulation/scenario_support.h"
 

@@ -10,6 +10,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/monitor.h"
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/shared_options.h"

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/cluster/wire/peer_message.h"
+#include "server/engine/session/multi.h"
 #include "server/engine/session/transactions.h"
 
 namespace kvorum::server::peer {

@@ -11,6 +11,7 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
+#include "storage/keyspace/shared_change.h"
 
 namespace kvorum::server {
 

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "storage/log/orphan_file.h"
 #include "storage/log/wal.h"
+#include "storage/log/wal_job.h"
 
 namespace kvorum::server {
 

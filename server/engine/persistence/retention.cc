@@ -10,6 +10,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/recovery_aside.h"
 #include "storage/log/wal.h"
+#include "storage/log/wal_job.h"
 
 namespace kvorum::server {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/log/log_plan.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::simulation {

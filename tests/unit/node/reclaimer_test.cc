@@ -1,4 +1,5 @@
 // How fast flushed keys are freed.
+#include "server/engine/host/spare_time.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/log/frame.h"
+#include "storage/log/wal_job.h"
 #include "tests/unit/storage/recovery_member_fixture.h"
 
 namespace kvorum::storage {

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "storage/log/wal_job.h"
 #include "tests/unit/storage/recovery_member_fixture.h"
 
 namespace kvorum::storage {

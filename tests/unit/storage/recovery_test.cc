@@ -11,6 +11,7 @@
 
 #include "storage/log/frame.h"
 #include "storage/log/segment.h"
+#include "storage/log/wal_job.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"
 

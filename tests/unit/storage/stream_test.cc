@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "storage/values/digest.h"
 #include "storage/values/stream_change.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/random.h"

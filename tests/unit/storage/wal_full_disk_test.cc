@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/log/segment.h"
+#include "storage/log/wal_job.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"
 

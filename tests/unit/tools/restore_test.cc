@@ -10,6 +10,7 @@
 
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/effect.h"
+#include "storage/log/wal_job.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"
