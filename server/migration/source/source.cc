@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/refusals.h"
