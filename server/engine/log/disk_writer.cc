@@ -35,7 +35,7 @@ void DiskWriter::keep_orphans(storage::Position first, std::string bytes) {
   save_orphans({first, std::make_shared<std::string>(std::move(bytes)), tail_mergeable_});
 }
 
-void DiskWriter::save_orphans(Orphans orphans) {
+void DiskWriter::save_orphans(const Orphans& orphans) {
   cut_mergeable_ = orphans.mergeable;
   auto path = std::make_shared<absl::StatusOr<std::string>>();
   host_.run(
@@ -142,7 +142,7 @@ void DiskWriter::continue_closing() {
 }
 
 void DiskWriter::probe() {
-  for (Orphans& orphans : std::exchange(unsaved_, {})) save_orphans(std::move(orphans));
+  for (const Orphans& orphans : std::exchange(unsaved_, {})) save_orphans(orphans);
   if (job_ != nullptr || closed_ != nullptr || failed_ || saving_ > 0) return;
   wal_->save_hard_state(hard_state_);
   run_job(wal_->take_job(monotonic_ms()));

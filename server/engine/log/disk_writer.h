@@ -85,7 +85,7 @@ class DiskWriter {
     bool mergeable = false;
   };
 
-  void save_orphans(Orphans orphans);
+  void save_orphans(const Orphans& orphans);
   void orphans_written(const Orphans& orphans, const absl::StatusOr<std::string>& path);
   void run_job(std::unique_ptr<storage::WriteJob> job);
   void write_finished();
