@@ -166,6 +166,15 @@ TEST(ScenarioMoveTest, MigrateLosesNoKey) {
   EXPECT_EQ(outcomes.size(), 2u) << "the faults come too early or too late";
 }
 
+TEST(ScenarioMoveTest, MigrateToAnUnknownAddressKeepsTheKey) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+  for (const char* host : {"nowhere", "node-77"}) {
+    EXPECT_EQ(story.ask({"MIGRATE", host, "7000", "k", "0", "1000"}).substr(0, 6), "-IOERR");
+  }
+  EXPECT_EQ(story.ask({"GET", "k"}), "v");
+}
+
 TEST(ScenarioMoveTest, MigrateSendsNothingThatIsNotCommitted) {
   MoveStory story;
   ScenarioClient mover = story.client(story.leader());

@@ -28,8 +28,9 @@ Endpoint SimulatedDialler::target_of(Slot slot, const std::string& address) cons
   const size_t number_at = address.find('-') + 1;
   const auto target =
       base::parse_integer<Endpoint>(address.substr(number_at, address.find(':') - number_at));
-  CHECK(target.has_value()) << "no machine has the address " << address;
-  return *target;
+  CHECK(target.has_value() || kind_ == server::LinkKind::kMigration)
+      << "no machine has the address " << address;
+  return target.value_or(0);  // a client may name any address, and nobody listens at 0
 }
 
 void SimulatedDialler::dial(Slot slot, const std::string& address) {

@@ -22,7 +22,7 @@ class SimulatedDialler final : public server::Dialler {
   SimulatedDialler(World& world, SimulatedNode& machine, server::LinkKind kind)
       : world_(world), machine_(machine), kind_(kind) {}
 
-  // A peer is found by its slot. REQUIRES, for others: address_of() has given the address.
+  // A peer is found by its slot. REQUIRES, for a region: address_of() has given the address.
   void dial(Slot slot, const std::string& address) override;
   void send(Slot slot, std::string bytes) override;
   size_t unsent_bytes(Slot slot) override;

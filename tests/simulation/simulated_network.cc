@@ -104,7 +104,8 @@ void SimulatedNetwork::syn(ConnectionId id) {
     queue_.after(kSynRetryUs, [this, id] { syn(id); });
     return;
   }
-  std::optional<ConnectionEnd> acceptor = listeners_[to](id, from);
+  std::optional<ConnectionEnd> acceptor =
+      listeners_.contains(to) ? listeners_[to](id, from) : std::nullopt;
   if (!acceptor.has_value()) {
     reset(*connection, Side::kDialler, "connection refused");
     return;
