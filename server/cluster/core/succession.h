@@ -69,7 +69,7 @@ class Succession {
   struct Preferred {
     storage::Term term{0};
     storage::NodeId node{0};  // the preferred voter at the last check
-    storage::Lsn commit{0};   // the commit index at the last check
+    storage::Lsn commit{0};   // the commit lsn at the last check
     int64_t next_look_us = 0;
     int tries = 0;
   } preferred_;

@@ -87,7 +87,7 @@ class ClusterView {
   uint64_t time_to_write_ms() const {
     return replica_->time().known() ? static_cast<uint64_t>(clock_.now_ms()) : log_.time_ms();
   }
-  // Sends followers the commit index soon. Call after sending one something that refers to a newer
+  // Sends followers the commit lsn soon. Call after sending one something that refers to a newer
   // commit than it knows. Const because it changes nothing in this view.
   void tell_commit() const { replica_->tell_commit(); }
 
