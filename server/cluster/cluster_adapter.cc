@@ -161,7 +161,6 @@ class ClusterAdapter final : public ClusterOwner {
     cluster_.session_closed(session);
     forwarding_.session_closed(session);
   }
-  Dialler::Events& dialler_events() override { return cluster_.peer_links(); }
   bool may_stop(bool patient) override { return clean_stop_.may_stop(patient); }
 
  private:

@@ -311,11 +311,6 @@ void Node::on_fatal(const absl::Status& reason) {
   host_.stopped(1);
 }
 
-Dialler::Events& Node::dialler_events(LinkKind kind) {
-  if (kind == LinkKind::kPeer) return cluster_interface_->dialler_events();
-  return kind == LinkKind::kRegion ? regions_->dialler_events() : migration_->dialler_events();
-}
-
 // --- Time.
 
 void Node::refresh_clock() {

@@ -88,10 +88,6 @@ class Node {
   // soon as its commands are answered, so that client libraries connect to another node.
   void dismiss_clients() { dismissed_before_ = next_session_id_; }
 
-  // Where the host reports what happens on the connections of Host::dialler(). Call refresh_clock()
-  // first: what arrives must not be judged by a time before its arrival.
-  Dialler::Events& dialler_events(LinkKind kind);
-
   // --- Time.
   // Reads the clocks: once when a batch of input has arrived, before it is executed.
   void refresh_clock();

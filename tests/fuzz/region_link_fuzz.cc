@@ -82,10 +82,10 @@ struct FuzzedRegion final : TestHost {
   }
 
   OptionTable options;
-  std::unique_ptr<Node> node;
   Slot slot = 0;  // 0: no connection
   bool dialling = false;
   std::string sent;
+  std::unique_ptr<Node> node;  // last, as it hangs up when it ends
 };
 
 // One direction of the link. It passes the handshake on as it is.
@@ -185,7 +185,7 @@ class FuzzedRegionPair {
         return greet_as_stranger(side == 0 ? eu_ : us_);
       case 1:
         if (us_.slot != 0 && !us_.dialling) {
-          dialler_events().received(us_.slot, input_.bytes(input_.below(64)));
+          us_.channels().received(us_.slot, input_.bytes(input_.below(64)));
         }
         return;
       case 2:
@@ -211,7 +211,6 @@ class FuzzedRegionPair {
   }
 
  private:
-  Dialler::Events& dialler_events() { return us_.node->regions().dialler_events(); }
   bool is_member() {
     return us_.say(0, "INFO regions").find("region_state:member") != std::string::npos;
   }
@@ -243,7 +242,7 @@ class FuzzedRegionPair {
       for (FuzzedRegion* region : {&eu_, &us_}) {
         region->monotonic_now_us += 1000 * ms;
         region->wall_now_us += 1000 * ms;
-        ++region->node->statistics().loop_turns;
+        region->node->next_turn();
         region->node->tick();
         region->run_jobs();
       }
@@ -256,7 +255,7 @@ class FuzzedRegionPair {
     if (std::exchange(us_.dialling, false)) {
       link_ = &eu_.node->connect();
       for (TamperedDirection& direction : directions_) direction.reconnect();
-      dialler_events().connected(us_.slot);
+      us_.channels().connected(us_.slot);
     }
     if (link_ == nullptr) return;
     for (const auto& unit : directions_[0].pass(std::exchange(us_.sent, {}), input_)) {
@@ -271,13 +270,13 @@ class FuzzedRegionPair {
       resp::ReplyWriter writer(bytes, resp::Protocol::kResp2);
       writer.array(unit.size());
       for (const std::string& field : unit) writer.bulk(field);
-      if (us_.slot != 0) dialler_events().received(us_.slot, bytes);
+      if (us_.slot != 0) us_.channels().received(us_.slot, bytes);
     }
     if (link_->closing()) {
       disconnect();
       const Dialler::Slot slot = us_.slot;
       us_.hang_up(slot);
-      if (slot != 0) dialler_events().closed(slot, "it closed the connection");
+      if (slot != 0) us_.channels().closed(slot, "it closed the connection");
     }
     us_.run_jobs();
   }

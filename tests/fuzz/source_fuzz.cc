@@ -80,7 +80,7 @@ class Follower {
     CHECK(ask({"REPLICAOF", "source.invalid", "6379"}) == "+OK\r\n");
     turn();
     CHECK(link.slot != 0) << "does not dial";
-    server::Dialler::Events& events = node_->migration().dialler_events();
+    server::Dialler::Events& events = link.channels();
     events.connected(link.slot);
     while (!bytes.empty() && link.slot != 0 && link.dials == 1) {
       const std::string piece(bytes.substr(0, piece_bytes));

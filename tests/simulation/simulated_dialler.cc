@@ -19,7 +19,7 @@ void SimulatedDialler::tell(Slot slot, SimulatedNetwork::ConnectionId id,
     const auto found = connections_.find(slot);
     if (found == connections_.end() || found->second != id) return;
     machine_.node()->refresh_clock();
-    event(machine_.node()->dialler_events(kind_));
+    event(channels());
   });
 }
 

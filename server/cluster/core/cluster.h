@@ -98,7 +98,6 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   bool keyspace_differs() const { return keyspace_check_.differs(); }
 
   // --- The parts.
-  PeerLinks& peer_links() { return links_; }
   VersionKeeper& versions() { return versions_; }
   const LeaderWatch& leader_watch() const { return leader_watch_; }
   ReadIndex& read_index() { return read_index_; }

@@ -26,14 +26,10 @@ constexpr size_t kCopiedBytes = 4096;
 
 PeerLink::PeerLink(Host& host, Identity identity, Events events)
     : host_(host),
-      dialler_(host.dialler(LinkKind::kPeer)),
+      channel_(host, LinkKind::kPeer, identity.peer.value(), *this),
       identity_(std::move(identity)),
       events_(std::move(events)),
       logged_(identity_.addresses.size()) {}
-
-PeerLink::~PeerLink() {
-  if (state_ != State::kDown) dialler_.hang_up(slot());
-}
 
 void PeerLink::tick(int64_t now_us) {
   switch (state_) {
@@ -47,7 +43,7 @@ void PeerLink::tick(int64_t now_us) {
       if (now_us >= deadline_us_) fail("no answer to HELLO");
       return;
     case State::kReady:
-      if (now_us - ready_at_us_ >= kProvenAfterUs) backoff_us_ = kMinBackoffUs;
+      if (now_us - ready_at_us_ >= kProvenAfterUs) backoff_.reset();
       if (stuck_) fail("it reads nothing of what is sent");
       return;
   }
@@ -56,8 +52,7 @@ void PeerLink::tick(int64_t now_us) {
 void PeerLink::dial(int64_t now_us) {
   state_ = State::kDialling;
   deadline_us_ = now_us + kConnectTimeoutUs;
-  reader_ = resp::ReplyReader(kAnswerLimits);
-  dialler_.dial(slot(), address());
+  channel_.dial(address(), kAnswerLimits);
 }
 
 void PeerLink::set_addresses(std::vector<std::string> addresses) {
@@ -68,16 +63,15 @@ void PeerLink::set_addresses(std::vector<std::string> addresses) {
   identity_.addresses = std::move(addresses);
   logged_.assign(identity_.addresses.size(), {});
   if (!moved) return;
-  backoff_us_ = kMinBackoffUs;
+  backoff_.reset();
   dial_at_us_ = 0;
 }
 
 void PeerLink::set_hello(const peer::Hello& hello) {
   identity_.hello = hello;
   if (state_ == State::kDown) return;
-  dialler_.hang_up(slot());
   go_down("");
-  backoff_us_ = kMinBackoffUs;
+  backoff_.reset();
   dial_at_us_ = 0;
 }
 
@@ -92,12 +86,10 @@ void PeerLink::connected() {
   CHECK(state_ == State::kDialling);
   state_ = State::kHandshake;
   deadline_us_ = host_.monotonic_us() + kHandshakeTimeoutUs;
-  const Secrets valid = secrets();
-  identity_.hello.secret = valid[refused_secrets_ % valid.size()];
+  identity_.hello.secret = secret_.current(secrets());
   const bool shows = may_show_secret();
   step_ = shows ? Step::kShowedSecret : Step::kAskedForChallenge;
-  dialler_.send(slot(),
-                shows ? peer::encode(identity_.hello) : peer::encode_hello_answer(identity_.hello));
+  channel_.send(shows ? peer::encode(identity_.hello) : peer::encode_hello_answer(identity_.hello));
 }
 
 // An older build needs the secret itself. Anybody can answer like one, so the peer has to show the
@@ -109,19 +101,8 @@ bool PeerLink::may_show_secret() const {
 }
 
 void PeerLink::received(std::string_view bytes) {
-  reader_.feed(bytes);
-  resp::Reply reply;
-  // An answer may end the connection; then the rest of the bytes does not count.
-  while (state_ == State::kHandshake || state_ == State::kReady) {
-    switch (reader_.next(reply)) {
-      case resp::ReplyReader::Result::kNeedMore:
-        return;
-      case resp::ReplyReader::Result::kError:
-        return fail(base::concat("its answer is not RESP: ", peer::quoted(reader_.error())));
-      case resp::ReplyReader::Result::kReply:
-        answer(reply);
-    }
-  }
+  const std::string error = channel_.read_replies(bytes, [this](auto& reply) { answer(reply); });
+  if (!error.empty()) fail(base::concat("its answer is not RESP: ", peer::quoted(error)));
 }
 
 // After the answer to HELLO only an error may come: why the peer is about to hang up.
@@ -135,7 +116,7 @@ void PeerLink::answer(const resp::Reply& reply) {
   if (const absl::Status status = check(reply, theirs); !status.ok()) {
     return fail(base::view(status.message()));
   }
-  refused_secrets_ = 0;
+  secret_ = {};
   come_up(theirs);
 }
 
@@ -145,7 +126,7 @@ void PeerLink::prove(std::string_view challenge) {
   proof_ = peer::Proof::make(identity_.hello, identity_.peer, challenge, peer::draw_nonce(host_));
   peer::Hello proving = identity_.hello;
   proving.secret = proof_->field();
-  dialler_.send(slot(), peer::encode(proving));
+  channel_.send(peer::encode(proving));
 }
 
 void PeerLink::refused(std::string_view error) {
@@ -154,8 +135,8 @@ void PeerLink::refused(std::string_view error) {
     if (step_ == Step::kAskedForChallenge && error.ends_with(peer::kWrongSecret)) {
       return wait_for_older_build();
     }
-    if (error.ends_with(peer::kWrongSecret) && ++refused_secrets_ % secrets().size() != 0) {
-      dialler_.hang_up(slot());
+    if (error.ends_with(peer::kWrongSecret) && secret_.try_next(secrets())) {
+      channel_.hang_up();
       state_ = State::kDown;
       dial_at_us_ = 0;
       return;
@@ -183,7 +164,6 @@ void PeerLink::wait_for_older_build() {
   }
   constexpr std::string_view kReason = "it has an older build, which has to connect first";
   const size_t address = address_;
-  dialler_.hang_up(slot());
   log_once(kReason, LogLevel::kInfo);
   go_down(kReason);
   // With several addresses, it may be another node that has answered at this one.
@@ -227,14 +207,7 @@ void PeerLink::come_up(const peer::Hello& theirs) {
   if (events_.ready) events_.ready(theirs);
 }
 
-void PeerLink::closed(std::string_view reason) {
-  if (state_ == State::kDown) return;
-  log_once(reason);
-  go_down(reason);
-}
-
 void PeerLink::fail(std::string_view reason) {
-  dialler_.hang_up(slot());
   log_once(reason);
   go_down(reason);
 }
@@ -247,19 +220,19 @@ void PeerLink::log_once(std::string_view reason, LogLevel level) {
 }
 
 void PeerLink::go_down(std::string_view reason) {
+  channel_.hang_up();
   const bool was_ready = ready();
   if (!was_ready) address_ = (address_ + 1) % identity_.addresses.size();
   const int64_t now_us = host_.monotonic_us();
-  if (was_ready && now_us - ready_at_us_ >= kProvenAfterUs) backoff_us_ = kMinBackoffUs;
+  if (was_ready && now_us - ready_at_us_ >= kProvenAfterUs) backoff_.reset();
   const bool unreached =
       state_ == State::kDialling || reason.find(peer::kOtherIncarnation) != std::string_view::npos;
   const int64_t backoff_us =
-      unreached ? std::min(backoff_us_, kMaxUnreachedBackoffUs) : backoff_us_;
+      std::min(backoff_.next_us(), unreached ? kMaxUnreachedBackoffUs : kMaxBackoffUs);
   // At random between half the backoff and all of it, so that two nodes that lost each other do not
   // always dial at the same moment.
   const auto half = static_cast<uint64_t>(backoff_us / 2);
   dial_at_us_ = now_us + static_cast<int64_t>(half + host_.random() % (half + 1));
-  backoff_us_ = std::min(2 * backoff_us_, kMaxBackoffUs);
   state_ = State::kDown;
   last_error_ = reason;
   control_.clear();
@@ -318,7 +291,7 @@ void PeerLink::sent() {
 // there is room.
 void PeerLink::pump() {
   while (!control_.empty() || !bulk_.empty() || !replies_.empty()) {
-    const size_t unsent = dialler_.unsent_bytes(slot());
+    const size_t unsent = channel_.unsent_bytes();
     if (unsent >= kHostBytes) return;
     pump_once(kHostBytes - unsent);
   }
@@ -345,7 +318,7 @@ void PeerLink::pump_once(size_t room) {
       break;
     }
   }
-  if (!batch.empty()) dialler_.send(slot(), std::move(batch));
+  if (!batch.empty()) channel_.send(std::move(batch));
 }
 
 // One message, or one part of it, behind what the batch has. Records are shared where they are
@@ -362,7 +335,7 @@ void PeerLink::send_next_bulk(std::string& batch, size_t& given) {
   } else if (bulk.records != nullptr && bulk.records->size() > kCopiedBytes) {
     batch += bulk.head;
     given += batch.size() + bulk.records->size();
-    dialler_.send_shared(slot(), std::move(batch), bulk.records);
+    channel_.send_shared(std::move(batch), bulk.records);
     batch = bulk.tail;
   } else {
     bulk.copy(0, all, batch);

@@ -14,17 +14,16 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "resp/reply_reader.h"
 #include "server/cluster/links/challenge.h"
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/links/peer_sightings.h"
 #include "server/cluster/links/secrets.h"
 #include "server/cluster/wire/peer_message.h"
-#include "server/engine/host/host.h"
+#include "server/engine/host/channel.h"
 
 namespace kvorum::server {
 
-class PeerLink {
+class PeerLink final : public ChannelListener {
  public:
   static constexpr int64_t kConnectTimeoutUs = 1'000'000;
   static constexpr int64_t kHandshakeTimeoutUs = 1'000'000;  // for each answer
@@ -63,9 +62,6 @@ class PeerLink {
   };
 
   PeerLink(Host& host, Identity identity, Events events);
-  PeerLink(const PeerLink&) = delete;
-  PeerLink& operator=(const PeerLink&) = delete;
-  ~PeerLink();
 
   // Dials if it is time to. Called every tick.
   void tick(int64_t now_us);
@@ -101,11 +97,10 @@ class PeerLink {
   bool has_replies() const { return !replies_.empty(); }
   bool replies_full() const { return reply_bytes_ > kFullBytes / 2; }
 
-  // What the host reports.
-  void connected();
-  void received(std::string_view bytes);  // on the dialled connection: HELLO's answer, errors
-  void sent();
-  void closed(std::string_view reason);
+  void connected() override;
+  void received(std::string_view bytes) override;  // HELLO's answer, errors
+  void sent() override;
+  void closed(std::string_view reason) override { fail(reason); }
 
   // Its address, or the one that was tried last.
   const std::string& address() const { return identity_.addresses[address_]; }
@@ -134,7 +129,6 @@ class PeerLink {
     void copy(size_t from, size_t bytes, std::string& out) const;
   };
 
-  Dialler::Slot slot() const { return identity_.peer.value(); }
   void dial(int64_t now_us);
   bool may_show_secret() const;
   bool needs_proof() const;
@@ -158,24 +152,23 @@ class PeerLink {
   void send_next_bulk(std::string& batch, size_t& given);
 
   Host& host_;
-  Dialler& dialler_;
+  Channel channel_;
   Identity identity_;
   size_t address_ = 0;  // index of the one in use
   Events events_;
   State state_ = State::kDown;
   Step step_ = Step::kAskedForChallenge;
-  size_t refused_secrets_ = 0;        // since the link was last up
+  SecretChoice secret_;
   std::optional<peer::Proof> proof_;  // at Step::kProved
   uint32_t version_ = 0;
   std::string last_error_;
   // For each address the reason that was logged last; empty: the link has been up since.
   std::vector<std::string> logged_;
   peer::PeerSightings sightings_;
-  resp::ReplyReader reader_;
   int64_t dial_at_us_ = 0;
   int64_t deadline_us_ = 0;  // of connecting, of the handshake
   int64_t ready_at_us_ = 0;
-  int64_t backoff_us_ = kMinBackoffUs;
+  Backoff backoff_{kMinBackoffUs, 2, kMaxBackoffUs};
 
   std::deque<std::string> control_;
   std::deque<Bulk> bulk_;

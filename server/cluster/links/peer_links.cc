@@ -50,20 +50,4 @@ void PeerLinks::note_incarnation(const peer::Hello& theirs) {
   }
 }
 
-void PeerLinks::connected(Dialler::Slot peer) {
-  if (PeerLink* link = find(NodeId{peer})) link->connected();
-}
-
-void PeerLinks::received(Dialler::Slot peer, std::string_view bytes) {
-  if (PeerLink* link = find(NodeId{peer})) link->received(bytes);
-}
-
-void PeerLinks::sent(Dialler::Slot peer) {
-  if (PeerLink* link = find(NodeId{peer})) link->sent();
-}
-
-void PeerLinks::closed(Dialler::Slot peer, std::string_view reason) {
-  if (PeerLink* link = find(NodeId{peer})) link->closed(reason);
-}
-
 }  // namespace kvorum::server

@@ -17,7 +17,7 @@
 
 namespace kvorum::server {
 
-class PeerLinks final : public Dialler::Events {
+class PeerLinks {
  public:
   using Map = std::map<storage::NodeId, std::unique_ptr<PeerLink>>;
   // See PeerLink::Events.
@@ -56,12 +56,6 @@ class PeerLinks final : public Dialler::Events {
   }
   // Updates a peer's cluster identity from its incoming HELLO: it may have joined since we dialled.
   void note_incarnation(const peer::Hello& theirs);
-
-  // What the host reports.
-  void connected(Dialler::Slot peer) override;
-  void received(Dialler::Slot peer, std::string_view bytes) override;
-  void sent(Dialler::Slot peer) override;
-  void closed(Dialler::Slot peer, std::string_view reason) override;
 
  private:
   void lost(storage::NodeId peer);

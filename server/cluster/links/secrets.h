@@ -26,6 +26,19 @@ inline Secrets region_secrets(const Options& options) {
   return valid_secrets(options.region_secret, options.region_previous_secret);
 }
 
+// Which of the valid secrets a dialling node proves.
+class SecretChoice {
+ public:
+  [[nodiscard]] std::string current(const Secrets& valid) const {
+    return valid[refusals_ % valid.size()];
+  }
+  // Call it after a refusal. False: each secret has been tried.
+  bool try_next(const Secrets& valid) { return ++refusals_ % valid.size() != 0; }
+
+ private:
+  size_t refusals_ = 0;
+};
+
 // True if a secret is no longer valid. All connections must then authenticate again.
 inline bool any_withdrawn(const Secrets& before, const Secrets& now) {
   return std::ranges::any_of(before, [&](const std::string& each) {

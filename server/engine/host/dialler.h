@@ -1,8 +1,10 @@
-// The connections that a node opens to other servers. Belongs to the loop.
+// The connections that a node opens to other servers, as the host provides them. The node uses them
+// through channel.h. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +17,18 @@ enum class LinkKind : uint8_t {
   kPeer,       // to a node of this cluster; the slot is its id
   kRegion,     // to a node of another region
   kMigration,  // to a source (REPLICAOF), or a target of MIGRATE
+};
+
+// Receives the events of one connection; see Dialler::Events.
+class ChannelListener {
+ public:
+  virtual void connected() = 0;
+  virtual void received(std::string_view bytes) = 0;
+  virtual void sent() {}
+  virtual void closed(std::string_view reason) = 0;
+
+ protected:
+  ~ChannelListener() = default;
 };
 
 // A host without a network uses this class as it is: nothing ever connects.
@@ -37,6 +51,9 @@ class Dialler {
   };
 
   virtual ~Dialler() = default;
+  // Where the host reports. Call Node::refresh_clock() first: what arrives must not be judged by a
+  // time before its arrival.
+  Events& channels() { return channels_; }
   // Begins to connect to "host:port"; connected() or closed() follows. REQUIRES: the slot is free.
   virtual void dial(Slot /*slot*/, const std::string& /*address*/) {}
   // The bytes leave at the end of the turn. REQUIRES: the slot is connected.
@@ -54,6 +71,23 @@ class Dialler {
   virtual void pause_input(Slot /*slot*/, bool /*pause*/) {}
   // Frees the slot. No event of its connection follows.
   virtual void hang_up(Slot /*slot*/) {}
+
+ private:
+  friend class Channel;
+  struct Channels final : Events {
+    void connected(Slot slot) override { listeners.at(slot)->connected(); }
+    void received(Slot slot, std::string_view bytes) override {
+      listeners.at(slot)->received(bytes);
+    }
+    void sent(Slot slot) override { listeners.at(slot)->sent(); }
+    void closed(Slot slot, std::string_view reason) override {
+      if (const auto entry = listeners.extract(slot)) entry.mapped()->closed(reason);
+    }
+
+    std::map<Slot, ChannelListener*> listeners;  // of exactly the slots that are in use
+  };
+
+  Channels channels_;
 };
 
 }  // namespace kvorum::server

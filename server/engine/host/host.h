@@ -102,7 +102,7 @@ class Host : public SessionOwner {
   virtual storage::FileSystem& file_system() = 0;
   // Runs `work` on that background thread, then `done` on the loop.
   virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
-  virtual Dialler& dialler(LinkKind /*kind*/) { return no_dialler_; }
+  virtual Dialler& dialler(LinkKind kind) { return no_diallers_[static_cast<size_t>(kind)]; }
   // Called while the session `running` runs a long script. Passes the commands of other clients to
   // execute_while_busy(), and sends the replies. It may connect sessions, disconnect those
   // that Node::execute has never seen, and show the messages of peers to
@@ -139,7 +139,7 @@ class Host : public SessionOwner {
   virtual int64_t soon_us() const { return 0; }
 
  private:
-  Dialler no_dialler_;
+  std::array<Dialler, 3> no_diallers_;
 };
 
 }  // namespace kvorum::server

@@ -11,7 +11,6 @@
 #include "absl/functional/function_ref.h"
 #include "replication/membership.h"
 #include "resp/parser.h"
-#include "server/engine/host/dialler.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/output_queue.h"
 #include "server/engine/session/session.h"
@@ -148,7 +147,6 @@ class ClusterInterface {
   virtual void end_turn() = 0;
   virtual void options_changed() = 0;
   virtual void session_closed(Session& session) = 0;
-  virtual Dialler::Events& dialler_events() = 0;
   // See ShutDown::MayStop.
   virtual bool may_stop(bool patient) = 0;
 };

@@ -2,8 +2,6 @@
 // migration. The node calls all of them in the order in which it has made them.
 #pragma once
 
-#include "server/engine/host/dialler.h"
-
 namespace kvorum::server {
 
 class Session;
@@ -20,8 +18,6 @@ class LoopParticipant {
   // Called before the cluster ends its turn, so that records made here leave with it.
   virtual void end_turn() {}
   virtual void session_closed(Session& /*session*/) {}
-  // Receives the events of the connections that this feature has dialled.
-  virtual Dialler::Events& dialler_events() = 0;
 };
 
 }  // namespace kvorum::server

@@ -48,26 +48,4 @@ void Migration::session_closed(Session& session) {
   source_.visitors().session_closed(session);
 }
 
-void Migration::connected(Dialler::Slot slot) {
-  if (slot == kTransferSlot) return transfers_.back()->connected();
-  if (SourceProbe* const probe = source_.probe(slot)) return probe->connected();
-  if (SourceLink* const link = source_.link()) link->connected();
-}
-
-void Migration::received(Dialler::Slot slot, std::string_view bytes) {
-  if (slot == kTransferSlot) return transfers_.back()->received(bytes);
-  if (SourceProbe* const probe = source_.probe(slot)) return probe->received(bytes);
-  if (SourceLink* const link = source_.link()) link->received(bytes);
-}
-
-void Migration::sent(Dialler::Slot slot) {
-  if (slot == kTransferSlot) transfers_.back()->sent();
-}
-
-void Migration::closed(Dialler::Slot slot, std::string_view reason) {
-  if (slot == kTransferSlot) return transfers_.back()->closed();
-  if (SourceProbe* const probe = source_.probe(slot)) return probe->closed();
-  if (SourceLink* const link = source_.link()) link->closed(reason);
-}
-
 }  // namespace kvorum::server

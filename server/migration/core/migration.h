@@ -15,7 +15,7 @@
 
 namespace kvorum::server {
 
-class Migration final : public LoopParticipant, private Dialler::Events {
+class Migration final : public LoopParticipant {
  public:
   explicit Migration(Node& node) : node_(node), source_(node), replicas_(node), readers_(node) {}
 
@@ -30,13 +30,8 @@ class Migration final : public LoopParticipant, private Dialler::Events {
   [[nodiscard]] bool tick_wanted() const override { return source_busy_ || replicas_.has_more(); }
   void end_turn() override;
   void session_closed(Session& session) override;
-  Dialler::Events& dialler_events() override { return *this; }
 
  private:
-  void connected(Dialler::Slot slot) override;
-  void received(Dialler::Slot slot, std::string_view bytes) override;
-  void sent(Dialler::Slot slot) override;
-  void closed(Dialler::Slot slot, std::string_view reason) override;
   void hold_log();
 
   Node& node_;

@@ -44,12 +44,6 @@ SourceLink* Source::link() {
   return link_.has_value() ? &*link_ : nullptr;
 }
 
-SourceProbe* Source::probe(Dialler::Slot slot) {
-  if (slot == kSwitchProbeSlot) return check_.probe();
-  return slot == kNewMasterProbeSlot && new_master_probe_.has_value() ? &*new_master_probe_
-                                                                      : nullptr;
-}
-
 // --- Beginning and ending.
 
 std::optional<storage::NodeId> Source::member_at(std::string_view address) const {
@@ -94,7 +88,9 @@ void Source::follow(const std::string& address) {
   check_.forget();
   trouble_.clear();
   stopped_in_.reset();
-  dial_at_us_ = pause_us_ = copy_pause_us_ = 0;
+  dial_at_us_ = 0;
+  backoff_.reset();
+  copy_backoff_.reset();
   room_.reset();
   node_.waits().refuse_writers(
       "UNBLOCKED force unblock from blocking operation, instance state changed (master -> "
@@ -166,21 +162,17 @@ bool Source::work() {
 
 // Each copy costs the source a fork, so those that come to nothing get rarer and rarer.
 void Source::drop_link() {
-  constexpr int64_t kShortestPauseUs = 1'000'000, kLongestPauseUs = 3'600'000'000;
   has_logged_in_ |= link_->figures().logged_in;
   if (link_->figures().copies) {
-    copy_pause_us_ = std::clamp(4 * copy_pause_us_, kShortestPauseUs, kLongestPauseUs);
-    dial_at_us_ = node_.clock().monotonic_us() + copy_pause_us_;
+    dial_at_us_ = node_.clock().monotonic_us() + copy_backoff_.next_us();
   }
   link_.reset();
 }
 
 void Source::take_failure() {
-  constexpr int64_t kShortestPauseUs = 100'000, kLongestPauseUs = 1'000'000;
   SourceFailure failure = *link_->failure();
   const SourceLink::Figures figures = link_->figures();
-  pause_us_ = std::clamp(4 * pause_us_, kShortestPauseUs, kLongestPauseUs);
-  dial_at_us_ = node_.clock().monotonic_us() + pause_us_;
+  dial_at_us_ = node_.clock().monotonic_us() + backoff_.next_us();
   drop_link();
   // The leader that it has switched to could not log that any more.
   if (failure.kind == SourceFailure::Kind::kSwitched) return became_replica(state_->offset);
@@ -202,8 +194,8 @@ void Source::take_failure() {
                   figures.copy_received_bytes);
     failure.text += ". The disk is full: the move waits until there is room";
   } else if (figures.copies) {
-    failure.text += base::concat(". The next copy is asked for in ", copy_pause_us_ / 1'000'000,
-                                 " s, or at REPLICAOF");
+    failure.text += base::concat(". The next copy is asked for in ",
+                                 copy_backoff_.last_us / 1'000'000, " s, or at REPLICAOF");
   }
   note_lost_link(failure.text);
 }
@@ -221,6 +213,7 @@ void Source::note_trouble(std::string text, bool alarm) {
 
 void Source::tick() {
   if (!node_.loaded()) return;
+  link();  // drops a link whose records were undone, or whose leadership has ended
   if (state_.has_value() && !std::exchange(cleaned_, true)) {
     node_.host().run(
         Lane::kBackground,
@@ -319,7 +312,10 @@ void Source::report_progress() {
   } else if (figures.follows || figures.copies) {
     trouble_.clear();
   }
-  if (figures.follows) pause_us_ = copy_pause_us_ = 0;
+  if (figures.follows) {
+    backoff_.reset();
+    copy_backoff_.reset();
+  }
   const bool begins = figures.follows && !std::exchange(told_following_, true);
   if (!begins && node_.clock().monotonic_us() - reported_us_ < kIntervalUs) return;
   reported_us_ = node_.clock().monotonic_us();

@@ -27,8 +27,6 @@ class Source {
   // Null unless this node leads and has a link to the source.
   SourceLink* link();
   SwitchCheck& switch_check() { return check_; }
-  // The probe that uses this slot, or null.
-  SourceProbe* probe(Dialler::Slot slot);
   VisitingSentinels& visitors() { return visitors_; }
   // Why the migration is stopped or delayed; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
@@ -84,8 +82,10 @@ class Source {
   bool cleaned_ = false;                     // temporary files left by a crash were removed
   std::optional<int64_t> switch_at_;
   bool told_following_ = false;
+  Backoff backoff_{.shortest_us = 100'000, .factor = 4, .longest_us = 1'000'000};
+  Backoff copy_backoff_{.shortest_us = 1'000'000, .factor = 4, .longest_us = 3'600'000'000};
   // Monotonic.
-  int64_t dial_at_us_ = 0, pause_us_ = 0, copy_pause_us_ = 0, reported_us_ = 0, followed_us_ = 0;
+  int64_t dial_at_us_ = 0, reported_us_ = 0, followed_us_ = 0;
   std::optional<int64_t> sentinels_due_us_;  // a Sentinel should have logged in here by then
 };
 

@@ -32,20 +32,17 @@ SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int6
 
 }  // namespace
 
-SourceConnection::SourceConnection(Node& node, const std::string& address, SourcePosition position,
+SourceConnection::SourceConnection(Node& node, ChannelListener& listener,
+                                   const std::string& address, SourcePosition position,
                                    bool allows_new_copy)
     : node_(node),
-      dialler_(node.host().dialler(LinkKind::kMigration)),
+      channel_(node.host(), LinkKind::kMigration, kSourceSlot, listener),
       position_(std::move(position)),
       allows_new_copy_(allows_new_copy),
       wire_(greeting_for_source(node, position_.id, position_.offset)),
       takes_copy_(position_.id == "?"),
       heard_us_(node.clock().patience_us()) {
-  dialler_.dial(kSourceSlot, address);
-}
-
-SourceConnection::~SourceConnection() {
-  if (socket_ != Socket::kClosed) dialler_.hang_up(kSourceSlot);
+  channel_.dial(address);
 }
 
 void SourceConnection::fail(std::string text, SourceFailure::Kind kind) {
@@ -57,8 +54,8 @@ bool SourceConnection::streams() const {
 }
 
 void SourceConnection::connected() {
-  socket_ = Socket::kOpen;
-  dialler_.send(kSourceSlot, wire_.take_output());
+  open_ = true;
+  channel_.send(wire_.take_output());
 }
 
 // A server that speaks the other protocol hangs up without a word, or waits for more.
@@ -70,7 +67,7 @@ std::string_view SourceConnection::advice_on_tls() const {
 }
 
 void SourceConnection::closed(std::string_view reason) {
-  const bool was_open = std::exchange(socket_, Socket::kClosed) == Socket::kOpen;
+  const bool was_open = std::exchange(open_, false);
   const bool nobody_listens = reason.find("refused") != std::string_view::npos;
   const bool may_be_tls =
       was_open || (dials_source_with_tls(node_.options().values()) && !nobody_listens);
@@ -96,7 +93,7 @@ std::string_view SourceConnection::take(std::string_view& bytes) {
   } else if (before != wire_.stage()) {
     if (before == Stage::kGreeting) judge_history();
     if (before == Stage::kAsking) judge_answer();
-    if (!failure_.has_value()) dialler_.send(kSourceSlot, wire_.take_output());
+    if (!failure_.has_value()) channel_.send(wire_.take_output());
   }
   return piece;
 }
@@ -167,15 +164,15 @@ void SourceConnection::tick() {
 }
 
 void SourceConnection::pause_input(bool pause) {
-  if (socket_ == Socket::kOpen && std::exchange(input_paused_, pause) != pause) {
-    dialler_.pause_input(kSourceSlot, pause);
+  if (open_ && std::exchange(input_paused_, pause) != pause) {
+    channel_.pause_input(pause);
   }
 }
 
 void SourceConnection::acknowledge(int64_t offset) {
   std::string command;
   resp::append_request(command, {"REPLCONF", "ACK", std::to_string(offset)});
-  dialler_.send(kSourceSlot, std::move(command));
+  channel_.send(std::move(command));
 }
 
 }  // namespace kvorum::server

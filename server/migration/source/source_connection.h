@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/engine/host/channel.h"
 #include "server/engine/node.h"
 #include "server/migration/source/source_history.h"
 #include "server/migration/source/source_wire.h"
@@ -31,13 +32,10 @@ class SourceConnection {
  public:
   // Dials, and asks for what follows `position`, or for a first copy. `allows_new_copy`: a server
   // that has replaced the source may give a new copy.
-  SourceConnection(Node& node, const std::string& address, SourcePosition position,
-                   bool allows_new_copy);
-  SourceConnection(const SourceConnection&) = delete;
-  SourceConnection& operator=(const SourceConnection&) = delete;
-  ~SourceConnection();
+  SourceConnection(Node& node, ChannelListener& listener, const std::string& address,
+                   SourcePosition position, bool allows_new_copy);
 
-  // --- See Dialler::Events.
+  // --- For the listener, which gets the events first.
   void connected();
   void closed(std::string_view reason);
   // Consumes bytes from the front of `bytes`, and returns them if they are part of the copy. Once
@@ -59,19 +57,17 @@ class SourceConnection {
   [[nodiscard]] int64_t silent_us() const { return node_.clock().patience_us() - heard_us_; }
 
  private:
-  enum class Socket : uint8_t { kDialling, kOpen, kClosed };
-
   void fail(std::string text, SourceFailure::Kind kind = SourceFailure::Kind::kPassing);
   void judge_history();
   void judge_answer();
   [[nodiscard]] std::string_view advice_on_tls() const;
 
   Node& node_;
-  Dialler& dialler_;
+  Channel channel_;
   const SourcePosition position_;
   const bool allows_new_copy_;
   SourceWire wire_;
-  Socket socket_ = Socket::kDialling;
+  bool open_ = false;
   bool takes_copy_;
   bool heard_ = false, input_paused_ = false;
   int64_t heard_us_;  // TurnClock::patience_us()

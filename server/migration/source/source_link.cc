@@ -30,7 +30,7 @@ SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, Sw
              kSourceInputBytes),
       progress_us_(node.clock().patience_us()) {
   uncommitted_.emplace_back(node.log().last().lsn, state_.offset);
-  connection_.emplace(node, state_.address,
+  connection_.emplace(node, *this, state_.address,
                       SourcePosition{state_.id, state_.offset, state_.last_write_offset,
                                      state_.address != state_.id_address, std::move(descendant)},
                       /*allows_new_copy=*/true);
@@ -73,7 +73,7 @@ void SourceLink::closed(std::string_view reason) {
 }
 
 void SourceLink::received(std::string_view bytes) {
-  if (failure_.has_value()) return;
+  if (failure_.has_value() || !is_current()) return;
   do {
     const std::string_view piece = connection_->take(bytes);
     if (connection_->failure().has_value()) return look_at_connection();
@@ -96,6 +96,7 @@ void SourceLink::received(std::string_view bytes) {
     begun_ = true;
     id_ = wire.id();
     lost_.clear();
+    backoff_.reset();
     command_bytes_ += bytes.size();
     input_.add(bytes);
   }
@@ -104,10 +105,9 @@ void SourceLink::received(std::string_view bytes) {
 
 // What has arrived is still logged. If the source cannot go on after it, the next link says why.
 void SourceLink::lose_connection(SourceFailure why) {
-  constexpr int64_t kFirstPauseUs = 50'000, kLaterPauseUs = 1'000'000;
   connection_.reset();
   if (!begun_) return fail(std::move(why.text), why.kind);
-  redial_us_ = node_.clock().patience_us() + (lost_.empty() ? kFirstPauseUs : kLaterPauseUs);
+  redial_us_ = node_.clock().patience_us() + backoff_.next_us();
   if (why.kind != SourceFailure::Kind::kPassing) redial_us_.reset();
   lost_ = std::move(why.text);
 }
@@ -169,7 +169,7 @@ void SourceLink::tick() {
     return look_at_connection();
   }
   if (redial_us_.has_value() && node_.clock().patience_us() >= *redial_us_ && !is_full()) {
-    connection_.emplace(node_, state_.address,
+    connection_.emplace(node_, *this, state_.address,
                         SourcePosition{id_, received_offset(), received_offset()},
                         /*allows_new_copy=*/false);
   }

@@ -23,7 +23,7 @@ namespace kvorum::server {
 inline constexpr std::array<std::string_view, 2> kSourceFiles = {"source-copy.part",
                                                                  "source-commands.part"};
 
-class SourceLink {
+class SourceLink final : public ChannelListener {
  public:
   struct Figures {
     bool follows = false;  // the copy is loaded, and commands come
@@ -39,8 +39,6 @@ class SourceLink {
   // Dials. `descendant`: see SourcePosition. `check` outlives this. REQUIRES: this node leads, and
   // `state` is the keyspace's.
   SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check);
-  SourceLink(const SourceLink&) = delete;
-  SourceLink& operator=(const SourceLink&) = delete;
 
   // False after a change of leader, or after records were undone.
   [[nodiscard]] bool is_current() const { return fence_.holds(); }
@@ -56,10 +54,9 @@ class SourceLink {
   // The commands after that copy are to come from another server. REQUIRES: has_whole_copy().
   void change_address(const std::string& address);
 
-  // --- See Dialler::Events.
-  void connected() { connection_->connected(); }
-  void received(std::string_view bytes);
-  void closed(std::string_view reason);
+  void connected() override { connection_->connected(); }
+  void received(std::string_view bytes) override;
+  void closed(std::string_view reason) override;
 
   // REQUIRES, for both: no record is open. True: there is more to do at once.
   bool work();
@@ -88,6 +85,7 @@ class SourceLink {
   std::optional<SourceConnection> connection_;
   std::string lost_;                  // why the last connection has ended, until one streams
   std::optional<int64_t> redial_us_;  // TurnClock::patience_us(), as the other times
+  Backoff backoff_{.shortest_us = 50'000, .factor = 20, .longest_us = 1'000'000};
   // The first connection has reached the command stream, which starts after first_offset_ of id_.
   bool begun_ = false;
   int64_t first_offset_;

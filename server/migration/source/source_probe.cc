@@ -14,12 +14,8 @@ SourceProbe::SourceProbe(Node& node, Dialler::Slot slot, const std::string& addr
     : node_(node),
       slot_(slot),
       began_us_(node.clock().patience_us()),
-      reader_({.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 1 << 20}) {
-  node.host().dialler(LinkKind::kMigration).dial(slot_, address);
-}
-
-SourceProbe::~SourceProbe() {
-  if (has_socket_) node_.host().dialler(LinkKind::kMigration).hang_up(slot_);
+      channel_(node.host(), LinkKind::kMigration, slot, *this) {
+  channel_.dial(address, {.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 1 << 20});
 }
 
 void SourceProbe::connected() {
@@ -37,20 +33,16 @@ void SourceProbe::connected() {
     // Each Sentinel stays subscribed to this channel, also while the source's writers are paused.
     ask({"PUBSUB", "NUMSUB", kSentinelHelloChannel});
   }
-  node_.host().dialler(LinkKind::kMigration).send(slot_, std::move(commands));
+  channel_.send(std::move(commands));
 }
 
 void SourceProbe::received(std::string_view bytes) {
-  if (replies_due_ > 0) reader_.feed(bytes);
-  for (resp::Reply reply; replies_due_ > 0;) {
-    const resp::ReplyReader::Result result = reader_.next(reply);
-    if (result == resp::ReplyReader::Result::kNeedMore) return;
-    replies_due_ = result == resp::ReplyReader::Result::kReply ? replies_due_ - 1 : 0;
-    if (result == resp::ReplyReader::Result::kReply) take(reply);
-  }
+  if (!channel_.read_replies(bytes, [this](auto& reply) { take(reply); }).empty())
+    channel_.hang_up();
 }
 
 void SourceProbe::take(const resp::Reply& reply) {
+  if (--replies_due_ == 0) channel_.hang_up();
   answers_.denied |= reply.type == resp::Reply::Type::kError && reply.text.starts_with("NOPERM");
   if (slot_ == kNewMasterProbeSlot) answers_.replication_info = reply.text;
   if (reply.elements.size() != 2) return;
@@ -66,7 +58,7 @@ void SourceProbe::take(const resp::Reply& reply) {
 
 bool SourceProbe::over() const {
   constexpr int64_t kPatienceUs = 3'000'000;
-  return !has_socket_ || replies_due_ == 0 || node_.clock().patience_us() - began_us_ > kPatienceUs;
+  return !channel_.active() || node_.clock().patience_us() - began_us_ > kPatienceUs;
 }
 
 }  // namespace kvorum::server

@@ -8,14 +8,14 @@
 #include <string>
 #include <string_view>
 
-#include "resp/reply_reader.h"
+#include "server/engine/host/channel.h"
 #include "server/engine/node.h"
 
 namespace kvorum::server {
 
 inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4;
 
-class SourceProbe {
+class SourceProbe final : public ChannelListener {
  public:
   // A field is nullopt if the source has not told it.
   struct Answers {
@@ -28,14 +28,10 @@ class SourceProbe {
 
   // Dials.
   SourceProbe(Node& node, Dialler::Slot slot, const std::string& address);
-  SourceProbe(const SourceProbe&) = delete;
-  SourceProbe& operator=(const SourceProbe&) = delete;
-  ~SourceProbe();
 
-  // --- See Dialler::Events.
-  void connected();
-  void received(std::string_view bytes);
-  void closed() { has_socket_ = false; }
+  void connected() override;
+  void received(std::string_view bytes) override;
+  void closed(std::string_view /*reason*/) override {}
 
   // No more answers will come.
   [[nodiscard]] bool over() const;
@@ -47,8 +43,7 @@ class SourceProbe {
   Node& node_;
   const Dialler::Slot slot_;
   const int64_t began_us_;  // TurnClock::patience_us()
-  resp::ReplyReader reader_;
-  bool has_socket_ = true;
+  Channel channel_;
   size_t replies_due_ = SIZE_MAX;
   Answers answers_;
 };

@@ -17,12 +17,11 @@ constexpr std::string_view kTargetSilent = "IOERR error or timeout reading to ta
 
 KeyTransfer::KeyTransfer(Node& node, Order order)
     : node_(node),
-      dialler_(node.host().dialler(LinkKind::kMigration)),
+      channel_(node.host(), LinkKind::kMigration, kTransferSlot, *this),
       order_(std::move(order)),
       fence_(node.log()),
       record_(node.log().last()),
-      heard_us_(node.clock().patience_us()),
-      reader_({.max_depth = 1, .max_elements = 16, .max_bulk_bytes = 4096}) {
+      heard_us_(node.clock().patience_us()) {
   CHECK(node.log().leading());
   node.migration_status().holds_writes = true;
 }
@@ -30,17 +29,13 @@ KeyTransfer::KeyTransfer(Node& node, Order order)
 void KeyTransfer::connected() {
   step_ = Step::kPreparing;
   sent();
-  dialler_.send(kTransferSlot, std::move(order_.preparation));
+  channel_.send(std::move(order_.preparation));
 }
 
 void KeyTransfer::received(std::string_view bytes) {
   sent();
-  reader_.feed(bytes);
-  for (resp::Reply reply; has_socket_;) {
-    const resp::ReplyReader::Result result = reader_.next(reply);
-    if (result == resp::ReplyReader::Result::kNeedMore) return;
-    result == resp::ReplyReader::Result::kReply ? take(reply) : stop_sending(kTargetSilent);
-  }
+  if (!channel_.read_replies(bytes, [this](auto& reply) { take(reply); }).empty())
+    stop_sending(kTargetSilent);
 }
 
 void KeyTransfer::take(const resp::Reply& reply) {
@@ -55,17 +50,16 @@ void KeyTransfer::take(const resp::Reply& reply) {
     stop_sending({});
   } else if (--order_.preparing_commands == 0) {
     step_ = Step::kRestoring;
-    dialler_.send(kTransferSlot, std::move(order_.restores));
+    channel_.send(std::move(order_.restores));
   }
 }
 
-void KeyTransfer::closed() {
-  has_socket_ = false;
+void KeyTransfer::closed(std::string_view /*reason*/) {
   stop_sending(step_ == Step::kDialling ? kTargetUnreachable : kTargetSilent);
 }
 
 void KeyTransfer::stop_sending(std::string_view error) {
-  if (std::exchange(has_socket_, false)) dialler_.hang_up(kTransferSlot);
+  channel_.hang_up();
   if (error_.empty()) error_ = error;
   step_ = Step::kDeleting;
 }
@@ -98,7 +92,7 @@ void KeyTransfer::work() {
   const RecordLog& log = node_.log();
   if (!fence_.holds() || (!released() && node_.keys().changes().is_foreign(order_.database))) {
     const bool sent_keys = step_ >= Step::kRestoring;
-    if (std::exchange(has_socket_, false)) dialler_.hang_up(kTransferSlot);
+    channel_.hang_up();
     error_ = sent_keys
                  ? "TIMEOUT This node can no longer write these keys. They may be at both servers."
                  : "TRYAGAIN This node can no longer write these keys. None was sent.";
@@ -107,11 +101,10 @@ void KeyTransfer::work() {
   const bool committed = log.commit() >= record_;
   if (step_ == Step::kSettling && committed) {
     step_ = Step::kDialling;
-    has_socket_ = true;
     sent();
-    dialler_.dial(kTransferSlot, order_.address);
+    channel_.dial(order_.address, {.max_depth = 1, .max_elements = 16, .max_bulk_bytes = 4096});
   }
-  if (has_socket_ && (node_.clock().patience_us() - heard_us_) / 1000 > order_.timeout_ms) {
+  if (channel_.active() && (node_.clock().patience_us() - heard_us_) / 1000 > order_.timeout_ms) {
     stop_sending(step_ == Step::kDialling ? kTargetUnreachable : kTargetSilent);
   }
   if (step_ == Step::kDeleting && (order_.keeps_keys || taken_.empty()))

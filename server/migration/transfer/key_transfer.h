@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "resp/reply_reader.h"
+#include "server/engine/host/channel.h"
 #include "server/engine/log/log_fence.h"
 #include "server/engine/node.h"
 
@@ -18,7 +18,7 @@ inline constexpr Dialler::Slot kTransferSlot = 2;
 inline constexpr std::string_view kTargetUnreachable =
     "IOERR error or timeout connecting to the client";
 
-class KeyTransfer {
+class KeyTransfer final : public ChannelListener {
  public:
   struct Order {
     std::string address;
@@ -35,11 +35,10 @@ class KeyTransfer {
   // REQUIRES: this node leads, and no other transfer is under way.
   KeyTransfer(Node& node, Order order);
 
-  // --- See Dialler::Events.
-  void connected();
-  void received(std::string_view bytes);
-  void sent() { heard_us_ = node_.clock().patience_us(); }
-  void closed();
+  void connected() override;
+  void received(std::string_view bytes) override;
+  void sent() override { heard_us_ = node_.clock().patience_us(); }
+  void closed(std::string_view reason) override;
   // REQUIRES: no record is open.
   void work();
 
@@ -67,14 +66,12 @@ class KeyTransfer {
   void release(Step step);
 
   Node& node_;
-  Dialler& dialler_;
+  Channel channel_;
   Order order_;
   const LogFence fence_;
   storage::Position record_;
   Step step_ = Step::kSettling;
-  bool has_socket_ = false;
   int64_t heard_us_;  // TurnClock::patience_us()
-  resp::ReplyReader reader_;
   size_t answered_ = 0;
   std::vector<size_t> taken_;
   std::string error_;  // the first one

@@ -56,7 +56,6 @@ class Regions final : public RegionInterface {
   [[nodiscard]] bool tick_wanted() const override;
   void end_turn() override;
   void session_closed(Session& session) override { connections_->session_closed(session); }
-  Dialler::Events& dialler_events() override { return connections_->dialler_events(); }
 
  private:
   [[nodiscard]] RegionConnections::Events connection_events();

@@ -7,7 +7,6 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/challenge.h"
-#include "server/cluster/links/secrets.h"
 #include "storage/regions/region_state.h"
 
 namespace kvorum::server {
@@ -52,7 +51,9 @@ std::string why_no_challenge(const resp::Reply& reply) {
 }  // namespace
 
 DialledAddress::DialledAddress(const LinkSetting& setting, Dialler::Slot slot, std::string address)
-    : setting_(setting), slot_(slot), address_(std::move(address)) {
+    : setting_(setting),
+      socket_(setting.host, LinkKind::kRegion, slot, *this),
+      address_(std::move(address)) {
   hurry();
 }
 
@@ -76,9 +77,7 @@ void DialledAddress::tick() {
   if (now_us < std::max(dial_at_us_, paused_until_us_)) return;
   if (setting_.options.region_secret.empty()) return fail("this node has no region-secret");
   begin(Step::kConnecting);
-  reader_ = resp::ReplyReader(kLinkUnitLimits);
-  has_socket_ = true;
-  setting_.host.dialler(LinkKind::kRegion).dial(slot_, address_);
+  socket_.dial(address_, kLinkUnitLimits);
 }
 
 void DialledAddress::begin(Step step) {
@@ -96,27 +95,16 @@ void DialledAddress::connected() {
   } else {
     append_unit(End::kDialler, {kHello, link_wire::kVersion, members}, unit);
   }
-  setting_.host.dialler(LinkKind::kRegion).send(slot_, std::move(unit));
+  socket_.send(std::move(unit));
 }
 
 void DialledAddress::received(std::string_view bytes) {
   if (step_ < Step::kSaidHello) return;
-  reader_.feed(bytes);
-  resp::Reply reply;
-  // A unit may end the connection; then the rest of the bytes does not count.
-  while (step_ != Step::kIdle) {
-    const resp::ReplyReader::Result result = reader_.next(reply);
-    if (result == resp::ReplyReader::Result::kNeedMore) return;
-    if (result == resp::ReplyReader::Result::kReply) {
-      take(reply);
-    } else if (step_ == Step::kOpen) {
-      channel_->fail("it sends something other than data");
-    } else {
-      fail(setting_.options.region_tls
-               ? "it is not kvorum: its answer is not RESP"
-               : "its answer is not RESP: it is not kvorum, or its port needs region-tls");
-    }
-  }
+  if (socket_.read_replies(bytes, [this](auto& reply) { take(reply); }).empty()) return;
+  if (step_ == Step::kOpen) return channel_->fail("it sends something other than data");
+  fail(setting_.options.region_tls
+           ? "it is not kvorum: its answer is not RESP"
+           : "its answer is not RESP: it is not kvorum, or its port needs region-tls");
 }
 
 void DialledAddress::take(const resp::Reply& reply) {
@@ -124,8 +112,7 @@ void DialledAddress::take(const resp::Reply& reply) {
   for (const resp::Reply& element : reply.elements) unit.emplace_back(element.text);
   if (step_ == Step::kOpen) return channel_->receive(unit);
   if (unit.size() == 2 && unit[0] == link_wire::kRefused) {
-    if (step_ == Step::kProved &&
-        ++refused_secrets_ % region_secrets(setting_.options).size() != 0) {
+    if (step_ == Step::kProved && secret_.try_next(region_secrets(setting_.options))) {
       rest();
       dial_at_us_ = 0;
       return;
@@ -143,12 +130,11 @@ void DialledAddress::prove(std::string_view challenge) {
   using namespace link_wire;
   begin(Step::kProved);
   const std::string nonce = peer::draw_nonce(setting_.host);
-  const Secrets valid = region_secrets(setting_.options);
-  proof_ =
-      proof_of_dialler(valid[refused_secrets_ % valid.size()], challenge, nonce, setting_.name);
+  proof_ = proof_of_dialler(secret_.current(region_secrets(setting_.options)), challenge, nonce,
+                            setting_.name);
   std::string unit;
   append_unit(End::kDialler, {kProof, nonce, setting_.name, proof_}, unit);
-  setting_.host.dialler(LinkKind::kRegion).send(slot_, std::move(unit));
+  socket_.send(std::move(unit));
 }
 
 void DialledAddress::check_answer(resp::Arguments unit) {
@@ -160,7 +146,7 @@ void DialledAddress::check_answer(resp::Arguments unit) {
   };
   if (std::ranges::none_of(region_secrets(setting_.options), proves))
     return fail("its answer does not prove the region-secret");
-  refused_secrets_ = 0;
+  secret_ = {};
   region_.clear();
   if (role == kFollower && name.empty()) return rest();  // it is loading
   if (role == kNone || !storage::is_region_name(name)) {
@@ -177,11 +163,9 @@ void DialledAddress::check_answer(resp::Arguments unit) {
 
 void DialledAddress::open() {
   step_ = Step::kOpen;
-  Dialler* dialler = &setting_.host.dialler(LinkKind::kRegion);
   ProvenChannel::Socket socket = {
-      .unsent_bytes = [dialler, slot = slot_] { return dialler->unsent_bytes(slot); },
-      .write = [dialler,
-                slot = slot_](std::string bytes) { dialler->send(slot, std::move(bytes)); },
+      .unsent_bytes = [this] { return socket_.unsent_bytes(); },
+      .write = [this](std::string bytes) { socket_.send(std::move(bytes)); },
       .end =
           [this](int64_t pause_us) {
             const int64_t now_us = setting_.clock.patience_us();
@@ -195,8 +179,6 @@ void DialledAddress::open() {
 }
 
 void DialledAddress::closed(std::string_view reason) {
-  if (step_ == Step::kIdle) return;
-  has_socket_ = false;
   if (step_ == Step::kOpen) return channel_->fail(reason);
   const bool tls = setting_.options.region_tls;
   if (step_ == Step::kConnecting) {
@@ -229,7 +211,7 @@ void DialledAddress::fail(std::string reason) {
 }
 
 void DialledAddress::rest() {
-  if (std::exchange(has_socket_, false)) setting_.host.dialler(LinkKind::kRegion).hang_up(slot_);
+  socket_.hang_up();
   step_ = Step::kIdle;
   channel_.reset();
   const int64_t now_us = setting_.clock.patience_us();

@@ -8,17 +8,15 @@
 #include <string_view>
 
 #include "resp/parser.h"
-#include "resp/reply_reader.h"
-#include "server/engine/host/dialler.h"
+#include "server/cluster/links/secrets.h"
+#include "server/engine/host/channel.h"
 #include "server/regions/transport/proven_channel.h"
 
 namespace kvorum::server {
 
-class DialledAddress {
+class DialledAddress final : public ChannelListener {
  public:
   DialledAddress(const LinkSetting& setting, Dialler::Slot slot, std::string address);
-  DialledAddress(const DialledAddress&) = delete;
-  DialledAddress& operator=(const DialledAddress&) = delete;
 
   void tick();
   // Closes the connection. If a channel is open, Events::closed reports `reason`.
@@ -26,10 +24,12 @@ class DialledAddress {
   // Redials more often for a while: after a lost link, the remote node may become the leader.
   void hurry();
 
-  // See Dialler::Events.
-  void connected();
-  void received(std::string_view bytes);
-  void closed(std::string_view reason);
+  void connected() override;
+  void received(std::string_view bytes) override;
+  void sent() override {
+    if (channel_ != nullptr) channel_->flush();
+  }
+  void closed(std::string_view reason) override;
 
   [[nodiscard]] const std::string& address() const { return address_; }
   // Null unless the connection is open and authenticated.
@@ -49,13 +49,11 @@ class DialledAddress {
   void rest();
 
   const LinkSetting& setting_;
-  const Dialler::Slot slot_;
+  Channel socket_;
   const std::string address_;
   Step step_ = Step::kIdle;
-  bool has_socket_ = false;
-  resp::ReplyReader reader_;
-  std::string proof_;           // that was sent
-  size_t refused_secrets_ = 0;  // since the last proven answer
+  std::string proof_;  // that was sent
+  SecretChoice secret_;
   std::shared_ptr<ProvenChannel> channel_;
   std::string region_;  // of the node that has answered last; empty: not known
   std::string trouble_;

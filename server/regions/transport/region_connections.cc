@@ -14,7 +14,7 @@ namespace kvorum::server {
 
 namespace {
 
-class BothWayConnections final : public RegionConnections, private Dialler::Events {
+class BothWayConnections final : public RegionConnections {
  public:
   BothWayConnections(Node& node, RegionConnections::Events events)
       : setting_{node.host(), node.options().values(), node.clock(), std::move(events)},
@@ -51,7 +51,6 @@ class BothWayConnections final : public RegionConnections, private Dialler::Even
 
   void handle(CommandContext& context) override { acceptor_.handle(context); }
   void session_closed(Session& session) override { acceptor_.session_closed(session); }
-  Dialler::Events& dialler_events() override { return *this; }
 
   [[nodiscard]] std::vector<Trouble> troubles() const override {
     std::vector<Trouble> all;
@@ -63,25 +62,6 @@ class BothWayConnections final : public RegionConnections, private Dialler::Even
 
  private:
   using Slot = Dialler::Slot;
-
-  void connected(Slot slot) override {
-    if (DialledAddress* dialled = find(slot)) dialled->connected();
-  }
-  void received(Slot slot, std::string_view bytes) override {
-    if (DialledAddress* dialled = find(slot)) dialled->received(bytes);
-  }
-  void sent(Slot slot) override {
-    const DialledAddress* dialled = find(slot);
-    if (dialled != nullptr && dialled->channel() != nullptr) dialled->channel()->flush();
-  }
-  void closed(Slot slot, std::string_view reason) override {
-    if (DialledAddress* dialled = find(slot)) dialled->closed(reason);
-  }
-
-  DialledAddress* find(Slot slot) {
-    const auto found = dialled_.find(slot);
-    return found == dialled_.end() ? nullptr : found->second.get();
-  }
 
   // A copy, as an event may end any of them.
   [[nodiscard]] std::vector<std::shared_ptr<ProvenChannel>> channels() const {

@@ -10,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/host/dialler.h"
 #include "server/engine/session/command.h"
 #include "storage/regions/region_record.h"
 
@@ -70,7 +69,6 @@ class RegionConnections {
   // Handles REPLCONF REGION, which another region's leader sends.
   virtual void handle(CommandContext& context) = 0;
   virtual void session_closed(Session& session) = 0;
-  virtual Dialler::Events& dialler_events() = 0;
   // The dialled addresses that fail. Reaching a follower does not count as a failure.
   [[nodiscard]] virtual std::vector<Trouble> troubles() const = 0;
 };

@@ -65,7 +65,7 @@ class DialledSockets final : private Dialler::Events, public PeerConnections {
 
   Dialler::Events& listener() {
     node_->refresh_clock();
-    return node_->dialler_events(kind_);
+    return channels();
   }
 
   const std::unique_ptr<Node>& node_;

@@ -70,7 +70,6 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   }
   void options_changed() override {}
   void session_closed(Session&) override {}
-  Dialler::Events& dialler_events() override { std::abort(); }
   bool may_stop(bool) override { return node_.log().idle(); }
 
  private:

@@ -192,7 +192,7 @@ class ClusterFixture : public testing::Test {
     if (Member* accepted = find(to)) accepted->node->disconnect(*session);
     if (Member* dialled = find(from)) {
       dialled->host.unsent.erase(to);
-      dialled->node->dialler_events(LinkKind::kPeer).closed(to.value(), "cut");
+      dialled->host.channels().closed(to.value(), "cut");
     }
   }
   // Nothing passes between the two any more, until healed.
@@ -233,13 +233,13 @@ class ClusterFixture : public testing::Test {
       const bool elsewhere =
           place != moved_to.end() && place->second != member.host.dialled.at(peer);
       if (other == nullptr || elsewhere || is_in(separated, member.id, peer)) {
-        member.node->dialler_events(LinkKind::kPeer).closed(peer.value(), "refused");
+        member.host.channels().closed(peer.value(), "refused");
         continue;
       }
       Connection& connection = connections[{member.id, peer}];
       connection.session = &other->node->connect();
       connection.session->connection.address = base::concat("node-", member.id.value());
-      member.node->dialler_events(LinkKind::kPeer).connected(peer.value());
+      member.host.channels().connected(peer.value());
     }
     return moved;
   }
@@ -263,7 +263,7 @@ class ClusterFixture : public testing::Test {
       const std::span<char> room = connection.parser->reserve(bytes.size());
       std::copy(bytes.begin(), bytes.end(), room.begin());
       connection.parser->commit(bytes.size());
-      from.node->dialler_events(LinkKind::kPeer).sent(to.id.value());
+      from.host.channels().sent(to.id.value());
     }
     to.node->refresh_clock();
     while (!session.closing() && connection.parser->next() == resp::Parser::Result::kCommand) {
@@ -273,7 +273,7 @@ class ClusterFixture : public testing::Test {
     session.output.sent(reply.size());
     session.looked_at();
     const bool closed = session.closing();
-    if (!reply.empty()) from.node->dialler_events(LinkKind::kPeer).received(to.id.value(), reply);
+    if (!reply.empty()) from.host.channels().received(to.id.value(), reply);
     if (closed) cut(from.id, to.id);
     return !bytes.empty() || !reply.empty();
   }

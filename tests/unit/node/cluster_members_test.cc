@@ -322,14 +322,14 @@ TEST_F(MembersTest, ANodeThatWasWronglyCalledRemovedCampaigns) {
   open(restarted);
   ASSERT_TRUE(wait_for([&] { return connections.contains({restarted.id, behind.id}); }));
   restarted.host.unsent.erase(behind.id);
-  restarted.node->dialler_events(LinkKind::kPeer).received(behind.id.value(), "+CHALLENGE abc\r\n");
+  restarted.host.channels().received(behind.id.value(), "+CHALLENGE abc\r\n");
   peer::PartAssembler hello;
   ASSERT_TRUE(hello.add({.last = true, .bytes = restarted.host.unsent[behind.id]}).ok());
   const auto proof = peer::Proof::check("secret", "abc", hello.arguments());
   ASSERT_TRUE(proof.has_value());
-  restarted.node->dialler_events(LinkKind::kPeer)
-      .received(behind.id.value(),
-                "-" + proof->refusal("REMOVED node id 1 is no member of the cluster") + "\r\n");
+  restarted.host.channels().received(
+      behind.id.value(),
+      "-" + proof->refusal("REMOVED node id 1 is no member of the cluster") + "\r\n");
   ASSERT_TRUE(cluster_of(*restarted.node).removed());
   heal();
   cut(restarted.id, behind.id);

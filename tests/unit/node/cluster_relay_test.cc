@@ -46,7 +46,7 @@ TEST_F(ClusterRelayTest, TheFollowerNoticesALostConnectionBeforeTheLeader) {
   connections.erase(down_);
   TestClient& client = begin(*asked_, {{"BLPOP", "q", "0"}});
   leads_->host.unsent.erase(asked_->id);
-  leads_->node->dialler_events(LinkKind::kPeer).closed(asked_->id.value(), "reset");
+  leads_->host.channels().closed(asked_->id.value(), "reset");
   run_ms(500);
   ASSERT_EQ(leader(), leads_);
   say({"RPUSH", "q", "job"});

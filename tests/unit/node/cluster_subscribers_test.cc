@@ -159,7 +159,7 @@ TEST_F(ClusterSubscribersTest, ANewConnectionReplacesTheCountsOfTheOldOne) {
   TestClient& client = subscribe(*there_, {"SUBSCRIBE", "c", "d"});
   // Only the dialling node notices that the connection has ended.
   Session& old = *connections.extract({there_->id, here_->id}).mapped().session;
-  there_->node->dialler_events(LinkKind::kPeer).closed(here_->id.value(), "reset");
+  there_->host.channels().closed(here_->id.value(), "reset");
   at_once(client, {"UNSUBSCRIBE", "d"});
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   EXPECT_EQ(count(*here_), 1);

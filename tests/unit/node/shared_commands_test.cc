@@ -56,10 +56,6 @@ class ListingRegions final : public RegionInterface {
   void extend_gate(const Session&, bool, std::optional<Gate>&) override {}
   std::span<const storage::Lsn> confirmed() const override { return {}; }
   void record_ends(bool) override {}
-  Dialler::Events& dialler_events() override {
-    CHECK(false) << "it dials nobody";
-    std::abort();
-  }
 
   std::vector<std::string> items;
 

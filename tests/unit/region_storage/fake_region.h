@@ -38,7 +38,6 @@ class FakeRegion final : public RegionInterface {
   std::span<const storage::Lsn> confirmed() const override { return {}; }
   bool change_shared(storage::SharedChange) override { return false; }
   void record_ends(bool) override {}
-  Dialler::Events& dialler_events() override { std::abort(); }
 
  private:
   Node& node_;

@@ -42,7 +42,6 @@ class OnlyTransport final : public RegionInterface {
     return false;
   }
   void session_closed(Session& session) override { transport_->session_closed(session); }
-  Dialler::Events& dialler_events() override { return transport_->dialler_events(); }
 
  private:
   LinkNode& owner_;
@@ -159,7 +158,7 @@ void LinkWorld::pass_ms(int64_t ms) {
 }
 
 void LinkWorld::connect(TestWire& wire) {
-  Dialler::Events& events = wire.dialler->transport->dialler_events();
+  Dialler::Events& events = wire.dialler->channels();
   const auto found = nodes_.find(wire.address);
   wire.ended = wire.hung_up || (found == nodes_.end() && !played.contains(wire.address));
   if (wire.ended) {
@@ -191,7 +190,7 @@ void LinkWorld::deliver(TestWire& wire) {
       ++wire.units;
     }
   }
-  Dialler::Events& events = wire.dialler->transport->dialler_events();
+  Dialler::Events& events = wire.dialler->channels();
   const std::string answer(session.output.sendable());
   session.output.sent(answer.size());
   if (!wire.hung_up && !sent.empty()) events.sent(wire.slot);

@@ -54,9 +54,7 @@ class RegionLinkTest : public testing::Test, protected LinkWorld {
     us.addresses = {"other:1"};
     pass_ms(20);
   }
-  void answer(std::string_view bytes) {
-    us.transport->dialler_events().received(wires.back().slot, bytes);
-  }
+  void answer(std::string_view bytes) { us.channels().received(wires.back().slot, bytes); }
 
   LinkNode& us = add("us:1", "us");
   LinkNode& eu = add("eu:1", "eu");
@@ -329,7 +327,7 @@ TEST_F(RegionLinkTest, AChannelMayBeClosedWhileItsNodeIsDestroyed) {
     each->opened[0]->close(0);
     EXPECT_THAT(each->ready, IsEmpty());
   }
-  EXPECT_FALSE(wires[0].hung_up);
+  EXPECT_TRUE(wires[0].hung_up);  // once, by the node: LinkNode::wire() refuses any later use
 }
 
 TEST_F(RegionLinkTest, OnlyALeaderDialsAndOnlyWhatIsListed) {
