@@ -221,10 +221,6 @@ std::vector<storage::Lsn> Admission::follower_positions() const {
   return positions;
 }
 
-bool Admission::sends(const std::string& snapshot) const {
-  return cluster_.snapshots().sends(snapshot);
-}
-
 ClusterStorage::Supplement Admission::backup_supplement() const {
   return [birth = birth_](storage::FileSystem& files, const std::string& directory) {
     return birth.has_value() ? save_birth(files, directory, *birth) : absl::OkStatus();

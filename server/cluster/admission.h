@@ -32,7 +32,6 @@ class Admission final : public ClusterStorage {
   }
   uint32_t version() const override { return cluster_.version(); }
   std::vector<storage::Lsn> follower_positions() const override;
-  bool sends(const std::string& snapshot) const override;
   Supplement backup_supplement() const override;
 
  private:

@@ -91,6 +91,7 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
                          snapshot->lsn.value(), ", ", snapshot->bytes, " bytes"));
   order.sender = std::make_unique<SnapshotSender>(host_, std::move(source), cluster_.term(),
                                                   order.keyspace_only, std::move(events));
+  order.pin = persistence_.pin(*snapshot);
   order.sender->start();
 }
 
@@ -104,6 +105,7 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
     host_.log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
                                                " did not arrive: ", status.message()));
     found->second.sender = nullptr;
+    found->second.pin = nullptr;
     ++found->second.failures;
     found->second.begin_us = clock_.monotonic_us() + kAskIntervalUs;
     return;
@@ -178,13 +180,6 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
   }
   heard_us_ = clock_.monotonic_us();
   receiver_->receive(std::move(chunk));
-}
-
-bool SnapshotTransfer::sends(const std::string& path) const {
-  return std::any_of(orders_.begin(), orders_.end(), [&path](const auto& entry) {
-    const SnapshotSender* sender = entry.second.sender.get();
-    return sender != nullptr && sender->source().path == path;
-  });
 }
 
 std::set<NodeId> SnapshotTransfer::receivers() const {

@@ -79,8 +79,6 @@ class SnapshotTransfer {
     Progress progress;
   };
   std::optional<Sending> sending(storage::NodeId follower) const;
-  // The snapshot `path` is being sent to somebody.
-  bool sends(const std::string& path) const;
   // To whom something is being sent, or will be.
   std::set<storage::NodeId> receivers() const;
 
@@ -88,8 +86,9 @@ class SnapshotTransfer {
   struct Order {
     bool keyspace_only = false;
     storage::Lsn at_least{0};
-    std::unique_ptr<SnapshotSender> sender;  // null: waits for a snapshot
-    int64_t begin_us = 0;                    // not before: the last one has failed
+    std::unique_ptr<SnapshotSender> sender;             // null: waits for a snapshot
+    std::shared_ptr<const PublishedSnapshot> pin = {};  // of what `sender` sends
+    int64_t begin_us = 0;                               // not before: the last one has failed
     int failures = 0;
   };
 

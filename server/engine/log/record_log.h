@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "base/long_work.h"
 #include "base/ring.h"
+#include "server/engine/log/pins.h"
 #include "server/engine/log/recent_records.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/effect.h"
@@ -174,11 +175,8 @@ class RecordLog {
   // Leading: of the records alone, which have to be sent and written.
   size_t uncommitted_record_bytes() const { return uncommitted_record_bytes_; }
 
-  // Replicas and readers of changes have yet to read the records after this one. Those are kept as
-  // long as the disk has room.
-  void set_oldest_reader(storage::Lsn lsn) { oldest_reader_ = lsn; }
-  storage::Lsn oldest_reader() const { return oldest_reader_; }
-
+  // See LogPin.
+  Pins<storage::Lsn>& pins() { return pins_; }
   RecentRecords& recent() { return recent_; }
   const RecentRecords& recent() const { return recent_; }
 
@@ -232,7 +230,7 @@ class RecordLog {
   storage::Lsn settings_changed_at_{0};
   storage::Lsn told_commit_{0};  // newest commit the WAL was told
   storage::Lsn newest_removal_{0}, newest_swap_{0};
-  storage::Lsn oldest_reader_ = storage::Lsn::max();
+  Pins<storage::Lsn> pins_;
   RecentRecords recent_;
   bool keep_recent_ = false;
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()

@@ -55,8 +55,6 @@ class ClusterStorage {
   virtual uint32_t version() const = 0;
   // At the leader: up to which record each follower has the log on disk.
   virtual std::vector<storage::Lsn> follower_positions() const = 0;
-  // True while the file is being sent to a follower.
-  virtual bool sends(const std::string& snapshot) const = 0;
   // Writes what a backup needs besides the snapshot and the identity; runs on the background
   // thread.
   using Supplement =

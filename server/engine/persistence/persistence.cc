@@ -261,7 +261,7 @@ absl::Status Persistence::start_log(LoadedLog result) {
 
 std::shared_ptr<const PublishedSnapshot> Persistence::lend_snapshot(storage::Lsn at_least) {
   const PublishedSnapshot* newest = retention_.newest();
-  return newest == nullptr || newest->lsn < at_least ? nullptr : retention_.lend_newest();
+  return newest == nullptr || newest->lsn < at_least ? nullptr : retention_.pin(*newest);
 }
 
 void Persistence::snapshot_installed(PublishedSnapshot snapshot) {

@@ -89,6 +89,8 @@ class Persistence {
   // The newest finished snapshot; null if its cut is before `at_least`. Open its file in a job that
   // is queued at once. It can then be read for as long as the result lives.
   std::shared_ptr<const PublishedSnapshot> lend_snapshot(storage::Lsn at_least);
+  // See Retention::pin().
+  auto pin(const PublishedSnapshot& snapshot) { return retention_.pin(snapshot); }
   // A snapshot was received from the leader.
   void snapshot_installed(PublishedSnapshot snapshot);
   // A received snapshot is of no use: its file is removed with the next old one.

@@ -78,21 +78,6 @@ const PublishedSnapshot* Retention::before_backlog() const {
   return base.has_value() ? &snapshots_[*base] : nullptr;
 }
 
-std::shared_ptr<const PublishedSnapshot> Retention::lend_newest() {
-  std::erase_if(lent_, [](const auto& each) { return each.expired(); });
-  auto snapshot = std::make_shared<const PublishedSnapshot>(*newest());
-  lent_.emplace_back(snapshot);
-  return snapshot;
-}
-
-bool Retention::is_read(const std::string& snapshot) const {
-  return cluster_->storage().sends(snapshot) ||
-         std::any_of(lent_.begin(), lent_.end(), [&snapshot](const auto& each) {
-           const auto lent = each.lock();
-           return lent != nullptr && lent->path == snapshot;
-         });
-}
-
 void Retention::add(PublishedSnapshot snapshot) {
   std::erase_if(snapshots_, [&](const PublishedSnapshot& each) {
     const bool overtaken = each.lsn >= snapshot.lsn;
@@ -155,7 +140,9 @@ size_t Retention::oldest_wanted(Lsn& first_lsn) const {
     const bool near = wal.bytes_since(position) <= 2 * options_.snapshot_wal_size;
     if (near) first_lsn = std::min(first_lsn, position.next());
   }
-  if (log_.oldest_reader() < first_lsn) first_lsn = log_.oldest_reader().next();
+  log_.pins().for_each([&](Lsn pin) {
+    if (pin < first_lsn) first_lsn = pin.next();
+  });
   return first;
 }
 
@@ -212,7 +199,8 @@ void Retention::retire(uint64_t excess) {
     ++index;
   }
   // Do not overwrite one that is being sent: it is read to its end, even without its name.
-  const bool reuses = spare_.path.empty() && !job->removed.empty() && !is_read(job->removed.back());
+  bool reuses = spare_.path.empty() && !job->removed.empty();
+  pinned_.for_each([&](const auto& each) { reuses = reuses && each.path != job->removed.back(); });
   if (reuses) {
     job->reused = std::move(job->removed.back());
     job->removed.pop_back();

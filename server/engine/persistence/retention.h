@@ -49,8 +49,10 @@ class Retention {
   // The newest one before the backlog, if the log after it is still there.
   const PublishedSnapshot* before_backlog() const;
   // While the result lives, the snapshot's file is not overwritten: who has opened it can read it
-  // to its end, even after it has lost its name. REQUIRES: there is one.
-  std::shared_ptr<const PublishedSnapshot> lend_newest();
+  // to its end, even after it has lost its name.
+  std::shared_ptr<const PublishedSnapshot> pin(const PublishedSnapshot& snapshot) {
+    return pinned_.add(snapshot);
+  }
   // The age of the newest one, counted from the start of this process at the earliest.
   int64_t newest_age_ms() const { return monotonic_ms() - saved_ms_; }
   // When it was taken, as Unix time; without one, when this process began.
@@ -88,7 +90,6 @@ class Retention {
   BacklogHold::Files held() const;
   // Of the records from `first` up to, but without, `end`.
   uint64_t bytes_between(storage::Lsn first, storage::Lsn end) const;
-  bool is_read(const std::string& snapshot) const;
   // The index of the oldest snapshot that the options want to keep; `first_lsn`: the first record
   // that they want.
   size_t oldest_wanted(storage::Lsn& first_lsn) const;
@@ -111,7 +112,7 @@ class Retention {
   LogAges ages_;
   BacklogHold backlog_;
   storage::Lsn held_from_ = storage::Lsn::max();  // by the backlog, at the last retirement
-  std::vector<std::weak_ptr<const PublishedSnapshot>> lent_;
+  Pins<PublishedSnapshot> pinned_;
   std::vector<PublishedSnapshot> snapshots_;  // oldest first
   int64_t saved_ms_ = 0;       // the newest one, or the start of this process; monotonic
   int64_t saved_unix_ms_ = 0;  // 0: there is none

@@ -2,9 +2,14 @@
 
 namespace kvorum::server {
 
-SnapshotParts::SnapshotParts(Host& host, const RecordLog& log, Persistence& persistence,
+SnapshotParts::SnapshotParts(Host& host, RecordLog& log, Persistence& persistence,
                              storage::Lsn at_least, Open open)
-    : host_(host), log_(log), persistence_(persistence), cut_(at_least), open_(std::move(open)) {
+    : host_(host),
+      log_(log),
+      persistence_(persistence),
+      cut_(at_least),
+      pin_(log.pins().add(at_least)),
+      open_(std::move(open)) {
   find_snapshot();
 }
 
@@ -19,6 +24,7 @@ void SnapshotParts::find_snapshot() {
   snapshot_ = persistence_.lend_snapshot(cut_);
   if (snapshot_ != nullptr) {
     cut_ = snapshot_->lsn;
+    if (pin_ != nullptr) *pin_ = cut_;
     parts_.emplace(host_, [open = open_, path = snapshot_->path] { return open(path); });
     return;
   }

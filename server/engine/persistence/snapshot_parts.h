@@ -19,7 +19,7 @@ class SnapshotParts {
 
   // Uses a snapshot that includes the record `at_least`, and starts one if there is none. This
   // object may be destroyed at any time.
-  SnapshotParts(Host& host, const RecordLog& log, Persistence& persistence, storage::Lsn at_least,
+  SnapshotParts(Host& host, RecordLog& log, Persistence& persistence, storage::Lsn at_least,
                 Open open);
 
   // nullopt: none is ready now. Call it with each tick at least, while parts are wanted.
@@ -29,6 +29,8 @@ class SnapshotParts {
   [[nodiscard]] const absl::Status& status() const { return parts_ ? parts_->status() : status_; }
   // The last record that the snapshot includes. Until the first part, only a lower bound.
   [[nodiscard]] storage::Lsn cut() const { return cut_; }
+  // The log after cut() is kept, unless this is called.
+  void release_log() { pin_ = nullptr; }
 
  private:
   void find_snapshot();
@@ -37,6 +39,7 @@ class SnapshotParts {
   const RecordLog& log_;
   Persistence& persistence_;
   storage::Lsn cut_;
+  LogPin pin_;
   const Open open_;
   bool asked_ = false;  // this object has started a snapshot
   std::shared_ptr<const PublishedSnapshot> snapshot_;

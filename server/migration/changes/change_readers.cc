@@ -18,9 +18,9 @@ std::shared_ptr<ChangeCursor> ChangeReaders::cursor_at(const ChangePosition& pos
   constexpr size_t kMostIdleCursors = 32;
   hold_ended_calls();
   RecordLog& log = node_.log();
-  if (position.passed().next() >= log.wal().oldest_lsn()) {
-    log.set_oldest_reader(std::min(log.oldest_reader(), position.passed()));
-  }
+  // A position that is gone must not keep all of the log.
+  const bool in_log = position.passed().next() >= log.wal().oldest_lsn();
+  const LogPin pin = in_log ? log.pins().add(position.passed()) : nullptr;
   const int64_t now_us = node_.clock().monotonic_us();
   auto oldest = cursors_.end();
   size_t idle = 0;
@@ -28,26 +28,25 @@ std::shared_ptr<ChangeCursor> ChangeReaders::cursor_at(const ChangePosition& pos
     if (!each->idle()) continue;
     if (each->cursor->position() == position && each->cursor->error().empty()) {
       each->used_us = now_us;
-      each->asked_after = position.passed();
+      each->asked_after = pin;
       return each->cursor;
     }
     if (idle++ == 0 || each->used_us < oldest->used_us) oldest = each;
   }
   if (idle >= kMostIdleCursors) cursors_.erase(oldest);
   cursors_.push_back(
-      {std::make_shared<ChangeCursor>(node_, large_records_, position), now_us, position.passed()});
+      {std::make_shared<ChangeCursor>(node_, large_records_, position), now_us, pin});
   return cursors_.back().cursor;
 }
 
 void ChangeReaders::hold_ended_calls() {
   const int64_t second = node_.clock().monotonic_us() / kMicrosecondsInSecond;
   for (auto& each : cursors_) {
-    if (!each.idle() || !each.asked_after.has_value()) continue;
-    const storage::Lsn lsn = *std::exchange(each.asked_after, std::nullopt);
-    // A consumer that repeats a position that is gone must not keep all of the log.
-    if (!each.cursor->error().empty()) continue;
-    storage::Lsn& held = held_.try_emplace(second, lsn).first->second;
-    held = std::min(held, lsn);
+    if (!each.cursor->error().empty()) each.asked_after = nullptr;
+    if (!each.idle() || each.asked_after == nullptr) continue;
+    const LogPin pin = std::exchange(each.asked_after, nullptr);
+    LogPin& held = held_[second];
+    if (held == nullptr || *pin < *held) held = pin;
   }
 }
 
@@ -84,16 +83,6 @@ void ChangeReaders::tick() {
   };
   cursors_.erase(std::remove_if(cursors_.begin(), cursors_.end(), is_left), cursors_.end());
   snapshots_.erase(std::remove_if(snapshots_.begin(), snapshots_.end(), is_left), snapshots_.end());
-}
-
-storage::Lsn ChangeReaders::needs_after() const {
-  storage::Lsn lsn = storage::Lsn::max();
-  for (const auto& each : cursors_) {
-    if (each.cursor->error().empty()) lsn = std::min(lsn, each.asked_after.value_or(lsn));
-  }
-  for (const auto& [second, held] : held_) lsn = std::min(lsn, held);
-  for (const auto& each : snapshots_) lsn = std::min(lsn, each.cursor->needs_after());
-  return lsn;
 }
 
 storage::Lsn ChangeReaders::slowest_position() const {

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "server/migration/changes/change_cursor.h"
@@ -30,8 +29,6 @@ class ChangeReaders {
   // Drops the cursors that have been unused for a minute.
   void tick();
   [[nodiscard]] bool any() const { return !cursors_.empty() || !snapshots_.empty(); }
-  // See RecordLog::set_oldest_reader.
-  [[nodiscard]] storage::Lsn needs_after() const;
   // The last record that all cursors in the log have passed; Lsn::max() without any.
   [[nodiscard]] storage::Lsn slowest_position() const;
 
@@ -43,7 +40,7 @@ class ChangeReaders {
     std::shared_ptr<Cursor> cursor;
     int64_t used_us = 0;  // monotonic
     // The start position of the call that uses the cursor; cleared by hold_ended_calls().
-    std::optional<storage::Lsn> asked_after = {};
+    LogPin asked_after = {};
   };
 
   void hold_ended_calls();
@@ -51,7 +48,7 @@ class ChangeReaders {
   Node& node_;
   LargeRecords large_records_;
   // For each second of the monotonic clock, the oldest position of the calls that ended in it.
-  std::map<int64_t, storage::Lsn> held_;
+  std::map<int64_t, LogPin> held_;
   std::vector<Kept<ChangeCursor>> cursors_;
   std::vector<Kept<SnapshotCursor>> snapshots_;
 };

@@ -30,7 +30,6 @@ class SnapshotCursor {
   // True once the snapshot was read to its end, or reading has failed.
   [[nodiscard]] bool ended() const { return parts_.finished() || !parts_.status().ok(); }
   [[nodiscard]] size_t part_bytes() const { return part_.size(); }
-  [[nodiscard]] storage::Lsn needs_after() const { return parts_.cut(); }
 
  private:
   Node& node_;

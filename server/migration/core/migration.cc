@@ -15,13 +15,8 @@ bool Migration::tick() {
   source_.tick();
   replicas_.tick();
   readers_.tick();
-  hold_log();
   turn_.reset();
   return tick_wanted();
-}
-
-void Migration::hold_log() {
-  node_.log().set_oldest_reader(std::min(replicas_.needs_after(), readers_.needs_after()));
 }
 
 void Migration::end_turn() {
@@ -35,7 +30,6 @@ void Migration::end_turn() {
   if (std::exchange(turn_, turn) != turn) {
     source_busy_ = source_.work();
     replicas_.write();
-    hold_log();
   }
   source_.finish_switch();
   for (const auto& transfer : transfers_) transfer->work();

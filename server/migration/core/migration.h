@@ -32,8 +32,6 @@ class Migration final : public LoopParticipant {
   void session_closed(Session& session) override;
 
  private:
-  void hold_log();
-
   Node& node_;
   Source source_;
   OutsideReplicas replicas_;

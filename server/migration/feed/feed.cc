@@ -12,7 +12,12 @@
 namespace kvorum::server {
 
 Feed::Feed(Node& node, std::string id, storage::Lsn after, int64_t offset)
-    : node_(node), id_(std::move(id)), offset_(offset), acknowledged_(offset), resumed_(offset) {
+    : node_(node),
+      id_(std::move(id)),
+      offset_(offset),
+      acknowledged_(offset),
+      resumed_(offset),
+      pin_(node.log().pins().add(after)) {
   scan_.emplace(node.host(), node.log(), after);
   add_mark();
 }
@@ -23,6 +28,7 @@ void Feed::add_mark() {
   if (marks_.size() == kMostMarks) marks_.pop_front();
   if (!marks_.empty() && marks_.back().offset == offset_) marks_.pop_back();
   marks_.push_back({offset_, scan_->position(), database_});
+  *pin_ = std::max(*pin_, marks_.front().lsn);
 }
 
 void Feed::add(const storage::Change& change) {
@@ -80,13 +86,14 @@ void Feed::acknowledged(int64_t offset) {
   acknowledged_ = offset;
   if (offset == offset_) add_mark();
   while (marks_.size() > 1 && marks_[1].offset <= offset) marks_.pop_front();
+  *pin_ = marks_.front().lsn;
 }
 
 storage::Lsn Feed::acknowledged_lsn() const {
   return acknowledged_ == offset_ ? scan_->position() : marks_.front().lsn;
 }
 
-bool Feed::resume(int64_t offset) {
+bool Feed::resume(int64_t offset, std::string new_id) {
   if (!failure_.empty() || offset < marks_.front().offset || offset > std::max(offset_, resumed_)) {
     return false;
   }
@@ -94,7 +101,8 @@ bool Feed::resume(int64_t offset) {
   const Mark& mark = marks_.back();
   if (mark.lsn.next() < node_.log().wal().oldest_lsn()) return false;
   // The PINGs after the mark are forgotten, so whoever else has this id would count other bytes.
-  id_ = new_feed_id(node_);
+  id_ = std::move(new_id);
+  *pin_ = marks_.front().lsn;
   scan_.emplace(node_.host(), node_.log(), mark.lsn);
   offset_ = mark.offset;
   database_ = mark.database;

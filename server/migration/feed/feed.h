@@ -36,10 +36,10 @@ class Feed final : private storage::ChangeSink {
   void acknowledged(int64_t offset);
   // The newest record that the replica has acknowledged.
   [[nodiscard]] storage::Lsn acknowledged_lsn() const;
-  // Continues the stream after `offset`, under a new id. False: a partial resync is impossible.
-  [[nodiscard]] bool resume(int64_t offset);
-  // See RecordLog::set_oldest_reader.
-  [[nodiscard]] storage::Lsn needs_after() const { return marks_.front().lsn; }
+  // Continues the stream after `offset`, under `new_id`. False: a partial resync is impossible.
+  [[nodiscard]] bool resume(int64_t offset, std::string new_id);
+  // The feed keeps the log that resume() needs. This releases it, up to and including `lsn`.
+  void release_log(storage::Lsn lsn = storage::Lsn::max()) { *pin_ = lsn; }
 
  private:
   // A point from which the log alone determines the stream, up to the next mark.
@@ -60,7 +60,8 @@ class Feed final : private storage::ChangeSink {
   int64_t offset_, acknowledged_;
   int64_t resumed_;  // the replica has the bytes up to here already
   std::optional<uint8_t> database_;
-  std::deque<Mark> marks_;
+  std::deque<Mark> marks_;  // never empty
+  const LogPin pin_;        // at the first mark, or after it by release_log()
   std::string failure_;
   // While a record is translated.
   std::string* out_ = nullptr;

@@ -69,6 +69,7 @@ void OutsideReplica::write(TimeSlice& time) {
     write_copy();
   } else if (!awaits_acknowledgement_) {
     more_ = feed_->write(output.buffer(), kReplicaOutputBytes - output.size(), time);
+    if (!uses_psync_) feed_->release_log(feed_->position());
     if (!feed_->failure().empty()) drop(base::concat("it needs a new copy: ", feed_->failure()));
   }
   flush();
@@ -139,12 +140,6 @@ void OutsideReplica::tick() {
 void OutsideReplica::drop(std::string_view reason) {
   log(LogLevel::kWarning, base::concat("is dropped: ", reason));
   session_.close_now();
-}
-
-storage::Lsn OutsideReplica::needs_after() const {
-  if (options_.only_copy) return storage::Lsn::max();
-  if (copy_.has_value()) return copy_->cut();
-  return uses_psync_ ? feed_->needs_after() : feed_->position();
 }
 
 storage::Lsn OutsideReplica::position() const {

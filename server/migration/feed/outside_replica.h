@@ -48,8 +48,6 @@ class OutsideReplica {
   [[nodiscard]] std::shared_ptr<Feed> resumable_feed() const {
     return uses_psync_ ? feed_ : nullptr;
   }
-  // See RecordLog::set_oldest_reader.
-  [[nodiscard]] storage::Lsn needs_after() const;
   // The last record that the replica is known to have; Lsn::max() until it has loaded its copy.
   [[nodiscard]] storage::Lsn position() const;
   [[nodiscard]] FollowerView view() const;

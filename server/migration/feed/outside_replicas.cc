@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/migration/feed/feed_id.h"
+
 namespace kvorum::server {
 
 OutsideReplica& OutsideReplicas::add(Session& session) {
@@ -29,7 +31,7 @@ std::shared_ptr<Feed> OutsideReplicas::take_feed(std::string_view id, int64_t of
     feed = std::move(left->feed);
     left_.erase(left);
   }
-  return feed != nullptr && feed->resume(offset) ? feed : nullptr;
+  return feed != nullptr && feed->resume(offset, new_feed_id(node_)) ? feed : nullptr;
 }
 
 void OutsideReplicas::session_closed(const Session& session) {
@@ -59,18 +61,10 @@ bool OutsideReplicas::has_more() const {
 
 void OutsideReplicas::tick() {
   for (auto& [id, replica] : replicas_) replica.tick();
-}
-
-// For a replica that has left, the log is kept for a minute.
-storage::Lsn OutsideReplicas::needs_after() const {
   constexpr int64_t kAwaitedUs = 60'000'000;
-  storage::Lsn lsn = storage::Lsn::max();
-  for (const auto& [id, replica] : replicas_) lsn = std::min(lsn, replica.needs_after());
   for (const LeftFeed& each : left_) {
-    if (node_.clock().monotonic_us() - each.left_us > kAwaitedUs) continue;
-    lsn = std::min(lsn, each.feed->needs_after());
+    if (node_.clock().monotonic_us() - each.left_us > kAwaitedUs) each.feed->release_log();
   }
-  return lsn;
 }
 
 storage::Lsn OutsideReplicas::slowest_position() const {

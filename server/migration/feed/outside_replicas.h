@@ -33,8 +33,6 @@ class OutsideReplicas {
   void write();
   [[nodiscard]] bool has_more() const;
   void tick();
-  // See RecordLog::set_oldest_reader.
-  [[nodiscard]] storage::Lsn needs_after() const;
   // The lowest OutsideReplica::position(); Lsn::max() without replicas.
   [[nodiscard]] storage::Lsn slowest_position() const;
   [[nodiscard]] std::vector<FollowerView> views() const;

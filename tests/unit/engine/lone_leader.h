@@ -91,7 +91,6 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage {
   bool has_writes_until(int64_t) override { return true; }
   uint32_t version() const override { return storage::newest_version(); }
   std::vector<storage::Lsn> follower_positions() const override { return {}; }
-  bool sends(const std::string&) const override { return false; }
   Supplement backup_supplement() const override {
     return [](storage::FileSystem&, const std::string&) { return absl::OkStatus(); };
   }
