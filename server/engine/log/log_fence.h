@@ -9,12 +9,12 @@ namespace kvorum::server {
 
 class LogFence {
  public:
-  explicit LogFence(const RecordLog& log) : log_(log), begun_(log.epoch()) {}
+  explicit LogFence(const RecordLog& log) : log_(log), begun_(log.generation()) {}
 
   // No record was undone, and this node has neither begun nor ceased to lead.
-  [[nodiscard]] bool holds() const { return log_.epoch() == begun_; }
+  [[nodiscard]] bool holds() const { return log_.generation() == begun_; }
   // For work that a follower can finish too.
-  [[nodiscard]] bool nothing_undone() const { return log_.epoch_of_last_undo() <= begun_; }
+  [[nodiscard]] bool nothing_undone() const { return log_.generation_of_last_undo() <= begun_; }
 
  private:
   const RecordLog& log_;

@@ -97,7 +97,7 @@ void RecordLog::lead(storage::Term term, uint64_t now_ms) {
   if (!keep_recent_) recent_.reset(last_);
   newest_removal_ = newest_swap_ = last_.lsn;
   leading_ = true;
-  ++epoch_;
+  ++generation_;
   add(RecordKind::kNoop, {}, now_ms);
   events_.keyspace_changed();
 }
@@ -207,7 +207,7 @@ void RecordLog::stop_leading() {
   applier_.told_until(last_.lsn);
   applied_ = commit_;
   applied_hlc_ = commit_hlc_;
-  ++epoch_;
+  ++generation_;
 }
 
 void RecordLog::undo_above(Lsn kept) {
@@ -216,7 +216,7 @@ void RecordLog::undo_above(Lsn kept) {
     keyspace_->undo(std::move(uncommitted_.back().inverse));
     uncommitted_.pop_back();
     ++undone_records_;
-    epoch_of_last_undo_ = ++epoch_;
+    generation_of_last_undo_ = ++generation_;
   }
   newest_removal_ = std::min(newest_removal_, kept);
   newest_swap_ = std::min(newest_swap_, kept);

@@ -190,8 +190,8 @@ class RecordLog {
   storage::Wal& wal() const { return *wal_; }
 
   // For LogFence. Rises when leadership begins or ends, and with each record that is undone.
-  uint64_t epoch() const { return epoch_; }
-  uint64_t epoch_of_last_undo() const { return epoch_of_last_undo_; }
+  uint64_t generation() const { return generation_; }
+  uint64_t generation_of_last_undo() const { return generation_of_last_undo_; }
   uint64_t undone_records() const { return undone_records_; }
   uint64_t orphaned_records() const { return orphaned_records_; }
 
@@ -248,7 +248,7 @@ class RecordLog {
 
   base::Ring<Uncommitted> uncommitted_;  // leading: oldest first; the open record is the last
   size_t uncommitted_bytes_ = 0, uncommitted_record_bytes_ = 0;
-  uint64_t epoch_ = 0, epoch_of_last_undo_ = 0;
+  uint64_t generation_ = 0, generation_of_last_undo_ = 0;
   uint64_t undone_records_ = 0, orphaned_records_ = 0;
 };
 

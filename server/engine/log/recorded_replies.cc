@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "server/engine/log/record_log.h"
 #include "storage/log/record_output.h"
 
 namespace kvorum::server {
@@ -18,7 +17,7 @@ void ReplyRecorder::command_begins(uint64_t sequence, uint64_t oldest_unanswered
 void ReplyRecorder::keep(std::string_view reply) {
   if (reply.empty() || !std::exchange(wants_reply_, false)) return;
   if (reply.size() > kMaxEarlierBytes || earlier_bytes_ >= kMaxAllEarlierBytes) return;
-  earlier_.push_back({sequence_, log_.undone_records(), std::string(reply)});
+  earlier_.push_back({sequence_, LogFence(log_), std::string(reply)});
   earlier_bytes_ += earlier_.back().bytes();
 }
 
@@ -26,7 +25,7 @@ std::string ReplyRecorder::take_with(std::string_view reply) {
   std::string replies;
   for (const Earlier& each : earlier_) {
     // It may show a write that was undone because the disk was full.
-    if (each.undone_records != log_.undone_records()) continue;
+    if (!each.fence.nothing_undone()) continue;
     storage::append_reply({sequence_ - each.sequence, each.reply}, replies);
   }
   earlier_.clear();

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-namespace kvorum::server {
+#include "server/engine/log/log_fence.h"
 
-class RecordLog;
+namespace kvorum::server {
 
 // Collects the replies of one forwarded stream, at the leader.
 class ReplyRecorder {
@@ -36,7 +36,7 @@ class ReplyRecorder {
  private:
   struct Earlier {
     uint64_t sequence = 0;
-    uint64_t undone_records = 0;  // of the log, when it was kept
+    LogFence fence;
     std::string reply;
     size_t bytes() const { return sizeof(Earlier) + reply.size(); }
   };

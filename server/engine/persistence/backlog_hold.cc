@@ -7,9 +7,9 @@ namespace kvorum::server {
 using storage::Lsn;
 
 void BacklogHold::note(Lsn backlog_from, const Log& log) {
-  if (unsafe_.has_value() && unsafe_->undone_records != log.undone_records) unsafe_.reset();
+  if (unsafe_.has_value() && unsafe_->last_undo != log.last_undo) unsafe_.reset();
   if (!unsafe_.has_value() && backlog_from > from_) {
-    unsafe_ = Move{backlog_from, log.applied, log.undone_records};
+    unsafe_ = Move{backlog_from, log.applied, log.last_undo};
   }
   if (unsafe_.has_value() && unsafe_->record <= log.safe) {
     from_ = unsafe_->to;

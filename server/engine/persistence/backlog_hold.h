@@ -25,7 +25,7 @@ class BacklogHold {
   struct Log {
     storage::Lsn applied{0};  // RegionStatus shows the state after this record
     storage::Lsn safe{0};     // committed, and synced here
-    uint64_t undone_records = 0;
+    uint64_t last_undo = 0;   // RecordLog::generation_of_last_undo()
   };
   struct Files {
     storage::Lsn first_lsn = storage::Lsn::max();  // the log stays from here on
@@ -49,7 +49,7 @@ class BacklogHold {
   struct Move {
     storage::Lsn to{0};
     storage::Lsn record{0};
-    uint64_t undone_records = 0;
+    uint64_t last_undo = 0;
   };
 
   storage::Lsn from_ = storage::Lsn::max();

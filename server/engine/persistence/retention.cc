@@ -70,7 +70,7 @@ void Retention::note_backlog() {
   backlog_.note(regions_.backlog_from,
                 {.applied = log_.applied().lsn,
                  .safe = std::min(log_.commit().lsn, log_.wal().synced().lsn),
-                 .undone_records = log_.undone_records()});
+                 .last_undo = log_.generation_of_last_undo()});
 }
 
 const PublishedSnapshot* Retention::before_backlog() const {
