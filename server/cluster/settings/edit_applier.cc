@@ -86,7 +86,7 @@ std::optional<peer::Edited> EditApplier::run() {
                          .value = bytes});
   }
   node_.access().refresh();
-  if (node_.log().record_open()) node_.log().seal();
+  node_.keys().changes().seal();
   std::string outcome = fresh_.empty() ? "nothing new" : "applied: " + list_of_names(fresh_);
   if (!repeated_.empty()) outcome += "; applied earlier: " + list_of_names(repeated_);
   return peer::Edited{edits_.serial, node_.log().last(), outcome + refusal_};

@@ -74,7 +74,7 @@ void ActiveExpiry::delete_old_request_ids() {
                     .database = storage::kSystemDatabase,
                     .key = id->key()});
   }
-  if (log_.record_open()) log_.seal();
+  changes_.seal();
 }
 
 }  // namespace kvorum::server

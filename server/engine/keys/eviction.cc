@@ -226,7 +226,7 @@ bool Eviction::evict_batch() {
     const auto [database, entry] = victims[next++];
     if (keys_.keyspace().find(database, entry->key()) == entry) evict(database, *entry);
   }
-  if (log_.record_open()) publications_.publish(log_.seal());
+  keys_.changes().seal();
   return used_bytes() < bytes_before;
 }
 

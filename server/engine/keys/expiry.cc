@@ -184,7 +184,7 @@ bool Expiry::expire_some() {
   // A slice changes the hash's digest, by which told_expired_ remembers hidden fields. So those go
   // first.
   const bool fields_remain = !told_remain && expire_some_fields();
-  if (log_.record_open()) publications_.publish(log_.seal());
+  changes_.seal();
   return expired_keys == kExpiredPerRecord || fields_remain;
 }
 
@@ -279,7 +279,7 @@ const Entry* Expiry::remove_as_expired(int database, std::string_view key,
 
 void Expiry::expire_slice_of(int database, const Entry& hash) {
   expire_fields(database, hash, {clock_.due_ms(), fields_per_slice(hash)});
-  publications_.publish(log_.seal());
+  changes_.seal();
 }
 
 bool Expiry::expire_some_fields() {

@@ -7,6 +7,7 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/transactions.h"
+#include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
 
@@ -50,6 +51,22 @@ void KeyChanges::apply_to_collection(const Effect& effect) {
   if (told && emptied) events.notify('g', "del", effect.key, effect.database);
 }
 
+void KeyChanges::show(const Effect& effect) {
+  Publications& events = listeners_.publications;
+  if (events.wants_events()) notify_effect(events, *keyspace_, effect, clock_.now_ms());
+  if (apply_here(effect)) events.notify('g', "del", effect.key, effect.database);
+}
+
+void KeyChanges::set_system_key(std::string_view key, std::string_view value) {
+  const EffectKind kind = value.empty() ? EffectKind::kDelete : EffectKind::kSet;
+  apply_here({.kind = kind, .database = storage::kSystemDatabase, .key = key, .value = value});
+}
+
+void KeyChanges::remove_all_data() {
+  apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
+  set_system_key(storage::kFunctionsKey, {});
+}
+
 void KeyChanges::merge(storage::Stamp stamp, std::string_view effects) {
   log_.observe(stamp.hlc);
   apply({.kind = EffectKind::kMerge, .stamp = stamp});
@@ -59,12 +76,12 @@ void KeyChanges::merge(storage::Stamp stamp, std::string_view effects) {
     notify_effect(listeners_.publications, *keyspace_, effect, clock_.now_ms());
     apply(effect);
   }
-  listeners_.publications.publish(log_.seal());
+  seal();
 }
 
 void KeyChanges::forget_tombstones(storage::Hlc horizon) {
   apply({.kind = EffectKind::kForgetTombstones, .stamp = {horizon, {}}});
-  log_.seal();
+  seal();
 }
 
 }  // namespace kvorum::server

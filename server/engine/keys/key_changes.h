@@ -76,6 +76,18 @@ class KeyChanges {
   }
   [[nodiscard]] bool record_too_long() const { return log_.open_bytes() > max_record_bytes_; }
 
+  // --- For changes that no command has asked for. None is sent to other regions.
+  // Applies the effect, with the keyspace events that a follower makes of it.
+  void show(const storage::Effect& effect);
+  // Sets a string of the system database. An empty value deletes it.
+  void set_system_key(std::string_view key, std::string_view value);
+  // Empties the clients' databases, and removes the functions.
+  void remove_all_data();
+  // Seals the open record, if there is one. Its keyspace events leave when it is committed.
+  void seal() {
+    if (log_.record_open()) listeners_.publications.publish(log_.seal());
+  }
+
   // --- Each of these makes a whole record. REQUIRES: this node leads, no record is open.
   // Applies effects that a deposed leader had given this stamp, and that are newer than what is
   // there (orphan_merge.h).

@@ -109,7 +109,7 @@ void Source::end() {
   descendant_.clear();
   SourceState state = *state_;
   const bool whole = state.phase == SourcePhase::kFollowing;
-  if (!whole) remove_copy_of_source(node_);
+  if (!whole) node_.keys().changes().remove_all_data();
   state.phase = SourcePhase::kNone;
   state.ended_at = node_.log().next().lsn;
   save_source_state(node_, state);
@@ -128,7 +128,7 @@ void Source::finish_switch() {
   switch_at_.reset();
   if (!valid) return;
   end();
-  node_.log().seal();
+  node_.keys().changes().seal();
 }
 
 // Only once: after the switch a restart must not make the cluster a replica again.
@@ -147,7 +147,7 @@ void Source::start_by_option() {
     // The option must not turn the cluster into a replica later, at a moment when it is empty.
     save_source_state(node_, {.phase = SourcePhase::kNone, .address = *address});
   }
-  node_.log().seal();
+  node_.keys().changes().seal();
 }
 
 // --- The link.
@@ -180,7 +180,7 @@ void Source::take_failure() {
       node_.may_make_records()) {
     note_lost_link(kSourceIsMember);
     end();
-    node_.log().seal();
+    node_.keys().changes().seal();
     return;
   }
   if (failure.kind == SourceFailure::Kind::kFinal) {
@@ -256,7 +256,7 @@ void Source::obey_sentinels() {
     return;
   node_.host().log(LogLevel::kInfo, "a Sentinel has named another source");
   follow(*address);
-  node_.log().seal();
+  node_.keys().changes().seal();
 }
 
 // The Sentinels of an earlier source go on giving orders, so the server that one names is asked

@@ -228,16 +228,18 @@ bool SourceLink::work() {
 bool SourceLink::load_copy() {
   if (!loader_.has_value()) {
     if (!copy_->written()) return false;
-    remove_copy_of_source(node_);  // what an earlier attempt, or the earlier source, has left
+    node_.keys()
+        .changes()
+        .remove_all_data();  // what an earlier attempt, or the earlier source, has left
     state_ = {.address = state_.address, .id_address = state_.id_address};
     save_source_state(node_, state_);
-    node_.log().seal();
+    node_.keys().changes().seal();
     uncommitted_.clear();
     committed_offset_ = 0;
     loader_.emplace(node_, copy_->path());
   }
   if (loader_->load_some()) {
-    node_.log().seal();
+    node_.keys().changes().seal();
     return true;
   }
   const absl::Status& status = loader_->status();

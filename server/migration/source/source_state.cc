@@ -43,8 +43,7 @@ void save_source_state(Node& node, const SourceState& state) {
     text += base::concat(" ", state.last_write_offset, " ",
                          state.id_address.empty() ? state.address : state.id_address);
   }
-  node.keys().changes().apply_here(
-      {.database = storage::kSystemDatabase, .key = storage::kSourceKey, .value = text});
+  node.keys().changes().set_system_key(storage::kSourceKey, text);
   node.migration().keyspace_changed();
 }
 
@@ -58,14 +57,6 @@ uint64_t keys_of_clients(const storage::Keyspace& keyspace) {
 
 bool has_functions(const storage::Keyspace& keyspace) {
   return keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
-}
-
-void remove_copy_of_source(Node& node) {
-  KeyChanges& changes = node.keys().changes();
-  changes.apply_here({.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases});
-  changes.apply_here({.kind = storage::EffectKind::kDelete,
-                      .database = storage::kSystemDatabase,
-                      .key = storage::kFunctionsKey});
 }
 
 }  // namespace kvorum::server

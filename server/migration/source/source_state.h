@@ -29,8 +29,6 @@ struct SourceState {
 [[nodiscard]] std::optional<SourceState> parse_source_state(std::string_view text);
 // Adds the state to the open record, or opens one.
 void save_source_state(Node& node, const SourceState& state);
-// Empties the clients' databases and removes the functions, in the open record or a new one.
-void remove_copy_of_source(Node& node);
 [[nodiscard]] uint64_t keys_of_clients(const storage::Keyspace& keyspace);
 [[nodiscard]] bool has_functions(const storage::Keyspace& keyspace);
 

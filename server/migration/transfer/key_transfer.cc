@@ -82,9 +82,8 @@ void KeyTransfer::delete_taken() {
         {.kind = storage::EffectKind::kDelete, .database = database, .key = key});
     node_.publications().notify('g', "del", key, database);
   }
-  if (!node_.log().record_open()) return;
-  record_ = node_.log().seal();
-  node_.publications().publish(record_);
+  if (node_.log().record_open()) record_ = node_.log().next();
+  node_.keys().changes().seal();
 }
 
 void KeyTransfer::work() {

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
-#include "server/regions/state/shown_effect.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/regions/conflict.h"
 #include "storage/regions/resolve.h"
@@ -137,7 +136,7 @@ bool Intake::apply(const RegionRecord& record) {
     } else if (!stores_request_id(effect) ||
                node_.keyspace().find(effect.database, effect.key) == nullptr) {
       changed_users_ |= changes_users_or_functions(effect);
-      show_effect(node_, effect);
+      node_.keys().changes().show(effect);
     }
   }
   return false;
@@ -173,7 +172,7 @@ bool Intake::step(TimeSlice& time) {
   log.change({.kind = EffectKind::kRegionNote, .value = note_}, node_.clock().now_ms());
   if (note_.capacity() > 2 * kBatchBytes) std::string().swap(note_);
   if (std::exchange(changed_users_, false)) node_.access().refresh();
-  seal_shown_effects(node_);
+  node_.keys().changes().seal();
   if (changed_table) links_.follow_table();
   return true;
 }

@@ -152,13 +152,13 @@ void RegionLeader::follow_table() {
     node_.host().log(LogLevel::kError, base::concat("ALARM: ", verdict->reason));
     table.stage = verdict->stage;
     ledger_.save_table();
-    node_.log().seal();
+    node_.keys().changes().seal();
   } else if (table.stage == RegionStage::kCatchingUp &&
              ledger_.progress.shown.covers(table.copied)) {
     table.stage = RegionStage::kMember;
     ledger_.save_table();
     note_.open();
-    node_.log().seal();
+    node_.keys().changes().seal();
     node_.host().log(LogLevel::kInfo,
                      base::concat("region '", table.name_of(table.self), "' has joined"));
   }
@@ -167,11 +167,11 @@ void RegionLeader::follow_table() {
   // one. It has no data to lose, and is admitted again afterwards.
   if (const auto joiner = links_.take_stranded_joiner(); joiner && !table.find(*joiner)->removed) {
     remove(*joiner);
-    node_.log().seal();
+    node_.keys().changes().seal();
   }
   for (const RegionId region : storage::unconfirmed_removals(table)) {
     remove(region);
-    node_.log().seal();
+    node_.keys().changes().seal();
   }
 }
 
@@ -188,7 +188,7 @@ void RegionLeader::beat() {
     return;
   note_.open();
   time_.save();
-  node_.log().seal();
+  node_.keys().changes().seal();
   ledger_.add_checkpoint();
   beat_us_ = now_us;
   beat_data_lsn_ = ledger_.data_lsn();
@@ -218,7 +218,7 @@ void RegionLeader::tick() {
   if (!room_.full() || !node_.options().values().region_auto_remove) return;
   for (const RegionId region : room_.removable()) {
     remove(region);
-    node_.log().seal();
+    node_.keys().changes().seal();
   }
 }
 
@@ -257,7 +257,7 @@ void RegionLeader::raise_common_version() {
   note_.apply_as_item(
       {.database = storage::kSystemDatabase, .key = storage::kRegionVersionKey, .value = value},
       static_cast<uint8_t>(storage::ItemKind::kEffect), 0);
-  node_.log().seal();
+  node_.keys().changes().seal();
 }
 
 // Without this the next leader would read the whole absence before its links carry anything new.
@@ -275,7 +275,7 @@ void RegionLeader::note_resume() {
     return;
   ledger_.mark.resume = *resume;
   ledger_.save_mark();
-  node_.log().seal();
+  node_.keys().changes().seal();
 }
 
 void RegionLeader::watch_others() {

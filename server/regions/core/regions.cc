@@ -200,13 +200,6 @@ RegionLeader* Regions::leader() {
 
 // --- Beginning and ending.
 
-void Regions::set_system_key(std::string_view key, std::string_view value) {
-  node_.keys().changes().apply_here({.kind = value.empty() ? EffectKind::kDelete : EffectKind::kSet,
-                                     .database = storage::kSystemDatabase,
-                                     .key = key,
-                                     .value = value});
-}
-
 void Regions::create() {
   storage::RegionTable table;
   for (uint8_t& byte : table.federation) byte = static_cast<uint8_t>(node_.host().random() >> 32);
@@ -217,30 +210,29 @@ void Regions::create() {
                            .incarnation = node_.log().disk().identity().incarnation,
                            .admitted = {}});
   table.homes.fill(table.self);
+  KeyChanges& changes = node_.keys().changes();
   const storage::Hlc now = node_.log().open(node_.clock().now_ms());
-  set_system_key(storage::kRegionMarkKey,
-                 encode(storage::RegionMark{
-                     .settled = now, .floor = {node_.log().next().lsn, now, {}}, .resume = {}}));
-  set_system_key(storage::kRegionProgressKey, encode(storage::RegionProgress()));
-  set_system_key(storage::kRegionTableKey, encode(table));
+  changes.set_system_key(
+      storage::kRegionMarkKey,
+      encode(storage::RegionMark{
+          .settled = now, .floor = {node_.log().next().lsn, now, {}}, .resume = {}}));
+  changes.set_system_key(storage::kRegionProgressKey, encode(storage::RegionProgress()));
+  changes.set_system_key(storage::kRegionTableKey, encode(table));
   refresh();
 }
 
 void Regions::leave() {
+  KeyChanges& changes = node_.keys().changes();
   leader_ = nullptr;
-  if (table_->stage < RegionStage::kMember) {  // it has only part of a copy
-    node_.keys().changes().apply_here(
-        {.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
-    set_system_key(storage::kFunctionsKey, {});
-  }
+  if (table_->stage < RegionStage::kMember) changes.remove_all_data();  // only part of a copy
   for (const std::string_view key :
        {storage::kRegionTableKey, storage::kRegionProgressKey, storage::kRegionMarkKey,
         storage::kRegionTimeKey, storage::kRegionVersionKey, storage::kConflictsKey,
         storage::kConflictCountKey}) {
-    set_system_key(key, {});
+    changes.set_system_key(key, {});
   }
   for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
-    node_.keys().changes().apply_here({.kind = EffectKind::kFlush, .database = table});
+    changes.apply_here({.kind = EffectKind::kFlush, .database = table});
   }
   refresh();
 }

@@ -74,7 +74,6 @@ class Regions final : public RegionInterface {
                                        resp::Arguments arguments) const;
   bool change_at_home(const storage::Effect& effect);
   void check_size();
-  void set_system_key(std::string_view key, std::string_view value);
 
   Node& node_;
   RegionAlarms alarms_;

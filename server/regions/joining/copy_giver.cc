@@ -59,7 +59,7 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
   id_ = table.regions.back().id.next();
   note_.change_table(storage::ItemKind::kAdmit,
                      storage::admit_text(id_, joiner_.name, joiner_.incarnation));
-  node_.log().seal();
+  node_.keys().changes().seal();
   node_.host().log(LogLevel::kInfo,
                    base::concat("region '", joiner_.name, "' is admitted with id ", id_.value()));
   return std::nullopt;

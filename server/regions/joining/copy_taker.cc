@@ -40,11 +40,10 @@ void CopyTaker::clear_data() {
   ledger_.save_table();
   node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' is getting its copy"));
   KeyChanges& changes = node_.keys().changes();
-  changes.apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
-  for (const std::string_view key : {storage::kFunctionsKey, storage::kConflictsKey,
-                                     storage::kConflictCountKey, storage::kRegionVersionKey}) {
-    changes.apply_here(
-        {.kind = EffectKind::kDelete, .database = storage::kSystemDatabase, .key = key});
+  changes.remove_all_data();
+  for (const std::string_view key :
+       {storage::kConflictsKey, storage::kConflictCountKey, storage::kRegionVersionKey}) {
+    changes.set_system_key(key, {});
   }
 }
 
@@ -71,7 +70,7 @@ std::optional<link::Refusal> CopyTaker::step() {
     channel_.send(link::encode(link::Status{.taken_bytes = taken_bytes_}));
   }
   node_.access().refresh();
-  if (node_.log().record_open()) node_.log().seal();
+  node_.keys().changes().seal();
   if (valid) return std::nullopt;
   return link::Refusal{.text = base::concat("the copy for '", name_, "' is malformed")};
 }

@@ -80,12 +80,8 @@ void DirectoryCheck::save() {
   if (pending_in_log_ == pending()) return;
   if (node_.cluster_status().version < storage::kDirectoryCheckVersion) return;
   pending_in_log_ = pending();
-  node_.keys().changes().apply_here(
-      {.kind = pending() ? storage::EffectKind::kSet : storage::EffectKind::kDelete,
-       .database = storage::kSystemDatabase,
-       .key = kDirectoryCheckKey,
-       .value = pending() ? "1" : ""});
-  node_.log().seal();
+  node_.keys().changes().set_system_key(kDirectoryCheckKey, pending() ? "1" : "");
+  node_.keys().changes().seal();
 }
 
 }  // namespace kvorum::server

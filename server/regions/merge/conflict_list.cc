@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/regions/state/shown_effect.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/regions/value_diff.h"
@@ -133,11 +132,11 @@ void ConflictList::save() {
   const storage::Keyspace& keyspace = node_.keyspace();
   const auto apply = [this](storage::EffectKind kind, ValueType type, std::string_view key,
                             std::string_view value) {
-    show_effect(node_, {.kind = kind,
-                        .database = storage::kSystemDatabase,
-                        .type = type,
-                        .key = key,
-                        .value = value});
+    node_.keys().changes().show({.kind = kind,
+                                 .database = storage::kSystemDatabase,
+                                 .type = type,
+                                 .key = key,
+                                 .value = value});
   };
   apply(storage::EffectKind::kSet, ValueType::kString, storage::kConflictCountKey,
         std::to_string(conflict_count(keyspace) + std::exchange(added_, 0)));

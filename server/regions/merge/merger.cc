@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/regions/state/shown_effect.h"
 
 namespace kvorum::server {
 
@@ -201,7 +200,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
     history_->add_shown_overwrite(key, stamp);
     if (change.effect.kind == storage::EffectKind::kSet ||
         node_.keyspace().find(database, key.name) != nullptr) {
-      show_effect(node_, change.effect);
+      node_.keys().changes().show(change.effect);
     }
   } else if (change.kind == ChangeKind::kOverwrite) {
     history_->add_overwrite(key, stamp, change);
@@ -214,7 +213,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
     bool changed = false;
     const auto apply = [&](const Effect& effect) {
       if (!std::exchange(changed, true)) bases_.save(database, entry);
-      show_effect(node_, effect);
+      node_.keys().changes().show(effect);
     };
     if (!key.dirty())
       storage::resolve(change, record.time_ms, entry, node_.keyspace().hash_seed(), apply);
@@ -295,11 +294,11 @@ bool Merger::work(bool behind, TimeSlice& time) {
   if (folded || !folds_for_replay_) more |= show_dirty(behind, time);
   if (folded && !must_rebuild_) more |= move_mark(time);
   conflicts_.save();
-  seal_shown_effects(node_);
+  node_.keys().changes().seal();
   more |= conflicts_.read_backlog(time);
   if (must_rebuild_ && conflicts_.ready()) more |= rebuild(behind, time);
   conflicts_.save();
-  seal_shown_effects(node_);
+  node_.keys().changes().seal();
   more |= history_->reclaim();
   return spare_->reclaim() || more;
 }

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "server/regions/state/shown_effect.h"
-
 namespace kvorum::server {
 
 using storage::Effect;
@@ -16,7 +14,7 @@ bool Replayer::show(ChangeHistory& history, ChangeHistory::Key& key) {
   bool changed = false;
   const auto apply = [&](const Effect& effect) {
     if (!std::exchange(changed, true)) bases_.save(key.database, entry);
-    show_effect(node_, effect);
+    node_.keys().changes().show(effect);
   };
   if (storage::same_value(entry, replayed.value.get(), seed) ||
       storage::diff_values(entry, replayed.value.get(), replayed.changes, {key.database, key.name},
@@ -50,11 +48,11 @@ void Replayer::write_long_value(ChangeHistory& history, TimeSlice& time) {
       storage::diff_values(keyspace.find(copy.database, copy.key), replayed.value.get(),
                            replayed.changes, copy, keyspace.hash_seed(), write)) {
     bases_.save(key.database, keyspace.find(key.database, key.name));
-    show_effect(node_, {.kind = EffectKind::kCopy,
-                        .database = copy.database,
-                        .other_database = key.database,
-                        .key = copy.key,
-                        .other_key = key.name});
+    node_.keys().changes().show({.kind = EffectKind::kCopy,
+                                 .database = copy.database,
+                                 .other_database = key.database,
+                                 .key = copy.key,
+                                 .other_key = key.name});
     history.make_clean(key);
   }
   history.release(key);

@@ -24,28 +24,21 @@ Ledger::Ledger(Node& node, storage::RegionTable stored_table, std::function<void
       data_lsn_(node.log().last().lsn),
       table_lsn_(node.log().last().lsn) {}
 
-void Ledger::save(std::string_view key, std::string_view value) {
-  node_.keys().changes().apply_here({.kind = storage::EffectKind::kSet,
-                                     .database = storage::kSystemDatabase,
-                                     .key = key,
-                                     .value = value});
-}
-
 void Ledger::save_table() {
-  save(storage::kRegionTableKey, encode(table));
+  node_.keys().changes().set_system_key(storage::kRegionTableKey, encode(table));
   table_lsn_ = node_.log().next().lsn;
   told_horizon_.reset();
   saved_();
 }
 
 void Ledger::save_progress() {
-  save(storage::kRegionProgressKey, encode(progress));
+  node_.keys().changes().set_system_key(storage::kRegionProgressKey, encode(progress));
   told_horizon_.reset();
   vector_changed_ = true;
 }
 
 void Ledger::save_mark() {
-  save(storage::kRegionMarkKey, encode(mark));
+  node_.keys().changes().set_system_key(storage::kRegionMarkKey, encode(mark));
   while (!checkpoints_.empty() && checkpoints_.front().place.lsn <= mark.floor.lsn) {
     checkpoints_.pop_front();
   }

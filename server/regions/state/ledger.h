@@ -94,8 +94,6 @@ class Ledger {
     int64_t made_us = 0;  // monotonic
   };
 
-  void save(std::string_view key, std::string_view value);
-
   Node& node_;
   const std::function<void()> saved_;
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_

@@ -140,10 +140,7 @@ void RegionTime::save() {
   if (!stored_.empty() && monotonic_us - saved_us_ < kIntervalUs) return;
   saved_us_ = monotonic_us;
   stored_ = encode(storage::StoredTime{vote_.floor_us() / 1000, stamps_ahead_ms_});
-  node_.keys().changes().apply_here({.kind = storage::EffectKind::kSet,
-                                     .database = storage::kSystemDatabase,
-                                     .key = storage::kRegionTimeKey,
-                                     .value = stored_});
+  node_.keys().changes().set_system_key(storage::kRegionTimeKey, stored_);
 }
 
 link::Clocks RegionTime::clocks_for(uint32_t version) const {

@@ -2,8 +2,6 @@
 
 #include <string>
 
-#include "server/regions/state/shown_effect.h"
-
 namespace kvorum::server {
 
 int64_t SharedExpiry::free_until_ms() const {
@@ -19,7 +17,7 @@ int64_t SharedExpiry::free_until_ms() const {
 bool SharedExpiry::make(const storage::SharedChange& change, TimeSlice& time) {
   constexpr size_t kRecordBytes = size_t{32} << 10;
   merger_.change(change);
-  if (node_.log().open_bytes() > kRecordBytes) seal_shown_effects(node_);
+  if (node_.log().open_bytes() > kRecordBytes) node_.keys().changes().seal();
   return !time.over(2);
 }
 
@@ -46,7 +44,7 @@ bool SharedExpiry::work(bool caught_up, TimeSlice& time) {
                    time);
     }
   }
-  seal_shown_effects(node_);
+  node_.keys().changes().seal();
   return more;
 }
 
