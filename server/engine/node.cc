@@ -75,14 +75,13 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       monitors_(std::make_unique<Monitors>(host, options.values(), log_, *gates_)),
       slow_log_(std::make_unique<SlowLog>(options.values())),
       latency_(options.values()),
+      tasks_(new TaskContext{host, options.values(), clock_, log_, keys_.changes(), publications_,
+                             statistics_, cluster_handle_, TurnBudget(host),
+                             [this](WriteNeed need) { return may_write(need); }}),
       spare_time_(std::make_unique<SpareTime>(host)),
-      active_expiry_(std::make_unique<ActiveExpiry>(host, options.values(), clock_, log_,
-                                                    keys_.changes(), keys_.expiry(), latency_,
-                                                    [this] { return may_remove_keys(); })),
-      expiry_piles_(std::make_unique<ExpiryPiles>(host, options.values(), log_, keys_.changes(),
-                                                  keys_.expiry(),
-                                                  [this] { return may_remove_keys(); })),
-      reclaimer_(std::make_unique<Reclaimer>(host, keys_.changes(), statistics_)),
+      active_expiry_(std::make_unique<ActiveExpiry>(*tasks_, keys_.expiry(), latency_)),
+      expiry_piles_(std::make_unique<ExpiryPiles>(*tasks_, keys_.expiry())),
+      reclaimer_(std::make_unique<Reclaimer>(*tasks_)),
       commands_(parts.find_command),
       dispatch_(*this),
       client_eviction_(std::make_unique<ClientEviction>(options.values(), sessions_,
@@ -90,9 +89,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       access_(std::make_unique<Access>(Access::Parts{host, options.values(), clock_, log_, keys_,
                                                      sessions_, *pubsub_, *monitors_, *tracking_,
                                                      cluster_handle_, parts.find_command})),
-      eviction_(std::make_unique<Eviction>(host, options.values(), clock_, log_, keys_,
-                                           publications_, statistics_, cluster_handle_,
-                                           [this] { return may_remove_keys(); })),
+      eviction_(std::make_unique<Eviction>(*tasks_, keys_)),
       persistence_(std::make_unique<Persistence>(
           host, options.values(), clock_, log_, keys_.changes(), cluster_handle_,
           Persistence::Events{[this] { refresh_clock(); },
@@ -327,17 +324,23 @@ void Node::end_turn() {
   tracking_->broadcast();
 }
 
+void Node::next_turn() {
+  ++statistics_.loop_turns;
+  tasks_->budget.begin_turn();
+}
+
 bool Node::tick_wanted() const {
   return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted() ||
          std::ranges::any_of(participants_, &LoopParticipant::tick_wanted);
 }
 
 bool Node::tick() {
+  tasks_->budget.begin_turn();
   refresh_clock();
   const int64_t now_us = clock_.monotonic_us();
   if (now_us - last_sample_us_ >= kSampleIntervalUs) sample_rates();
   cluster_interface_->tick();
-  access_->tick(may_remove_keys() && region_status().writes_users);
+  access_->tick(may_write({}) && region_status().writes_users);
   bool more = use_spare_time();
   keys_.expiry().tick();
   expiry_piles_->tick();
@@ -371,20 +374,17 @@ const std::string& Node::replication_id() const { return persistence_->replicati
 
 size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 
-bool Node::may_make_records() const {
-  return log_.leading() && !log_.disk().full() && !shut_down_->in_progress() &&
-         !cluster_status().being_removed && !cluster_status().time_unknown &&
-         !cluster_status().transferring;
-}
-
-bool Node::may_remove_keys() const {
-  return may_make_records() && !keys_.changes().migration().holds_writes &&
-         log_.uncommitted_bytes() <= options_.values().max_uncommitted_bytes &&
-         client_pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone;
-}
-
-bool Node::may_write_in_background(uint64_t bytes) {
-  return may_remove_keys() && !persistence_->must_wait_for_room(bytes);
+bool Node::may_write(WriteNeed need) {
+  const ClusterStatus& cluster = cluster_status();
+  if (!log_.leading() || log_.disk().full() || shut_down_->in_progress() || cluster.being_removed ||
+      cluster.time_unknown || cluster.transferring) {
+    return false;
+  }
+  const bool paused = migration_status().holds_writes ||
+                      log_.uncommitted_bytes() > options_.values().max_uncommitted_bytes ||
+                      client_pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone;
+  if (paused && !need.despite_pause) return false;
+  return need.bytes == 0 || !persistence_->must_wait_for_room(need.bytes);
 }
 
 // True: more of it is due.

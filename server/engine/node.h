@@ -50,6 +50,8 @@ class SpareTime;
 class Tracking;
 class Transactions;
 class WaitingSessions;
+struct TaskContext;
+struct WriteNeed;
 
 // Parts that are built on the engine, and given to it at the start (whole_node.h).
 struct NodeParts {
@@ -94,6 +96,8 @@ class Node {
   // Once per turn of the loop, after all input: sends everything queued to the followers and writes
   // it to the log (group commit).
   void end_turn();
+  // Call it after the last end_turn() of a turn.
+  void next_turn();
   // At least every 100 ms. True: there is more to do as soon as the host has looked for input (many
   // keys expire, records are to be applied, a snapshot's next slice is due).
   bool tick();
@@ -143,6 +147,7 @@ class Node {
   LatencyMonitor& latency() { return latency_; }
   ClientPause& client_pause() { return client_pause_; }
   const CommandLookup& commands() const { return commands_; }
+  TaskContext& tasks() { return *tasks_; }
   Dispatch& dispatch() { return dispatch_; }
   Access& access() { return *access_; }
   ScriptInterface& scripts() { return *scripts_; }
@@ -179,12 +184,6 @@ class Node {
   std::string describe_client(const Session& session) const {
     return describe_client_ == nullptr ? std::string() : describe_client_(*this, session);
   }
-  // This node may now make records that no command has asked for.
-  bool may_remove_keys() const;
-  // The same, and the disk has room for a record of that size. If it has not, a snapshot is due.
-  bool may_write_in_background(uint64_t bytes);
-  // Like may_remove_keys(), but also while clients' writes are paused or held back.
-  bool may_make_records() const;
   // What counts for `maxmemory`.
   size_t used_bytes() const;
   const std::string& run_id() const { return run_id_; }  // 40 hex, new at each boot
@@ -198,6 +197,7 @@ class Node {
   void apply_options();
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
   void on_fatal(const absl::Status& reason);
+  bool may_write(WriteNeed need);
   bool use_spare_time();
   void close_dismissed();
   void sample_rates();
@@ -222,13 +222,14 @@ class Node {
   const std::unique_ptr<Monitors> monitors_;
   const std::unique_ptr<SlowLog> slow_log_;
   LatencyMonitor latency_;
+  ClusterHandle cluster_handle_;
+  const std::unique_ptr<TaskContext> tasks_;
   const std::unique_ptr<SpareTime> spare_time_;
   const std::unique_ptr<ActiveExpiry> active_expiry_;
   const std::unique_ptr<ExpiryPiles> expiry_piles_;
   const std::unique_ptr<Reclaimer> reclaimer_;
   CommandLookup commands_;
   Dispatch dispatch_;
-  ClusterHandle cluster_handle_;
   const std::unique_ptr<ClientEviction> client_eviction_;
   std::unique_ptr<Access> access_;
   std::unique_ptr<Eviction> eviction_;

@@ -55,12 +55,6 @@ std::string_view run_replayed(Node& node, Session& session, const Command& comma
   return reply.starts_with('-') ? reply.substr(1, reply.find('\r') - 1) : std::string_view();
 }
 
-void save_source_server(Node& node, std::string_view server) {
-  if (node.cluster_status().version < storage::kSourceServerVersion) return;
-  node.keys().changes().apply_here(
-      {.database = storage::kSystemDatabase, .key = storage::kSourceServerKey, .value = server});
-}
-
 bool replays_source_before(Node& node, int version) {
   constexpr int kOriginOfValkey = 70'204;
   constexpr std::string_view kRedis = "Redis ";

@@ -25,8 +25,6 @@ namespace kvorum::server {
 [[nodiscard]] std::string_view run_replayed(Node& node, Session& session, const Command& command,
                                             resp::Arguments arguments);
 
-// Adds the source's name and version (RdbFacts::server) to the open record, if the format allows.
-void save_source_server(Node& node, std::string_view server);
 // True if the running command comes from a source known to be older than this Redis version (70'200
 // for 7.2.0). Valkey counts as Redis 7.2.4, from which it was forked.
 [[nodiscard]] bool replays_source_before(Node& node, int version);

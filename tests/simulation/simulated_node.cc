@@ -353,7 +353,7 @@ void SimulatedNode::end_turn() {
     node()->end_turn();
     if (!process_->host.any_ready() || process_->host.has_stopped()) break;
   }
-  ++node()->statistics().loop_turns;
+  node()->next_turn();
 }
 
 // As Server::close_everything(): the last replies leave, and the clients go before the peers, which

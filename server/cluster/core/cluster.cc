@@ -9,6 +9,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/key_usage.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
@@ -62,7 +63,7 @@ Cluster::Cluster(Node& node)
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
                   .installed = std::bind_front(&Cluster::snapshot_installed, this)}),
       orphan_merge_(*this, clock_, log_, node.keys(),
-                    {.writes_held = [&node] { return !node.may_remove_keys(); },
+                    {.writes_held = [&node] { return !node.tasks().may_write({}); },
                      .out_of_memory = [&node] { return node.eviction().out_of_memory(); }}),
       orphan_offer_(*this, node.host(), clock_, log_, orphan_merge_),
       subscriber_reports_(*this, node.host(), clock_, node.pubsub()),

@@ -8,6 +8,7 @@
 #include "server/cluster/members/membership_change.h"
 #include "server/cluster/settings/file_settings.h"
 #include "server/engine/access/access.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
@@ -200,7 +201,7 @@ bool EditApplier::change_membership(const OptionTable& wanted) {
 std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
                                         const ProposeMembership& propose, storage::NodeId from,
                                         const peer::Edits& edits) {
-  if (!node.may_remove_keys() || node.log().record_open() ||
+  if (!node.tasks().may_write({}) || node.log().record_open() ||
       node.cluster_status().membership_busy || cluster.membership().find(from) == nullptr) {
     return std::nullopt;
   }

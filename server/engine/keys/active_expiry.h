@@ -6,9 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "server/engine/host/host.h"
 #include "server/engine/keys/expiry.h"
-#include "server/engine/options/options.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/stats/latency.h"
 #include "storage/disk/types.h"
 
@@ -16,17 +15,8 @@ namespace kvorum::server {
 
 class ActiveExpiry {
  public:
-  ActiveExpiry(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-               KeyChanges& changes, Expiry& expiry, LatencyMonitor& latency,
-               MayRemoveKeys may_remove_keys)
-      : host_(host),
-        options_(options),
-        clock_(clock),
-        log_(log),
-        changes_(changes),
-        expiry_(expiry),
-        latency_(latency),
-        may_remove_keys_(std::move(may_remove_keys)) {}
+  ActiveExpiry(TaskContext& task, Expiry& expiry, LatencyMonitor& latency)
+      : task_(task), expiry_(expiry), latency_(latency) {}
 
   // True: more has expired, and the next tick should come at once.
   bool tick();
@@ -46,14 +36,9 @@ class ActiveExpiry {
   bool catch_up(const Behind& behind);
   void delete_old_request_ids();
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  RecordLog& log_;
-  KeyChanges& changes_;
+  TaskContext& task_;
   Expiry& expiry_;
   LatencyMonitor& latency_;
-  const MayRemoveKeys may_remove_keys_;
   std::optional<Behind> behind_;
   std::optional<Checkpoint> checkpoint_;
 };

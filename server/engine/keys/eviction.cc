@@ -61,24 +61,15 @@ size_t bytes_of_ids_and_conflicts(const storage::Keyspace& keyspace) {
 
 }  // namespace
 
-Eviction::Eviction(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-                   KeyAccess& keys, Publications& publications, Statistics& statistics,
-                   const ClusterHandle& cluster, MayRemoveKeys may_remove_keys)
-    : host_(host),
-      options_(options),
-      clock_(clock),
-      log_(log),
+Eviction::Eviction(TaskContext& task, KeyAccess& keys)
+    : task_(task),
       keys_(keys),
-      publications_(publications),
-      statistics_(statistics),
-      cluster_(cluster),
-      may_remove_keys_(std::move(may_remove_keys)),
-      random_(static_cast<uint64_t>(options_.id)),
-      usage_(random_, options_),
+      random_(static_cast<uint64_t>(task_.options.id)),
+      usage_(random_, task_.options),
       sampler_(random_) {}
 
 void Eviction::options_changed() {
-  const std::string_view policy = options_.maxmemory_policy;
+  const std::string_view policy = task_.options.maxmemory_policy;
   only_expiring_ = policy.starts_with("volatile-");
   order_ = policy.ends_with("-lru")      ? Order::kLeastRecent
            : policy.ends_with("-lrm")    ? Order::kOldestWrite
@@ -88,7 +79,7 @@ void Eviction::options_changed() {
                                          : Order::kNone;
   const bool by_frequency = order_ == Order::kLeastFrequent;
   keys_.keyspace().access_clock().count_frequency(
-      by_frequency, static_cast<uint64_t>(options_.lfu_decay_minutes) * 60);
+      by_frequency, static_cast<uint64_t>(task_.options.lfu_decay_minutes) * 60);
   follow_use_of_keys();
   ceiling_bytes_ = SIZE_MAX;
   fitted_at_ = {};
@@ -137,39 +128,39 @@ bool Eviction::has_candidates() const {
 }
 
 bool Eviction::out_of_memory() const {
-  if (options_.maxmemory == 0) return false;
-  if (fitted_at_ == log_.last() && !log_.record_open()) return false;
+  if (task_.options.maxmemory == 0) return false;
+  if (fitted_at_ == task_.log.last() && !task_.log.record_open()) return false;
   // The cheap upper bound first: every write asks.
-  if (keys_.keyspace().kept_bytes() <= options_.maxmemory) return false;
-  return used_bytes() > options_.maxmemory && !has_candidates();
+  if (keys_.keyspace().kept_bytes() <= task_.options.maxmemory) return false;
+  return used_bytes() > task_.options.maxmemory && !has_candidates();
 }
 
 bool Eviction::make_room() {
-  if (fitted_at_ == log_.last()) return true;
+  if (fitted_at_ == task_.log.last()) return true;
   evict_slice(ceiling_bytes_);
   return !unfinished_ || used_bytes() <= ceiling_bytes_;
 }
 
 bool Eviction::tick() {
-  evict_slice(options_.maxmemory);
+  evict_slice(task_.options.maxmemory);
   count_exceeded_time();
   return unfinished_;
 }
 
 size_t Eviction::measure() {
   const size_t used = used_bytes();
-  ceiling_bytes_ = std::max<size_t>(options_.maxmemory, std::min(ceiling_bytes_, used));
-  fitted_at_ = used <= options_.maxmemory ? log_.last() : storage::Position();
+  ceiling_bytes_ = std::max<size_t>(task_.options.maxmemory, std::min(ceiling_bytes_, used));
+  fitted_at_ = used <= task_.options.maxmemory ? task_.log.last() : storage::Position();
   update_wait(used);
   return used;
 }
 
 void Eviction::update_wait(size_t used) {
   constexpr size_t kProgressPart = 16;
-  if (others_.wait_us == 0 || ceiling_bytes_ <= options_.maxmemory) return wait_.reset();
+  if (others_.wait_us == 0 || ceiling_bytes_ <= task_.options.maxmemory) return wait_.reset();
   if (wait_ && wait_->over) return;
-  const size_t excess = used - options_.maxmemory;
-  const int64_t now_us = clock_.monotonic_us();
+  const size_t excess = used - task_.options.maxmemory;
+  const int64_t now_us = task_.clock.monotonic_us();
   if (!wait_ || excess < wait_->excess_bytes - wait_->excess_bytes / kProgressPart) {
     wait_ = Wait{.since_us = now_us, .excess_bytes = excess};
   }
@@ -177,18 +168,18 @@ void Eviction::update_wait(size_t used) {
 }
 
 size_t Eviction::goal_bytes() const {
-  return wait_ && !wait_->over ? ceiling_bytes_ : options_.maxmemory;
+  return wait_ && !wait_->over ? ceiling_bytes_ : task_.options.maxmemory;
 }
 
 bool Eviction::should_evict(size_t used) const {
   if (used <= goal_bytes()) return false;
-  const uint64_t backlog = std::min(kEvictionBacklogBytes, options_.max_uncommitted_bytes / 2);
-  if (used <= ceiling_bytes_ && log_.uncommitted_bytes() > backlog) return false;
-  return may_remove_keys_() && has_candidates();
+  const uint64_t backlog = std::min(kEvictionBacklogBytes, task_.options.max_uncommitted_bytes / 2);
+  if (used <= ceiling_bytes_ && task_.log.uncommitted_bytes() > backlog) return false;
+  return task_.may_write({}) && has_candidates();
 }
 
 void Eviction::evict_slice(size_t enough_bytes) {
-  if (order_ == Order::kNone || options_.maxmemory == 0 || !log_.leading()) {
+  if (order_ == Order::kNone || task_.options.maxmemory == 0 || !task_.log.leading()) {
     ceiling_bytes_ = SIZE_MAX;
     fitted_at_ = {};
     wait_.reset();
@@ -198,21 +189,21 @@ void Eviction::evict_slice(size_t enough_bytes) {
   size_t used = measure();
   unfinished_ = should_evict(used);
   if (!unfinished_) return;
-  const int64_t end_us = host_.stopwatch_us() + kEvictionSliceUs;
+  const int64_t end_us = task_.host.stopwatch_us() + kEvictionSliceUs;
   do {
     const bool removed = evict_batch();
     used = measure();
     unfinished_ = removed && should_evict(used);
-  } while (unfinished_ && used > enough_bytes && host_.stopwatch_us() < end_us);
+  } while (unfinished_ && used > enough_bytes && task_.host.stopwatch_us() < end_us);
 }
 
 bool Eviction::evict_batch() {
-  CHECK(!log_.record_open());
+  CHECK(!task_.log.record_open());
   const size_t bytes_before = used_bytes();
   if (keys_.expiry().expire_some()) return true;  // what has expired goes first
   // The ceiling follows the used memory down, so headroom below it would add up.
   const size_t goal = goal_bytes();
-  const size_t target_bytes = goal > options_.maxmemory ? goal : goal - goal / kHeadroomPart;
+  const size_t target_bytes = goal > task_.options.maxmemory ? goal : goal - goal / kHeadroomPart;
   std::vector<SampledKey> victims;
   size_t next = 0;
   for (size_t count = 0; count < kEvictedPerRecord; ++count) {
@@ -239,7 +230,7 @@ void Eviction::evict(int database, const Entry& entry) {
     keys_.changes().regions()->change_shared(
         {.kind = storage::ChangeKind::kEvictIfSame,
          .effect = {.database = static_cast<uint8_t>(database), .key = key, .value = seen}});
-  } else if (shared && (only_expiring_ || entry.expires_by(clock_.now_ms()))) {
+  } else if (shared && (only_expiring_ || entry.expires_by(task_.clock.now_ms()))) {
     // If another region has renewed the key or made it last, it comes back.
     keys_.changes().regions()->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
                                               .effect = {.kind = storage::EffectKind::kSetExpiry,
@@ -249,19 +240,20 @@ void Eviction::evict(int database, const Entry& entry) {
   } else {
     keys_.changes().apply({.kind = storage::EffectKind::kDelete,
                            .database = static_cast<uint8_t>(database),
-                           .evicted = cluster_.status.version >= storage::kEvictionVersion,
+                           .evicted = task_.cluster.status.version >= storage::kEvictionVersion,
                            .key = key});
   }
-  ++statistics_.evicted_keys;
-  publications_.notify('e', "evicted", key, database);
+  ++task_.statistics.evicted_keys;
+  task_.publications.notify('e', "evicted", key, database);
 }
 
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
   if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.changes());
-  std::vector<SampledKey> due = due_shared_key(keys_.keyspace(), keys_.regions(), clock_.now_ms());
+  std::vector<SampledKey> due =
+      due_shared_key(keys_.keyspace(), keys_.regions(), task_.clock.now_ms());
   if (!due.empty()) return due;
-  const auto samples = static_cast<size_t>(options_.maxmemory_samples);
+  const auto samples = static_cast<size_t>(task_.options.maxmemory_samples);
   const uint32_t foreign = keys_.changes().foreign_databases();
   const std::vector<SampledKey> sample =
       sampler_.draw(keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord, foreign);
@@ -282,7 +274,7 @@ uint64_t Eviction::score(const Entry& entry) {
   using storage::HybridLogicalClock;
   const storage::AccessClock& clock = keys_.keyspace().access_clock();
   const uint64_t written_ms = HybridLogicalClock::wall_ms(entry.stamp().hlc);
-  const uint64_t newest_ms = HybridLogicalClock::wall_ms(log_.last_hlc());
+  const uint64_t newest_ms = HybridLogicalClock::wall_ms(task_.log.last_hlc());
   const uint64_t age_ms = std::min<uint64_t>(newest_ms - written_ms + 1, UINT32_MAX);
   if (order_ == Order::kLeastFrequent) {
     return (uint64_t{UINT8_MAX} - clock.frequency(entry)) << 32 | age_ms;
@@ -293,10 +285,11 @@ uint64_t Eviction::score(const Entry& entry) {
 }
 
 void Eviction::count_exceeded_time() {
-  const int64_t now_us = clock_.monotonic_us();
-  if (exceeded_since_us_) statistics_.maxmemory_exceeded_us += now_us - counted_until_us_;
+  const int64_t now_us = task_.clock.monotonic_us();
+  if (exceeded_since_us_) task_.statistics.maxmemory_exceeded_us += now_us - counted_until_us_;
   counted_until_us_ = now_us;
-  if (options_.maxmemory == 0 || !log_.leading() || used_bytes() <= options_.maxmemory) {
+  if (task_.options.maxmemory == 0 || !task_.log.leading() ||
+      used_bytes() <= task_.options.maxmemory) {
     exceeded_since_us_.reset();
   } else if (!exceeded_since_us_) {
     exceeded_since_us_ = now_us;

@@ -9,10 +9,9 @@
 #include <vector>
 
 #include "base/random_numbers.h"
-#include "server/engine/host/host.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/keys/key_usage.h"
-#include "server/engine/session/cluster_interface.h"
+#include "server/engine/keys/task_context.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/key_sampler.h"
 
@@ -20,9 +19,7 @@ namespace kvorum::server {
 
 class Eviction {
  public:
-  Eviction(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-           KeyAccess& keys, Publications& publications, Statistics& statistics,
-           const ClusterHandle& cluster, MayRemoveKeys may_remove_keys);
+  Eviction(TaskContext& task, KeyAccess& keys);
 
   void options_changed();
   KeyUsage& usage() { return usage_; }
@@ -31,7 +28,7 @@ class Eviction {
     return order_ == Order::kLeastRecent || order_ == Order::kLeastFrequent;
   }
   // The memory above which keys are evicted; 0: they never are.
-  uint64_t limit_bytes() const { return order_ == Order::kNone ? 0 : options_.maxmemory; }
+  uint64_t limit_bytes() const { return order_ == Order::kNone ? 0 : task_.options.maxmemory; }
 
   // --- Regions. An eviction holds for all of them, so only one should evict for an excess.
   struct OtherRegions {
@@ -99,15 +96,8 @@ class Eviction {
   uint64_t score(const storage::Entry& entry);
   void count_exceeded_time();
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  RecordLog& log_;
+  TaskContext& task_;
   KeyAccess& keys_;
-  Publications& publications_;
-  Statistics& statistics_;
-  const ClusterHandle& cluster_;
-  const MayRemoveKeys may_remove_keys_;
   base::RandomNumbers random_;
   KeyUsage usage_;
   storage::KeySampler sampler_;

@@ -27,9 +27,6 @@ class ToldExpired;
 // True if more fields are due than one look-up removes, but not all fields of the hash.
 [[nodiscard]] bool is_pile(const storage::Entry& hash, storage::DueFields due);
 
-// True if this node may now make records that no command has asked for: expiry and eviction.
-using MayRemoveKeys = std::function<bool()>;
-
 class Expiry {
  public:
   // True if no other node can lead. Then a key that this node has once hidden as expired stays

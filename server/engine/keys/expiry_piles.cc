@@ -7,13 +7,13 @@ namespace kvorum::server {
 
 bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Arguments arguments) {
   // Waiting is of use only where slices are removed, or will be once the backlog is committed.
-  const bool backlog = log_.uncommitted_bytes() > options_.max_uncommitted_bytes;
-  if (!may_remove_keys_() && !(log_.leading() && backlog)) return false;
+  const bool backlog = task_.log.uncommitted_bytes() > task_.options.max_uncommitted_bytes;
+  if (!task_.may_write({}) && !(task_.log.leading() && backlog)) return false;
 
   int database = session.database;
   if (!(command.flags & command_flag::kExec)) return meets_pile_in(database, command, arguments);
   for (const QueuedCommand& queued : session.multi.queued) {
-    database = database_selected_by(*queued.command, queued.arguments, options_.databases)
+    database = database_selected_by(*queued.command, queued.arguments, task_.options.databases)
                    .value_or(database);
     if (meets_pile_in(database, *queued.command, queued.arguments)) return true;
   }
@@ -22,20 +22,21 @@ bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Ar
 
 template <class Arguments>
 bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Arguments& arguments) {
-  if (changes_.hides_due(database)) return false;  // no slice would come
+  if (task_.changes.hides_due(database)) return false;  // no slice would come
   if (command.flags & command_flag::kRandomKey) {
     // No slice takes what only an unconfirmed clock calls expired.
-    if (changes_.regions().doubt.due_ms != INT64_MAX || !mostly_expired(database)) return false;
+    if (task_.changes.regions().doubt.due_ms != INT64_MAX || !mostly_expired(database))
+      return false;
     if (take_slice()) expiry_.expire_some();
     return true;
   }
   // A script cannot wait once it runs, and may do anything with its keys.
   if (!(command.flags & (command_flag::kWholeHash | command_flag::kScript))) return false;
-  const storage::Entry* first = changes_.keyspace().next_with_expiring_field(database);
+  const storage::Entry* first = task_.keyspace().next_with_expiring_field(database);
   if (first == nullptr || !expiry_.anything_due(*first)) return false;
   const storage::Entry* piled = nullptr;
   for_each_key(command, arguments, [&](std::string_view key) {
-    const storage::Entry* entry = changes_.keyspace().find(database, key);
+    const storage::Entry* entry = task_.keyspace().find(database, key);
     if (entry != nullptr && expiry_.has_pile(*entry)) piled = entry;
   });
   if (piled == nullptr) return false;
@@ -49,19 +50,19 @@ bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Argu
 bool ExpiryPiles::mostly_expired(int database) {
   constexpr size_t kFewKeys = 256;
   constexpr int kSample = 64, kAliveInSample = 4;
-  const storage::Keyspace& keyspace = changes_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   if (keyspace.expires(database) + keyspace.hashes_with_expiring_fields(database) <= kFewKeys) {
     return false;
   }
   int alive = 0;
   for (int i = 0; i < kSample && alive < kAliveInSample; ++i) {
-    if (!expiry_.gone(*keyspace.random_entry(database, host_.random()))) ++alive;
+    if (!expiry_.gone(*keyspace.random_entry(database, task_.host.random()))) ++alive;
   }
   return alive < kAliveInSample;
 }
 
 bool ExpiryPiles::take_slice() {
-  if (slices_left_ == 0 || !may_remove_keys_()) return false;
+  if (slices_left_ == 0 || !task_.may_write({})) return false;
   --slices_left_;
   return true;
 }

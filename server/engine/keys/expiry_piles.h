@@ -6,23 +6,15 @@
 #include <utility>
 
 #include "resp/parser.h"
-#include "server/engine/host/host.h"
 #include "server/engine/keys/expiry.h"
-#include "server/engine/options/options.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/session/command.h"
 
 namespace kvorum::server {
 
 class ExpiryPiles {
  public:
-  ExpiryPiles(Host& host, const Options& options, const RecordLog& log, const KeyChanges& changes,
-              Expiry& expiry, MayRemoveKeys may_remove_keys)
-      : host_(host),
-        options_(options),
-        log_(log),
-        changes_(changes),
-        expiry_(expiry),
-        may_remove_keys_(std::move(may_remove_keys)) {}
+  ExpiryPiles(TaskContext& task, Expiry& expiry) : task_(task), expiry_(expiry) {}
 
   // Only a command with one of these flags can meet a pile.
   static constexpr uint64_t kMayMeetPile = command_flag::kWholeHash | command_flag::kRandomKey |
@@ -43,12 +35,8 @@ class ExpiryPiles {
   bool mostly_expired(int database);
   bool take_slice();
 
-  Host& host_;
-  const Options& options_;
-  const RecordLog& log_;
-  const KeyChanges& changes_;
+  TaskContext& task_;
   Expiry& expiry_;
-  const MayRemoveKeys may_remove_keys_;
   int slices_left_ = kSlicesPerTick;
 };
 

@@ -16,12 +16,12 @@ constexpr size_t kLargeBacklogBytes = size_t{64} << 20;
 }  // namespace
 
 bool Reclaimer::step(SpareTime& spare_time) {
-  storage::Keyspace& keyspace = changes_.keyspace();
+  storage::Keyspace& keyspace = task_.keyspace();
   const size_t before = keyspace.unreclaimed();
   bool more = keyspace.reclaim(0);
   while (more && spare_time.left()) more = keyspace.reclaim(kReclaimedAtATime);
   if (backlog_limit_bytes_ != 0) catch_up();
-  statistics_.lazily_freed += before - std::min(before, keyspace.unreclaimed());
+  task_.statistics.lazily_freed += before - std::min(before, keyspace.unreclaimed());
 
   const size_t bytes = keyspace.unreclaimed_bytes();
   if (bytes < kLargeBacklogBytes) {
@@ -29,18 +29,18 @@ bool Reclaimer::step(SpareTime& spare_time) {
   } else {
     backlog_limit_bytes_ =
         backlog_limit_bytes_ == 0 ? bytes : std::min(backlog_limit_bytes_, bytes);
-    step_ended_us_ = host_.stopwatch_us();
+    step_ended_us_ = task_.host.stopwatch_us();
   }
   return more;
 }
 
 // Freeing is faster than writing, so half of the loop's time is enough.
 void Reclaimer::catch_up() {
-  storage::Keyspace& keyspace = changes_.keyspace();
-  const int64_t now_us = host_.stopwatch_us();
+  storage::Keyspace& keyspace = task_.keyspace();
+  const int64_t now_us = task_.host.stopwatch_us();
   const int64_t end_us = now_us + (now_us - step_ended_us_);
   while (keyspace.unreclaimed_bytes() > backlog_limit_bytes_ &&
-         keyspace.reclaim(kReclaimedAtATime) && host_.stopwatch_us() < end_us) {
+         keyspace.reclaim(kReclaimedAtATime) && task_.host.stopwatch_us() < end_us) {
     base::keep_alive();
   }
 }

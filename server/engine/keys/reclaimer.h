@@ -6,15 +6,13 @@
 #include <cstdint>
 
 #include "server/engine/host/spare_time.h"
-#include "server/engine/keys/key_changes.h"
-#include "server/engine/stats/statistics.h"
+#include "server/engine/keys/task_context.h"
 
 namespace kvorum::server {
 
 class Reclaimer {
  public:
-  Reclaimer(Host& host, const KeyChanges& changes, Statistics& statistics)
-      : host_(host), changes_(changes), statistics_(statistics) {}
+  explicit Reclaimer(TaskContext& task) : task_(task) {}
 
   // Call it once in each tick. True: there is more.
   bool step(SpareTime& spare_time);
@@ -22,9 +20,7 @@ class Reclaimer {
  private:
   void catch_up();
 
-  Host& host_;
-  const KeyChanges& changes_;
-  Statistics& statistics_;
+  TaskContext& task_;
   size_t backlog_limit_bytes_ = 0;  // 0: none, as the backlog is small
   int64_t step_ended_us_ = 0;       // by the stopwatch
 };

@@ -48,7 +48,7 @@ bool ChangeCursor::confirm(Term term, std::optional<storage::Hlc> stamp) {
 }
 
 bool ChangeCursor::begin(const SettledRecord& settled) {
-  RecordLog& log = node_.log();
+  RecordLog& log = task_.log;
   const auto [term, lsn] = position_.record;
   if (position_.cluster != cluster_number(log.disk().identity().incarnation))
     error_ = kPositionIsForeign;
@@ -65,11 +65,11 @@ bool ChangeCursor::begin(const SettledRecord& settled) {
   } else if (lsn >= oldest) {
     after = lsn.previous();  // read() looks at the record itself
   } else if (position_.passed().next() == oldest) {
-    confirm(node_.cluster_interface().term_at(lsn).value_or(term), std::nullopt);
+    confirm(task_.cluster->term_at(lsn).value_or(term), std::nullopt);
   } else if (error_.empty()) {
     error_ = kPositionIsGone;
   }
-  if (error_.empty()) scan_.emplace(node_.host(), log, after);
+  if (error_.empty()) scan_.emplace(task_.host, log, after);
   return error_.empty();
 }
 
@@ -78,7 +78,7 @@ ReadProgress ChangeCursor::read(ChangeReply& reply) {
     large_ = nullptr;
     scan_.reset();
   }
-  const SettledRecord settled = newest_settled(node_.log());
+  const SettledRecord settled = newest_settled(task_.log);
   if (!scan_.has_value() && !begin(settled)) {
     return error_.empty() ? ReadProgress::kWaits : ReadProgress::kFailed;
   }
@@ -103,7 +103,7 @@ ReadProgress ChangeCursor::read_records(const SettledRecord& settled, ChangeRepl
   // Some milliseconds of work, if no key matches.
   constexpr size_t kMostReadBytes = size_t{2} << 20;
   if (scan_->position() >= settled.position.lsn) return ReadProgress::kAtEnd;
-  storage::EffectCommands commands(reply, node_.region_status().shared);
+  storage::EffectCommands commands(reply, task_.regions().shared);
   size_t bytes = 0;
   const auto stop = scan_->read(settled.position.lsn, [&](const storage::RecordView& record) {
     const storage::RecordHeader& header = record.header;

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "server/engine/keys/task_context.h"
 #include "server/engine/log/log_scan.h"
-#include "server/engine/node.h"
 #include "server/migration/changes/change_position.h"
 #include "server/migration/changes/change_reply.h"
 #include "server/migration/changes/large_record.h"
@@ -29,8 +29,8 @@ enum class ReadProgress : uint8_t {
 class ChangeCursor {
  public:
   // `large_records` outlives each call of read().
-  ChangeCursor(Node& node, LargeRecords& large_records, const ChangePosition& position)
-      : node_(node), large_records_(large_records), position_(position) {}
+  ChangeCursor(TaskContext& task, LargeRecords& large_records, const ChangePosition& position)
+      : task_(task), large_records_(large_records), position_(position) {}
 
   // Adds whole records, or one part of a large record, to the reply.
   ReadProgress read(ChangeReply& reply);
@@ -40,7 +40,7 @@ class ChangeCursor {
   // True if this node is known to have more records for the cursor.
   [[nodiscard]] bool reads_disk() const {
     return large_ != nullptr ||
-           (scan_.has_value() && scan_->position() < newest_settled(node_.log()).position.lsn);
+           (scan_.has_value() && scan_->position() < newest_settled(task_.log).position.lsn);
   }
 
  private:
@@ -51,7 +51,7 @@ class ChangeCursor {
   ReadProgress read_records(const SettledRecord& settled, ChangeReply& reply);
   ReadProgress read_part(ChangeReply& reply);
 
-  Node& node_;
+  TaskContext& task_;
   LargeRecords& large_records_;
   ChangePosition position_;
   std::optional<LogScan> scan_;

@@ -17,11 +17,11 @@ std::shared_ptr<ChangeCursor> ChangeReaders::cursor_at(const ChangePosition& pos
   // Each may hold 3 MiB of the log, or share a large record.
   constexpr size_t kMostIdleCursors = 32;
   hold_ended_calls();
-  RecordLog& log = node_.log();
+  RecordLog& log = task_.log;
   // A position that is gone must not keep all of the log.
   const bool in_log = position.passed().next() >= log.wal().oldest_lsn();
   const LogPin pin = in_log ? log.pins().add(position.passed()) : nullptr;
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   auto oldest = cursors_.end();
   size_t idle = 0;
   for (auto each = cursors_.begin(); each != cursors_.end(); ++each) {
@@ -35,12 +35,12 @@ std::shared_ptr<ChangeCursor> ChangeReaders::cursor_at(const ChangePosition& pos
   }
   if (idle >= kMostIdleCursors) cursors_.erase(oldest);
   cursors_.push_back(
-      {std::make_shared<ChangeCursor>(node_, large_records_, position), now_us, pin});
+      {std::make_shared<ChangeCursor>(task_, large_records_, position), now_us, pin});
   return cursors_.back().cursor;
 }
 
 void ChangeReaders::hold_ended_calls() {
-  const int64_t second = node_.clock().monotonic_us() / kMicrosecondsInSecond;
+  const int64_t second = task_.clock.monotonic_us() / kMicrosecondsInSecond;
   for (auto& each : cursors_) {
     if (!each.cursor->error().empty()) each.asked_after = nullptr;
     if (!each.idle() || each.asked_after == nullptr) continue;
@@ -59,22 +59,23 @@ std::shared_ptr<SnapshotCursor> ChangeReaders::begin_snapshot(bool for_server) {
     kept_bytes += std::max(each.cursor->part_bytes(), kLeastCountedBytes);
   }
   if (reading >= kMaxSnapshots || kept_bytes >= kMostKeptBytes) return nullptr;
-  snapshots_.push_back({std::make_shared<SnapshotCursor>(node_, node_.host().random(), for_server),
-                        node_.clock().monotonic_us()});
+  snapshots_.push_back(
+      {std::make_shared<SnapshotCursor>(task_, persistence_, task_.host.random(), for_server),
+       task_.clock.monotonic_us()});
   return snapshots_.back().cursor;
 }
 
 std::shared_ptr<SnapshotCursor> ChangeReaders::snapshot_at(const SnapshotPosition& position) {
   for (auto& each : snapshots_) {
     if (each.cursor->id() != position.reader || !each.cursor->has_step(position.step)) continue;
-    each.used_us = node_.clock().monotonic_us();
+    each.used_us = task_.clock.monotonic_us();
     return each.cursor;
   }
   return nullptr;
 }
 
 void ChangeReaders::tick() {
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   hold_ended_calls();
   held_.erase(held_.begin(), held_.lower_bound(now_us / kMicrosecondsInSecond - kPositionLastsS));
   const auto is_left = [now_us](auto& each) {

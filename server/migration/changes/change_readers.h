@@ -17,7 +17,8 @@ class ChangeReaders {
  public:
   static constexpr size_t kMaxSnapshots = 16;
 
-  explicit ChangeReaders(Node& node) : node_(node), large_records_(node) {}
+  ChangeReaders(TaskContext& task, Persistence& persistence)
+      : task_(task), persistence_(persistence), large_records_(task) {}
 
   // The caller has exclusive use of the cursor while it holds the pointer.
   std::shared_ptr<ChangeCursor> cursor_at(const ChangePosition& position);
@@ -45,7 +46,8 @@ class ChangeReaders {
 
   void hold_ended_calls();
 
-  Node& node_;
+  TaskContext& task_;
+  Persistence& persistence_;
   LargeRecords large_records_;
   // For each second of the monotonic clock, the oldest position of the calls that ended in it.
   std::map<int64_t, LogPin> held_;

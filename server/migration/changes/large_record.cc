@@ -34,12 +34,12 @@ class RecordPartMaker final : public PartMaker {
 
 // A part does not show whether its record has come from another region. If it may have, all
 // databases count as shared.
-uint32_t shared_for_parts(Node& node, std::string_view payload) {
+uint32_t shared_for_parts(TaskContext& task, std::string_view payload) {
   base::LongLoop loop;
   for (storage::Effect effect; decode_effect(payload, effect); loop.step()) {
     if (effect.kind == storage::EffectKind::kRegionNote) return UINT32_MAX;
   }
-  return node.region_status().shared;
+  return task.regions().shared;
 }
 
 }  // namespace
@@ -62,11 +62,11 @@ bool is_large_record(const storage::RecordView& record, const storage::ChangeSin
   return false;
 }
 
-LargeRecord::LargeRecord(Node& node, const storage::RecordView& record, bool for_server)
+LargeRecord::LargeRecord(TaskContext& task, const storage::RecordView& record, bool for_server)
     : header_(record.header),
       for_server_(for_server),
-      shared_(shared_for_parts(node, record.payload)),
-      making_(node.host(),
+      shared_(shared_for_parts(task, record.payload)),
+      making_(task.host,
               [payload = std::make_shared<std::string>(base::copy_of_long(record.payload)),
                shared = shared_, for_server]() -> std::unique_ptr<PartMaker> {
                 return std::make_unique<RecordPartMaker>(std::move(*payload), shared, for_server);
@@ -99,7 +99,7 @@ std::shared_ptr<LargeRecord> LargeRecords::open(const storage::RecordView& recor
   std::erase_if(records_, [](const auto& each) { return each.second.expired(); });
   std::weak_ptr<LargeRecord>& known = records_[{record.header.lsn, for_server}];
   std::shared_ptr<LargeRecord> large = known.lock();
-  if (large == nullptr) known = large = std::make_shared<LargeRecord>(node_, record, for_server);
+  if (large == nullptr) known = large = std::make_shared<LargeRecord>(task_, record, for_server);
   return large;
 }
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "server/engine/host/background_parts.h"
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 #include "server/migration/changes/change_reply.h"
 #include "storage/log/record.h"
 
@@ -24,7 +24,7 @@ class LargeRecord {
   enum class Given : uint8_t { kPart, kNotYet, kNoSuchPart, kMalformed };
 
   // Copies the record. `for_server`: see ChangeSink::is_server.
-  LargeRecord(Node& node, const storage::RecordView& record, bool for_server);
+  LargeRecord(TaskContext& task, const storage::RecordView& record, bool for_server);
 
   [[nodiscard]] bool for_server() const { return for_server_; }
   // Adds the part that begins at `position` to the reply, and advances `position` past it.
@@ -42,13 +42,13 @@ class LargeRecord {
 // The large records that some cursor still holds.
 class LargeRecords {
  public:
-  explicit LargeRecords(Node& node) : node_(node) {}
+  explicit LargeRecords(TaskContext& task) : task_(task) {}
 
   // REQUIRES: the record is committed.
   std::shared_ptr<LargeRecord> open(const storage::RecordView& record, bool for_server);
 
  private:
-  Node& node_;
+  TaskContext& task_;
   std::map<std::pair<storage::Lsn, bool>, std::weak_ptr<LargeRecord>> records_;
 };
 

@@ -55,11 +55,12 @@ class SnapshotEffects final : public PartMaker {
 
 }  // namespace
 
-SnapshotCursor::SnapshotCursor(Node& node, uint64_t id, bool for_server)
-    : node_(node),
+SnapshotCursor::SnapshotCursor(TaskContext& task, Persistence& persistence, uint64_t id,
+                               bool for_server)
+    : task_(task),
       id_(id),
-      parts_(node.host(), node.log(), node.persistence(), newest_settled(node.log()).position.lsn,
-             [&files = node.host().file_system(), info = info_,
+      parts_(task.host, task.log, persistence, newest_settled(task.log).position.lsn,
+             [&files = task.host.file_system(), info = info_,
               for_server](const std::string& path) -> absl::StatusOr<std::unique_ptr<PartMaker>> {
                auto reader = storage::SnapshotReader::open(files, path);
                if (!reader.ok()) return reader.status();
@@ -96,8 +97,7 @@ ReadProgress SnapshotCursor::read(uint64_t step, ChangeReply& reply, std::string
     end_ = part_.size();
   }
   given_ = true;
-  const ChangePosition cut{newest_change_position(node_.log()).cluster, info_->position,
-                           info_->hlc};
+  const ChangePosition cut{newest_change_position(task_.log).cluster, info_->position, info_->hlc};
   const bool is_last = end_ == part_.size() && parts_.finished();
   next = is_last ? text_of(cut) : text_of(SnapshotPosition{id_, step_ + 1});
   return ReadProgress::kMore;

@@ -17,7 +17,7 @@ class SnapshotCursor {
  public:
   // The snapshot has at least what is committed here now. `for_server`: see
   // ChangeSink::is_server.
-  SnapshotCursor(Node& node, uint64_t id, bool for_server);
+  SnapshotCursor(TaskContext& task, Persistence& persistence, uint64_t id, bool for_server);
 
   [[nodiscard]] uint64_t id() const { return id_; }
   // A reader may ask for the next step, or, if its reply was lost, for the last one again.
@@ -32,7 +32,7 @@ class SnapshotCursor {
   [[nodiscard]] size_t part_bytes() const { return part_.size(); }
 
  private:
-  Node& node_;
+  TaskContext& task_;
   const uint64_t id_;
   // Belongs to the background thread until the first part is made.
   const std::shared_ptr<storage::SnapshotInfo> info_ = std::make_shared<storage::SnapshotInfo>();

@@ -23,7 +23,7 @@ bool may_change_source(CommandContext& context) {
   if (context.session.inside.any()) {
     return fail_with(context, "ERR Command not allowed inside a transaction");
   }
-  if (node.may_make_records()) return true;
+  if (node.tasks().may_write({.despite_pause = true})) return true;
   if (node.log().leading() && node.log().disk().full()) {
     return fail_with(context, "TRYAGAIN This node cannot write its log now. Ask again.");
   }
@@ -32,7 +32,8 @@ bool may_change_source(CommandContext& context) {
   blocked->elsewhere.assign(context.arguments.begin(), context.arguments.end());
   blocked->unblockable = false;
   blocked->try_finish = [&node](Session& /*session*/) {
-    return !node.log().leading() || node.log().disk().full() || node.may_make_records();
+    return !node.log().leading() || node.log().disk().full() ||
+           node.tasks().may_write({.despite_pause = true});
   };
   node.waits().block(context.session, std::move(blocked));
   return false;

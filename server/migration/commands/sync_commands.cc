@@ -132,7 +132,7 @@ void feed_old_source(CommandContext& context, int64_t offset, storage::Lsn after
       if (const std::string error = refusal_to_switch(node); !error.empty()) return refuse(error);
     }
     OutsideReplica& replica = migration_of(node).replicas().add(session);
-    replica.go_on_with(std::make_shared<Feed>(node, new_feed_id(node), after, offset));
+    replica.go_on_with(std::make_shared<Feed>(node.tasks(), new_feed_id(node), after, offset));
     if (switches) replica.confirm([&source, offset] { source.became_replica(offset); });
     return true;
   };
@@ -144,7 +144,7 @@ void switch_over(CommandContext& context, std::string_view id, int64_t offset) {
   if (!node.migration_status().follows_source()) {
     return context.reply.error("ERR PSYNC FAILOVER can't be sent to a master.");
   }
-  if (!node.may_make_records()) {
+  if (!node.tasks().may_write({.despite_pause = true})) {
     return context.reply.error("ERR this node is not the leader, or cannot write its log now");
   }
   const SourceState& state = *migration_of(node).source().state();

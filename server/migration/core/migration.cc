@@ -8,14 +8,14 @@
 namespace kvorum::server {
 
 std::shared_ptr<const KeyTransfer> Migration::begin_transfer(KeyTransfer::Order order) {
-  return transfers_.emplace_back(std::make_shared<KeyTransfer>(node_, std::move(order)));
+  return transfers_.emplace_back(
+      std::make_shared<KeyTransfer>(node_.tasks(), node_.waits(), std::move(order)));
 }
 
 bool Migration::tick() {
   source_.tick();
   replicas_.tick();
   readers_.tick();
-  turn_.reset();
   return tick_wanted();
 }
 
@@ -25,9 +25,7 @@ void Migration::end_turn() {
     source_busy_ = false;
     return;
   }
-  // end_turn() can run several times in one turn of the loop, and a turn is to have one slice.
-  const uint64_t turn = node_.statistics().loop_turns;
-  if (std::exchange(turn_, turn) != turn) {
+  if (node_.tasks().budget.claim_turn(turn_)) {
     source_busy_ = source_.work();
     replicas_.write();
   }

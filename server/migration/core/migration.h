@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -17,7 +16,8 @@ namespace kvorum::server {
 
 class Migration final : public LoopParticipant {
  public:
-  explicit Migration(Node& node) : node_(node), source_(node), replicas_(node), readers_(node) {}
+  explicit Migration(Node& node)
+      : node_(node), source_(node), replicas_(node), readers_(node.tasks(), node.persistence()) {}
 
   Source& source() { return source_; }
   OutsideReplicas& replicas() { return replicas_; }
@@ -38,7 +38,7 @@ class Migration final : public LoopParticipant {
   ChangeReaders readers_;
   // Only the last transfer may have a connection. The others wait for their commit.
   std::vector<std::shared_ptr<KeyTransfer>> transfers_;
-  std::optional<uint64_t> turn_;  // the loop turn in which work was last done
+  uint64_t turn_ = 0;  // the loop turn in which work was last done
   bool source_busy_ = false;
 };
 

@@ -11,14 +11,14 @@
 
 namespace kvorum::server {
 
-Feed::Feed(Node& node, std::string id, storage::Lsn after, int64_t offset)
-    : node_(node),
+Feed::Feed(TaskContext& task, std::string id, storage::Lsn after, int64_t offset)
+    : task_(task),
       id_(std::move(id)),
       offset_(offset),
       acknowledged_(offset),
       resumed_(offset),
-      pin_(node.log().pins().add(after)) {
-  scan_.emplace(node.host(), node.log(), after);
+      pin_(task.log.pins().add(after)) {
+  scan_.emplace(task.host, task.log, after);
   add_mark();
 }
 
@@ -37,7 +37,7 @@ void Feed::add(const storage::Change& change) {
     failure_ = base::concat("the log does not have the value of \"", shown_text(*change.key), "\"");
     return;
   }
-  if (out_->size() - record_begin_ > node_.options().values().max_reply_bytes) {
+  if (out_->size() - record_begin_ > task_.options.max_reply_bytes) {
     failure_ = "the commands of one record are longer than max-reply-bytes";
     return;
   }
@@ -50,10 +50,10 @@ void Feed::add(const storage::Change& change) {
 
 bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
   constexpr int64_t kBytesBetweenMarks = 64 << 10;
-  const storage::Lsn last = newest_settled(node_.log()).position.lsn;
+  const storage::Lsn last = newest_settled(task_.log).position.lsn;
   if (scan_->position() >= last || !failure_.empty()) return false;
   const size_t enough = out.size() + bytes;
-  storage::EffectCommands commands(*this, node_.region_status().shared);
+  storage::EffectCommands commands(*this, task_.regions().shared);
   out_ = &out;
   const LogScan::Stop stop = scan_->read(last, [&](const storage::RecordView& record) {
     const size_t begin = record_begin_ = out.size();
@@ -99,11 +99,11 @@ bool Feed::resume(int64_t offset, std::string new_id) {
   }
   while (marks_.back().offset > offset) marks_.pop_back();
   const Mark& mark = marks_.back();
-  if (mark.lsn.next() < node_.log().wal().oldest_lsn()) return false;
+  if (mark.lsn.next() < task_.log.wal().oldest_lsn()) return false;
   // The PINGs after the mark are forgotten, so whoever else has this id would count other bytes.
   id_ = std::move(new_id);
   *pin_ = marks_.front().lsn;
-  scan_.emplace(node_.host(), node_.log(), mark.lsn);
+  scan_.emplace(task_.host, task_.log, mark.lsn);
   offset_ = mark.offset;
   database_ = mark.database;
   acknowledged_ = resumed_ = offset;

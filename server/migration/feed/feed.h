@@ -11,9 +11,8 @@
 #include <string>
 #include <string_view>
 
-#include "server/engine/host/time_slice.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/log/log_scan.h"
-#include "server/engine/node.h"
 #include "server/migration/feed/feed_id.h"
 #include "storage/changes/change.h"
 
@@ -22,7 +21,7 @@ namespace kvorum::server {
 class Feed final : private storage::ChangeSink {
  public:
   // The replica has all records up to `after`, which is its replication offset `offset`.
-  Feed(Node& node, std::string id, storage::Lsn after, int64_t offset);
+  Feed(TaskContext& task, std::string id, storage::Lsn after, int64_t offset);
 
   [[nodiscard]] const std::string& id() const { return id_; }
   // Appends the next commands, until `out` has grown by `bytes`. True: there are more at once.
@@ -54,7 +53,7 @@ class Feed final : private storage::ChangeSink {
   [[nodiscard]] bool is_server() const override { return true; }
   void add_mark();
 
-  Node& node_;
+  TaskContext& task_;
   std::string id_;
   std::optional<LogScan> scan_;
   int64_t offset_, acknowledged_;

@@ -38,6 +38,7 @@ void OutsideReplica::begin_with_copy(bool uses_psync) {
                 [&files = node_.host().file_system(), form](const std::string& path) {
                   return open_rdb_copy(files, path, form);
                 });
+  if (options_.only_copy) copy_->release_log();
   log(LogLevel::kInfo, "gets a full copy");
 }
 
@@ -86,7 +87,8 @@ void OutsideReplica::write_copy() {
   if (more_) base::append_long(session_.output.buffer(), *part);
   if (!copy_->status().ok()) return refuse_copy();
   if (!copy_->finished()) return;
-  feed_ = std::make_shared<Feed>(node_, id_, copy_->cut(), /*offset=*/0);
+  feed_ = std::make_shared<Feed>(node_.tasks(), id_, copy_->cut(), /*offset=*/0);
+  if (options_.only_copy) feed_->release_log();
   copy_.reset();
   awaits_acknowledgement_ = options_.takes_end_mark;
   more_ = !awaits_acknowledgement_;

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "server/cluster/commands/follower_view.h"
+#include "server/engine/node.h"
 #include "server/engine/persistence/rdb_copy.h"
 #include "server/engine/persistence/snapshot_parts.h"
 #include "server/migration/feed/feed.h"

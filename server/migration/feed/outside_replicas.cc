@@ -49,7 +49,7 @@ void OutsideReplicas::session_closed(const Session& session) {
 void OutsideReplicas::write() {
   constexpr int64_t kSliceUs = 2000;
   for (auto& [id, replica] : replicas_) {
-    TimeSlice time(node_.host(), kSliceUs);
+    TimeSlice time(node_.tasks().budget, kSliceUs);
     replica.write(time);
   }
 }
@@ -61,7 +61,7 @@ bool OutsideReplicas::has_more() const {
 
 void OutsideReplicas::tick() {
   for (auto& [id, replica] : replicas_) replica.tick();
-  constexpr int64_t kAwaitedUs = 60'000'000;
+  constexpr int64_t kAwaitedUs = 60'000'000;  // the log is kept so long for one that has left
   for (const LeftFeed& each : left_) {
     if (node_.clock().monotonic_us() - each.left_us > kAwaitedUs) each.feed->release_log();
   }

@@ -9,6 +9,7 @@
 #include "server/engine/replayed_command.h"
 #include "server/engine/shown_text.h"
 #include "server/regions/joining/entry_effects.h"
+#include "storage/keyspace/source_key.h"
 #include "storage/rdb/rdb_reader.h"
 
 namespace kvorum::server {
@@ -108,20 +109,18 @@ class CopyEffects final : public PartMaker {
 
 }  // namespace
 
-CopyLoader::CopyLoader(Node& node, const std::string& path)
-    : node_(node),
+CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
+    : task_(task),
       rest_(std::make_shared<Rest>()),
-      parts_(
-          node.host(),
-          [&files = node.host().file_system(), path, rest = rest_,
-           databases =
-               node.options().values().databases]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
-            auto opened = files.open(path, storage::OpenMode::kRead);
-            if (!opened.ok()) return opened.status();
-            auto file = storage::SequentialFile::open(*std::move(opened));
-            if (!file.ok()) return file.status();
-            return std::make_unique<CopyEffects>(*std::move(file), databases, rest);
-          }) {}
+      parts_(task.host,
+             [&files = task.host.file_system(), path, rest = rest_,
+              databases = task.options.databases]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+               auto opened = files.open(path, storage::OpenMode::kRead);
+               if (!opened.ok()) return opened.status();
+               auto file = storage::SequentialFile::open(*std::move(opened));
+               if (!file.ok()) return file.status();
+               return std::make_unique<CopyEffects>(*std::move(file), databases, rest);
+             }) {}
 
 bool CopyLoader::load_some() {
   const std::optional<std::string> part = parts_.next();
@@ -135,8 +134,8 @@ bool CopyLoader::load_some() {
       CHECK(storage::decode_effect(rest, effects[count]));
       keys[count] = effects[count].key;
     }
-    node_.keyspace().prefetch(effects[0].database, {keys.data(), count});
-    for (size_t i = 0; i < count; ++i) node_.keys().changes().apply_here(effects[i]);
+    task_.keyspace().prefetch(effects[0].database, {keys.data(), count});
+    for (size_t i = 0; i < count; ++i) task_.changes.apply_here(effects[i]);
   }
   return true;
 }
@@ -145,17 +144,21 @@ bool CopyLoader::load_some() {
 bool CopyLoader::load_script(SourceSession& session) {
   if (rest_->scripts.empty()) return false;
   const std::array<std::string_view, 3> load = {"SCRIPT", "LOAD", rest_->scripts.back()};
-  if (session.run(load).empty() && node_.log().record_open()) session.seal();
+  if (session.run(load).empty() && task_.log.record_open()) session.seal();
   rest_->scripts.pop_back();
   return true;
 }
 
 std::string CopyLoader::finish(SourceSession& session) {
   if (rest_->module_data) {
-    node_.host().log(LogLevel::kWarning,
-                     "the source's copy has data of modules outside its keys, which is left out");
+    task_.host.log(LogLevel::kWarning,
+                   "the source's copy has data of modules outside its keys, which is left out");
   }
-  save_source_server(node_, rest_->server);
+  if (task_.cluster.status.version >= storage::kSourceServerVersion) {
+    task_.changes.apply_here({.database = storage::kSystemDatabase,
+                              .key = storage::kSourceServerKey,
+                              .value = rest_->server});
+  }
   for (const std::string& code : rest_->libraries) {
     const std::array<std::string_view, 4> load = {"FUNCTION", "LOAD", "REPLACE", code};
     const std::string error = session.run(load);

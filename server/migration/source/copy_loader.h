@@ -7,13 +7,14 @@
 #include <string>
 
 #include "server/engine/host/background_parts.h"
+#include "server/engine/keys/task_context.h"
 #include "server/migration/source/source_session.h"
 
 namespace kvorum::server {
 
 class CopyLoader {
  public:
-  CopyLoader(Node& node, const std::string& path);
+  CopyLoader(TaskContext& task, const std::string& path);
 
   // Adds the next part to the open record, or opens one. False: none is ready now.
   bool load_some();
@@ -33,7 +34,7 @@ class CopyLoader {
   struct Rest;
 
  private:
-  Node& node_;
+  TaskContext& task_;
   const std::shared_ptr<Rest> rest_;  // the background thread's until has_all_keys()
   BackgroundParts parts_;
 };

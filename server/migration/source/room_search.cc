@@ -1,6 +1,5 @@
 #include "server/migration/source/room_search.h"
 
-#include "server/engine/node.h"
 #include "server/engine/persistence/persistence.h"
 
 namespace kvorum::server {
@@ -12,11 +11,10 @@ bool RoomSearch::found() {
   if (trial_.has_value()) {
     if (trial_->status().ok()) return trial_->written();
     trial_.reset();
-    next_trial_us_ = node_.clock().monotonic_us() + kPauseUs;
+    next_trial_us_ = task_.clock.monotonic_us() + kPauseUs;
   }
-  if (node_.clock().monotonic_us() >= next_trial_us_ &&
-      node_.persistence().log_room_bytes() > bytes_) {
-    trial_.emplace(node_.host(), path_, /*memory_bytes=*/0);
+  if (task_.clock.monotonic_us() >= next_trial_us_ && persistence_.log_room_bytes() > bytes_) {
+    trial_.emplace(task_.host, path_, /*memory_bytes=*/0);
     trial_->add(std::string(kTrialBytes, 'x'));
   }
   return false;

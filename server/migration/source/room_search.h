@@ -7,23 +7,25 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/keys/task_context.h"
 #include "server/migration/source/spool.h"
 
 namespace kvorum::server {
 
-class Node;
+class Persistence;
 
 class RoomSearch {
  public:
   // `bytes`: the size that did not fit. A trial file is written at `path`, and removed.
-  RoomSearch(Node& node, std::string path, uint64_t bytes)
-      : node_(node), path_(std::move(path)), bytes_(bytes) {}
+  RoomSearch(TaskContext& task, Persistence& persistence, std::string path, uint64_t bytes)
+      : task_(task), persistence_(persistence), path_(std::move(path)), bytes_(bytes) {}
 
   // Call it at each tick until it is true.
   [[nodiscard]] bool found();
 
  private:
-  Node& node_;
+  TaskContext& task_;
+  Persistence& persistence_;
   const std::string path_;
   const uint64_t bytes_;
   std::optional<Spool> trial_;

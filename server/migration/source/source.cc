@@ -124,7 +124,7 @@ void Source::finish_switch() {
   if (!switch_at_.has_value()) return;
   const bool valid = node_.log().leading() && state_.has_value() &&
                      state_->phase == SourcePhase::kFollowing && state_->offset == *switch_at_;
-  if (valid && !node_.may_make_records()) return;
+  if (valid && !node_.tasks().may_write({.despite_pause = true})) return;
   switch_at_.reset();
   if (!valid) return;
   end();
@@ -135,7 +135,7 @@ void Source::finish_switch() {
 void Source::start_by_option() {
   const std::vector<std::string>& words = node_.options().values().replicaof;
   const auto address = words.empty() ? std::nullopt : join_address(words[0], words[1]);
-  if (!address.has_value() || !node_.may_make_records()) return;
+  if (!address.has_value() || !node_.tasks().may_write({.despite_pause = true})) return;
   const std::string why = obstacle(*address);
   if (!why.empty() && !std::exchange(option_refused_, true)) {
     note_trouble(base::concat("replicaof is set, but ", why), /*alarm=*/true);
@@ -177,7 +177,7 @@ void Source::take_failure() {
   // The leader that it has switched to could not log that any more.
   if (failure.kind == SourceFailure::Kind::kSwitched) return became_replica(state_->offset);
   if (failure.text.ends_with(kSourceIsMember) && state_->phase == SourcePhase::kLoading &&
-      node_.may_make_records()) {
+      node_.tasks().may_write({.despite_pause = true})) {
     note_lost_link(kSourceIsMember);
     end();
     node_.keys().changes().seal();
@@ -190,7 +190,8 @@ void Source::take_failure() {
         /*alarm=*/true);
   }
   if (failure.kind == SourceFailure::Kind::kNoRoom) {
-    room_.emplace(node_, storage::join_path(node_.log().disk().directory(), kSourceFiles[0]),
+    room_.emplace(node_.tasks(), node_.persistence(),
+                  storage::join_path(node_.log().disk().directory(), kSourceFiles[0]),
                   figures.copy_received_bytes);
     failure.text += ". The disk is full: the move waits until there is room";
   } else if (figures.copies) {
@@ -240,7 +241,9 @@ void Source::tick() {
 void Source::dial() {
   if (stopped_in_ == node_.log().term()) return;
   if (node_.log().disk().full()) note_trouble(std::string(kMoveWaitsForRoom), /*alarm=*/true);
-  if (!node_.may_make_records() || node_.clock().monotonic_us() < dial_at_us_) return;
+  if (!node_.tasks().may_write({.despite_pause = true}) ||
+      node_.clock().monotonic_us() < dial_at_us_)
+    return;
   if (room_.has_value() && !room_->found()) return;
   room_.reset();
   link_.emplace(node_, *state_, descendant_, check_);
@@ -252,7 +255,8 @@ void Source::obey_sentinels() {
   const std::optional<std::string> address =
       visitors_.pursue(state_->phase == SourcePhase::kNone ? std::string() : state_->address);
   if (!address.has_value()) return new_master_probe_.reset();
-  if (!node_.may_make_records() || !obstacle(*address).empty() || !may_replace_source(*address))
+  if (!node_.tasks().may_write({.despite_pause = true}) || !obstacle(*address).empty() ||
+      !may_replace_source(*address))
     return;
   node_.host().log(LogLevel::kInfo, "a Sentinel has named another source");
   follow(*address);
@@ -264,7 +268,7 @@ void Source::obey_sentinels() {
 bool Source::may_replace_source(const std::string& address) {
   if (!new_master_probe_.has_value() || new_master_address_ != address) {
     new_master_address_ = address;
-    new_master_probe_.emplace(node_, kNewMasterProbeSlot, address);
+    new_master_probe_.emplace(node_.tasks(), kNewMasterProbeSlot, address);
   }
   if (!new_master_probe_->over()) return false;
   const std::string& info = new_master_probe_->answers().replication_info;

@@ -19,7 +19,7 @@ inline constexpr std::string_view kSourceIsMember =
 
 class Source {
  public:
-  explicit Source(Node& node) : node_(node), check_(node), visitors_(node) {}
+  explicit Source(Node& node) : node_(node), check_(node.tasks()), visitors_(node) {}
 
   // nullopt: the cluster has never had a source.
   [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }

@@ -23,9 +23,9 @@ bool leaves_data_alone(std::string_view command) {
 
 }  // namespace
 
-SourceCommands::SourceCommands(Node& node, SourceSession& session, Spool& input, SwitchCheck& check,
-                               int64_t offset)
-    : node_(node),
+SourceCommands::SourceCommands(TaskContext& task, SourceSession& session, Spool& input,
+                               SwitchCheck& check, int64_t offset)
+    : task_(task),
       session_(session),
       input_(input),
       check_(check),
@@ -53,7 +53,7 @@ bool SourceCommands::read_on() {
 bool SourceCommands::run_some(TimeSlice& time) {
   constexpr size_t kRecordBytes = size_t{64} << 10;
   std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  while (node_.log().open_bytes() < kRecordBytes && !time.over(4)) {
+  while (task_.log.open_bytes() < kRecordBytes && !time.over(4)) {
     const resp::Parser::Result result = parser_.next();
     if (result == resp::Parser::Result::kNeedMore) {
       if (!read_on()) return false;
@@ -63,7 +63,7 @@ bool SourceCommands::run_some(TimeSlice& time) {
       failure_ = base::concat("its commands are malformed: ", shown_text(parser_.error()));
     } else {
       if (parser_.shown_ahead() == 0) {
-        node_.keyspace().prefetch(session_.database(), {keys.data(), parser_.look_ahead(keys)});
+        task_.keyspace().prefetch(session_.database(), {keys.data(), parser_.look_ahead(keys)});
       }
       take(parser_.arguments());
     }

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "resp/parser.h"
-#include "server/engine/host/time_slice.h"
 #include "server/migration/source/source_session.h"
 #include "server/migration/source/spool.h"
 #include "server/migration/source/switch_check.h"
@@ -18,7 +17,7 @@ namespace kvorum::server {
 class SourceCommands {
  public:
   // The first byte of `input` follows `offset`. The references outlive this.
-  SourceCommands(Node& node, SourceSession& session, Spool& input, SwitchCheck& check,
+  SourceCommands(TaskContext& task, SourceSession& session, Spool& input, SwitchCheck& check,
                  int64_t offset);
 
   // Runs about one record's worth of commands, and leaves the record open. True: more may be ready.
@@ -35,7 +34,7 @@ class SourceCommands {
   void take(resp::Arguments arguments);
   void run_transaction();
 
-  Node& node_;
+  TaskContext& task_;
   SourceSession& session_;
   Spool& input_;
   SwitchCheck& check_;

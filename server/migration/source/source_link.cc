@@ -187,7 +187,7 @@ bool SourceLink::may_log() const {
   constexpr size_t kMostUncommittedBytes = size_t{16} << 20, kUsualRecordBytes = size_t{1} << 20;
   return !failure_.has_value() && !out_of_memory() &&
          node_.log().uncommitted_record_bytes() < kMostUncommittedBytes &&
-         node_.may_write_in_background(kUsualRecordBytes);
+         node_.tasks().may_write({.bytes = kUsualRecordBytes});
 }
 
 bool SourceLink::work() {
@@ -201,11 +201,11 @@ bool SourceLink::work() {
   if (failure_.has_value()) return false;
   if (begun_ && !copies_ && !commands_.has_value()) {
     session_.emplace(node_, state_.address, state_.database);
-    commands_.emplace(node_, *session_, input_, check_, state_.offset);
+    commands_.emplace(node_.tasks(), *session_, input_, check_, state_.offset);
     commands_wait_ = id_ != state_.id;  // so that the new id is logged
   }
   bool more = begun_;
-  for (TimeSlice time(node_.host(), kSliceUs); more && !time.over(/*steps=*/SIZE_MAX / 2);) {
+  for (TimeSlice time(node_.tasks().budget, kSliceUs); more && !time.over_now();) {
     more = may_log() && (commands_.has_value() ? run_commands(time) : load_copy());
   }
   acknowledge();
@@ -236,7 +236,7 @@ bool SourceLink::load_copy() {
     node_.keys().changes().seal();
     uncommitted_.clear();
     committed_offset_ = 0;
-    loader_.emplace(node_, copy_->path());
+    loader_.emplace(node_.tasks(), copy_->path());
   }
   if (loader_->load_some()) {
     node_.keys().changes().seal();
@@ -261,7 +261,7 @@ void SourceLink::finish_copy() {
   }
   loader_.reset();
   copy_.reset();
-  commands_.emplace(node_, *session_, input_, check_, first_offset_);
+  commands_.emplace(node_.tasks(), *session_, input_, check_, first_offset_);
   seal_with_state();
 }
 

@@ -10,16 +10,16 @@
 
 namespace kvorum::server {
 
-SourceProbe::SourceProbe(Node& node, Dialler::Slot slot, const std::string& address)
-    : node_(node),
+SourceProbe::SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address)
+    : task_(task),
       slot_(slot),
-      began_us_(node.clock().patience_us()),
-      channel_(node.host(), LinkKind::kMigration, slot, *this) {
+      began_us_(task.clock.patience_us()),
+      channel_(task.host, LinkKind::kMigration, slot, *this) {
   channel_.dial(address, {.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 1 << 20});
 }
 
 void SourceProbe::connected() {
-  const Options& options = node_.options().values();
+  const Options& options = task_.options;
   std::string commands;
   replies_due_ = write_login(options.master_user, options.master_auth, commands) ? 1 : 0;
   const auto ask = [&](std::initializer_list<std::string_view> words) {
@@ -52,13 +52,13 @@ void SourceProbe::take(const resp::Reply& reply) {
   } else if (const auto seconds = base::parse_integer<uint32_t>(reply.elements[0].text)) {
     answers_.time_of_day_us = int64_t{1'000'000} * *seconds +
                               base::parse_integer<uint32_t>(reply.elements[1].text).value_or(0);
-    answers_.time_read_us = node_.clock().monotonic_us();
+    answers_.time_read_us = task_.clock.monotonic_us();
   }
 }
 
 bool SourceProbe::over() const {
   constexpr int64_t kPatienceUs = 3'000'000;
-  return !channel_.active() || node_.clock().patience_us() - began_us_ > kPatienceUs;
+  return !channel_.active() || task_.clock.patience_us() - began_us_ > kPatienceUs;
 }
 
 }  // namespace kvorum::server

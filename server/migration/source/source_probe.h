@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "server/engine/host/channel.h"
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 
 namespace kvorum::server {
 
@@ -27,7 +27,7 @@ class SourceProbe final : public ChannelListener {
   };
 
   // Dials.
-  SourceProbe(Node& node, Dialler::Slot slot, const std::string& address);
+  SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address);
 
   void connected() override;
   void received(std::string_view bytes) override;
@@ -40,7 +40,7 @@ class SourceProbe final : public ChannelListener {
  private:
   void take(const resp::Reply& reply);
 
-  Node& node_;
+  TaskContext& task_;
   const Dialler::Slot slot_;
   const int64_t began_us_;  // TurnClock::patience_us()
   Channel channel_;

@@ -29,7 +29,7 @@ void SwitchCheck::heard_hello(std::string_view message) {
 
 void SwitchCheck::tick(const std::string& address, bool listens) {
   constexpr int64_t kLongestTickUs = 500'000, kSoonUs = 1'000'000, kUsualUs = 10'000'000;
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   const int64_t passed_us = std::min(now_us - std::exchange(ticked_us_, now_us), kLongestTickUs);
   if (!listens || probe_.has_value()) return;
   listened_us_ += passed_us;
@@ -50,8 +50,8 @@ void SwitchCheck::forget() {
 }
 
 void SwitchCheck::ask(const std::string& address) {
-  asked_us_ = node_.clock().monotonic_us();
-  probe_.emplace(node_, kSwitchProbeSlot, address);
+  asked_us_ = task_.clock.monotonic_us();
+  probe_.emplace(task_, kSwitchProbeSlot, address);
 }
 
 bool SwitchCheck::finish_probe() {
@@ -68,9 +68,9 @@ size_t SwitchCheck::sentinels() const {
 // The answer gets old, so that a source that has died with a wrong clock prevents nothing for ever.
 std::optional<int64_t> SwitchCheck::clock_ahead_ms() const {
   constexpr int64_t kValidUs = 60'000'000;
-  const int64_t age_us = node_.clock().monotonic_us() - answers_.time_read_us;
+  const int64_t age_us = task_.clock.monotonic_us() - answers_.time_read_us;
   if (!answers_.time_of_day_us.has_value() || age_us > kValidUs) return std::nullopt;
-  return (node_.clock().now_us() - *answers_.time_of_day_us - age_us) / 1000;
+  return (task_.clock.now_us() - *answers_.time_of_day_us - age_us) / 1000;
 }
 
 std::string SwitchCheck::clock_obstacle() const {

@@ -16,7 +16,7 @@ namespace kvorum::server {
 
 class SwitchCheck {
  public:
-  explicit SwitchCheck(Node& node) : node_(node) {}
+  explicit SwitchCheck(TaskContext& task) : task_(task) {}
 
   // A message on kSentinelHelloChannel has come with the source's commands.
   void heard_hello(std::string_view message);
@@ -41,7 +41,7 @@ class SwitchCheck {
   [[nodiscard]] std::string clock_obstacle() const;
 
  private:
-  Node& node_;
+  TaskContext& task_;
   std::optional<SourceProbe> probe_;
   SourceProbe::Answers answers_;
   int64_t asked_us_ = 0, ticked_us_ = 0;  // monotonic; 0: never

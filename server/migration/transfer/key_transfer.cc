@@ -15,15 +15,16 @@ constexpr std::string_view kTargetSilent = "IOERR error or timeout reading to ta
 
 }  // namespace
 
-KeyTransfer::KeyTransfer(Node& node, Order order)
-    : node_(node),
-      channel_(node.host(), LinkKind::kMigration, kTransferSlot, *this),
+KeyTransfer::KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order)
+    : task_(task),
+      waits_(waits),
+      channel_(task.host, LinkKind::kMigration, kTransferSlot, *this),
       order_(std::move(order)),
-      fence_(node.log()),
-      record_(node.log().last()),
-      heard_us_(node.clock().patience_us()) {
-  CHECK(node.log().leading());
-  node.migration_status().holds_writes = true;
+      fence_(task.log),
+      record_(task.log.last()),
+      heard_us_(task.clock.patience_us()) {
+  CHECK(task.log.leading());
+  task.changes.migration().holds_writes = true;
 }
 
 void KeyTransfer::connected() {
@@ -66,8 +67,8 @@ void KeyTransfer::stop_sending(std::string_view error) {
 
 void KeyTransfer::release(Step step) {
   if (!released()) {
-    node_.migration_status().holds_writes = false;
-    node_.waits().wake_all();
+    task_.changes.migration().holds_writes = false;
+    waits_.wake_all();
   }
   step_ = step;
   if (step == Step::kEnded) outcome_ = error_;
@@ -77,19 +78,18 @@ void KeyTransfer::delete_taken() {
   const auto database = static_cast<uint8_t>(order_.database);
   for (const size_t index : taken_) {
     const std::string& key = order_.keys[index];
-    if (node_.keyspace().find(database, key) == nullptr) continue;  // it has expired
-    node_.keys().changes().apply(
-        {.kind = storage::EffectKind::kDelete, .database = database, .key = key});
-    node_.publications().notify('g', "del", key, database);
+    if (task_.keyspace().find(database, key) == nullptr) continue;  // it has expired
+    task_.changes.apply({.kind = storage::EffectKind::kDelete, .database = database, .key = key});
+    task_.publications.notify('g', "del", key, database);
   }
-  if (node_.log().record_open()) record_ = node_.log().next();
-  node_.keys().changes().seal();
+  if (task_.log.record_open()) record_ = task_.log.next();
+  task_.changes.seal();
 }
 
 void KeyTransfer::work() {
   if (step_ == Step::kEnded) return;
-  const RecordLog& log = node_.log();
-  if (!fence_.holds() || (!released() && node_.keys().changes().is_foreign(order_.database))) {
+  const RecordLog& log = task_.log;
+  if (!fence_.holds() || (!released() && task_.changes.is_foreign(order_.database))) {
     const bool sent_keys = step_ >= Step::kRestoring;
     channel_.hang_up();
     error_ = sent_keys
@@ -103,12 +103,12 @@ void KeyTransfer::work() {
     sent();
     channel_.dial(order_.address, {.max_depth = 1, .max_elements = 16, .max_bulk_bytes = 4096});
   }
-  if (channel_.active() && (node_.clock().patience_us() - heard_us_) / 1000 > order_.timeout_ms) {
+  if (channel_.active() && (task_.clock.patience_us() - heard_us_) / 1000 > order_.timeout_ms) {
     stop_sending(step_ == Step::kDialling ? kTargetUnreachable : kTargetSilent);
   }
   if (step_ == Step::kDeleting && (order_.keeps_keys || taken_.empty()))
     return release(Step::kEnded);
-  if (step_ == Step::kDeleting && node_.may_make_records()) {
+  if (step_ == Step::kDeleting && task_.may_write({.despite_pause = true})) {
     delete_taken();
     release(Step::kCommitting);
   }

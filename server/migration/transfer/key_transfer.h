@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "server/engine/host/channel.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/log/log_fence.h"
-#include "server/engine/node.h"
 
 namespace kvorum::server {
+
+class WaitingSessions;
 
 inline constexpr Dialler::Slot kTransferSlot = 2;
 inline constexpr std::string_view kTargetUnreachable =
@@ -33,11 +35,11 @@ class KeyTransfer final : public ChannelListener {
   };
 
   // REQUIRES: this node leads, and no other transfer is under way.
-  KeyTransfer(Node& node, Order order);
+  KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order);
 
   void connected() override;
   void received(std::string_view bytes) override;
-  void sent() override { heard_us_ = node_.clock().patience_us(); }
+  void sent() override { heard_us_ = task_.clock.patience_us(); }
   void closed(std::string_view reason) override;
   // REQUIRES: no record is open.
   void work();
@@ -65,7 +67,8 @@ class KeyTransfer final : public ChannelListener {
   void delete_taken();
   void release(Step step);
 
-  Node& node_;
+  TaskContext& task_;
+  WaitingSessions& waits_;
   Channel channel_;
   Order order_;
   const LogFence fence_;

@@ -23,20 +23,22 @@ constexpr int64_t kLongestWaitForRoomUs = 10'000'000;
 
 }  // namespace
 
-uint64_t backlog_bytes(Node& node) {
-  const storage::Lsn from = node.region_status().backlog_from;
-  if (!node.loaded() || from == storage::Lsn::max()) return 0;
-  return node.log().wal().bytes_since(from.previous());
+uint64_t backlog_bytes(TaskContext& task) {
+  const storage::Lsn from = task.regions().backlog_from;
+  if (!task.cluster.status.started || from == storage::Lsn::max()) return 0;
+  return task.log.wal().bytes_since(from.previous());
 }
 
-BacklogRoom::BacklogRoom(Node& node, const Ledger& ledger, const DiskReserve& reserve)
-    : node_(node),
+BacklogRoom::BacklogRoom(TaskContext& task, Persistence& persistence, const Ledger& ledger,
+                         const DiskReserve& reserve)
+    : task_(task),
+      persistence_(persistence),
       ledger_(ledger),
       reserve_(reserve),
       floor_(ledger.mark.floor.lsn),
-      floor_moved_us_(node.clock().patience_us()),
+      floor_moved_us_(task.clock.patience_us()),
       sampled_us_(floor_moved_us_),
-      sampled_bytes_(node.log().wal().appended_bytes()) {
+      sampled_bytes_(task.log.wal().appended_bytes()) {
   plan_waiting();
 }
 
@@ -44,17 +46,17 @@ void BacklogRoom::tick() {
   constexpr int64_t kSampleUs = 1'000'000, kMarkPaceUs = 3'000'000;
   // An estimate that is too long does more harm than one that is too short.
   constexpr double kWeightOfRise = 0.8, kWeightOfFall = 0.2;
-  const Options& options = node_.options().values();
-  const int64_t now_us = node_.clock().patience_us();
+  const Options& options = task_.options;
+  const int64_t now_us = task_.clock.patience_us();
   if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
   stalled_ = now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
   plan_waiting();
 
-  const uint64_t used = backlog_bytes(node_);
-  room_bytes_ = node_.persistence().log_room_bytes();
+  const uint64_t used = backlog_bytes(task_);
+  room_bytes_ = persistence_.log_room_bytes();
   room_bytes_ -= std::min(room_bytes_, bytes_kept_free(room_bytes_, used));
   // A fast writer can fill the disk before the backlog counts as stalled.
-  const Persistence& persistence = node_.persistence();
+  const Persistence& persistence = persistence_;
   const bool frees_room = persistence.writes_wait() || persistence.snapshot_in_progress();
   fills_disk_ = any_silent() && (reserve_.in_use() || (room_bytes_ == 0 && !frees_room));
   if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
@@ -62,7 +64,7 @@ void BacklogRoom::tick() {
   }
 
   if (now_us - sampled_us_ < kSampleUs) return;
-  const uint64_t appended = node_.log().wal().appended_bytes();
+  const uint64_t appended = task_.log.wal().appended_bytes();
   const double rate = static_cast<double>(appended - std::exchange(sampled_bytes_, appended)) *
                       1e6 / static_cast<double>(now_us - std::exchange(sampled_us_, now_us));
   bytes_per_second_ +=
@@ -70,23 +72,23 @@ void BacklogRoom::tick() {
 }
 
 void BacklogRoom::plan_waiting() {
-  const storage::Wal& wal = node_.log().wal();
-  const Persistence& persistence = node_.persistence();
+  const storage::Wal& wal = task_.log.wal();
+  const Persistence& persistence = persistence_;
   low_bytes_ =
       bytes_kept_free(persistence.log_room_bytes(), wal.bytes_since(wal.oldest_lsn().previous()));
   const bool has_shrunk = std::exchange(oldest_, wal.oldest_lsn()) != oldest_;
   if (has_shrunk || !disk_is_low() || persistence.snapshot_in_progress()) {
-    waits_until_us_ = node_.clock().patience_us() + kLongestWaitForRoomUs;
+    waits_until_us_ = task_.clock.patience_us() + kLongestWaitForRoomUs;
   }
 }
 
 bool BacklogRoom::disk_is_low() const {
-  return node_.persistence().log_room_bytes() < low_bytes_ || reserve_.in_use();
+  return persistence_.log_room_bytes() < low_bytes_ || reserve_.in_use();
 }
 
 bool BacklogRoom::writes_wait() const {
-  return disk_is_low() && !stalled_ && !node_.log().disk().full() &&
-         node_.clock().patience_us() < waits_until_us_;
+  return disk_is_low() && !stalled_ && !task_.log.disk().full() &&
+         task_.clock.patience_us() < waits_until_us_;
 }
 
 // Regions without writes send a record each second.
@@ -124,7 +126,7 @@ std::vector<storage::RegionId> BacklogRoom::removable() const {
     }
   }
   // So many absent regions may have acknowledged writes among themselves.
-  const auto quorum = replication::WriteQuorum::parse(node_.options().values().region_write_quorum);
+  const auto quorum = replication::WriteQuorum::parse(task_.options.region_write_quorum);
   const size_t write = quorum.has_value() ? quorum->needed(members) : 1;
   if (write > 1 && members - present >= write) return {};
   const bool decides = homes_of(table.self) == storage::kDatabaseCount || present > members / 2;

@@ -5,15 +5,17 @@
 #include <cstdint>
 #include <vector>
 
-#include "server/engine/node.h"
 #include "server/regions/backlog/disk_reserve.h"
 #include "server/regions/state/ledger.h"
 
 namespace kvorum::server {
 
+class Persistence;
+
 class BacklogRoom {
  public:
-  BacklogRoom(Node& node, const Ledger& ledger, const DiskReserve& reserve);
+  BacklogRoom(TaskContext& task, Persistence& persistence, const Ledger& ledger,
+              const DiskReserve& reserve);
 
   void tick();
 
@@ -38,7 +40,8 @@ class BacklogRoom {
   [[nodiscard]] bool disk_is_low() const;
   [[nodiscard]] bool any_silent() const;
 
-  Node& node_;
+  TaskContext& task_;
+  Persistence& persistence_;
   const Ledger& ledger_;
   const DiskReserve& reserve_;
   storage::Lsn floor_;
@@ -53,6 +56,6 @@ class BacklogRoom {
 };
 
 // The backlog's size. Works at followers too.
-[[nodiscard]] uint64_t backlog_bytes(Node& node);
+[[nodiscard]] uint64_t backlog_bytes(TaskContext& task);
 
 }  // namespace kvorum::server

@@ -54,14 +54,14 @@ uint64_t remove_reserve_file(storage::FileSystem& files, const std::string& dire
 void DiskReserve::keep() {
   constexpr uint64_t kPartOfSegment = 4;
   constexpr int64_t kLookIntervalUs = 10'000'000;
-  if (in_use() || node_.clock().monotonic_us() < next_look_us_) return;
+  if (in_use() || task_.clock.monotonic_us() < next_look_us_) return;
   const bool after_start = next_look_us_ == 0;
-  next_look_us_ = node_.clock().monotonic_us() + kLookIntervalUs;
+  next_look_us_ = task_.clock.monotonic_us() + kLookIntervalUs;
   released_bytes_ = 0;
-  node_.host().run(
+  task_.host.run(
       Lane::kBackground,
-      [&files = node_.host().file_system(), directory = node_.log().disk().directory(), after_start,
-       bytes = node_.options().values().segment_size / kPartOfSegment] {
+      [&files = task_.host.file_system(), directory = task_.log.disk().directory(), after_start,
+       bytes = task_.options.segment_size / kPartOfSegment] {
         make_reserve_file(files, directory, bytes, after_start);
       },
       [] {});
@@ -70,11 +70,11 @@ void DiskReserve::keep() {
 void DiskReserve::release() {
   if (in_use()) return;
   releasing_ = true;
-  released_for_ = node_.region_status().backlog_from;
+  released_for_ = task_.regions().backlog_from;
   auto bytes = std::make_shared<uint64_t>(0);
-  node_.host().run(
+  task_.host.run(
       Lane::kBackground,
-      [&files = node_.host().file_system(), directory = node_.log().disk().directory(), bytes] {
+      [&files = task_.host.file_system(), directory = task_.log.disk().directory(), bytes] {
         *bytes = remove_reserve_file(files, directory);
       },
       [this, bytes] {
@@ -86,8 +86,8 @@ void DiskReserve::release() {
 // Until the backlog shrinks, or the operator has made much more room.
 bool DiskReserve::in_use() const {
   constexpr uint64_t kMuchMore = 4;
-  return releasing_ || (released_for_ == node_.region_status().backlog_from &&
-                        node_.persistence().log_room_bytes() < kMuchMore * released_bytes_);
+  return releasing_ || (released_for_ == task_.regions().backlog_from &&
+                        persistence_.log_room_bytes() < kMuchMore * released_bytes_);
 }
 
 }  // namespace kvorum::server

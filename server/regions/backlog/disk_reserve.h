@@ -6,13 +6,16 @@
 
 #include <cstdint>
 
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 
 namespace kvorum::server {
 
+class Persistence;
+
 class DiskReserve {
  public:
-  explicit DiskReserve(Node& node) : node_(node) {}
+  DiskReserve(TaskContext& task, Persistence& persistence)
+      : task_(task), persistence_(persistence) {}
 
   // Call it often while the disk has room. Makes the reserve in the background if it is missing.
   void keep();
@@ -22,7 +25,8 @@ class DiskReserve {
   [[nodiscard]] bool in_use() const;
 
  private:
-  Node& node_;
+  TaskContext& task_;
+  Persistence& persistence_;
   int64_t next_look_us_ = 0;  // when keep() next checks the file (monotonic); 0 at first
   bool releasing_ = false;
   uint64_t released_bytes_ = 0;

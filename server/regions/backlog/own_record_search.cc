@@ -2,20 +2,20 @@
 
 namespace kvorum::server {
 
-OwnRecordSearch::OwnRecordSearch(Node& node, Ledger& ledger)
-    : OwnRecordSearch(node, ledger,
+OwnRecordSearch::OwnRecordSearch(TaskContext& task, Ledger& ledger)
+    : OwnRecordSearch(task, ledger,
                       ledger.mark.resume.lsn > ledger.mark.floor.lsn ? ledger.mark.resume
                                                                      : ledger.mark.floor) {}
 
-OwnRecordSearch::OwnRecordSearch(Node& node, Ledger& ledger, const storage::Checkpoint& from)
-    : node_(node),
+OwnRecordSearch::OwnRecordSearch(TaskContext& task, Ledger& ledger, const storage::Checkpoint& from)
+    : task_(task),
       ledger_(ledger),
-      cursor_(node.host(), node.log(), ledger.self(), from),
+      cursor_(task.host, task.log, ledger.self(), from),
       newest_(from.vector[ledger.self()]) {}
 
 bool OwnRecordSearch::step(TimeSlice& time) {
   const BacklogCursor::Stop stop = cursor_.read(
-      node_.log().last().lsn,
+      task_.log.last().lsn,
       [&](const storage::RegionRecord& record) {
         if (record.origin == ledger_.self()) newest_ = record.stamp;
         time.over(1 + record.items.size() / 256);

@@ -2,8 +2,6 @@
 // normally just writes one, but on a full disk it cannot. Belongs to the loop.
 #pragma once
 
-#include "server/engine/host/time_slice.h"
-#include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/state/ledger.h"
 
@@ -11,15 +9,15 @@ namespace kvorum::server {
 
 class OwnRecordSearch {
  public:
-  OwnRecordSearch(Node& node, Ledger& ledger);
+  OwnRecordSearch(TaskContext& task, Ledger& ledger);
 
   // Reads on, and gives the ledger the result at the end of the log. True: more can be read now.
   bool step(TimeSlice& time);
 
  private:
-  OwnRecordSearch(Node& node, Ledger& ledger, const storage::Checkpoint& from);
+  OwnRecordSearch(TaskContext& task, Ledger& ledger, const storage::Checkpoint& from);
 
-  Node& node_;
+  TaskContext& task_;
   Ledger& ledger_;
   BacklogCursor cursor_;
   storage::Hlc newest_;

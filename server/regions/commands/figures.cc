@@ -82,7 +82,7 @@ std::optional<RegionFigures> region_figures(Node& node) {
     other.link = "unknown";
     if (leader != nullptr) add_link_figures(*leader, region.id, other);
   }
-  figures.backlog_bytes = backlog_bytes(node);
+  figures.backlog_bytes = backlog_bytes(node.tasks());
   figures.merging = progress.shown != progress.logged;
   figures.bases =
       keyspace.size(storage::kFirstBaseTable) + keyspace.size(storage::kFirstBaseTable + 1);

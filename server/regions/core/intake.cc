@@ -77,7 +77,7 @@ void Intake::prefetch(RecordQueue& queue) {
   });
   if (count < 2) return;
   if (ledger_.table.is_shared(database)) merger_.prefetch_arrivals(database, {keys.data(), count});
-  node_.keyspace().prefetch(database, {keys.data(), count});
+  task_.keyspace().prefetch(database, {keys.data(), count});
 }
 
 bool Intake::fits(const Item& item, const RegionRecord& record) const {
@@ -85,7 +85,7 @@ bool Intake::fits(const Item& item, const RegionRecord& record) const {
     return storage::is_valid(item.change) && ledger_.table.is_shared(item.change.effect.database);
   }
   if (item.kind == ItemKind::kEffect) {
-    return may_come_from_home(item.change.effect, node_.region_status().shared);
+    return may_come_from_home(item.change.effect, task_.regions().shared);
   }
   if (item.kind == ItemKind::kConflict) return storage::decode_conflict(item.text).has_value();
   // A change of the table is alone in its record.
@@ -134,9 +134,9 @@ bool Intake::apply(const RegionRecord& record) {
       CHECK(ledger_.change_table(item.kind, item.text, {record.stamp, record.origin}));
       return true;
     } else if (!stores_request_id(effect) ||
-               node_.keyspace().find(effect.database, effect.key) == nullptr) {
+               task_.keyspace().find(effect.database, effect.key) == nullptr) {
       changed_users_ |= changes_users_or_functions(effect);
-      node_.keys().changes().show(effect);
+      task_.changes.show(effect);
     }
   }
   return false;
@@ -144,7 +144,7 @@ bool Intake::apply(const RegionRecord& record) {
 
 bool Intake::step(TimeSlice& time) {
   constexpr size_t kBatchBytes = size_t{512} << 10;
-  RecordLog& log = node_.log();
+  RecordLog& log = task_.log;
   for (const Link* link : links_.all()) log.observe(link->queue().newest());
   note_.assign(1, static_cast<char>(storage::NoteKind::kArrived));
   bool changed_table = false;
@@ -169,10 +169,10 @@ bool Intake::step(TimeSlice& time) {
   if (note_.size() == 1) return false;
   merger_.end_arrivals();
   ledger_.save_progress();
-  log.change({.kind = EffectKind::kRegionNote, .value = note_}, node_.clock().now_ms());
+  log.change({.kind = EffectKind::kRegionNote, .value = note_}, task_.clock.now_ms());
   if (note_.capacity() > 2 * kBatchBytes) std::string().swap(note_);
-  if (std::exchange(changed_users_, false)) node_.access().refresh();
-  node_.keys().changes().seal();
+  if (std::exchange(changed_users_, false)) access_.refresh();
+  task_.changes.seal();
   if (changed_table) links_.follow_table();
   return true;
 }

@@ -4,16 +4,17 @@
 #include <cstdint>
 #include <string>
 
-#include "server/engine/node.h"
 #include "server/regions/links/links.h"
 #include "server/regions/merge/merger.h"
 
 namespace kvorum::server {
 
+class Access;
+
 class Intake {
  public:
-  Intake(Node& node, Ledger& ledger, Merger& merger, Links& links)
-      : node_(node), ledger_(ledger), merger_(merger), links_(links) {}
+  Intake(TaskContext& task, Access& access, Ledger& ledger, Merger& merger, Links& links)
+      : task_(task), access_(access), ledger_(ledger), merger_(merger), links_(links) {}
 
   // Logs one batch as one local record. True: a record was made, and more may be waiting.
   bool step(TimeSlice& time);
@@ -29,7 +30,8 @@ class Intake {
   // True if the record has changed the table of regions.
   bool apply(const storage::RegionRecord& record);
 
-  Node& node_;
+  TaskContext& task_;
+  Access& access_;
   Ledger& ledger_;
   Merger& merger_;
   Links& links_;

@@ -25,14 +25,16 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       reserve_(reserve),
       fence_(node.log()),
       began_copying_(table.stage == RegionStage::kCopying),
-      ledger_(node, std::move(table), std::move(saved)),
-      note_(node, ledger_),
-      merger_(node, ledger_, note_, alarms),
-      expiry_(node, ledger_, merger_, time),
-      links_({node, ledger_, note_, merger_, time, alarms}, directory_checked),
-      intake_(node, ledger_, merger_, links_),
+      ledger_(node.tasks(), std::move(table), std::move(saved)),
+      note_(node.tasks(), ledger_),
+      merger_(node.tasks(), ledger_, note_, alarms),
+      expiry_(node.tasks(), ledger_, merger_, time),
+      links_({node.tasks(), node.access(), node.eviction(), node.persistence(), ledger_, note_,
+              merger_, time, alarms},
+             directory_checked),
+      intake_(node.tasks(), node.access(), ledger_, merger_, links_),
       quorums_(node, ledger_, merger_, links_, round),
-      room_(node, ledger_, reserve) {}
+      room_(node.tasks(), node.persistence(), ledger_, reserve) {}
 
 bool RegionLeader::is_current() const {
   return fence_.holds() && began_copying_ == (ledger_.table.stage == RegionStage::kCopying);
@@ -60,7 +62,7 @@ void RegionLeader::remove(RegionId region) {
 
 bool RegionLeader::may_write() const {
   constexpr uint64_t kUsualRecordBytes = 4096;
-  return node_.may_write_in_background(kUsualRecordBytes);
+  return node_.tasks().may_write({.bytes = kUsualRecordBytes});
 }
 
 // Clients and regions share the loop: work goes on for as long as the clients' last turn took,
@@ -69,8 +71,7 @@ void RegionLeader::end_turn() {
   constexpr int64_t kShortestSliceUs = 2000, kLongestSliceUs = 8000;
   // The shell ends a turn again as long as that gives it something to send, which each slice does.
   // A second slice would keep it from reading what clients have sent.
-  const uint64_t turn = node_.statistics().loop_turns;
-  if (std::exchange(turn_, turn) == turn && busy_) return;
+  if (!node_.tasks().budget.is_new_turn(turn_) && busy_) return;
   Host& host = node_.host();
   const int64_t now_us = host.monotonic_us();
   const uint64_t commands =
@@ -90,7 +91,7 @@ void RegionLeader::end_turn() {
   }
   if (!is_current()) return;
   ledger_.follow_commit();
-  TimeSlice time(host, slice_us);
+  TimeSlice time(node_.tasks().budget, slice_us);
   busy_ |= links_.send(quorums_.begin_round(), writes, time);
 }
 
@@ -99,8 +100,8 @@ bool RegionLeader::work_without_writing(int64_t slice_us) {
     search_ = nullptr;
     return false;
   }
-  if (search_ == nullptr) search_ = std::make_unique<OwnRecordSearch>(node_, ledger_);
-  TimeSlice time(node_.host(), slice_us);
+  if (search_ == nullptr) search_ = std::make_unique<OwnRecordSearch>(node_.tasks(), ledger_);
+  TimeSlice time(node_.tasks().budget, slice_us);
   return search_->step(time);
 }
 
@@ -132,16 +133,16 @@ bool RegionLeader::must_wait_for_commit() const {
 bool RegionLeader::merge(int64_t slice_us) {
   bool more = false;
   if (!links_.all().empty()) time_.note_link();
-  TimeSlice taking(node_.host(), slice_us);
+  TimeSlice taking(node_.tasks().budget, slice_us);
   if (merger_.takes_arrivals() && !links_.directory_unverified() && intake_.step(taking)) {
     if (ledger_.table.stopped()) return false;
     more = std::any_of(links_.all().begin(), links_.all().end(),
                        [](const Link* each) { return !each->queue().empty(); });
   }
-  TimeSlice merging(node_.host(), slice_us);
+  TimeSlice merging(node_.tasks().budget, slice_us);
   more |= merger_.work(links_.any_behind(), merging);
   if (!ledger_.is_member() || links_.directory_unverified()) return more;
-  TimeSlice freeing(node_.host(), slice_us);
+  TimeSlice freeing(node_.tasks().budget, slice_us);
   const bool caught_up = !more && !links_.any_behind() && !merger_.merging();
   return expiry_.work(caught_up, freeing) || more;
 }
@@ -311,7 +312,7 @@ void RegionLeader::watch_others() {
                   kLastsUs);
   } else if (room_.room_seconds() >= 0) {
     alarms_.raise("backlog",
-                  base::concat("the backlog for other regions has ", backlog_bytes(node_),
+                  base::concat("the backlog for other regions has ", backlog_bytes(node_.tasks()),
                                " bytes and grows; at this rate the room lasts for ",
                                duration_in_words(room_.room_seconds())),
                   kLastsUs);

@@ -77,8 +77,8 @@ class Regions final : public RegionInterface {
 
   Node& node_;
   RegionAlarms alarms_;
-  RegionTime time_{node_};
-  DiskReserve reserve_{node_};
+  RegionTime time_{node_.tasks(), [this] { node_.refresh_clock(); }};
+  DiskReserve reserve_{node_.tasks(), node_.persistence()};
   std::unique_ptr<RegionConnections> connections_;
   std::string table_bytes_, mark_bytes_;  // as the keyspace had them at the last refresh()
   std::optional<storage::RegionTable> table_;

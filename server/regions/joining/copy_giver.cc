@@ -14,9 +14,11 @@ namespace kvorum::server {
 using link::Refusal;
 using storage::Region;
 
-CopyGiver::CopyGiver(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
-                     RegionChannel& channel, link::Hello joiner)
-    : node_(node),
+CopyGiver::CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& ledger,
+                     OwnNote& note, RegionAlarms& alarms, RegionChannel& channel,
+                     link::Hello joiner)
+    : task_(task),
+      persistence_(persistence),
       ledger_(ledger),
       note_(note),
       alarms_(alarms),
@@ -36,11 +38,11 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
     return refuse("region-join has to name the primary, which is '", table.name_of(table.primary()),
                   "', not '", table.name_of(table.self), "'");
   }
-  if (const uint32_t common = stored_common_version(node_.keyspace()); joiner_.version < common) {
+  if (const uint32_t common = stored_common_version(task_.keyspace()); joiner_.version < common) {
     return refuse("it has version ", joiner_.version, " and all regions have ", common,
                   ": upgrade it");
   }
-  if (joiner_.has_users && storage::find_users(node_.keyspace()) == nullptr) {
+  if (joiner_.has_users && storage::find_users(task_.keyspace()) == nullptr) {
     return refuse("it has users, and the primary has none to put in their place");
   }
   if (const Region* const known = table.find(joiner_.name)) {
@@ -59,9 +61,9 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
   id_ = table.regions.back().id.next();
   note_.change_table(storage::ItemKind::kAdmit,
                      storage::admit_text(id_, joiner_.name, joiner_.incarnation));
-  node_.keys().changes().seal();
-  node_.host().log(LogLevel::kInfo,
-                   base::concat("region '", joiner_.name, "' is admitted with id ", id_.value()));
+  task_.changes.seal();
+  task_.host.log(LogLevel::kInfo,
+                 base::concat("region '", joiner_.name, "' is admitted with id ", id_.value()));
   return std::nullopt;
 }
 
@@ -98,7 +100,8 @@ std::optional<Refusal> CopyGiver::step(bool may_write) {
     if (id_ == storage::kNoRegion) return refusal;
   }
   if (finished_ || (source_ == nullptr && !all_know_it())) return std::nullopt;
-  if (source_ == nullptr) source_ = std::make_unique<CopySource>(node_, node_.log().last().lsn);
+  if (source_ == nullptr)
+    source_ = std::make_unique<CopySource>(task_, persistence_, task_.log.last().lsn);
   constexpr int kPartsAtOnce = 8;
   for (int i = 0; i < kPartsAtOnce && sent_bytes_ < taken_bytes_ + link::kWindowBytes; ++i) {
     const std::optional<std::string> part = source_->next_part();
@@ -113,8 +116,8 @@ std::optional<Refusal> CopyGiver::step(bool may_write) {
   if (const std::optional<CopiedState>& state = source_->finished()) {
     channel_.send(
         link::encode(link::CopyEnd{state->cut, state->table, state->progress, state->mark}));
-    node_.host().log(LogLevel::kInfo, base::concat("region '", joiner_.name,
-                                                   "' was sent its copy, ", sent_bytes_, " bytes"));
+    task_.host.log(LogLevel::kInfo, base::concat("region '", joiner_.name, "' was sent its copy, ",
+                                                 sent_bytes_, " bytes"));
     finished_ = true;
     source_ = nullptr;
   }

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 
-#include "server/engine/node.h"
 #include "server/regions/joining/copy_source.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/state/own_note.h"
@@ -18,8 +17,8 @@ namespace kvorum::server {
 
 class CopyGiver {
  public:
-  CopyGiver(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
-            RegionChannel& channel, link::Hello joiner);
+  CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& ledger, OwnNote& note,
+            RegionAlarms& alarms, RegionChannel& channel, link::Hello joiner);
 
   void acknowledged(uint64_t taken_bytes) { taken_bytes_ = taken_bytes; }
   // Returns a refusal if the connection must be closed. `may_write`: a record may be logged.
@@ -31,7 +30,8 @@ class CopyGiver {
   [[nodiscard]] std::optional<link::Refusal> admit(bool may_write);
   [[nodiscard]] bool all_know_it();
 
-  Node& node_;
+  TaskContext& task_;
+  Persistence& persistence_;
   const Ledger& ledger_;
   OwnNote& note_;
   RegionAlarms& alarms_;

@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "server/engine/node.h"
 #include "server/regions/joining/snapshot_copy.h"
 
 namespace kvorum::server {
@@ -28,9 +27,9 @@ class RegionCopyMaker final : public PartMaker {
 
 }  // namespace
 
-CopySource::CopySource(Node& node, storage::Lsn at_least)
-    : parts_(node.host(), node.log(), node.persistence(), at_least,
-             [&files = node.host().file_system(), state = state_](
+CopySource::CopySource(TaskContext& task, Persistence& persistence, storage::Lsn at_least)
+    : parts_(task.host, task.log, persistence, at_least,
+             [&files = task.host.file_system(), state = state_](
                  const std::string& path) -> absl::StatusOr<std::unique_ptr<PartMaker>> {
                absl::StatusOr<std::unique_ptr<SnapshotCopy>> copy = SnapshotCopy::open(files, path);
                if (!copy.ok()) return copy.status();

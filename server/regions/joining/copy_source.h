@@ -12,13 +12,12 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/snapshot_parts.h"
 #include "storage/disk/types.h"
 #include "storage/regions/region_state.h"
 
 namespace kvorum::server {
-
-class Node;
 
 // What the snapshot says about the regions.
 struct CopiedState {
@@ -32,7 +31,7 @@ class CopySource {
  public:
   // Uses a snapshot that includes record `at_least`, and requests one if needed. The source may be
   // destroyed at any time.
-  CopySource(Node& node, storage::Lsn at_least);
+  CopySource(TaskContext& task, Persistence& persistence, storage::Lsn at_least);
 
   // Encoded effects, to be applied in order: about 256 KiB, and more only for a longer element.
   // nullopt: none is ready now. Call it with each tick at least, while there is room to send.

@@ -25,8 +25,9 @@ bool belongs_in_copy(const Effect& effect) {
 
 }  // namespace
 
-CopyTaker::CopyTaker(Node& node, Ledger& ledger, RegionChannel& channel, std::string name)
-    : node_(node), ledger_(ledger), channel_(channel), name_(std::move(name)) {}
+CopyTaker::CopyTaker(TaskContext& task, Access& access, Ledger& ledger, RegionChannel& channel,
+                     std::string name)
+    : task_(task), access_(access), ledger_(ledger), channel_(channel), name_(std::move(name)) {}
 
 bool CopyTaker::add(const link::CopyPart& part) {
   if (waiting_bytes_ > link::kWindowBytes) return false;
@@ -38,8 +39,8 @@ bool CopyTaker::add(const link::CopyPart& part) {
 // The users stay until the copy replaces them: without any, the node would be open to everybody.
 void CopyTaker::clear_data() {
   ledger_.save_table();
-  node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' is getting its copy"));
-  KeyChanges& changes = node_.keys().changes();
+  task_.host.log(LogLevel::kInfo, base::concat("region '", name_, "' is getting its copy"));
+  KeyChanges& changes = task_.changes;
   changes.remove_all_data();
   for (const std::string_view key :
        {storage::kConflictsKey, storage::kConflictCountKey, storage::kRegionVersionKey}) {
@@ -51,13 +52,13 @@ bool CopyTaker::apply(std::string_view effects) {
   Effect effect;
   for (base::LongLoop loop; !effects.empty(); loop.step()) {
     if (!storage::decode_effect(effects, effect) || !belongs_in_copy(effect)) return false;
-    node_.keys().changes().apply_here(effect);
+    task_.changes.apply_here(effect);
   }
   return true;
 }
 
 std::optional<link::Refusal> CopyTaker::step() {
-  if (end_.has_value()) node_.log().observe(end_->cut);
+  if (end_.has_value()) task_.log.observe(end_->cut);
   if (!std::exchange(begun_, true)) clear_data();
   bool valid = true;
   if (parts_.empty()) {
@@ -69,8 +70,8 @@ std::optional<link::Refusal> CopyTaker::step() {
     parts_.pop_front();
     channel_.send(link::encode(link::Status{.taken_bytes = taken_bytes_}));
   }
-  node_.access().refresh();
-  node_.keys().changes().seal();
+  access_.refresh();
+  task_.changes.seal();
   if (valid) return std::nullopt;
   return link::Refusal{.text = base::concat("the copy for '", name_, "' is malformed")};
 }
@@ -78,8 +79,7 @@ std::optional<link::Refusal> CopyTaker::step() {
 bool CopyTaker::finish(link::CopyEnd end) {
   const storage::Region* const self = end.table.find(name_);
   if (end.table.stage != storage::RegionStage::kMember || self == nullptr ||
-      self->id == end.table.self ||
-      self->incarnation != node_.log().disk().identity().incarnation) {
+      self->id == end.table.self || self->incarnation != task_.log.disk().identity().incarnation) {
     return false;
   }
   storage::RegionTable& table = ledger_.table;
@@ -91,15 +91,15 @@ bool CopyTaker::finish(link::CopyEnd end) {
   table.stage = storage::RegionStage::kCatchingUp;
   const storage::VersionVector& begin = end.mark.floor.vector;
   ledger_.progress = {.logged = begin, .shown = begin, .heard = {}};
-  const storage::Hlc now = node_.log().open(node_.clock().now_ms());
+  const storage::Hlc now = task_.log.open(task_.clock.now_ms());
   ledger_.mark = {
-      .settled = end.mark.settled, .floor = {node_.log().next().lsn, now, begin}, .resume = {}};
+      .settled = end.mark.settled, .floor = {task_.log.next().lsn, now, begin}, .resume = {}};
   ledger_.mark.unchanged_until.fill(now);
   ledger_.save_progress();
   ledger_.save_mark();
   ledger_.save_table();
-  node_.host().log(LogLevel::kInfo, base::concat("region '", name_, "' has its copy, ",
-                                                 taken_bytes_, " bytes, and catches up"));
+  task_.host.log(LogLevel::kInfo, base::concat("region '", name_, "' has its copy, ", taken_bytes_,
+                                               " bytes, and catches up"));
   return true;
 }
 

@@ -7,17 +7,19 @@
 #include <optional>
 #include <string>
 
-#include "server/engine/node.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
 #include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
+class Access;
+
 class CopyTaker {
  public:
   // `name`: the name under which this region has asked to join.
-  CopyTaker(Node& node, Ledger& ledger, RegionChannel& channel, std::string name);
+  CopyTaker(TaskContext& task, Access& access, Ledger& ledger, RegionChannel& channel,
+            std::string name);
 
   // False: the sender has exceeded the flow-control window.
   [[nodiscard]] bool add(const link::CopyPart& part);
@@ -32,7 +34,8 @@ class CopyTaker {
   [[nodiscard]] bool apply(std::string_view effects);
   [[nodiscard]] bool finish(link::CopyEnd end);
 
-  Node& node_;
+  TaskContext& task_;
+  Access& access_;
   Ledger& ledger_;
   RegionChannel& channel_;
   const std::string name_;

@@ -18,20 +18,21 @@ constexpr std::string_view kDirectoryCheckKey = "regions-copy";
 
 }  // namespace
 
-DirectoryCheck::DirectoryCheck(Node& node, const Ledger& ledger, RegionAlarms& alarms, bool& passed)
-    : node_(node),
+DirectoryCheck::DirectoryCheck(TaskContext& task, const Ledger& ledger, RegionAlarms& alarms,
+                               bool& passed)
+    : task_(task),
       ledger_(ledger),
       alarms_(alarms),
       passed_(passed),
-      pending_in_log_(!system_string(node.keyspace(), kDirectoryCheckKey).empty()),
-      began_us_(node.clock().patience_us()) {
-  const bool is_copy = node.log().disk().identity().copied || pending_in_log_;
-  passed_ |= !is_copy || !node.cluster_status().only_voter || !ledger.is_member() ||
+      pending_in_log_(!system_string(task.keyspace(), kDirectoryCheckKey).empty()),
+      began_us_(task.clock.patience_us()) {
+  const bool is_copy = task.log.disk().identity().copied || pending_in_log_;
+  passed_ |= !is_copy || !task.cluster.status.only_voter || !ledger.is_member() ||
              awaited({}, false).empty();
 }
 
 bool DirectoryCheck::has_waited_since(int64_t since_us) const {
-  return node_.clock().patience_us() - since_us > 1000 * node_.options().values().region_timeout_ms;
+  return task_.clock.patience_us() - since_us > 1000 * task_.options.region_timeout_ms;
 }
 
 // A lost record may be in one region alone, so each has to be heard.
@@ -59,14 +60,14 @@ std::string_view DirectoryCheck::awaited(const std::vector<Link*>& links,
     if (!relayed) silent = region.name;
   }
   // In a ring or a line nothing is heard of distant regions. With quorums all are linked.
-  const bool is_distant = any_relayed && node_.options().values().region_write_quorum == "1";
+  const bool is_distant = any_relayed && task_.options.region_write_quorum == "1";
   return is_distant ? std::string_view() : silent;
 }
 
 void DirectoryCheck::tick(const std::vector<Link*>& links) {
   if (passed_) return;
   // A neighbour that has only just linked with a region has yet to get that one's records.
-  if (!awaited(links, /*trusts_relays=*/true).empty()) unrelayed_us_ = node_.clock().patience_us();
+  if (!awaited(links, /*trusts_relays=*/true).empty()) unrelayed_us_ = task_.clock.patience_us();
   const std::string_view name = awaited(links, has_waited_since(unrelayed_us_));
   passed_ = name.empty();
   if (passed_) return alarms_.end("copy");
@@ -78,10 +79,10 @@ void DirectoryCheck::tick(const std::vector<Link*>& links) {
 
 void DirectoryCheck::save() {
   if (pending_in_log_ == pending()) return;
-  if (node_.cluster_status().version < storage::kDirectoryCheckVersion) return;
+  if (task_.cluster.status.version < storage::kDirectoryCheckVersion) return;
   pending_in_log_ = pending();
-  node_.keys().changes().set_system_key(kDirectoryCheckKey, pending() ? "1" : "");
-  node_.keys().changes().seal();
+  task_.changes.set_system_key(kDirectoryCheckKey, pending() ? "1" : "");
+  task_.changes.seal();
 }
 
 }  // namespace kvorum::server

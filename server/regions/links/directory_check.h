@@ -8,7 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/node.h"
 #include "server/regions/links/link.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/state/ledger.h"
@@ -18,7 +17,7 @@ namespace kvorum::server {
 class DirectoryCheck {
  public:
   // `passed` outlives this leadership, so that the check is made only once.
-  DirectoryCheck(Node& node, const Ledger& ledger, RegionAlarms& alarms, bool& passed);
+  DirectoryCheck(TaskContext& task, const Ledger& ledger, RegionAlarms& alarms, bool& passed);
 
   [[nodiscard]] bool pending() const { return !passed_; }
   void tick(const std::vector<Link*>& links);
@@ -31,7 +30,7 @@ class DirectoryCheck {
   [[nodiscard]] std::string_view awaited(const std::vector<Link*>& links, bool trusts_relays) const;
   [[nodiscard]] bool has_waited_since(int64_t since_us) const;
 
-  Node& node_;
+  TaskContext& task_;
   const Ledger& ledger_;
   RegionAlarms& alarms_;
   bool& passed_;

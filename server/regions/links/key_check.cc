@@ -19,7 +19,7 @@ bool KeyCheck::shows(storage::VersionVector has) const {
 std::optional<uint64_t> KeyCheck::digest_at_rest(uint8_t database, std::string_view key,
                                                  storage::Hlc until) const {
   if (ledger_.table.is_shared(database) && !merger_.is_settled(database, key)) return std::nullopt;
-  const storage::Entry* const entry = node_.keyspace().find(database, key);
+  const storage::Entry* const entry = task_.keyspace().find(database, key);
   if (entry == nullptr) return 0;
   if (entry->stamp().hlc > until) return std::nullopt;
   return storage::quick_content_digest(*entry);
@@ -32,8 +32,8 @@ std::optional<Check::Key> KeyCheck::tick(KeyCheckCounts& counts) {
   if (answer_.has_value() && shows(answer_->has)) {
     return judge(*std::exchange(answer_, std::nullopt), counts);
   }
-  if (!asked_ && !merger_.merging() && node_.clock().monotonic_us() >= next_us_) {
-    next_us_ = node_.clock().monotonic_us() + kIntervalUs;
+  if (!asked_ && !merger_.merging() && task_.clock.monotonic_us() >= next_us_) {
+    next_us_ = task_.clock.monotonic_us() + kIntervalUs;
     ask(counts);
   }
   return std::nullopt;
@@ -41,13 +41,13 @@ std::optional<Check::Key> KeyCheck::tick(KeyCheckCounts& counts) {
 
 void KeyCheck::ask(KeyCheckCounts& counts) {
   constexpr size_t kKeysAtOnce = 256, kBytesAtOnce = size_t{256} << 10, kLongestKey = 4096;
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   asked_until_ = ledger_.horizon();
-  asked_at_ = node_.log().last().lsn;
+  asked_at_ = task_.log.last().lsn;
   Check check{.has = ledger_.vector(), .keys = suspects_};
   size_t bytes = 0;
   // Begins anywhere, or links that are often lost would never get to the end.
-  if (!cursor_.has_value()) cursor_ = node_.host().random() >> 32;
+  if (!cursor_.has_value()) cursor_ = task_.host.random() >> 32;
   for (size_t i = 0, ends = 0;
        i < kKeysAtOnce && bytes < kBytesAtOnce && ends < storage::kDatabaseCount; ++i) {
     cursor_ = keyspace.scan(database_, *cursor_, 1, [&](const storage::Entry& entry) {
@@ -83,7 +83,7 @@ std::optional<Check::Key> KeyCheck::judge(const Check& answer, KeyCheckCounts& c
   asked_ = false;
   const std::vector<Check::Key> earlier = std::exchange(suspects_, {});
   std::optional<Check::Key> found;
-  if (node_.log().newest_swap() > asked_at_) return found;  // a swap leaves the stamps alone
+  if (task_.log.newest_swap() > asked_at_) return found;  // a swap leaves the stamps alone
   for (const Check::Key& key : answer.keys) {
     if (suspects_.size() == kMostSuspects) break;
     if (digest_at_rest(key.database, key.name, asked_until_) != key.digest ||

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "server/engine/node.h"
 #include "server/regions/merge/merger.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
@@ -21,8 +20,8 @@ struct KeyCheckCounts {
 
 class KeyCheck {
  public:
-  KeyCheck(Node& node, const Ledger& ledger, const Merger& merger, RegionChannel& channel)
-      : node_(node), ledger_(ledger), merger_(merger), channel_(channel) {}
+  KeyCheck(TaskContext& task, const Ledger& ledger, const Merger& merger, RegionChannel& channel)
+      : task_(task), ledger_(ledger), merger_(merger), channel_(channel) {}
 
   void received(link::Check check);
   // Returns a key that was found to differ, if there is one.
@@ -37,7 +36,7 @@ class KeyCheck {
   void answer(link::Check check);
   std::optional<link::Check::Key> judge(const link::Check& answer, KeyCheckCounts& counts);
 
-  Node& node_;
+  TaskContext& task_;
   const Ledger& ledger_;
   const Merger& merger_;
   RegionChannel& channel_;

@@ -4,14 +4,14 @@ namespace kvorum::server {
 
 using storage::RegionId;
 
-Link::Link(Node& node, Ledger& ledger, const Merger& merger, RegionChannel& channel,
+Link::Link(TaskContext& task, Ledger& ledger, const Merger& merger, RegionChannel& channel,
            RegionId region)
-    : node_(node),
+    : task_(task),
       ledger_(ledger),
       channel_(channel),
       region_(region),
-      sender_(node, ledger, channel, region),
-      key_check_(node, ledger, merger, channel) {}
+      sender_(task, ledger, channel, region),
+      key_check_(task, ledger, merger, channel) {}
 
 void Link::ask_for_records(std::vector<RegionId> direct) {
   std::erase(direct, region_);
@@ -21,7 +21,7 @@ void Link::ask_for_records(std::vector<RegionId> direct) {
 }
 
 std::vector<RegionId> Link::overdue(bool takes, int64_t longest_us) {
-  const int64_t now_us = node_.clock().patience_us();
+  const int64_t now_us = task_.clock.patience_us();
   std::vector<RegionId> lacking;
   storage::VersionVector progress;
   for (const auto& [origin, stamp] : queue_.awaited()) {
@@ -60,7 +60,7 @@ LoggedAndShown<uint64_t> Link::answered_rounds() {
 
 void Link::send_status(uint64_t round, link::Clocks clocks) {
   constexpr int64_t kLongestPauseUs = 1'000'000;
-  const int64_t now_us = node_.clock().patience_us();
+  const int64_t now_us = task_.clock.patience_us();
   if (sender_.may_have_lost_records()) return;  // its answers must not count for a quorum
   const storage::VersionVector& committed = ledger_.committed()->logged;
   const storage::VersionVector& shown = ledger_.committed()->shown;
@@ -69,7 +69,7 @@ void Link::send_status(uint64_t round, link::Clocks clocks) {
       sent_.committed == committed && sent_.shown == shown) {
     return;
   }
-  if (round > sent_.asks && !asked_.has_value()) asked_ = {round, node_.clock().monotonic_us()};
+  if (round > sent_.asks && !asked_.has_value()) asked_ = {round, task_.clock.monotonic_us()};
   sent_ = {committed, shown, queue_.taken_bytes(), clocks, round, their_round_};
   sent_us_ = now_us;
   channel_.send(link::encode(sent_));

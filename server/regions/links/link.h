@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/keys/task_context.h"
 #include "server/regions/links/key_check.h"
 #include "server/regions/links/record_queue.h"
 #include "server/regions/links/record_sender.h"
@@ -16,7 +17,7 @@ namespace kvorum::server {
 
 class Link {
  public:
-  Link(Node& node, Ledger& ledger, const Merger& merger, RegionChannel& channel,
+  Link(TaskContext& task, Ledger& ledger, const Merger& merger, RegionChannel& channel,
        storage::RegionId region);
 
   [[nodiscard]] storage::RegionId region() const { return region_; }
@@ -45,7 +46,7 @@ class Link {
   [[nodiscard]] LoggedAndShown<uint64_t> answered_rounds();
 
  private:
-  Node& node_;
+  TaskContext& task_;
   const Ledger& ledger_;
   RegionChannel& channel_;
   const storage::RegionId region_;

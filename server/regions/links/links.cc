@@ -37,7 +37,7 @@ bool is_stranded_joiner(const Ledger& ledger, const link::Hello& hello) {
 }  // namespace
 
 Links::Links(const Parts& parts, bool& directory_checked)
-    : parts_(parts), directory_check_(parts.node, parts.ledger, parts.alarms, directory_checked) {}
+    : parts_(parts), directory_check_(parts.task, parts.ledger, parts.alarms, directory_checked) {}
 
 Links::~Links() {
   for (const auto& contact : contacts_) contact->channel->close(0);
@@ -90,19 +90,19 @@ std::vector<Notices::Neighbour> Links::neighbours() const {
 // --- Beginning and ending.
 
 void Links::opened(std::shared_ptr<RegionChannel> channel) {
-  Node& node = parts_.node;
+  TaskContext& task = parts_.task;
   const storage::RegionTable& table = parts_.ledger.table;
-  link::Hello ours{.version = node.cluster_status().version,
+  link::Hello ours{.version = task.cluster.status.version,
                    .federation = table.federation,
                    .id = table.self,
                    .name = table.stage == RegionStage::kCopying
-                               ? node.options().values().region_name
+                               ? task.options.region_name
                                : std::string(table.name_of(table.self)),
-                   .incarnation = node.log().disk().identity().incarnation,
-                   .term = node.log().term(),
-                   .lot = node.host().random(),
-                   .has_users = node.access().users().in_files() ||
-                                storage::find_users(node.keyspace()) != nullptr};
+                   .incarnation = task.log.disk().identity().incarnation,
+                   .term = task.log.term(),
+                   .lot = task.host.random(),
+                   .has_users = parts_.access.users().in_files() ||
+                                storage::find_users(task.keyspace()) != nullptr};
   channel->send(link::encode(ours));
   contacts_.push_back(std::make_unique<Contact>(Contact{std::move(channel), std::move(ours)}));
 }
@@ -132,17 +132,18 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
     if (!replaces) return;
   }
   if (hello.id == storage::kNoRegion) {
-    contact.giver = std::make_unique<CopyGiver>(parts_.node, ledger, parts_.note, parts_.alarms,
-                                                *contact.channel, hello);
+    contact.giver =
+        std::make_unique<CopyGiver>(parts_.task, parts_.persistence, ledger, parts_.note,
+                                    parts_.alarms, *contact.channel, hello);
   } else if (joins) {
-    contact.taker =
-        std::make_unique<CopyTaker>(parts_.node, ledger, *contact.channel, contact.ours.name);
+    contact.taker = std::make_unique<CopyTaker>(parts_.task, parts_.access, ledger,
+                                                *contact.channel, contact.ours.name);
   } else {
     contact.link =
-        std::make_unique<Link>(parts_.node, ledger, parts_.merger, *contact.channel, hello.id);
-    contact.linked_us = parts_.node.clock().patience_us();
-    parts_.node.host().log(LogLevel::kInfo, base::concat("linked with region '", hello.name,
-                                                         "' at ", contact.channel->address()));
+        std::make_unique<Link>(parts_.task, ledger, parts_.merger, *contact.channel, hello.id);
+    contact.linked_us = parts_.task.clock.patience_us();
+    parts_.task.host.log(LogLevel::kInfo, base::concat("linked with region '", hello.name, "' at ",
+                                                       contact.channel->address()));
     list_links();
   }
 }
@@ -167,7 +168,7 @@ void Links::end(Contact& contact, int64_t pause_us) {
   if (contact.link == nullptr) return;
   // The other links begin anew whenever a reliable one comes or goes. If that happened in each of
   // their round trips, they would never bring anything.
-  const int64_t now_us = parts_.node.clock().patience_us();
+  const int64_t now_us = parts_.task.clock.patience_us();
   if (now_us - contact.linked_us < kHeldAgainstUs) {
     unreliable_until_us_[contact.link->region()] = now_us + kHeldAgainstUs;
   }
@@ -178,7 +179,7 @@ void Links::closed(RegionChannel& channel, std::string_view reason) {
   Contact* const contact = find(channel);
   if (contact == nullptr) return;
   if (contact->link != nullptr) {
-    parts_.node.host().log(
+    parts_.task.host.log(
         LogLevel::kWarning,
         base::concat("the link with region '", contact->theirs->name, "' is lost: ", reason));
   }
@@ -301,7 +302,7 @@ void Links::check_sender(Contact& contact) {
     case Fault::kUnreadable:
       // The mark may have passed the cursor, if they got those records from elsewhere.
       if (absl::IsNotFound(sender.status()) &&
-          parts_.node.log().wal().oldest_lsn() <= parts_.node.region_status().backlog_from) {
+          parts_.task.log.wal().oldest_lsn() <= parts_.task.regions().backlog_from) {
         return end(contact, 0);
       }
       return refuse(contact, {.text = base::concat(
@@ -340,11 +341,11 @@ bool Links::take_copy() {
 
 void Links::tick(bool takes) {
   for (const auto& contact : contacts_) {
-    if (contact->ours.version != parts_.node.cluster_status().version) end(*contact, 0);
+    if (contact->ours.version != parts_.task.cluster.status.version) end(*contact, 0);
   }
   std::erase_if(contacts_, [](const auto& each) { return each->ended; });
   const Ledger& ledger = parts_.ledger;
-  const int64_t now_us = parts_.node.clock().patience_us();
+  const int64_t now_us = parts_.task.clock.patience_us();
   // Asking anew costs a sender that is far behind much: it has to find its place in the backlog.
   constexpr int64_t kLongestWaitUs = 1'000'000, kLongestWaitBehindUs = 10'000'000;
   const bool behind = any_behind();

@@ -24,7 +24,10 @@ namespace kvorum::server {
 class Links {
  public:
   struct Parts {
-    Node& node;
+    TaskContext& task;
+    Access& access;
+    Eviction& eviction;
+    Persistence& persistence;
     Ledger& ledger;
     OwnNote& note;
     const Merger& merger;
@@ -112,7 +115,7 @@ class Links {
   std::optional<Verdict> verdict_;
   std::optional<storage::RegionId> stranded_joiner_;
   KeyCheckCounts key_checks_;
-  Notices notices_{parts_.node, parts_.ledger};
+  Notices notices_{parts_.task, parts_.eviction, parts_.ledger};
   DirectoryCheck directory_check_;
 };
 

@@ -22,14 +22,17 @@ constexpr size_t kNoticeBytes = size_t{256} << 10;
 
 }  // namespace
 
-Notices::Notices(Node& node, const Ledger& ledger)
-    : node_(node), ledger_(ledger), told_limit_bytes_(node.eviction().limit_bytes()) {}
+Notices::Notices(TaskContext& task, Eviction& eviction, const Ledger& ledger)
+    : task_(task),
+      eviction_(eviction),
+      ledger_(ledger),
+      told_limit_bytes_(eviction.limit_bytes()) {}
 
-Notices::~Notices() { node_.eviction().set_other_regions({}); }
+Notices::~Notices() { eviction_.set_other_regions({}); }
 
 void Notices::received(Notice notice, std::span<const Neighbour> neighbours) {
   if (notice.origin == ledger_.self() || ledger_.table.find(notice.origin) == nullptr) return;
-  const int64_t now_us = node_.clock().patience_us();
+  const int64_t now_us = task_.clock.patience_us();
   const auto [place, first] = heard_.try_emplace(notice.origin);
   Heard& heard = place->second;
   // In a ring a notice comes from both sides.
@@ -37,11 +40,11 @@ void Notices::received(Notice notice, std::span<const Neighbour> neighbours) {
       now_us - heard.at_us < 2 * kNoticeIntervalUs) {
     return;
   }
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   for (const Notice::Use& use : notice.uses) {
     const storage::Entry* const entry = keyspace.find(use.database, use.key);
     if (entry == nullptr) continue;
-    node_.eviction().usage().note_of_region(
+    eviction_.usage().note_of_region(
         keyspace, *entry,
         {.database = use.database, .frequency = use.frequency, .raised = use.raised});
   }
@@ -69,9 +72,9 @@ void Notices::pass_on(Notice notice, std::span<const Neighbour> neighbours) cons
 std::vector<Notice::Use> Notices::take_uses() {
   std::vector<Notice::Use> uses;
   size_t bytes = 0;
-  UsageSample& sample = node_.eviction().usage().for_regions();
-  for (const UsedKey& used : sample.take_report(node_.clock().monotonic_us())) {
-    node_.keyspace().table(used.database)->visit_at(used.prefix, [&](const storage::Entry& entry) {
+  UsageSample& sample = eviction_.usage().for_regions();
+  for (const UsedKey& used : sample.take_report(task_.clock.monotonic_us())) {
+    task_.keyspace().table(used.database)->visit_at(used.prefix, [&](const storage::Entry& entry) {
       if (bytes + entry.key().size() > kNoticeBytes || uses.size() == kMaxUsedKeys) return;
       bytes += entry.key().size();
       uses.push_back({used.database, used.frequency, used.raised, entry.key()});
@@ -81,8 +84,8 @@ std::vector<Notice::Use> Notices::take_uses() {
 }
 
 void Notices::tick(std::span<const Neighbour> neighbours, bool merging) {
-  Eviction& eviction = node_.eviction();
-  const int64_t now_us = node_.clock().patience_us();
+  Eviction& eviction = eviction_;
+  const int64_t now_us = task_.clock.patience_us();
   if (std::exchange(told_limit_bytes_, eviction.limit_bytes()) != eviction.limit_bytes()) {
     limit_is_new_until_us_ = now_us + 2 * kEvictionTurnUs;
     next_us_ = now_us;
@@ -91,11 +94,11 @@ void Notices::tick(std::span<const Neighbour> neighbours, bool merging) {
   eviction.set_other_regions(other_regions(merging));
   std::vector<Notice::Use> uses = take_uses();
   if (uses.empty() && now_us < next_us_) return;
-  next_us_ = now_us + std::min(kNoticeIntervalUs, 250 * node_.options().values().region_timeout_ms);
+  next_us_ = now_us + std::min(kNoticeIntervalUs, 250 * task_.options.region_timeout_ms);
   pass_on({.origin = ledger_.self(),
-           .term = node_.log().term(),
-           .number = static_cast<uint64_t>(node_.clock().monotonic_us()),
-           .version = node_.cluster_status().version,
+           .term = task_.log.term(),
+           .number = static_cast<uint64_t>(task_.clock.monotonic_us()),
+           .version = task_.cluster.status.version,
            .limit_bytes = told_limit_bytes_,
            .ranks_by_use = eviction.ranks_by_use(),
            .uses = std::move(uses)},
@@ -103,8 +106,8 @@ void Notices::tick(std::span<const Neighbour> neighbours, bool merging) {
 }
 
 bool Notices::is_recent(const Heard& heard) const {
-  const int64_t timeout_us = 1000 * node_.options().values().region_timeout_ms;
-  return node_.clock().patience_us() - heard.at_us <= timeout_us;
+  const int64_t timeout_us = 1000 * task_.options.region_timeout_ms;
+  return task_.clock.patience_us() - heard.at_us <= timeout_us;
 }
 
 // The regions take turns by their ids. One with a higher limit would not evict for this excess.
@@ -119,7 +122,7 @@ int64_t Notices::eviction_wait_us(bool limit_is_new, bool merging) const {
     any_evicts |= evicts;
     if (evicts && region < ledger_.self()) ++earlier;
   }
-  if (!any_evicts || node_.region_status().shared == 0) return 0;
+  if (!any_evicts || task_.regions().shared == 0) return 0;
   return (1 + 2 * earlier) * kEvictionTurnUs + (merging ? kEvictionWaitInMergeUs : 0);
 }
 
@@ -127,14 +130,14 @@ Eviction::OtherRegions Notices::other_regions(bool merging) const {
   const auto ranks_by_use = [this](const auto& each) {
     return is_recent(each.second) && each.second.notice.ranks_by_use;
   };
-  const bool limit_is_new = node_.clock().patience_us() < limit_is_new_until_us_;
+  const bool limit_is_new = task_.clock.patience_us() < limit_is_new_until_us_;
   return {.rank_by_use = std::ranges::any_of(heard_, ranks_by_use),
           .wait_us = eviction_wait_us(limit_is_new, merging),
           .wait_at_new_limit_us = eviction_wait_us(/*limit_is_new=*/true, merging)};
 }
 
 uint32_t Notices::lowest_version() const {
-  uint32_t lowest = node_.cluster_status().version;
+  uint32_t lowest = task_.cluster.status.version;
   for (const storage::Region& region : ledger_.table.regions) {
     if (region.removed || region.id == ledger_.self()) continue;
     const auto heard = heard_.find(region.id);

@@ -8,7 +8,6 @@
 
 #include "absl/container/btree_map.h"
 #include "server/engine/keys/eviction.h"
-#include "server/engine/node.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
 #include "server/regions/transport/region_connections.h"
@@ -23,7 +22,7 @@ class Notices {
     RegionChannel* channel;
   };
 
-  Notices(Node& node, const Ledger& ledger);
+  Notices(TaskContext& task, Eviction& eviction, const Ledger& ledger);
   Notices(const Notices&) = delete;
   Notices& operator=(const Notices&) = delete;
   ~Notices();
@@ -47,7 +46,8 @@ class Notices {
   [[nodiscard]] int64_t eviction_wait_us(bool limit_is_new, bool merging) const;
   [[nodiscard]] Eviction::OtherRegions other_regions(bool merging) const;
 
-  Node& node_;
+  TaskContext& task_;
+  Eviction& eviction_;
   const Ledger& ledger_;
   absl::btree_map<storage::RegionId, Heard> heard_;
   uint64_t told_limit_bytes_;

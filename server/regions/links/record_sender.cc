@@ -24,7 +24,7 @@ void RecordSender::start(link::Start start) {
   } else if (from == nullptr) {
     fault_ = Fault::kTheyLostRecords;
   } else {
-    cursor_ = std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), *from);
+    cursor_ = std::make_unique<BacklogCursor>(task_.host, task_.log, ledger_.self(), *from);
     passed_ = from->vector;
     checked_ |= knows_all_they_have_of_ours();
   }
@@ -60,7 +60,7 @@ bool RecordSender::step(bool only_checks, TimeSlice& time) {
   constexpr size_t kMessageBytes = size_t{256} << 10;
   constexpr uint64_t kBytesBetweenPlaces = uint64_t{8} << 20;
   if (!started() || fault_ != Fault::kNone) return false;
-  const storage::Lsn before = cursor_->position(), commit = node_.log().commit().lsn;
+  const storage::Lsn before = cursor_->position(), commit = task_.log.commit().lsn;
   // They have all that is before their newest record of this region, so a check sends nothing.
   const auto is_done = [&] { return only_checks && knows_all_they_have_of_ours(); };
   const auto has_room = [&] {

@@ -9,8 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "server/engine/host/time_slice.h"
-#include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/links/awaited_vectors.h"
 #include "server/regions/state/ledger.h"
@@ -29,8 +27,8 @@ class RecordSender {
     kUnreadable,       // the log cannot be read: see status()
   };
 
-  RecordSender(Node& node, Ledger& ledger, RegionChannel& channel, storage::RegionId to)
-      : node_(node), ledger_(ledger), channel_(channel), to_(to) {}
+  RecordSender(TaskContext& task, Ledger& ledger, RegionChannel& channel, storage::RegionId to)
+      : task_(task), ledger_(ledger), channel_(channel), to_(to) {}
 
   void start(link::Start start);
   void acknowledged(const link::Status& status);
@@ -65,7 +63,7 @@ class RecordSender {
   void flush(bool behind);
   void confirm();
 
-  Node& node_;
+  TaskContext& task_;
   Ledger& ledger_;
   RegionChannel& channel_;
   const storage::RegionId to_;

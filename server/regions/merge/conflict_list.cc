@@ -56,8 +56,8 @@ const Entry* listed_conflicts(const storage::Keyspace& keyspace) {
 }
 
 const Entry* ConflictList::shown(uint8_t database, std::string_view key) const {
-  const Entry* const entry = node_.keyspace().find(database, key);
-  return entry == nullptr || entry->expires_by(node_.clock().now_ms()) ? nullptr : entry;
+  const Entry* const entry = task_.keyspace().find(database, key);
+  return entry == nullptr || entry->expires_by(task_.clock.now_ms()) ? nullptr : entry;
 }
 
 void ConflictList::report_overwritten(const storage::SharedChange& winner, const Row* element,
@@ -68,7 +68,7 @@ void ConflictList::report_overwritten(const storage::SharedChange& winner, const
   storage::Conflict conflict{
       .database = effect.database, .key = effect.key, .loser = loser_stamp, .winner = winner_stamp};
   if (element == nullptr) {
-    if (!writes_what_is_there(effect, entry, node_.keyspace().hash_seed()))
+    if (!writes_what_is_there(effect, entry, task_.keyspace().hash_seed()))
       report(conflict, entry, nullptr);
     return;
   }
@@ -77,7 +77,7 @@ void ConflictList::report_overwritten(const storage::SharedChange& winner, const
   const bool takes = effect.value.front() == static_cast<char>(storage::CollectionChange::kTake);
   const storage::Elements elements = entry == nullptr
                                          ? storage::inline_elements(effect.type, 0, {})
-                                         : entry->elements_by_name(node_.keyspace().hash_seed());
+                                         : entry->elements_by_name(task_.keyspace().hash_seed());
   const storage::Elements::Place place = elements.find(element->name);
   if (place.at_end()) {
     if (!takes) report(conflict, nullptr, nullptr);
@@ -103,7 +103,7 @@ void ConflictList::report(storage::Conflict conflict, const Entry* entry, const 
   if (row != nullptr) {
     whole = append_reported_row(*row, entry->type(), most, rows);
   } else if (entry != nullptr && entry->type() != ValueType::kString) {
-    const storage::Elements elements = entry->elements(node_.keyspace().hash_seed());
+    const storage::Elements elements = entry->elements(task_.keyspace().hash_seed());
     for (auto place = elements.begin(); whole && !place.at_end(); place.next()) {
       whole = append_reported_row(place.row(), entry->type(), most, rows);
     }
@@ -129,14 +129,14 @@ void ConflictList::add(std::string_view report) {
 
 void ConflictList::save() {
   if (added_ == 0) return;
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   const auto apply = [this](storage::EffectKind kind, ValueType type, std::string_view key,
                             std::string_view value) {
-    node_.keys().changes().show({.kind = kind,
-                                 .database = storage::kSystemDatabase,
-                                 .type = type,
-                                 .key = key,
-                                 .value = value});
+    task_.changes.apply_and_notify({.kind = kind,
+                                    .database = storage::kSystemDatabase,
+                                    .type = type,
+                                    .key = key,
+                                    .value = value});
   };
   apply(storage::EffectKind::kSet, ValueType::kString, storage::kConflictCountKey,
         std::to_string(conflict_count(keyspace) + std::exchange(added_, 0)));

@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "server/engine/node.h"
 #include "server/regions/state/own_note.h"
 #include "storage/keyspace/shared_change.h"
 #include "storage/regions/conflict.h"
@@ -18,7 +17,7 @@ inline constexpr size_t kReportedNameBytes = size_t{64} << 10;
 
 class ConflictList {
  public:
-  ConflictList(Node& node, OwnNote& note) : node_(node), note_(note) {}
+  ConflictList(TaskContext& task, OwnNote& note) : task_(task), note_(note) {}
 
   // Call both report functions before the key changes. They add to the open record, or open one.
   // Reports nothing if the winner writes the current value. `element`: see OwnWrites::Lost.
@@ -35,7 +34,7 @@ class ConflictList {
   [[nodiscard]] const storage::Entry* shown(uint8_t database, std::string_view key) const;
   void report(storage::Conflict conflict, const storage::Entry* entry, const storage::Row* row);
 
-  Node& node_;
+  TaskContext& task_;
   OwnNote& note_;
   std::string rows_;
   uint64_t added_ = 0;

@@ -10,11 +10,11 @@ namespace kvorum::server {
 using storage::Hlc;
 using storage::ItemKind;
 
-ConflictWatch::ConflictWatch(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
-                             bool reads_backlog)
-    : node_(node), ledger_(ledger), alarms_(alarms), list_(node, note) {
+ConflictWatch::ConflictWatch(TaskContext& task, const Ledger& ledger, OwnNote& note,
+                             RegionAlarms& alarms, bool reads_backlog)
+    : task_(task), ledger_(ledger), alarms_(alarms), list_(task, note) {
   if (!reads_backlog) {
-    own_writes_ = std::make_unique<OwnWrites>(ledger.self(), node.keyspace().hash_seed());
+    own_writes_ = std::make_unique<OwnWrites>(ledger.self(), task.keyspace().hash_seed());
     return;
   }
   reads_end_ = ledger.mark.resume.lsn > ledger.mark.floor.lsn;
@@ -23,14 +23,14 @@ ConflictWatch::ConflictWatch(Node& node, const Ledger& ledger, OwnNote& note, Re
 }
 
 void ConflictWatch::begin_reading(const storage::Checkpoint& from) {
-  read_writes_ = std::make_unique<OwnWrites>(ledger_.self(), node_.keyspace().hash_seed());
-  cursor_ = std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), from);
+  read_writes_ = std::make_unique<OwnWrites>(ledger_.self(), task_.keyspace().hash_seed());
+  cursor_ = std::make_unique<BacklogCursor>(task_.host, task_.log, ledger_.self(), from);
 }
 
 bool ConflictWatch::read_backlog(TimeSlice& time) {
   if (cursor_ == nullptr) return false;
   const BacklogCursor::Stop stop = cursor_->read(
-      node_.log().last().lsn,
+      task_.log.last().lsn,
       [&](const storage::RegionRecord& record) {
         remember(record);
         time.over(1 + record.items.size() / 256);
@@ -69,7 +69,7 @@ void ConflictWatch::remember(const storage::RegionRecord& record) {
 void ConflictWatch::record_ends(bool sealed) {
   if (!ready()) return;
   if (!sealed) return own_writes_->drop_staged();
-  own_writes_->add_staged(node_.log().open(node_.clock().now_ms()));
+  own_writes_->add_staged(task_.log.open(task_.clock.now_ms()));
 }
 
 void ConflictWatch::note_arrived(const storage::RegionRecord& record, const storage::Item& item) {
@@ -88,8 +88,8 @@ void ConflictWatch::note_refused(uint8_t database, std::string_view key, Hlc sta
 
 void ConflictWatch::tick() {
   constexpr size_t kLeastBytes = size_t{16} << 20;
-  const size_t most_bytes = std::max({kLeastBytes, node_.options().values().region_history_memory,
-                                      node_.keyspace().live_bytes() / 2});
+  const size_t most_bytes = std::max(
+      {kLeastBytes, task_.options.region_history_memory, task_.keyspace().live_bytes() / 2});
   bool forgets_early = false;
   for (OwnWrites* writes : {own_writes_.get(), read_writes_.get()}) {
     forgets_early |= writes != nullptr && writes->forget_some(ledger_.horizon(), most_bytes);

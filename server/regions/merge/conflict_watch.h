@@ -8,8 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/host/time_slice.h"
-#include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/merge/conflict_list.h"
 #include "server/regions/merge/own_writes.h"
@@ -21,7 +19,7 @@ namespace kvorum::server {
 class ConflictWatch {
  public:
   // `reads_backlog`: the backlog may hold changes of shared keys, and must be read first.
-  ConflictWatch(Node& node, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
+  ConflictWatch(TaskContext& task, const Ledger& ledger, OwnNote& note, RegionAlarms& alarms,
                 bool reads_backlog);
 
   // Other regions' records must not be merged until this is true.
@@ -58,7 +56,7 @@ class ConflictWatch {
   void begin_reading(const storage::Checkpoint& from);
   void remember(const storage::RegionRecord& record);
 
-  Node& node_;
+  TaskContext& task_;
   const Ledger& ledger_;
   RegionAlarms& alarms_;
   ConflictList list_;

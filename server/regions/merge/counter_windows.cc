@@ -24,18 +24,18 @@ bool is_lasting_counter(const storage::Entry* entry) {
 }  // namespace
 
 bool CounterWindows::all_regions_can_read() const {
-  return stored_common_version(node_.keyspace()) >= storage::kRegionTimeVersion;
+  return stored_common_version(task_.keyspace()) >= storage::kRegionTimeVersion;
 }
 
 uint64_t CounterWindows::hash_of(const storage::Effect& effect) const {
-  return storage::hash_key(effect.key, node_.keyspace().hash_seed() + effect.database);
+  return storage::hash_key(effect.key, task_.keyspace().hash_seed() + effect.database);
 }
 
 // A client sends the expiry one round trip after the increment.
 void CounterWindows::age() {
   constexpr int64_t kGenerationUs = 5'000'000;
   constexpr size_t kGenerationCounters = 50'000;
-  const int64_t age_us = node_.clock().monotonic_us() - aged_us_;
+  const int64_t age_us = task_.clock.monotonic_us() - aged_us_;
   if (age_us < kGenerationUs && created_[0].size() < kGenerationCounters) return;
   aged_us_ += age_us;
   created_[1] = std::exchange(created_[0], {});
@@ -63,7 +63,7 @@ void CounterWindows::note_arrived(const SharedChange& change, const storage::Reg
                                   bool counted_unseen) {
   const storage::Effect& effect = change.effect;
   forget_if_replaced(change);
-  if (counted_unseen && is_lasting_counter(node_.keyspace().find(effect.database, effect.key))) {
+  if (counted_unseen && is_lasting_counter(task_.keyspace().find(effect.database, effect.key))) {
     to_check_[storage::base_key(effect.database, effect.key)] = effect.expiry_ms - record.time_ms;
   }
 }
@@ -80,8 +80,8 @@ std::optional<SharedChange> CounterWindows::check_one(std::string& name) {
   name = checked.key();
   const auto database = static_cast<uint8_t>(name.front());
   const std::string_view key = std::string_view(name).substr(1);
-  if (!is_lasting_counter(node_.keyspace().find(database, key))) return std::nullopt;
-  const int64_t now_ms = node_.clock().now_ms();
+  if (!is_lasting_counter(task_.keyspace().find(database, key))) return std::nullopt;
+  const int64_t now_ms = task_.clock.now_ms();
   return SharedChange{
       .kind = all_regions_can_read() ? ChangeKind::kFirstExpiry : ChangeKind::kExpiry,
       .effect = {

@@ -11,7 +11,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 #include "storage/keyspace/shared_change.h"
 #include "storage/regions/region_record.h"
 
@@ -19,7 +19,7 @@ namespace kvorum::server {
 
 class CounterWindows {
  public:
-  explicit CounterWindows(Node& node) : node_(node) {}
+  explicit CounterWindows(TaskContext& task) : task_(task) {}
 
   // Call it before applying each change of this region. `entry`: the live value, or null.
   // Turns an expiry that opens a window into kFirstExpiry.
@@ -42,7 +42,7 @@ class CounterWindows {
   void age();
   void forget_if_replaced(const storage::SharedChange& change);
 
-  Node& node_;
+  TaskContext& task_;
   // Hashes of the counters that this region has created lately. The second set is the older one.
   std::array<absl::flat_hash_set<uint64_t>, 2> created_;
   int64_t aged_us_ = 0;                             // monotonic

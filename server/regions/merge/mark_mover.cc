@@ -6,18 +6,18 @@ namespace kvorum::server {
 
 using storage::EffectKind;
 
-MarkMover::MarkMover(Node& node, Ledger& ledger, const Bases& bases, ChangeHistory& history,
+MarkMover::MarkMover(TaskContext& task, Ledger& ledger, const Bases& bases, ChangeHistory& history,
                      storage::Checkpoint to, uint64_t number)
-    : node_(node),
+    : task_(task),
       ledger_(ledger),
       history_(history),
       to_(std::move(to)),
       table_(bases.spare_table()),
       walk_{.number = number} {
-  if (node_.keyspace().size(table_) > 0) apply({.kind = EffectKind::kFlush, .database = table_});
+  if (task_.keyspace().size(table_) > 0) apply({.kind = EffectKind::kFlush, .database = table_});
 }
 
-void MarkMover::apply(const storage::Effect& effect) { node_.keys().changes().apply_here(effect); }
+void MarkMover::apply(const storage::Effect& effect) { task_.changes.apply_here(effect); }
 
 bool MarkMover::step(TimeSlice& time) {
   constexpr size_t kPieceBytes = size_t{128} << 10;
@@ -43,7 +43,7 @@ bool MarkMover::step(TimeSlice& time) {
 
 void MarkMover::write_base(const ChangeHistory::Key& key) {
   constexpr uint64_t kWrittenWholeBytes = 512;
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   const storage::Entry* const base = history_.before(key);
   name_ = storage::base_key(key.database, key.name, /*missing=*/base == nullptr);
   if (base == nullptr) return apply({.kind = EffectKind::kSet, .database = table_, .key = name_});
@@ -66,14 +66,14 @@ void MarkMover::write_base(const ChangeHistory::Key& key) {
 
 void MarkMover::move() {
   storage::RegionMark& mark = ledger_.mark;
-  if (node_.keyspace().size(mark.base_table) > 0) {
+  if (task_.keyspace().size(mark.base_table) > 0) {
     apply({.kind = EffectKind::kFlush, .database = mark.base_table});
   }
   mark.settled = to_.hlc;
   mark.floor = to_;
   mark.resume = {};
   mark.base_table = table_;
-  mark.unchanged_until.fill(node_.log().open(node_.clock().now_ms()));
+  mark.unchanged_until.fill(task_.log.open(task_.clock.now_ms()));
   ledger_.save_mark();
 }
 

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 
-#include "server/engine/node.h"
 #include "server/regions/merge/change_history.h"
 #include "server/regions/state/ledger.h"
 #include "storage/regions/value_pieces.h"
@@ -18,7 +17,7 @@ class MarkMover {
  public:
   // `number`: see ChangeHistory::Walk. REQUIRES: the history is folded up to the checkpoint, and no
   // further while this lives.
-  MarkMover(Node& node, Ledger& ledger, const Bases& bases, ChangeHistory& history,
+  MarkMover(TaskContext& task, Ledger& ledger, const Bases& bases, ChangeHistory& history,
             storage::Checkpoint to, uint64_t number);
 
   // Adds to the open record, or opens one. True: the mark has moved.
@@ -29,7 +28,7 @@ class MarkMover {
   void write_base(const ChangeHistory::Key& key);
   void move();
 
-  Node& node_;
+  TaskContext& task_;
   Ledger& ledger_;
   ChangeHistory& history_;
   const storage::Checkpoint to_;

@@ -22,8 +22,8 @@ constexpr uint32_t kChangesReplayedAtOnce = 20'000;
 constexpr int64_t kMergerPatienceUs = 1'000'000;
 
 // Where no other region is left, no change can be late.
-bool may_have_late_changes(const Node& node, const Ledger& ledger) {
-  return node.region_status().shared != 0 && ledger.table.count() > 1;
+bool may_have_late_changes(const TaskContext& task, const Ledger& ledger) {
+  return task.regions().shared != 0 && ledger.table.count() > 1;
 }
 
 bool is_small_counter(const Entry* entry) {
@@ -42,19 +42,19 @@ void add_once(std::vector<RegionId>& regions, RegionId region) {
 
 }  // namespace
 
-Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
-    : node_(node),
+Merger::Merger(TaskContext& task, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
+    : task_(task),
       ledger_(ledger),
       note_(note),
       alarms_(alarms),
-      bases_(node.keys().changes(), ledger.mark),
-      conflicts_(node, ledger, note, alarms, may_have_late_changes(node, ledger)),
-      replayer_(node, bases_),
-      history_(make_history(node.region_status().shared == 0 ? ledger.mark.settled
-                                                             : node.log().last_hlc())),
+      bases_(task.changes, ledger.mark),
+      conflicts_(task, ledger, note, alarms, may_have_late_changes(task, ledger)),
+      replayer_(task, bases_),
+      history_(
+          make_history(task.regions().shared == 0 ? ledger.mark.settled : task.log.last_hlc())),
       spare_(make_history(Hlc{0})),
-      must_rebuild_(may_have_late_changes(node, ledger)),
-      began_us_(node.clock().monotonic_us()),
+      must_rebuild_(may_have_late_changes(task, ledger)),
+      began_us_(task.clock.monotonic_us()),
       clean_us_(began_us_) {
   for (const auto& [region, stamp] : ledger.progress.logged) {
     if (ledger.progress.shown[region] < stamp) held_.push_back(region);
@@ -64,7 +64,7 @@ Merger::Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms)
 }
 
 std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
-  return std::make_unique<ChangeHistory>(node_.keys().changes(), bases_, ledger_.self(), cutoff,
+  return std::make_unique<ChangeHistory>(task_.changes, bases_, ledger_.self(), cutoff,
                                          [this](const ChangeHistory::Key& key, Hlc stamp) {
                                            conflicts_.note_refused(key.database, key.name, stamp);
                                          });
@@ -74,7 +74,7 @@ std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
 
 bool Merger::change(SharedChange change) {
   const uint8_t database = change.effect.database;
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   note_.open();
   conflicts_.note_own(change);
   if (change.kind == ChangeKind::kOverwrite) {
@@ -82,14 +82,14 @@ bool Merger::change(SharedChange change) {
     stage(change, nullptr);
     return note_.apply_as_item(change.effect, static_cast<uint8_t>(change.kind), 0);
   }
-  const int64_t now_ms = node_.clock().now_ms();
+  const int64_t now_ms = task_.clock.now_ms();
   const Entry* entry = keyspace.find(database, change.effect.key);
   const bool due = entry != nullptr && entry->expires_by(now_ms);
   change.seen_expiry_ms = entry == nullptr || due ? 0 : entry->expiry_ms();
   if (due && !storage::frees_key(change.kind)) {
-    node_.publications().notify('x', "expired", change.effect.key, database);
+    task_.publications.notify('x', "expired", change.effect.key, database);
     // With an unconfirmed clock the record has an earlier time, by which no replay drops the key.
-    if (!entry->expires_by(static_cast<int64_t>(node_.log().time_ms()))) {
+    if (!entry->expires_by(static_cast<int64_t>(task_.log.time_ms()))) {
       Merger::change({.kind = ChangeKind::kDeleteIfDue,
                       .effect = {.kind = storage::EffectKind::kSetExpiry,
                                  .database = database,
@@ -107,7 +107,7 @@ bool Merger::change(SharedChange change) {
     if (&effect == &change.effect && !std::exchange(noted, true)) {
       emptied |= note_.apply_as_item(effect, tag, change.seen_expiry_ms);
     } else {
-      emptied |= node_.keys().changes().apply_here(effect);
+      emptied |= task_.changes.apply_here(effect);
     }
   });
   if (!noted) note_.add(change);
@@ -139,8 +139,8 @@ void Merger::record_ends(bool sealed) {
     for (const Staged& each : staged_) history_->release(*each.key);
     return staged_.clear();
   }
-  const RegionStamp stamp{node_.log().open(node_.clock().now_ms()), ledger_.self()};
-  const auto time_ms = static_cast<storage::ExpiryMs>(node_.log().time_ms());
+  const RegionStamp stamp{task_.log.open(task_.clock.now_ms()), ledger_.self()};
+  const auto time_ms = static_cast<storage::ExpiryMs>(task_.log.time_ms());
   base::LongLoop loop;
   for (Staged& each : staged_) {
     ChangeHistory::Key& key = *each.key;
@@ -162,7 +162,7 @@ void Merger::record_ends(bool sealed) {
 // whole.
 bool Merger::takes_arrivals() const {
   return conflicts_.ready() &&
-         (!must_rebuild_ || node_.clock().monotonic_us() - began_us_ > kMergerPatienceUs);
+         (!must_rebuild_ || task_.clock.monotonic_us() - began_us_ > kMergerPatienceUs);
 }
 
 bool Merger::commutes(const ChangeHistory::Key& key, const SharedChange& change,
@@ -199,13 +199,13 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
   if (change.kind == ChangeKind::kOverwrite && newest) {
     history_->add_shown_overwrite(key, stamp);
     if (change.effect.kind == storage::EffectKind::kSet ||
-        node_.keyspace().find(database, key.name) != nullptr) {
-      node_.keys().changes().show(change.effect);
+        task_.keyspace().find(database, key.name) != nullptr) {
+      task_.changes.show(change.effect);
     }
   } else if (change.kind == ChangeKind::kOverwrite) {
     history_->add_overwrite(key, stamp, change);
   } else if (stamp >= key.overwritten.stamp) {
-    const Entry* const entry = node_.keyspace().find(database, key.name);
+    const Entry* const entry = task_.keyspace().find(database, key.name);
     if (!key.has_before) history_->set_before(key, copy_of_entry(entry, key.name));
     if (!key.dirty() && !newest && !commutes(key, change, entry)) history_->make_dirty(key);
     history_->add(key, stamp, record.time_ms,
@@ -213,10 +213,10 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
     bool changed = false;
     const auto apply = [&](const Effect& effect) {
       if (!std::exchange(changed, true)) bases_.save(database, entry);
-      node_.keys().changes().show(effect);
+      task_.changes.show(effect);
     };
     if (!key.dirty())
-      storage::resolve(change, record.time_ms, entry, node_.keyspace().hash_seed(), apply);
+      storage::resolve(change, record.time_ms, entry, task_.keyspace().hash_seed(), apply);
   }
   const std::pair late(&key, record.origin);
   if (key.dirty() && (late_.empty() || late_.back() != late)) late_.push_back(late);
@@ -263,7 +263,7 @@ bool Merger::raise_shown() {
 
 // While a link is behind, its next changes would make the same keys dirty again.
 bool Merger::show_dirty(bool behind, TimeSlice& time) {
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   if (replayer_.writes_long_value()) {
     replayer_.write_long_value(*history_, time);
     return true;
@@ -275,10 +275,10 @@ bool Merger::show_dirty(bool behind, TimeSlice& time) {
       return true;
     }
     folds_for_replay_ = false;
-    const size_t steps = 4 + key->changes, bytes = node_.log().open_bytes();
+    const size_t steps = 4 + key->changes, bytes = task_.log.open_bytes();
     if (!show(*key)) return true;
     history_->release(*key);
-    if (time.over(steps + (node_.log().open_bytes() - bytes) / 256)) break;
+    if (time.over(steps + (task_.log.open_bytes() - bytes) / 256)) break;
   }
   if (history_->any_dirty()) return true;
   clean_us_ = now_us;
@@ -294,30 +294,30 @@ bool Merger::work(bool behind, TimeSlice& time) {
   if (folded || !folds_for_replay_) more |= show_dirty(behind, time);
   if (folded && !must_rebuild_) more |= move_mark(time);
   conflicts_.save();
-  node_.keys().changes().seal();
+  task_.changes.seal();
   more |= conflicts_.read_backlog(time);
   if (must_rebuild_ && conflicts_.ready()) more |= rebuild(behind, time);
   conflicts_.save();
-  node_.keys().changes().seal();
+  task_.changes.seal();
   more |= history_->reclaim();
   return spare_->reclaim() || more;
 }
 
 size_t Merger::most_history_bytes() const {
   constexpr size_t kLeastExtraBytes = size_t{16} << 20;
-  const size_t limit = node_.options().values().region_history_memory;
+  const size_t limit = task_.options.region_history_memory;
   return limit + std::max(limit, kLeastExtraBytes);
 }
 
 bool Merger::rebuild(bool behind, TimeSlice& time) {
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   if (now_us < next_rebuild_us_ || (ledger_.is_member() && ledger_.newest_own() == Hlc{0})) {
     return false;
   }
   // A new leader's rebuild is taking long, and no held change needs it.
   const bool needless = held_.empty() && now_us - began_us_ > 2 * kMergerPatienceUs;
-  if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(node_, ledger_, *spare_);
-  const size_t limit = node_.options().values().region_history_memory;
+  if (rebuild_ == nullptr) rebuild_ = std::make_unique<Rebuild>(task_, ledger_, *spare_);
+  const size_t limit = task_.options.region_history_memory;
   const Rebuild::State state =
       rebuild_->step(behind ? limit : (limit + most_history_bytes()) / 2, time);
   if (!needless && (state == Rebuild::State::kWorks || state == Rebuild::State::kWaits)) {
@@ -350,8 +350,8 @@ bool Merger::fold(TimeSlice& time) {
     if (!history_->fold(Hlc::max(), most_history_bytes(), time)) return false;
   }
   if (mover_ != nullptr || replayer_.writes_long_value()) return true;
-  const int64_t now_us = node_.clock().monotonic_us();
-  const size_t limit = node_.options().values().region_history_memory;
+  const int64_t now_us = task_.clock.monotonic_us();
+  const size_t limit = task_.options.region_history_memory;
   if (now_us >= next_fold_us_ && (replays_are_long_ || history_->memory_bytes() > limit)) {
     replays_are_long_ = false;
     fold_until_ = ledger_.arrived_until(held_);
@@ -373,31 +373,30 @@ bool Merger::move_mark(TimeSlice& time) {
     mover_ = nullptr;
     return false;
   }
-  const int64_t now_us = node_.clock().monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   if (mover_ == nullptr) {
     if (now_us < next_move_us_) return false;
     const storage::Checkpoint* const to = ledger_.settled_checkpoint();
     if (to == nullptr || history_->cutoff() > to->hlc) return false;
     if (!history_->fold(to->hlc, 0, time) || history_->any_folded_dirty()) return true;
-    mover_ = std::make_unique<MarkMover>(node_, ledger_, bases_, *history_, *to, ++moves_);
+    mover_ = std::make_unique<MarkMover>(task_, ledger_, bases_, *history_, *to, ++moves_);
   }
-  const size_t bases = node_.keyspace().size(ledger_.mark.base_table);
+  const size_t bases = task_.keyspace().size(ledger_.mark.base_table);
   if (!mover_->step(time)) return true;
   mover_ = nullptr;
   // After each move, every busy key saves its base again.
-  const int64_t longer_us =
-      std::min(4 * kMoveIntervalUs, 800 * node_.options().values().region_timeout_ms);
+  const int64_t longer_us = std::min(4 * kMoveIntervalUs, 800 * task_.options.region_timeout_ms);
   next_move_us_ = now_us + kMoveIntervalUs + (bases > kManyBases ? longer_us : 0);
   return false;
 }
 
 bool Merger::merges_for_long() const {
   return !held_.empty() ||
-         (merging() && node_.clock().monotonic_us() - clean_us_ > kMergerPatienceUs);
+         (merging() && task_.clock.monotonic_us() - clean_us_ > kMergerPatienceUs);
 }
 
 bool Merger::is_unmerged(uint8_t database, std::string_view key) const {
-  return node_.region_status().is_shared(database) && unmerged_keys_.contains(database, key) &&
+  return task_.regions().is_shared(database) && unmerged_keys_.contains(database, key) &&
          (!held_.empty() || history_->is_dirty(database, key));
 }
 

@@ -12,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/node.h"
 #include "server/regions/merge/bases.h"
 #include "server/regions/merge/change_history.h"
 #include "server/regions/merge/conflict_watch.h"
@@ -29,7 +28,7 @@ namespace kvorum::server {
 
 class Merger {
  public:
-  Merger(Node& node, Ledger& ledger, OwnNote& note, RegionAlarms& alarms);
+  Merger(TaskContext& task, Ledger& ledger, OwnNote& note, RegionAlarms& alarms);
 
   // --- This region's changes. See RegionInterface::change_shared and record_ends.
   bool change(storage::SharedChange change);
@@ -94,14 +93,14 @@ class Merger {
   bool move_mark(TimeSlice& time);
   [[nodiscard]] size_t most_history_bytes() const;
 
-  Node& node_;
+  TaskContext& task_;
   Ledger& ledger_;
   OwnNote& note_;
   RegionAlarms& alarms_;
   Bases bases_;
   ConflictWatch conflicts_;
   Replayer replayer_;
-  CounterWindows windows_{node_};
+  CounterWindows windows_{task_};
   // A rebuild fills spare_, and then swaps it with history_.
   std::unique_ptr<ChangeHistory> history_, spare_;
   std::vector<Staged> staged_;

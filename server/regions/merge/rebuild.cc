@@ -8,8 +8,8 @@ namespace kvorum::server {
 using storage::Hlc;
 using storage::RegionId;
 
-Rebuild::Rebuild(Node& node, const Ledger& ledger, ChangeHistory& history)
-    : node_(node), ledger_(ledger), history_(history) {
+Rebuild::Rebuild(TaskContext& task, const Ledger& ledger, ChangeHistory& history)
+    : task_(task), ledger_(ledger), history_(history) {
   history_.reset(ledger.mark.settled);
 }
 
@@ -28,7 +28,7 @@ Rebuild::State Rebuild::step(size_t max_bytes, TimeSlice& time) {
     if (sources_.contains(origin)) continue;
     const storage::Checkpoint& floor = ledger_.mark.floor;
     sources_[origin] = {
-        std::make_unique<BacklogCursor>(node_.host(), node_.log(), ledger_.self(), floor),
+        std::make_unique<BacklogCursor>(task_.host, task_.log, ledger_.self(), floor),
         floor.vector[origin]};
   }
   while (true) {
@@ -58,7 +58,7 @@ BacklogCursor::Stop Rebuild::read(RegionId origin, Source& source, TimeSlice& ti
   const Hlc newest = ledger_.vector()[origin];
   const size_t bytes = history_.memory_bytes();
   return source.cursor->read(
-      node_.log().last().lsn,
+      task_.log.last().lsn,
       [&](const storage::RegionRecord& record) {
         time.over(1 + record.items.size() / 256);
         if (record.origin != origin) return;

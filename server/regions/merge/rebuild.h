@@ -8,7 +8,6 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
-#include "server/engine/node.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/merge/change_history.h"
 #include "server/regions/state/ledger.h"
@@ -26,7 +25,7 @@ class Rebuild {
   };
 
   // Resets the history. REQUIRES: the ledger knows this region's newest record, if it makes any.
-  Rebuild(Node& node, const Ledger& ledger, ChangeHistory& history);
+  Rebuild(TaskContext& task, const Ledger& ledger, ChangeHistory& history);
 
   // `max_bytes`: the memory limit for changes that cannot be folded yet.
   State step(size_t max_bytes, TimeSlice& time);
@@ -44,7 +43,7 @@ class Rebuild {
   BacklogCursor::Stop read(storage::RegionId origin, Source& source, TimeSlice& time);
   void feed(const storage::RegionRecord& record);
 
-  Node& node_;
+  TaskContext& task_;
   const Ledger& ledger_;
   ChangeHistory& history_;
   absl::btree_map<storage::RegionId, Source> sources_;

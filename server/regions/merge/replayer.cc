@@ -9,12 +9,12 @@ using storage::EffectKind;
 
 bool Replayer::show(ChangeHistory& history, ChangeHistory::Key& key) {
   const ChangeHistory::Replayed replayed = history.replay(key);
-  const storage::Entry* const entry = node_.keyspace().find(key.database, key.name);
-  const uint64_t seed = node_.keyspace().hash_seed();
+  const storage::Entry* const entry = task_.keyspace().find(key.database, key.name);
+  const uint64_t seed = task_.keyspace().hash_seed();
   bool changed = false;
   const auto apply = [&](const Effect& effect) {
     if (!std::exchange(changed, true)) bases_.save(key.database, entry);
-    node_.keys().changes().show(effect);
+    task_.changes.apply_and_notify(effect);
   };
   if (storage::same_value(entry, replayed.value.get(), seed) ||
       storage::diff_values(entry, replayed.value.get(), replayed.changes, {key.database, key.name},
@@ -35,24 +35,24 @@ void Replayer::write_long_value(ChangeHistory& history, TimeSlice& time) {
   if (!long_value_.has_value()) return;
   const std::string name = storage::base_key(long_value_->database, long_value_->key);
   const storage::EffectTarget copy{bases_.spare_table(), name};
-  const auto write = [this](const Effect& effect) { node_.keys().changes().apply_here(effect); };
+  const auto write = [this](const Effect& effect) { task_.changes.apply_here(effect); };
   while (long_value_->pieces.write_some(copy, kPieceBytes, write)) {
     if (time.over(kPieceBytes)) return;
   }
   ChangeHistory::Key& key = history.key(long_value_->database, long_value_->key);
   long_value_.reset();
-  const storage::Keyspace& keyspace = node_.keyspace();
+  const storage::Keyspace& keyspace = task_.keyspace();
   const ChangeHistory::Replayed replayed =
       key.dirty() ? history.replay(key) : ChangeHistory::Replayed();
   if (replayed.value != nullptr &&
       storage::diff_values(keyspace.find(copy.database, copy.key), replayed.value.get(),
                            replayed.changes, copy, keyspace.hash_seed(), write)) {
     bases_.save(key.database, keyspace.find(key.database, key.name));
-    node_.keys().changes().show({.kind = EffectKind::kCopy,
-                                 .database = copy.database,
-                                 .other_database = key.database,
-                                 .key = copy.key,
-                                 .other_key = key.name});
+    task_.changes.apply_and_notify({.kind = EffectKind::kCopy,
+                                    .database = copy.database,
+                                    .other_database = key.database,
+                                    .key = copy.key,
+                                    .other_key = key.name});
     history.make_clean(key);
   }
   history.release(key);

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 #include "server/regions/merge/bases.h"
 #include "server/regions/merge/change_history.h"
 #include "storage/regions/value_pieces.h"
@@ -16,7 +16,7 @@ namespace kvorum::server {
 
 class Replayer {
  public:
-  Replayer(Node& node, Bases& bases) : node_(node), bases_(bases) {}
+  Replayer(TaskContext& task, Bases& bases) : task_(task), bases_(bases) {}
 
   // show() and write_long_value() add to the open record, or open one.
   // False: the key stays dirty, and writes_long_value() is true.
@@ -34,7 +34,7 @@ class Replayer {
     storage::ValuePieces pieces;
   };
 
-  Node& node_;
+  TaskContext& task_;
   Bases& bases_;
   std::optional<LongValue> long_value_;
 };

@@ -13,32 +13,32 @@ using storage::Region;
 using storage::RegionId;
 using storage::VersionVector;
 
-Ledger::Ledger(Node& node, storage::RegionTable stored_table, std::function<void()> saved)
+Ledger::Ledger(TaskContext& task, storage::RegionTable stored_table, std::function<void()> saved)
     : table(std::move(stored_table)),
-      progress(stored_progress(node.keyspace())),
-      mark(stored_mark(node.keyspace())),
-      node_(node),
+      progress(stored_progress(task.keyspace())),
+      mark(stored_mark(task.keyspace())),
+      task_(task),
       saved_(std::move(saved)),
-      began_us_(node.clock().patience_us()),
+      began_us_(task.clock.patience_us()),
       data_vector_(progress.logged),
-      data_lsn_(node.log().last().lsn),
-      table_lsn_(node.log().last().lsn) {}
+      data_lsn_(task.log.last().lsn),
+      table_lsn_(task.log.last().lsn) {}
 
 void Ledger::save_table() {
-  node_.keys().changes().set_system_key(storage::kRegionTableKey, encode(table));
-  table_lsn_ = node_.log().next().lsn;
+  task_.changes.set_system_key(storage::kRegionTableKey, encode(table));
+  table_lsn_ = task_.log.next().lsn;
   told_horizon_.reset();
   saved_();
 }
 
 void Ledger::save_progress() {
-  node_.keys().changes().set_system_key(storage::kRegionProgressKey, encode(progress));
+  task_.changes.set_system_key(storage::kRegionProgressKey, encode(progress));
   told_horizon_.reset();
   vector_changed_ = true;
 }
 
 void Ledger::save_mark() {
-  node_.keys().changes().set_system_key(storage::kRegionMarkKey, encode(mark));
+  task_.changes.set_system_key(storage::kRegionMarkKey, encode(mark));
   while (!checkpoints_.empty() && checkpoints_.front().place.lsn <= mark.floor.lsn) {
     checkpoints_.pop_front();
   }
@@ -55,12 +55,12 @@ bool Ledger::change_table(storage::ItemKind kind, std::string_view text, storage
     if (homes[database] == table.homes[database] || table.homes[database] != storage::kNoRegion) {
       continue;
     }
-    mark.unchanged_until[database] = node_.log().open(node_.clock().now_ms());
+    mark.unchanged_until[database] = task_.log.open(task_.clock.now_ms());
     shares = true;
   }
   if (shares) save_mark();
   if (kind == storage::ItemKind::kAdmit) {
-    heard_us_[table.regions.back().id] = node_.clock().patience_us();
+    heard_us_[table.regions.back().id] = task_.clock.patience_us();
   }
   save_table();
   return true;
@@ -78,7 +78,7 @@ VersionVector Ledger::vector() const {
 void Ledger::note_own(Hlc stamp, bool has_items) {
   if (has_items || newest_own_ == Hlc{0}) {
     data_vector_.raise(self(), stamp);
-    data_lsn_ = node_.log().next().lsn;
+    data_lsn_ = task_.log.next().lsn;
   }
   newest_own_ = stamp;
   vector_changed_ = true;
@@ -95,16 +95,16 @@ void Ledger::note_arrived(const storage::RegionRecord& record) {
   storage::RegionProgress::Heard& heard = progress.heard[record.origin];
   heard.seen.raise(record.seen);
   heard.time_ms = record.time_ms;
-  heard_us_[record.origin] = node_.clock().patience_us();
+  heard_us_[record.origin] = task_.clock.patience_us();
   if (record.items.empty()) return;
   data_vector_.raise(record.origin, record.stamp);
-  data_lsn_ = node_.log().next().lsn;
+  data_lsn_ = task_.log.next().lsn;
 }
 
 void Ledger::follow_commit() {
   // A member's vector is not whole until it knows its own newest record.
   if (is_member() && newest_own_ == Hlc{0}) return;
-  const RecordLog& log = node_.log();
+  const RecordLog& log = task_.log;
   if (std::exchange(vector_changed_, false)) {
     uncommitted_.emplace_back(log.last().lsn, Committed{vector(), progress.shown})
         .second.shown.raise(self(), newest_own_);
@@ -119,11 +119,11 @@ void Ledger::follow_commit() {
 
 int64_t Ledger::silent_us(RegionId region) const {
   const auto heard = heard_us_.find(region);
-  return node_.clock().patience_us() - (heard == heard_us_.end() ? began_us_ : heard->second);
+  return task_.clock.patience_us() - (heard == heard_us_.end() ? began_us_ : heard->second);
 }
 
 bool Ledger::is_present(RegionId region) const {
-  return silent_us(region) < 1000 * node_.options().values().region_timeout_ms;
+  return silent_us(region) < 1000 * task_.options.region_timeout_ms;
 }
 
 VersionVector Ledger::known_of(RegionId region) const {
@@ -150,7 +150,7 @@ Hlc Ledger::horizon() const {
 }
 
 Hlc Ledger::arrived_until(std::span<const RegionId> aside) const {
-  Hlc until = node_.log().last_hlc();
+  Hlc until = task_.log.last_hlc();
   for (const Region& region : table.regions) {
     if (region.id != self() && !region.gone && is_present(region.id) &&
         std::find(aside.begin(), aside.end(), region.id) == aside.end()) {
@@ -183,9 +183,8 @@ void Ledger::add_checkpoint() {
     };
     checkpoints_.erase(std::remove_if(checkpoints_.begin(), newest, too_near), newest);
   }
-  const RecordLog& log = node_.log();
-  checkpoints_.push_back(
-      {{log.last().lsn, log.last_hlc(), vector()}, node_.clock().monotonic_us()});
+  const RecordLog& log = task_.log;
+  checkpoints_.push_back({{log.last().lsn, log.last_hlc(), vector()}, task_.clock.monotonic_us()});
 }
 
 void Ledger::note_passed(storage::Lsn lsn, const VersionVector& vector) {
@@ -223,7 +222,7 @@ int64_t Ledger::lag_ms(const VersionVector& has) const {
       std::partition_point(checkpoints_.begin(), checkpoints_.end(),
                            [own](const TimedCheckpoint& each) { return each.place.hlc <= own; });
   if (lacked == checkpoints_.end()) return 0;
-  return (node_.clock().monotonic_us() - lacked->made_us) / 1000;
+  return (task_.clock.monotonic_us() - lacked->made_us) / 1000;
 }
 
 }  // namespace kvorum::server

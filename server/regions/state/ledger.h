@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 #include "storage/regions/region_record.h"
 #include "storage/regions/region_state.h"
 
@@ -20,7 +20,7 @@ namespace kvorum::server {
 class Ledger {
  public:
   // `saved` is called when the table or the mark has been written.
-  Ledger(Node& node, storage::RegionTable table, std::function<void()> saved);
+  Ledger(TaskContext& task, storage::RegionTable table, std::function<void()> saved);
 
   // A caller that changes one of these three must save it in the same record.
   storage::RegionTable table;
@@ -36,7 +36,7 @@ class Ledger {
 
   [[nodiscard]] storage::RegionId self() const { return table.self; }
   [[nodiscard]] bool is_member() const { return table.stage == storage::RegionStage::kMember; }
-  [[nodiscard]] bool table_committed() const { return table_lsn_ <= node_.log().commit().lsn; }
+  [[nodiscard]] bool table_committed() const { return table_lsn_ <= task_.log.commit().lsn; }
 
   // --- What this region has.
   // The stamp of this region's newest record; 0 until this leader has made or found one.
@@ -94,7 +94,7 @@ class Ledger {
     int64_t made_us = 0;  // monotonic
   };
 
-  Node& node_;
+  TaskContext& task_;
   const std::function<void()> saved_;
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_
   absl::btree_map<storage::RegionId, int64_t> heard_us_;

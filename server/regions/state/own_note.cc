@@ -8,15 +8,15 @@ namespace kvorum::server {
 
 storage::RegionStamp OwnNote::open() {
   open_ = true;
-  return {node_.log().open(node_.clock().now_ms()), ledger_.self()};
+  return {task_.log.open(task_.clock.now_ms()), ledger_.self()};
 }
 
 bool OwnNote::apply_as_item(const storage::Effect& effect, uint8_t tag,
                             storage::ExpiryMs seen_expiry_ms) {
   open();
-  const size_t begin = node_.log().open_bytes();
-  const bool emptied = node_.keys().changes().apply_here(effect);
-  referenced_bytes_ += node_.log().open_bytes() - begin;
+  const size_t begin = task_.log.open_bytes();
+  const bool emptied = task_.changes.apply_here(effect);
+  referenced_bytes_ += task_.log.open_bytes() - begin;
   storage::append_item_reference(tag, seen_expiry_ms, begin - storage::kRecordHeaderBytes, items_);
   return emptied;
 }
@@ -51,8 +51,8 @@ void OwnNote::record_ends(bool sealed) {
       seen.append_to(note_);
     }
     base::append_long(note_, items_);
-    RecordLog& log = node_.log();
-    const int64_t now_ms = node_.clock().now_ms();
+    RecordLog& log = task_.log;
+    const int64_t now_ms = task_.clock.now_ms();
     log.change({.kind = storage::EffectKind::kRegionNote, .value = note_}, now_ms);
     ledger_.note_own(log.open(now_ms), !items_.empty());
   }

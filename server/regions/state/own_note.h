@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "server/engine/node.h"
 #include "server/regions/state/ledger.h"
 #include "storage/regions/region_record.h"
 
@@ -14,7 +13,7 @@ namespace kvorum::server {
 
 class OwnNote {
  public:
-  OwnNote(Node& node, Ledger& ledger) : node_(node), ledger_(ledger) {}
+  OwnNote(TaskContext& task, Ledger& ledger) : task_(task), ledger_(ledger) {}
 
   // Opens a record if none is open, and marks it to be sent to other regions. Returns its stamp.
   storage::RegionStamp open();
@@ -32,7 +31,7 @@ class OwnNote {
   void record_ends(bool sealed);
 
  private:
-  Node& node_;
+  TaskContext& task_;
   Ledger& ledger_;
   bool open_ = false;
   std::string items_, note_;

@@ -26,7 +26,7 @@ std::string distance_in_words(int64_t ahead_us) {
 }  // namespace
 
 void RegionTime::follow_log(const storage::RegionTable* table) {
-  RecordLog& log = node_.log();
+  RecordLog& log = task_.log;
   const auto remains = [](const storage::Region& each) { return !each.removed; };
   const bool joining = table != nullptr && table->stage < storage::RegionStage::kMember;
   if (joining && !joining_) vote_ = {};
@@ -34,18 +34,18 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
   alone_ = table == nullptr ||
            (!joining && std::count_if(table->regions.begin(), table->regions.end(), remains) < 2);
   if (table == nullptr) {
-    node_.keys().changes().regions().doubt = {};
+    task_.changes.regions().doubt = {};
     return log.set_time_offsets({});
   }
   for (const storage::Region& each : table->regions) {
     if (each.removed) vote_.forget(each.id);
   }
-  const int64_t monotonic_us = node_.clock().monotonic_us();
-  const std::string_view bytes = system_string(node_.keyspace(), storage::kRegionTimeKey);
+  const int64_t monotonic_us = task_.clock.monotonic_us();
+  const std::string_view bytes = system_string(task_.keyspace(), storage::kRegionTimeKey);
   const bool is_news = bytes != stored_;
   if (is_news) stored_ = bytes;
   // The only node's log cannot know better than the node does.
-  if (!joining && !(vote_.agreed() && node_.cluster_status().only_voter)) {
+  if (!joining && !(vote_.agreed() && task_.cluster.status.only_voter)) {
     const auto stored = is_news ? storage::decode_stored_time(bytes) : std::nullopt;
     if (stored.has_value()) {
       vote_.remember(monotonic_us, 1000 * stored->time_ms);
@@ -56,7 +56,7 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
     }
   }
   // This node may begin to lead before the clocks are read again.
-  judge(monotonic_us, own_offset_us_ ? monotonic_us + *own_offset_us_ : node_.clock().now_us());
+  judge(monotonic_us, own_offset_us_ ? monotonic_us + *own_offset_us_ : task_.clock.now_us());
 }
 
 int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
@@ -69,14 +69,14 @@ int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
   doubt_keys();
   pace_stamps();
   // A follower's clock is what its leader tells it.
-  const bool decides = node_.log().leading() || node_.cluster_status().only_voter;
+  const bool decides = task_.log.leading() || task_.cluster.status.only_voter;
   return decides ? vote_.now_us() : own_us;
 }
 
 bool RegionTime::in_doubt() const { return vote_.now_us() - vote_.earliest_us() > kBelievedGapUs; }
 
 void RegionTime::doubt_keys() {
-  const RecordLog& log = node_.log();
+  const RecordLog& log = task_.log;
   if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
   if (!is_range() || !log.leading()) {
     doubted_until_.reset();
@@ -85,7 +85,7 @@ void RegionTime::doubt_keys() {
     doubted_until_ = std::max(doubted_until_.value_or(storage::Hlc{0}), log.last_hlc());
     doubted_offset_us_ = own_offset_us_.value_or(0);
   }
-  node_.keys().changes().regions().doubt = {
+  task_.changes.regions().doubt = {
       .due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
       .hides_up_to = doubted_until_.value_or(storage::Hlc{0}),
       .refuses_up_to = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
@@ -100,7 +100,7 @@ void RegionTime::note_link() {
 // Stamps that are ahead would only count records until the time has caught up, and the busier
 // region would win every conflict. So they go on from where they are, at the pace of the time.
 void RegionTime::pace_stamps() {
-  RecordLog& log = node_.log();
+  RecordLog& log = task_.log;
   const int64_t now_ms = vote_.now_us() / 1000, floor_ms = vote_.floor_us() / 1000;
   const int64_t base_ms =
       in_doubt() && !wrote_in_doubt_ ? floor_ms : std::min(now_ms, floor_ms + kLongestStampStepMs);
@@ -121,10 +121,10 @@ void RegionTime::pace_stamps() {
 }
 
 void RegionTime::hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks) {
-  vote_.hear(region, asked_us, node_.clock().monotonic_us(), 1000 * clocks.own_ms,
+  vote_.hear(region, asked_us, task_.clock.monotonic_us(), 1000 * clocks.own_ms,
              1000 * clocks.agreed_ms);
   // The same answer may complete a read quorum.
-  if (!vote_.confirmed()) node_.refresh_clock();
+  if (!vote_.confirmed()) refresh_clock_();
 }
 
 void RegionTime::write_begins() {
@@ -135,20 +135,20 @@ void RegionTime::write_begins() {
 
 void RegionTime::save() {
   constexpr int64_t kIntervalUs = 500'000;
-  const int64_t monotonic_us = node_.clock().monotonic_us();
-  if (node_.cluster_status().version < storage::kRegionTimeVersion) return;
+  const int64_t monotonic_us = task_.clock.monotonic_us();
+  if (task_.cluster.status.version < storage::kRegionTimeVersion) return;
   if (!stored_.empty() && monotonic_us - saved_us_ < kIntervalUs) return;
   saved_us_ = monotonic_us;
   stored_ = encode(storage::StoredTime{vote_.floor_us() / 1000, stamps_ahead_ms_});
-  node_.keys().changes().set_system_key(storage::kRegionTimeKey, stored_);
+  task_.changes.set_system_key(storage::kRegionTimeKey, stored_);
 }
 
 link::Clocks RegionTime::clocks_for(uint32_t version) const {
-  const bool tells = vote_.confirmed() && std::min(version, node_.cluster_status().version) >=
-                                              storage::kRegionTimeVersion;
-  const int64_t monotonic_us = node_.clock().monotonic_us();
+  const bool tells = vote_.confirmed() &&
+                     std::min(version, task_.cluster.status.version) >= storage::kRegionTimeVersion;
+  const int64_t monotonic_us = task_.clock.monotonic_us();
   return {.own_ms = (monotonic_us + own_offset_us_.value_or(0)) / 1000,
-          .agreed_ms = tells ? node_.clock().now_ms() : 0};
+          .agreed_ms = tells ? task_.clock.now_ms() : 0};
 }
 
 int64_t RegionTime::due_everywhere_ms() const {

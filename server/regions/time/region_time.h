@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/engine/node.h"
+#include "server/engine/keys/task_context.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/time/clock_vote.h"
 #include "server/regions/transport/link_messages.h"
@@ -19,7 +19,8 @@ namespace kvorum::server {
 
 class RegionTime {
  public:
-  explicit RegionTime(Node& node) : node_(node) {}
+  RegionTime(TaskContext& task, std::function<void()> refresh_clock)
+      : task_(task), refresh_clock_(std::move(refresh_clock)) {}
 
   // Call it when the keyspace has changed. `table` is null if this cluster is not a region, or no
   // longer serves as one; it then uses its own clock.
@@ -56,7 +57,8 @@ class RegionTime {
   void doubt_keys();
   void pace_stamps();
 
-  Node& node_;
+  TaskContext& task_;
+  const std::function<void()> refresh_clock_;  // see Node::refresh_clock()
   ClockVote vote_;
   std::optional<int64_t> own_offset_us_;  // the own clock minus the monotonic one, at judge()
   bool alone_ = true, joining_ = false;

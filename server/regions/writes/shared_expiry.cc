@@ -17,12 +17,12 @@ int64_t SharedExpiry::free_until_ms() const {
 bool SharedExpiry::make(const storage::SharedChange& change, TimeSlice& time) {
   constexpr size_t kRecordBytes = size_t{32} << 10;
   merger_.change(change);
-  if (node_.log().open_bytes() > kRecordBytes) node_.keys().changes().seal();
+  if (task_.log.open_bytes() > kRecordBytes) task_.changes.seal();
   return !time.over(2);
 }
 
 bool SharedExpiry::work(bool caught_up, TimeSlice& time) {
-  if (node_.region_status().shared == 0) return false;
+  if (task_.regions().shared == 0) return false;
   bool more = false;
   for (std::string name; caught_up && !more && merger_.windows().any_to_check();) {
     const auto change = merger_.windows().check_one(name);
@@ -30,12 +30,12 @@ bool SharedExpiry::work(bool caught_up, TimeSlice& time) {
   }
   const int64_t until_ms = free_until_ms();
   for (uint8_t database = 0; database < storage::kDatabaseCount && !more; ++database) {
-    while (node_.region_status().is_shared(database) && !more) {
-      const storage::Entry* const entry = node_.keyspace().next_to_expire(database);
+    while (task_.regions().is_shared(database) && !more) {
+      const storage::Entry* const entry = task_.keyspace().next_to_expire(database);
       if (entry == nullptr || entry->expiry_ms() > until_ms) break;
       const std::string key = base::copy_of_long(entry->key());
-      ++node_.statistics().expired_keys;
-      node_.publications().notify('x', "expired", key, database);
+      ++task_.statistics.expired_keys;
+      task_.publications.notify('x', "expired", key, database);
       more = !make({.kind = storage::ChangeKind::kDeleteIfDue,
                     .effect = {.kind = storage::EffectKind::kSetExpiry,
                                .database = database,
@@ -44,7 +44,7 @@ bool SharedExpiry::work(bool caught_up, TimeSlice& time) {
                    time);
     }
   }
-  node_.keys().changes().seal();
+  task_.changes.seal();
   return more;
 }
 

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 
-#include "server/engine/node.h"
 #include "server/regions/merge/merger.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/time/region_time.h"
@@ -13,8 +12,8 @@ namespace kvorum::server {
 
 class SharedExpiry {
  public:
-  SharedExpiry(Node& node, const Ledger& ledger, Merger& merger, const RegionTime& time)
-      : node_(node), ledger_(ledger), merger_(merger), time_(time) {}
+  SharedExpiry(TaskContext& task, const Ledger& ledger, Merger& merger, const RegionTime& time)
+      : task_(task), ledger_(ledger), merger_(merger), time_(time) {}
 
   // Logs and seals its own records. `caught_up`: no link is behind, and clients see all received
   // changes. True: more work is ready.
@@ -26,7 +25,7 @@ class SharedExpiry {
   // Applies and logs the change. False if the time slice has run out.
   bool make(const storage::SharedChange& change, TimeSlice& time);
 
-  Node& node_;
+  TaskContext& task_;
   const Ledger& ledger_;
   Merger& merger_;
   const RegionTime& time_;

@@ -228,7 +228,7 @@ void Server::end_turn() {
   for (DialledSockets& sockets : diallers_) sockets.end_turn();
   io_threads_.post();
   metrics_port_->end_turn();
-  ++node_->statistics().loop_turns;
+  node_->next_turn();
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
     node_->statistics().loop_us += static_cast<uint64_t>(monotonic_us() - begin_us);
   }

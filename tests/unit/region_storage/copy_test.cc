@@ -233,14 +233,16 @@ class CopySourceTest : public FakeRegionTest {
 TEST_F(CopySourceTest, ItHasASnapshotTakenOnlyIfThereIsNoneThatIsNewEnough) {
   const storage::Lsn lsn = begin(10);
   for (int i = 0; i < 2; ++i) {
-    const auto source = std::make_unique<CopySource>(*leads->node, lsn);
+    const auto source =
+        std::make_unique<CopySource>(leads->node->tasks(), leads->node->persistence(), lsn);
     drain(*source);
     ASSERT_TRUE(source->status().ok()) << source->status();
     EXPECT_EQ(source->finished()->table.regions.front().name, "eu");
     EXPECT_EQ(leads->node->persistence().figures().snapshots_taken, 1u);
   }
   EXPECT_EQ(copy_.find(0, "k")->string(), "vvvvvvvvvv");
-  std::make_unique<CopySource>(*leads->node, lsn).reset();  // while its first job waits
+  std::make_unique<CopySource>(leads->node->tasks(), leads->node->persistence(), lsn)
+      .reset();  // while its first job waits
   run_ms(5);
 }
 
@@ -249,7 +251,8 @@ TEST_F(CopySourceTest, ItsFileIsNotReusedWhileItIsRead) {
   const storage::Lsn lsn = begin(kBytes);
   log_effects({{.database = 2, .key = "behind", .value = "it"}});
   const storage::Lsn cut = snapshot(*leads);
-  const auto source = std::make_unique<CopySource>(*leads->node, lsn);
+  const auto source =
+      std::make_unique<CopySource>(leads->node->tasks(), leads->node->persistence(), lsn);
   run_ms(5);
   log_effects({{.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases}});
   leave();
@@ -269,7 +272,8 @@ TEST_F(CopySourceTest, ASnapshotThatFailsIsAnError) {
   leads->host.disk.set_fault([](storage::DiskOperation, const std::string& path) {
     return path.ends_with(".tmp") ? absl::InternalError("broken") : absl::OkStatus();
   });
-  const auto source = std::make_unique<CopySource>(*leads->node, lsn);
+  const auto source =
+      std::make_unique<CopySource>(leads->node->tasks(), leads->node->persistence(), lsn);
   drain(*source);
   EXPECT_FALSE(source->status().ok());
   EXPECT_FALSE(source->finished().has_value());

@@ -1,0 +1,37 @@
+// The parts of the node that background tasks share: expiry, eviction, snapshots, storing the
+// configured users, merging other regions' writes, following a source. Belongs to the loop.
+#pragma once
+
+#include <functional>
+
+#include "server/engine/host/time_slice.h"
+#include "server/engine/keys/key_changes.h"
+#include "server/engine/options/options.h"
+#include "server/engine/session/cluster_interface.h"
+#include "server/engine/stats/statistics.h"
+
+namespace kvorum::server {
+
+struct WriteNeed {
+  uint64_t bytes = 0;          // that must fit on the disk; if they do not, a snapshot becomes due
+  bool despite_pause = false;  // also while clients' writes are paused or held back
+};
+
+struct TaskContext {
+  [[nodiscard]] storage::Keyspace& keyspace() const { return changes.keyspace(); }
+  [[nodiscard]] const RegionStatus& regions() const { return changes.regions().status; }
+
+  Host& host;
+  const Options& options;
+  const TurnClock& clock;
+  RecordLog& log;
+  KeyChanges& changes;
+  Publications& publications;
+  Statistics& statistics;
+  const ClusterHandle& cluster;
+  TurnBudget budget;
+  // True if this node leads, and may make a record now.
+  const std::function<bool(WriteNeed)> may_write;
+};
+
+}  // namespace kvorum::server
