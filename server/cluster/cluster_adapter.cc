@@ -55,6 +55,7 @@ class ClusterAdapter final : public ClusterOwner {
   Forwarding& forwarding() { return forwarding_; }
   SentinelWatch& sentinel_watch() { return sentinel_watch_; }
 
+  ForwardedClients& forwarded() override { return forwarding_.forwarder(); }
   ClusterStorage& storage() override { return admission_; }
 
   std::string why_not_started() const override {
@@ -73,17 +74,6 @@ class ClusterAdapter final : public ClusterOwner {
   }
   void wait_elsewhere(Session& session, Blocked wait, bool silent) override {
     forwarding_.wait_elsewhere(session, std::move(wait), silent);
-  }
-  void unblock_at_leader(Session& session, bool with_error) override {
-    forwarding_.forwarder().unblock(session, with_error);
-  }
-  void unwatch(Session& session) override { forwarding_.forwarder().unwatch(session); }
-  void hold_reply(Session& session) override { forwarding_.forwarder().hold_reply(session); }
-  uint64_t applying_command(storage::RecordSource source) override {
-    return forwarding_.forwarder().applying_command(source);
-  }
-  bool hold_push(Session& session, std::string_view bytes) override {
-    return forwarding_.forwarder().hold_push(session, bytes);
   }
   void for_each_remote_session(absl::FunctionRef<void(Session&)> visit) override {
     forwarding_.remote_sessions().for_each(visit);

@@ -53,7 +53,7 @@ uint64_t ClientEviction::evict_down_to(uint64_t limit, size_t (*bytes_of)(const 
     if (!session.settings.no_evict && bytes > 0) candidates.push_back(&session);
   };
   for (const auto& [id, session] : sessions_) add(*session);
-  cluster_->for_each_remote_session(add);
+  cluster_->routing().for_each_remote_session(add);
   if (total <= limit) return total;
   std::sort(candidates.begin(), candidates.end(),
             [&](const Session* a, const Session* b) { return bytes_of(*a) > bytes_of(*b); });

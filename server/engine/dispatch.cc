@@ -103,7 +103,7 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   const bool may_wait = session.proxy.client == nullptr || !session.multi.open;
   if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
-  const Placement placement = node.cluster_interface().catch_up(session);
+  const Placement placement = node.cluster_interface().routing().catch_up(session);
   return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
 }
 
@@ -358,7 +358,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
 
 // A command that has run ahead of forwarded ones shows nothing of the keyspace, so it has no gate.
 void Dispatch::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
-  if (session.forwarding.commands != 0) return node_.cluster_interface().hold_reply(session);
+  if (session.forwarding.commands != 0)
+    return node_.cluster_interface().forwarded().hold_reply(session);
   gates_.seal(session, gate, kind);
 }
 
@@ -484,7 +485,8 @@ Dispatch::Verdict Dispatch::send_elsewhere(Session& session, const Command& comm
   if ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin)) {
     if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
   }
-  return follow(node_.cluster_interface().place(session, command, arguments), session, command);
+  return follow(node_.cluster_interface().routing().place(session, command, arguments), session,
+                command);
 }
 
 Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
@@ -544,7 +546,7 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
   node_.access().update_trust();
   if (node_.access().trusts_users_at(node_.clock().monotonic_us())) return std::nullopt;
   if (session.forwarding.commands != 0) return come_again(session);
-  const Placement placement = node_.cluster_interface().catch_up(session);
+  const Placement placement = node_.cluster_interface().routing().catch_up(session);
   if (placement.kind == Placement::Kind::kRefused &&
       (may_run || (placement.error.starts_with("CLUSTERDOWN") && serves_in_outage(command)))) {
     return std::nullopt;
@@ -566,7 +568,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
   if (command != nullptr && (command->flags & command_flag::kExec)) {
     // As in Redis, a refused EXEC discards the transaction.
     node_.transactions().discard(session);
-    node_.cluster_interface().unwatch(session);
+    node_.cluster_interface().forwarded().unwatch(session);
     reply_discarded(session, error);
   } else {
     session.writer().error(error);

@@ -40,14 +40,14 @@ std::optional<Gate> retry_gate(Node& node, const Session& session, Position reco
   const size_t voters = node.cluster_status().voters;
   if (write_quorum_of(node.cluster_status(), session).needed(voters) > voters / 2)
     wait_for_voters(node, session, gate);
-  if (node.cluster_interface().gate_view().opens(gate)) return std::nullopt;
+  if (node.cluster_interface().quorum().gate_view().opens(gate)) return std::nullopt;
   return gate;
 }
 
 // What a read's reply waits for at the leader: that the records it shows are committed, and that
 // this node was certainly the leader when it read. A follower only shows what is committed.
 std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_us) {
-  ClusterInterface& cluster = node.cluster_interface();
+  ClusterQuorum& cluster = node.cluster_interface().quorum();
   const ReplyBasis& basis = node.keys().basis();
   Gate gate;
   if (basis.dependency > node.log().commit().lsn) gate.lsn = basis.dependency;
@@ -107,7 +107,7 @@ Position position_shown(Node& node) {
   const Lsn dependency = node.keys().basis().dependency;
   if (!log.leading()) return log.applied();
   if (dependency <= log.commit().lsn) return log.commit();
-  const auto term = node.cluster_interface().term_at(dependency);
+  const auto term = node.cluster_interface().quorum().term_at(dependency);
   return {term.value_or(log.last().term), dependency};  // not proposed yet
 }
 

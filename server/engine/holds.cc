@@ -23,7 +23,7 @@ bool paused(const Attempt& a, ClientPause::Mode mode) {
 // before. And a subscription is not confirmed while messages would pass this node by.
 [[gnu::noinline]] bool waits_for_messages(Node& node, const Session& session,
                                           const Command& command) {
-  const ClusterInterface& cluster = node.cluster_interface();
+  const ClusterMessages& cluster = node.cluster_interface().messages();
   if (changes_subscriptions(command)) return !cluster.receives_messages();
   const bool may_publish =
       publishes(session, command) ||
@@ -81,7 +81,7 @@ constexpr HoldRule kHoldRules[] = {
      [](const Attempt& a) {
        return (a.cluster().transferring || a.cluster().being_removed) && !a.does(kChanges) &&
               (a.does(kReadOnly) || (a.is(kExec) && !a.session.watches.keys().empty())) &&
-              !a.node.cluster_interface().lease_covers(a.node.clock().monotonic_us());
+              !a.node.cluster_interface().quorum().lease_covers(a.node.clock().monotonic_us());
      }},
     {Verdict::kRun, [](const Attempt& a) { return !a.does(kChanges); }},
     {Verdict::kHold,

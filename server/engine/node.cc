@@ -59,13 +59,14 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
           *gates_,
           [this](Session& publisher, std::string_view channel, std::string_view message,
                  Position record, uint32_t number) {
-            return cluster_interface_->fan_out(publisher, channel, message, record, number);
+            return cluster_interface_->messages().fan_out(publisher, channel, message, record,
+                                                          number);
           })),
       publications_(*pubsub_),
       key_waiters_(std::make_unique<KeyWaiters>()),
       waits_(std::make_unique<WaitingSessions>(clock_, client_pause_, *gates_, *key_waiters_,
                                                [this](Session& session, Blocked wait, bool silent) {
-                                                 cluster_interface_->wait_elsewhere(
+                                                 cluster_interface_->routing().wait_elsewhere(
                                                      session, std::move(wait), silent);
                                                })),
       tracking_(std::make_unique<Tracking>(options.values(), clock_, sessions_, log_, *gates_,
@@ -239,11 +240,12 @@ void Node::options_changed() {
 
 void Node::open_gates() {
   if (gates_->any_cut()) {
-    gates_->settle([this](Position record) { return cluster_interface_->committed(record); },
-                   cluster_interface_->offers_cut_records());
+    gates_->settle(
+        [this](Position record) { return cluster_interface_->quorum().committed(record); },
+        cluster_interface_->quorum().offers_cut_records());
   }
   if (gates_->any()) {
-    GateView view = cluster_interface_->gate_view();
+    GateView view = cluster_interface_->quorum().gate_view();
     if (region_status().active) view.in_regions = regions_->confirmed();
     gates_->open(view);
   }
@@ -274,7 +276,7 @@ void Node::fail_gates() {
 }
 
 void Node::leadership_lost() {
-  gates_->leadership_lost(cluster_interface_->gate_view().reads_until_us);
+  gates_->leadership_lost(cluster_interface_->quorum().gate_view().reads_until_us);
   transactions_->touch_all();
   keys_.expiry().records_undone();
   waits_->records_undone();

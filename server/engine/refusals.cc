@@ -28,7 +28,7 @@ bool lacks_voters(Node& node, const Session& session) {
   const size_t needed =
       std::max(write_quorum_of(node.cluster_status(), session).needed(node.cluster_status().voters),
                static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
-  return needed > 1 && needed > node.cluster_interface().reachable_voters();
+  return needed > 1 && needed > node.cluster_interface().quorum().reachable_voters();
 }
 
 // Request ids have a limit of their own, so ONCE id DEL key can make room.

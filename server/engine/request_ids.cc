@@ -49,7 +49,7 @@ storage::Position position_with(Node& node, const storage::Entry& entry) {
   const RecordLog& log = node.log();
   if (entry.stamp().hlc <= log.commit_hlc()) return log.commit();
   const storage::Lsn lsn = log.lsn_of(entry.stamp().hlc);
-  return {node.cluster_interface().term_at(lsn).value_or(log.last().term), lsn};
+  return {node.cluster_interface().quorum().term_at(lsn).value_or(log.last().term), lsn};
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ bool anyone_waits_for_settings(Node& node) {
   bool found = false;
   const auto look_at = [&](const Session& session) { found |= waits_for_settings(node, session); };
   for (const auto& [id, session] : node.sessions()) look_at(*session);
-  node.cluster_interface().for_each_remote_session(look_at);
+  node.cluster_interface().routing().for_each_remote_session(look_at);
   return found;
 }
 

@@ -10,27 +10,28 @@
 
 #include "absl/container/btree_map.h"
 #include "server/cluster/forwarding/forwarded_client.h"
+#include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
 
-class Forwarder {
+class Forwarder final : public ForwardedClients {
  public:
   Forwarder(Node& node, const ClusterView& cluster, ReadIndex& read_index, ForwardingLinks& links);
 
-  // --- For dispatch. See ClusterInterface, ForwardedClient and CommandQueue.
+  // --- For dispatch. See ForwardedClients, ForwardedClient and CommandQueue.
   bool has_room(const Session& session);
   // Forwards the command. Its reply will be the session's next one.
   void take(Session& session, const Command& command, resp::Arguments arguments);
   // Forwards a command that has already blocked at this node. `silent`: its reply is dropped.
   void take_wait(Session& session, Blocked wait, bool silent);
   // REQUIRES of these three: the session has forwarded commands.
-  void hold_reply(Session& session) { client_of(session).queue.hold_reply(); }
-  bool hold_push(Session& session, std::string_view bytes) {
+  void hold_reply(Session& session) override { client_of(session).queue.hold_reply(); }
+  bool hold_push(Session& session, std::string_view bytes) override {
     return client_of(session).hold_push(bytes);
   }
   void database_selected(Session& session) { client_of(session).queue.database_selected(); }
-  void unwatch(Session& session);
-  void unblock(Session& session, bool with_error);
+  void unwatch(Session& session) override;
+  void unblock(Session& session, bool with_error) override;
   void input_ended(Session& session);
   void session_closed(Session& session);
 
@@ -45,8 +46,7 @@ class Forwarder {
   // Commands on their way to the peer, or replies on their way from it, may be lost.
   void connection_lost(storage::NodeId peer);
   void leader_changed();
-  // Returns the id of the local session whose command made the record being applied; 0: none.
-  uint64_t applying_command(storage::RecordSource source);
+  uint64_t applying_command(storage::RecordSource source) override;
   void command_applied(const storage::RecordView& record);
   // Call when a snapshot replaces log records that this node has not seen.
   void records_skipped();

@@ -28,7 +28,7 @@ std::optional<bool> read_switch(CommandContext& context, std::string_view text) 
 // which came first; inside MULTI, where nothing waits, it says that the leader was asked.
 void unblock_forwarded(CommandContext& context, Session& other, bool with_error) {
   Node& node = context.node;
-  node.cluster_interface().unblock_at_leader(other, with_error);
+  node.cluster_interface().forwarded().unblock(other, with_error);
   const bool asked = other.forwarding.leader_wait.unblock != LeaderWait::Unblock::kNo;
   if (!asked || context.session.inside.any()) return context.reply.integer(asked ? 1 : 0);
   auto blocked = std::make_unique<Blocked>();

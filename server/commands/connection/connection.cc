@@ -211,7 +211,7 @@ void reset_command(CommandContext& context) {
   context.node.monitors().remove(session);
   context.node.tracking().disable(session);
   context.node.transactions().discard(session);
-  context.node.cluster_interface().unwatch(session);
+  context.node.cluster_interface().forwarded().unwatch(session);
   context.node.pubsub().forget(session);
   context.node.pubsub().report_now();
   session.database = 0;

@@ -123,7 +123,8 @@ std::string_view ScriptRun::call(resp::Arguments arguments) {
   std::ignore =
       use_table_names(command_names_of(node.options().values(), session), arguments, copy);
   if (!node.log().leading() && !session.inside.transaction) {
-    needs_leader_ = node.cluster_interface().needs_leader(session.database, *command, arguments);
+    needs_leader_ =
+        node.cluster_interface().routing().needs_leader(session.database, *command, arguments);
     if (needs_leader_) return {};
   }
   if (command->flags & kWrite) lacks_memory_ = false;

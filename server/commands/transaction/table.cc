@@ -40,7 +40,7 @@ void discard(CommandContext& context) {
     return;
   }
   context.node.transactions().discard(context.session);
-  context.node.cluster_interface().unwatch(context.session);
+  context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();
 }
 
@@ -120,7 +120,7 @@ void exec(CommandContext& context) {
   context.keys.basis().reads |= !broken && !touched && !session.watches.keys().empty();
   const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
   context.node.transactions().discard(session);
-  context.node.cluster_interface().unwatch(session);
+  context.node.cluster_interface().forwarded().unwatch(session);
   if (broken) {
     context.reply.error("EXECABORT Transaction discarded because of previous errors.");
     return;
@@ -177,7 +177,7 @@ void watch(CommandContext& context) {
 // UNWATCH
 void unwatch(CommandContext& context) {
   context.node.transactions().unwatch(context.session);
-  context.node.cluster_interface().unwatch(context.session);
+  context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();
 }
 

@@ -97,7 +97,7 @@ void Logins::assign(Session& session, std::shared_ptr<Account> account,
 }
 
 int64_t Logins::update_sure_until() {
-  return sure_until_us_ = std::max(sure_until_us_, cluster_->users_sure_until_us());
+  return sure_until_us_ = std::max(sure_until_us_, cluster_->routing().users_sure_until_us());
 }
 
 // --- Forwarding.
@@ -144,7 +144,7 @@ void Logins::review(Session* running) {
       revoke(*session, session.get() == running);
     }
   }
-  cluster_->for_each_remote_session([this](Session& session) {
+  cluster_->routing().for_each_remote_session([this](Session& session) {
     const std::string user(user_name_of(session));
     review_remote(session, user, user_id_of(session));
   });

@@ -248,7 +248,7 @@ void Tracking::limit_table() {
 
 void Tracking::applying(const storage::RecordView& record, const storage::Keyspace& keyspace) {
   const storage::RecordHeader& header = record.header;
-  const uint64_t author = cluster_->applying_command(header.source);
+  const uint64_t author = cluster_->forwarded().applying_command(header.source);
   std::string_view payload = record.payload;
   Effect effect;
   for (base::LongLoop loop; !payload.empty(); loop.step()) {
@@ -390,7 +390,7 @@ void Tracking::send(Client& client, std::span<const std::string_view> keys, bool
   const std::string message = invalidation_message(receiver->protocol, keys);
   // As in Redis, the reply of a write comes before what it invalidates.
   const bool may_wait = own && receiver == client.session && receiver->forwarding.commands != 0;
-  if (may_wait && cluster_->hold_push(*receiver, message)) return;
+  if (may_wait && cluster_->forwarded().hold_push(*receiver, message)) return;
   gates_.push_after_reply(*receiver, message);
 }
 

@@ -59,18 +59,10 @@ struct Placement {
   std::string error = {};  // the reply, if kRefused
 };
 
-class ClusterInterface {
+// Where a command runs, and whether this node knows enough to run it.
+class ClusterRouting {
  public:
-  virtual ~ClusterInterface() = default;
-
-  // The part that concerns the data directory.
-  virtual ClusterStorage& storage() = 0;
-
-  // --- Commands.
-  // The error that commands get until the cluster has started.
-  virtual std::string why_not_started() const = 0;
-  // What an operator has to do for the newest version, and which members hold it back.
-  virtual std::string how_to_upgrade() = 0;
+  virtual ~ClusterRouting() = default;
   // REQUIRES: it has started; this node is not the leader, or the session has forwarded
   // commands, or watches at the leader. With forwarded commands, kHere means that it runs ahead.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
@@ -80,9 +72,23 @@ class ClusterInterface {
   // The session's command waited for something that only the new leader can tell: sends it there.
   // `silent`: its reply is dropped.
   virtual void wait_elsewhere(Session& session, Blocked wait, bool silent) = 0;
+  // The sessions that stand for clients of other nodes.
+  virtual void for_each_remote_session(absl::FunctionRef<void(Session&)> visit) = 0;
+  // Until when (monotonic) this node may go by its users: two heartbeats after it last had every
+  // committed change of them.
+  virtual int64_t users_sure_until_us() { return INT64_MAX; }
+  // kHere: this node has every change of users that was answered before the session's command came.
+  // kRefused: it cannot get there in time.
+  virtual Placement catch_up(Session& /*session*/) { return {}; }
+};
+
+// The clients of this node that have sent commands to the leader.
+class ForwardedClients {
+ public:
+  virtual ~ForwardedClients() = default;
   // CLIENT UNBLOCK of a command that was forwarded: ForwardingState::leader_wait tells what comes
   // of it.
-  virtual void unblock_at_leader(Session& session, bool with_error) = 0;
+  virtual void unblock(Session& session, bool with_error) = 0;
   // Forgets the keys that the session watches at the leader.
   virtual void unwatch(Session& session) = 0;
   // Takes the session's unsealed reply, and gives it back after those of its forwarded commands.
@@ -94,18 +100,12 @@ class ClusterInterface {
   // If a forwarded command of the session has been applied here, but not answered yet: takes the
   // push, sends it after that reply, and returns true.
   virtual bool hold_push(Session& session, std::string_view bytes) = 0;
-  // The sessions that stand for clients of other nodes.
-  virtual void for_each_remote_session(absl::FunctionRef<void(Session&)> visit) = 0;
+};
 
-  // --- Users.
-  // Until when (monotonic) this node may go by its users: two heartbeats after it last had every
-  // committed change of them.
-  virtual int64_t users_sure_until_us() { return INT64_MAX; }
-  // kHere: this node has every change of users that was answered before the session's command came.
-  // kRefused: it cannot get there in time.
-  virtual Placement catch_up(Session& /*session*/) { return {}; }
-
-  // --- Published messages.
+// Pub/Sub between the nodes.
+class ClusterMessages {
+ public:
+  virtual ~ClusterMessages() = default;
   // See PubSub::FanOut. The message leaves once the record is committed. `number`: see
   // PubSub::publish.
   virtual bool fan_out(Session& publisher, std::string_view channel, std::string_view message,
@@ -114,8 +114,12 @@ class ClusterInterface {
   virtual bool messages_backed_up() const = 0;
   // False: this node has just started, and would miss what is published at the others.
   virtual bool receives_messages() const = 0;
+};
 
-  // --- What a majority confirms. REQUIRES: started.
+// What a majority confirms. REQUIRES: the cluster has started.
+class ClusterQuorum {
+ public:
+  virtual ~ClusterQuorum() = default;
   // Voters that could confirm a write now, this node included.
   virtual size_t reachable_voters() const = 0;
   // True if this node was certainly the leader at that time (monotonic).
@@ -130,6 +134,22 @@ class ClusterInterface {
   virtual bool offers_cut_records() const = 0;
   // The term of a record in the log; nullopt: the cluster has not been told of the record yet.
   virtual std::optional<storage::Term> term_at(storage::Lsn lsn) const = 0;
+};
+
+class ClusterInterface : protected ClusterQuorum,
+                         protected ClusterRouting,
+                         protected ClusterMessages {
+ public:
+  ClusterQuorum& quorum() { return *this; }
+  ClusterRouting& routing() { return *this; }
+  ClusterMessages& messages() { return *this; }
+  virtual ForwardedClients& forwarded() = 0;
+  virtual ClusterStorage& storage() = 0;
+
+  // The error that commands get until the cluster has started.
+  virtual std::string why_not_started() const = 0;
+  // What an operator has to do for the newest version, and which members hold it back.
+  virtual std::string how_to_upgrade() = 0;
 
   // --- Events of RecordLog, RecordApplier and DiskWriter.
   virtual void log_persisted(storage::Position durable, const storage::HardState& saved) = 0;

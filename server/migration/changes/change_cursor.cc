@@ -65,7 +65,7 @@ bool ChangeCursor::begin(const SettledRecord& settled) {
   } else if (lsn >= oldest) {
     after = lsn.previous();  // read() looks at the record itself
   } else if (position_.passed().next() == oldest) {
-    confirm(task_.cluster->term_at(lsn).value_or(term), std::nullopt);
+    confirm(task_.cluster->quorum().term_at(lsn).value_or(term), std::nullopt);
   } else if (error_.empty()) {
     error_ = kPositionIsGone;
   }

@@ -18,19 +18,20 @@
 
 namespace kvorum::server {
 
-class LoneLeader final : public ClusterInterface, private ClusterStorage {
+class LoneLeader final : public ClusterInterface, private ClusterStorage, private ForwardedClients {
  public:
   explicit LoneLeader(Node& node) : node_(node) {}
 
   // What happens to commands while another node leads.
   static inline Placement placement = {};
 
+  ForwardedClients& forwarded() override { return *this; }
   ClusterStorage& storage() override { return *this; }
   std::string why_not_started() const override { return "LOADING"; }
   std::string how_to_upgrade() override { return {}; }
   Placement place(Session&, const Command&, resp::Arguments) override { return placement; }
   void wait_elsewhere(Session&, Blocked, bool) override {}
-  void unblock_at_leader(Session&, bool) override {}
+  void unblock(Session&, bool) override {}
   bool needs_leader(int, const Command&, resp::Arguments) override { return false; }
   void unwatch(Session&) override {}
   void hold_reply(Session&) override {}
