@@ -5,6 +5,7 @@
 #include <bit>
 #include <cstdint>
 #include <cstring>
+#include <string>
 #include <string_view>
 #include <type_traits>
 
@@ -24,6 +25,22 @@ template <typename Integer>
   Integer value;
   std::memcpy(&value, from, sizeof(value));
   return value;
+}
+
+template <typename Integer>
+inline void append_little_endian(Integer value, std::string& out) {
+  char bytes[sizeof(value)];
+  store_little_endian(bytes, value);
+  out.append(bytes, sizeof(bytes));
+}
+
+// Takes an integer from the front of `bytes`. False, taking nothing, if it is truncated.
+template <typename Integer>
+[[nodiscard]] inline bool take_little_endian(std::string_view& bytes, Integer& value) {
+  if (bytes.size() < sizeof(value)) return false;
+  value = load_little_endian<Integer>(bytes.data());
+  bytes.remove_prefix(sizeof(value));
+  return true;
 }
 
 inline constexpr int kMaxVarintBytes = 10;

@@ -21,13 +21,19 @@ inline void append_sized(std::string_view text, std::string& out) {
 }
 
 // From the front of `bytes`. False: they are cut short.
-[[nodiscard, gnu::always_inline]] inline bool take_sized(std::string_view& bytes,
+[[nodiscard, gnu::always_inline]] inline bool take_bytes(std::string_view& bytes, uint64_t size,
                                                          std::string_view& text) {
-  uint64_t size = 0;
-  if (!take_varint(bytes, size) || size > bytes.size()) return false;
+  if (size > bytes.size()) return false;
   text = bytes.substr(0, size);
   bytes.remove_prefix(size);
   return true;
+}
+
+// As take_bytes, with the size read from a varint before the text.
+[[nodiscard, gnu::always_inline]] inline bool take_sized(std::string_view& bytes,
+                                                         std::string_view& text) {
+  uint64_t size = 0;
+  return take_varint(bytes, size) && take_bytes(bytes, size, text);
 }
 
 }  // namespace kvorum::storage

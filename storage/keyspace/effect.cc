@@ -168,13 +168,6 @@ bool take_database(std::string_view& bytes, uint8_t& database) {
   return take_byte(bytes, database) && database < kDatabaseCount;
 }
 
-bool take_expiry(std::string_view& bytes, ExpiryMs& expiry_ms) {
-  if (bytes.size() < sizeof(expiry_ms)) return false;
-  expiry_ms = load_little_endian<ExpiryMs>(bytes.data());
-  bytes.remove_prefix(sizeof(expiry_ms));
-  return true;
-}
-
 bool take_hlc(std::string_view& bytes, Effect& effect) {
   if (bytes.size() < kHlcBytes) return false;
   effect.stamp.hlc = Hlc{load_little_endian<uint64_t>(bytes.data())};
@@ -204,7 +197,7 @@ bool take_set(std::string_view& bytes, Effect& effect) {
   if (!take_type_and_flags(bytes, effect, flags)) return false;
   if (!take_sized(bytes, effect.key)) return false;
   if ((flags & kExpiryFlag) != 0 &&
-      (!take_expiry(bytes, effect.expiry_ms) || effect.expiry_ms == 0)) {
+      (!take_little_endian(bytes, effect.expiry_ms) || effect.expiry_ms == 0)) {
     return false;
   }
   if (!take_sized(bytes, effect.value)) return false;
@@ -248,7 +241,7 @@ bool take_body(std::string_view& bytes, Effect& effect) {
     case EffectKind::kSplice:
       return take_splice(bytes, effect);
     case EffectKind::kSetExpiry:
-      return take_sized(bytes, effect.key) && take_expiry(bytes, effect.expiry_ms);
+      return take_sized(bytes, effect.key) && take_little_endian(bytes, effect.expiry_ms);
     case EffectKind::kDelete:
       return take_sized(bytes, effect.key);
     case EffectKind::kRename:

@@ -108,18 +108,11 @@ RecordView view_of(std::string_view whole) {
   return record;
 }
 
-template <class Integer>
-void append_last_number(Integer number, std::string& record) {
-  char bytes[sizeof number];
-  store_little_endian(bytes, number);
-  record.append(bytes, sizeof bytes);
-}
-
 // Returns `flag`, or 0 if there is nothing to append.
 char append_last_text(char flag, std::string_view text, std::string& record) {
   if (text.empty()) return 0;
   record += text;
-  append_last_number(static_cast<uint32_t>(text.size()), record);
+  append_little_endian(static_cast<uint32_t>(text.size()), record);
   return flag;
 }
 
@@ -127,12 +120,12 @@ char append_last_text(char flag, std::string_view text, std::string& record) {
 char append_optional_fields(const RecordHeader& header, std::string& record) {
   char flags = 0;
   if (header.source.stream != 0) {
-    append_last_number(header.source.stream, record);
-    append_last_number(header.source.sequence, record);
+    append_little_endian(header.source.stream, record);
+    append_little_endian(header.source.sequence, record);
     flags |= kHasSourceFlag;
   }
   if (header.time_ms != 0) {
-    append_last_number(header.time_ms, record);
+    append_little_endian(header.time_ms, record);
     flags |= kHasTimeFlag;
   }
   return flags;

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "storage/disk/byte_order.h"
+#include "storage/disk/sized_bytes.h"
 
 namespace kvorum::storage {
 namespace {
@@ -12,21 +13,6 @@ namespace {
 constexpr uint8_t kEnd = 0xff;
 constexpr uint8_t kLongLength = 0xfe;        // four bytes with the length follow
 constexpr uint16_t kUncounted = UINT16_MAX;  // in the place of a count that does not fit
-
-bool take_bytes(std::string_view& from, uint64_t size, std::string_view& bytes) {
-  if (size > from.size()) return false;
-  bytes = from.substr(0, size);
-  from.remove_prefix(size);
-  return true;
-}
-
-template <typename Integer>
-bool take_integer(std::string_view& from, Integer& number) {
-  std::string_view bytes;
-  if (!take_bytes(from, sizeof(number), bytes)) return false;
-  number = load_little_endian<Integer>(bytes.data());
-  return true;
-}
 
 // An element that was taken. Text points into the collection, a number is printed here.
 class Element {
@@ -37,7 +23,7 @@ class Element {
   template <typename Integer>
   bool take_number(std::string_view& from) {
     Integer number = 0;
-    if (!take_integer(from, number)) return false;
+    if (!take_little_endian(from, number)) return false;
     set_number(number);
     return true;
   }
@@ -62,16 +48,17 @@ class Element {
 // A ziplist's element, behind the length of the one before it.
 bool take_from_ziplist(std::string_view& from, Element& element) {
   uint8_t head = 0;
-  if (!take_integer(from, head)) return false;
+  if (!take_little_endian(from, head)) return false;
   if (head < 0x40) return element.take_text(from, head);
   if (head < 0x80) {
     uint8_t low = 0;
-    return take_integer(from, low) && element.take_text(from, uint64_t{head & 0x3fu} << 8 | low);
+    return take_little_endian(from, low) &&
+           element.take_text(from, uint64_t{head & 0x3fu} << 8 | low);
   }
   switch (head) {
     case 0x80: {
       uint32_t big_endian = 0;
-      return take_integer(from, big_endian) &&
+      return take_little_endian(from, big_endian) &&
              element.take_text(from, __builtin_bswap32(big_endian));
     }
     case 0xc0:
@@ -94,14 +81,14 @@ bool take_from_ziplist(std::string_view& from, Element& element) {
 bool take_from_listpack(std::string_view& from, Element& element) {
   uint8_t head = 0;
   uint8_t low = 0;
-  if (!take_integer(from, head)) return false;
+  if (!take_little_endian(from, head)) return false;
   if (head < 0x80) {
     element.set_number(head);
     return true;
   }
   if (head < 0xc0) return element.take_text(from, head & 0x3f);
   if (head < 0xf0) {
-    if (!take_integer(from, low)) return false;
+    if (!take_little_endian(from, low)) return false;
     if (head >= 0xe0) return element.take_text(from, uint64_t{head & 0x0fu} << 8 | low);
     const int number = (head & 0x1f) << 8 | low;  // of 13 bits, the first one the sign
     element.set_number(number < 4096 ? number : number - 8192);
@@ -110,7 +97,7 @@ bool take_from_listpack(std::string_view& from, Element& element) {
   switch (head) {
     case 0xf0: {
       uint32_t size = 0;
-      return take_integer(from, size) && element.take_text(from, size);
+      return take_little_endian(from, size) && element.take_text(from, size);
     }
     case 0xf1:
       return element.take_number<int16_t>(from);
@@ -134,9 +121,9 @@ bool take_length_behind(std::string_view& from, size_t length) {
 
 bool take_zipmap_length(std::string_view& from, uint32_t& size) {
   uint8_t head = 0;
-  if (!take_integer(from, head) || head == kEnd) return false;
+  if (!take_little_endian(from, head) || head == kEnd) return false;
   size = head;
-  return head != kLongLength || take_integer(from, size);
+  return head != kLongLength || take_little_endian(from, size);
 }
 
 }  // namespace
@@ -146,15 +133,15 @@ bool visit_ziplist(std::string_view bytes, VisitElement visit) {
   uint32_t said_size = 0;
   uint32_t last = 0;  // where the last element begins
   uint16_t said_count = 0;
-  if (!take_integer(bytes, said_size) || !take_integer(bytes, last) ||
-      !take_integer(bytes, said_count) || said_size != size) {
+  if (!take_little_endian(bytes, said_size) || !take_little_endian(bytes, last) ||
+      !take_little_endian(bytes, said_count) || said_size != size) {
     return false;
   }
   Element element;
   std::string_view length_before;
   for (uint64_t count = 0;; ++count) {
     uint8_t head = 0;
-    if (!take_integer(bytes, head)) return false;
+    if (!take_little_endian(bytes, head)) return false;
     if (head == kEnd) {
       return bytes.empty() && (said_count == kUncounted || said_count == count);
     }
@@ -167,7 +154,8 @@ bool visit_listpack(std::string_view bytes, VisitElement visit) {
   const size_t size = bytes.size();
   uint32_t said_size = 0;
   uint16_t said_count = 0;
-  if (!take_integer(bytes, said_size) || !take_integer(bytes, said_count) || said_size != size) {
+  if (!take_little_endian(bytes, said_size) || !take_little_endian(bytes, said_count) ||
+      said_size != size) {
     return false;
   }
   Element element;
@@ -187,7 +175,7 @@ bool visit_listpack(std::string_view bytes, VisitElement visit) {
 bool visit_intset(std::string_view bytes, VisitElement visit) {
   uint32_t width = 0;
   uint32_t count = 0;
-  if (!take_integer(bytes, width) || !take_integer(bytes, count) ||
+  if (!take_little_endian(bytes, width) || !take_little_endian(bytes, count) ||
       bytes.size() != uint64_t{width} * count) {
     return false;
   }
@@ -203,7 +191,7 @@ bool visit_intset(std::string_view bytes, VisitElement visit) {
 
 bool visit_zipmap(std::string_view bytes, VisitElement visit) {
   uint8_t said_count = 0;
-  if (!take_integer(bytes, said_count)) return false;
+  if (!take_little_endian(bytes, said_count)) return false;
   for (uint64_t count = 0;; ++count) {
     if (bytes.size() == 1 && static_cast<uint8_t>(bytes.front()) == kEnd) {
       return said_count >= kLongLength || said_count == count;
@@ -215,7 +203,7 @@ bool visit_zipmap(std::string_view bytes, VisitElement visit) {
     }
     // A value may have become shorter: then bytes behind it are unused.
     uint8_t unused = 0;
-    if (!take_zipmap_length(bytes, size) || !take_integer(bytes, unused) ||
+    if (!take_zipmap_length(bytes, size) || !take_little_endian(bytes, unused) ||
         !take_bytes(bytes, size, text) || !visit(text) || !take_bytes(bytes, unused, text)) {
       return false;
     }

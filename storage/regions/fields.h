@@ -14,11 +14,7 @@ namespace kvorum::storage {
 
 using RandomId = std::array<uint8_t, 16>;
 
-inline void append_hlc(Hlc hlc, std::string& out) {
-  std::array<char, sizeof(uint64_t)> bytes;
-  store_little_endian(bytes.data(), hlc.value());
-  out.append(bytes.data(), bytes.size());
-}
+inline void append_hlc(Hlc hlc, std::string& out) { append_little_endian(hlc.value(), out); }
 
 inline void append_id(const RandomId& id, std::string& out) { out.append(id.begin(), id.end()); }
 
@@ -36,10 +32,8 @@ class FieldReader {
   }
   bool flag() { return number<uint8_t>(1) != 0; }
   Hlc hlc() {
-    if (bytes_.size() < sizeof(uint64_t)) return fail<Hlc>();
-    const Hlc hlc{load_little_endian<uint64_t>(bytes_.data())};
-    bytes_.remove_prefix(sizeof(uint64_t));
-    return hlc;
+    uint64_t value = 0;
+    return take_little_endian(bytes_, value) ? Hlc{value} : fail<Hlc>();
   }
   RandomId id() {
     RandomId id{};

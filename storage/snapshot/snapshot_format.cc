@@ -14,21 +14,6 @@ namespace {
 
 constexpr size_t kFooterBytes = 16;
 
-template <typename Integer>
-void append_integer(std::string& out, Integer value) {
-  char bytes[sizeof(value)];
-  store_little_endian(bytes, value);
-  out.append(bytes, sizeof(bytes));
-}
-
-template <typename Integer>
-[[nodiscard]] bool take_integer(std::string_view& bytes, Integer& value) {
-  if (bytes.size() < sizeof(value)) return false;
-  value = load_little_endian<Integer>(bytes.data());
-  bytes.remove_prefix(sizeof(value));
-  return true;
-}
-
 uint32_t format_of(const SnapshotInfo& info) {
   const uint64_t system_keys = info.keys[kSystemDatabase];
   if (info.of_region || info.total_keys() != info.client_keys() + system_keys) {
@@ -85,20 +70,20 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
   std::string out;
   const uint32_t format = format_of(info);
   CHECK_LE(info.term_ends.size(), kMaxTermEnds);
-  append_integer(out, static_cast<uint16_t>(format));
-  append_integer(out, static_cast<uint16_t>(info.term_ends.size()));
-  append_integer(out, static_cast<uint32_t>(kPartitionCount));
+  append_little_endian(static_cast<uint16_t>(format), out);
+  append_little_endian(static_cast<uint16_t>(info.term_ends.size()), out);
+  append_little_endian(static_cast<uint32_t>(kPartitionCount), out);
   out.append(reinterpret_cast<const char*>(info.incarnation.data()), info.incarnation.size());
-  append_integer(out, info.node.value());
-  append_integer(out, info.hash_seed);
-  append_integer(out, info.position.term.value());
-  append_integer(out, info.position.lsn.value());
-  append_integer(out, info.hlc.value());
-  append_integer(out, info.wall_ms);
-  for (size_t i = 0; i < counted_tables(format); ++i) append_integer(out, info.keys[i]);
+  append_little_endian(info.node.value(), out);
+  append_little_endian(info.hash_seed, out);
+  append_little_endian(info.position.term.value(), out);
+  append_little_endian(info.position.lsn.value(), out);
+  append_little_endian(info.hlc.value(), out);
+  append_little_endian(info.wall_ms, out);
+  for (size_t i = 0; i < counted_tables(format); ++i) append_little_endian(info.keys[i], out);
   for (const Position end : info.term_ends) {
-    append_integer(out, end.term.value());
-    append_integer(out, end.lsn.value());
+    append_little_endian(end.term.value(), out);
+    append_little_endian(end.lsn.value(), out);
   }
   out += info.membership;
   return out;
@@ -106,7 +91,7 @@ std::string encode_snapshot_info(const SnapshotInfo& info) {
 
 SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& info) {
   uint16_t version = 0, term_ends = 0;
-  if (!take_integer(payload, version) || !take_integer(payload, term_ends)) {
+  if (!take_little_endian(payload, version) || !take_little_endian(payload, term_ends)) {
     return SnapshotInfoError::kMalformed;
   }
   if (version < kSnapshotFormatVersion || version > kSnapshotFormatWithRegions ||
@@ -115,7 +100,7 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
   }
   info.of_region = version == kSnapshotFormatWithRegions;
   uint32_t partitions = 0;
-  if (!take_integer(payload, partitions)) return SnapshotInfoError::kMalformed;
+  if (!take_little_endian(payload, partitions)) return SnapshotInfoError::kMalformed;
   if (partitions != kPartitionCount) return SnapshotInfoError::kPartitionCount;
   if (payload.size() < info.incarnation.size()) return SnapshotInfoError::kMalformed;
   std::memcpy(info.incarnation.data(), payload.data(), info.incarnation.size());
@@ -124,12 +109,12 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
   uint64_t term = 0;
   uint64_t lsn = 0;
   uint64_t hlc = 0;
-  bool taken = take_integer(payload, node) && take_integer(payload, info.hash_seed) &&
-               take_integer(payload, term) && take_integer(payload, lsn) &&
-               take_integer(payload, hlc) && take_integer(payload, info.wall_ms);
+  bool taken = take_little_endian(payload, node) && take_little_endian(payload, info.hash_seed) &&
+               take_little_endian(payload, term) && take_little_endian(payload, lsn) &&
+               take_little_endian(payload, hlc) && take_little_endian(payload, info.wall_ms);
   info.keys = {};
   for (size_t i = 0; i < counted_tables(version); ++i) {
-    taken = taken && take_integer(payload, info.keys[i]);
+    taken = taken && take_little_endian(payload, info.keys[i]);
   }
   if (!taken) return SnapshotInfoError::kMalformed;
   info.node = NodeId{node};
@@ -137,7 +122,7 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
   info.hlc = Hlc{hlc};
   info.term_ends.resize(term_ends);
   for (Position& end : info.term_ends) {
-    if (!take_integer(payload, term) || !take_integer(payload, lsn)) {
+    if (!take_little_endian(payload, term) || !take_little_endian(payload, lsn)) {
       return SnapshotInfoError::kMalformed;
     }
     end = {Term{term}, Lsn{lsn}};
@@ -148,14 +133,14 @@ SnapshotInfoError decode_snapshot_info(std::string_view payload, SnapshotInfo& i
 
 std::string encode_snapshot_footer(const SnapshotFooter& footer) {
   std::string out;
-  append_integer(out, footer.keys);
-  append_integer(out, footer.digest);
+  append_little_endian(footer.keys, out);
+  append_little_endian(footer.digest, out);
   return out;
 }
 
 bool decode_snapshot_footer(std::string_view payload, SnapshotFooter& footer) {
   if (payload.size() != kFooterBytes) return false;
-  return take_integer(payload, footer.keys) && take_integer(payload, footer.digest);
+  return take_little_endian(payload, footer.keys) && take_little_endian(payload, footer.digest);
 }
 
 }  // namespace kvorum::storage

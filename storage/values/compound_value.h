@@ -33,9 +33,7 @@ class CompoundValue : public LargeValue {
  protected:
   // Each step of an undo is a change. They are played backwards, so its length comes behind it.
   static void end_step(size_t begin, std::string& undo) {
-    char length[sizeof(uint32_t)];
-    store_little_endian(length, static_cast<uint32_t>(undo.size() - begin));
-    undo.append(length, sizeof(length));
+    append_little_endian(static_cast<uint32_t>(undo.size() - begin), undo);
   }
   // A whole step: one byte for its kind, and the rest. A short one is appended at once, so that a
   // new `undo` is allocated once.

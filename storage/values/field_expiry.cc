@@ -6,38 +6,25 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::storage {
 
-namespace {
-
-void append_eight_bytes(uint64_t number, std::string& out) {
-  char bytes[sizeof(number)];
-  store_little_endian(bytes, number);
-  out.append(bytes, sizeof(bytes));
-}
-
-}  // namespace
-
 void begin_expire(ExpiryMs expiry_ms, std::string& change) {
   change += static_cast<char>(CollectionChange::kExpire);
-  append_eight_bytes(static_cast<uint64_t>(expiry_ms), change);
+  append_little_endian(expiry_ms, change);
 }
 
 std::string encode_due_fields(const DueFields& due) {
   std::string change(1, static_cast<char>(CollectionChange::kTakeDue));
-  append_eight_bytes(static_cast<uint64_t>(due.until_ms), change);
-  char most[kMaxVarintBytes];
-  change.append(most, static_cast<size_t>(store_varint(most, due.most) - most));
+  append_little_endian(due.until_ms, change);
+  append_varint(due.most, change);
   return change;
 }
 
 bool take_field_expiry(std::string_view& change, ExpiryMs& expiry_ms) {
-  if (change.size() < sizeof(expiry_ms)) return false;
-  expiry_ms = load_little_endian<ExpiryMs>(change.data());
-  change.remove_prefix(sizeof(expiry_ms));
-  return true;
+  return take_little_endian(change, expiry_ms);
 }
 
 bool parse_due_fields(std::string_view& change, DueFields& due) {
@@ -75,7 +62,7 @@ constexpr uint64_t kSignBit = uint64_t{1} << 63;
 // A name in the tree is the expiry, written so that bytes sort as times do, and the field's name.
 std::string timed_name(const Row& field) {
   std::string name;
-  append_eight_bytes(__builtin_bswap64(static_cast<uint64_t>(field.expiry_ms) ^ kSignBit), name);
+  append_little_endian(__builtin_bswap64(static_cast<uint64_t>(field.expiry_ms) ^ kSignBit), name);
   base::append_long(name, field.name);
   return name;
 }

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/long_work.h"
+#include "storage/disk/sized_bytes.h"
 
 namespace kvorum::storage {
 
@@ -11,29 +12,18 @@ using row_format::kLong;
 
 namespace {
 
-bool take_text(std::string_view& bytes, uint64_t size, std::string_view& text) {
-  if (size > bytes.size()) return false;
-  text = bytes.substr(0, size);
-  bytes.remove_prefix(size);
-  return true;
-}
-
 bool take_long_head(std::string_view& bytes, uint8_t flags, uint64_t& size, ExpiryMs& expiry_ms) {
   if ((flags & ~(kLong | kExpiryFlag)) != 0 || !take_varint(bytes, size)) return false;
   if ((flags & kExpiryFlag) == 0) return size >= kLong;
-  if (bytes.size() < sizeof(expiry_ms)) return false;
-  expiry_ms = load_little_endian<ExpiryMs>(bytes.data());
-  bytes.remove_prefix(sizeof(expiry_ms));
-  return expiry_ms != 0;
+  return take_little_endian(bytes, expiry_ms) && expiry_ms != 0;
 }
 
 bool take_tail(std::string_view& bytes, RowTail tail, Row& row) {
-  uint64_t size = 0;
   switch (tail) {
     case RowTail::kNothing:
       return true;
     case RowTail::kValue:
-      return take_varint(bytes, size) && take_text(bytes, size, row.value);
+      return take_sized(bytes, row.value);
     case RowTail::kScore:
       if (bytes.size() < sizeof(row.score)) return false;
       std::memcpy(&row.score, bytes.data(), sizeof(row.score));
@@ -53,7 +43,7 @@ bool take_row(std::string_view& bytes, RowTail tail, Row& row) {
   if (size >= kLong && !take_long_head(rest, static_cast<uint8_t>(size), size, row.expiry_ms)) {
     return false;
   }
-  if (!take_text(rest, size, row.name) || !take_tail(rest, tail, row)) return false;
+  if (!take_bytes(rest, size, row.name) || !take_tail(rest, tail, row)) return false;
   bytes = rest;
   return true;
 }
