@@ -217,6 +217,24 @@ void NewCollection::store(std::string_view key, storage::CollectionEvent event) 
   context_.keys.notify(event_class(type_), event_name(event), key, database);
 }
 
+void reply_size(CommandContext& context, ValueType type) {
+  const Entry* entry = nullptr;
+  if (!find_collection(context, type, Lookup::kRead, entry)) return;
+  context.reply.integer(static_cast<int64_t>(elements_of(context, entry, type).size()));
+}
+
+void remove_named(CommandContext& context, ValueType type, storage::CollectionEvent event) {
+  const Entry* entry = nullptr;
+  if (!find_collection(context, type, Lookup::kWrite, entry)) return;
+  const resp::Arguments names = context.arguments.subspan(2);
+  const Elements elements = elements_by_name(context, entry, type);
+  CollectionEdit edit(context, context.arguments[1], entry, type);
+  const int64_t removed = for_each_named(elements, names, /*present=*/true,
+                                         [&edit](std::string_view name) { edit.take(name); });
+  edit.make_naming(event, names);
+  context.reply.integer(removed);
+}
+
 void scan_elements(CommandContext& context, ValueType type) {
   uint64_t cursor = 0;
   if (!read_cursor(context, context.arguments[2], cursor)) return;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "server/engine/arguments.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/session/command.h"
 #include "storage/keyspace/entry.h"
@@ -23,6 +24,14 @@ namespace kvorum::server {
   return context.command.flags & command_flag::kWholeHash
              ? context.keys.lookup_whole(key, mode)
              : context.keys.lookup_fields(key, mode, context.arguments.subspan(2));
+}
+// Looks up the first argument for a command of this type. False, after replying with an error, if
+// the key holds another type. `entry` is null if there is no key.
+[[nodiscard]] inline bool find_collection(CommandContext& context, storage::ValueType type,
+                                          Lookup mode, const storage::Entry*& entry) {
+  entry = type == storage::ValueType::kHash ? lookup_collection(context, mode)
+                                            : context.keys.lookup(context.arguments[1], mode);
+  return !refuse_other_type(context, entry, type);
 }
 // The elements of a collection, none if `entry` is null. Valid until the key changes.
 [[nodiscard]] storage::Elements elements_of(const CommandContext& context,
@@ -131,6 +140,12 @@ class NewCollection {
   uint64_t size_ = 0;
   EncodingLimits limits_;
 };
+
+// HLEN, LLEN, SCARD and ZCARD key
+void reply_size(CommandContext& context, storage::ValueType type);
+
+// HDEL, SREM and ZREM key name [name ...]
+void remove_named(CommandContext& context, storage::ValueType type, storage::CollectionEvent event);
 
 // HSCAN, SSCAN and ZSCAN key cursor [MATCH pattern] [COUNT count]. What Redis holds in one piece is
 // answered at once, whatever the count.

@@ -150,14 +150,7 @@ void hincrbyfloat_command(CommandContext& context) {
 
 // HDEL key field [field ...]
 void hdel_command(CommandContext& context) {
-  const Entry* entry = lookup_collection(context, Lookup::kWrite);
-  if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  const Elements fields = elements_by_name(context, entry, ValueType::kHash);
-  CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
-  const int64_t removed = for_each_named(fields, context.arguments.subspan(2), /*present=*/true,
-                                         [&edit](std::string_view field) { edit.take(field); });
-  edit.make_naming(CollectionEvent::kHashDelete, context.arguments.subspan(2));
-  context.reply.integer(removed);
+  remove_named(context, ValueType::kHash, CollectionEvent::kHashDelete);
 }
 
 }  // namespace kvorum::server

@@ -5,7 +5,6 @@
 #include "server/commands/collections.h"
 #include "server/commands/hash/handlers.h"
 #include "server/commands/long_reply.h"
-#include "server/engine/arguments.h"
 
 namespace kvorum::server {
 
@@ -15,12 +14,6 @@ using storage::Row;
 using storage::ValueType;
 
 namespace {
-
-// False, with the error answered, if the key holds another type.
-bool read_hash(CommandContext& context, const Entry*& entry) {
-  entry = lookup_collection(context, Lookup::kRead);
-  return !refuse_other_type(context, entry, ValueType::kHash);
-}
 
 void reply_value(CommandContext& context, const Elements::Place& field) {
   if (field.at_end()) {
@@ -33,7 +26,7 @@ void reply_value(CommandContext& context, const Elements::Place& field) {
 // HKEYS and HVALS, by what is taken of each field.
 void reply_parts(CommandContext& context, std::string_view Row::*part) {
   const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
+  if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
   const Elements fields = elements_of(context, entry, ValueType::kHash);
   context.reply.array(fields.size());
   base::LongLoop loop;
@@ -47,7 +40,7 @@ void reply_parts(CommandContext& context, std::string_view Row::*part) {
 // HGET key field
 void hget_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
+  if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
   reply_value(context,
               elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]));
 }
@@ -55,7 +48,7 @@ void hget_command(CommandContext& context) {
 // HMGET key field [field ...]
 void hmget_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
+  if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
@@ -70,7 +63,7 @@ void hmget_command(CommandContext& context) {
 // HGETALL key
 void hgetall_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
+  if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
   const Elements fields = elements_of(context, entry, ValueType::kHash);
   context.reply.map(fields.size());
   base::LongLoop loop;
@@ -88,16 +81,12 @@ void hkeys_command(CommandContext& context) { reply_parts(context, &Row::name); 
 void hvals_command(CommandContext& context) { reply_parts(context, &Row::value); }
 
 // HLEN key
-void hlen_command(CommandContext& context) {
-  const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
-  context.reply.integer(static_cast<int64_t>(elements_of(context, entry, ValueType::kHash).size()));
-}
+void hlen_command(CommandContext& context) { reply_size(context, ValueType::kHash); }
 
 // HEXISTS key field
 void hexists_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
+  if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
   const Elements fields = elements_by_name(context, entry, ValueType::kHash);
   context.reply.integer(fields.find(context.arguments[2]).at_end() ? 0 : 1);
 }
@@ -105,7 +94,7 @@ void hexists_command(CommandContext& context) {
 // HSTRLEN key field
 void hstrlen_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_hash(context, entry)) return;
+  if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
   const auto field = elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]);
   context.reply.integer(field.at_end() ? 0 : static_cast<int64_t>(field.row().value.size()));
 }

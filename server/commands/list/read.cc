@@ -15,12 +15,6 @@ using storage::ValueType;
 
 namespace {
 
-// False, with the error answered, if the key holds another type.
-bool read_list(CommandContext& context, const Entry*& entry) {
-  entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
-  return !refuse_other_type(context, entry, ValueType::kList);
-}
-
 struct PositionOptions {
   int64_t rank = 1;        // which match is the first to be answered; negative: from the end
   int64_t count = 1;       // 0: all
@@ -65,16 +59,12 @@ bool read_position_options(CommandContext& context, PositionOptions& options) {
 }  // namespace
 
 // LLEN key
-void llen_command(CommandContext& context) {
-  const Entry* entry = nullptr;
-  if (!read_list(context, entry)) return;
-  context.reply.integer(static_cast<int64_t>(elements_of(context, entry, ValueType::kList).size()));
-}
+void llen_command(CommandContext& context) { reply_size(context, ValueType::kList); }
 
 // LINDEX key index
 void lindex_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_list(context, entry)) return;
+  if (!find_collection(context, ValueType::kList, Lookup::kRead, entry)) return;
   if (entry == nullptr) return context.reply.null();  // whatever the index is
   int64_t index = 0;
   if (!read_integer(context, context.arguments[2], index)) return;
@@ -91,7 +81,7 @@ void lrange_command(CommandContext& context) {
   if (!read_integer(context, context.arguments[2], start)) return;
   if (!read_integer(context, context.arguments[3], stop)) return;
   const Entry* entry = nullptr;
-  if (!read_list(context, entry)) return;
+  if (!find_collection(context, ValueType::kList, Lookup::kRead, entry)) return;
   const Elements elements = elements_of(context, entry, ValueType::kList);
   const ListRange range = range_between(elements.size(), start, stop);
   context.reply.array(range.count);
@@ -106,7 +96,7 @@ void lpos_command(CommandContext& context) {
   PositionOptions options;
   if (!read_position_options(context, options)) return;
   const Entry* entry = nullptr;
-  if (!read_list(context, entry)) return;
+  if (!find_collection(context, ValueType::kList, Lookup::kRead, entry)) return;
   const Elements elements = elements_of(context, entry, ValueType::kList);
   const ListEnd from = options.rank > 0 ? ListEnd::kLeft : ListEnd::kRight;
   ListRange range{0, elements.size()};

@@ -30,15 +30,7 @@ void sadd_command(CommandContext& context) {
 
 // SREM key member [member ...]
 void srem_command(CommandContext& context) {
-  const std::string_view key = context.arguments[1];
-  const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
-  if (refuse_other_type(context, entry, ValueType::kSet)) return;
-  CollectionEdit edit(context, key, entry, ValueType::kSet);
-  const int64_t removed =
-      for_each_named(elements_of(context, entry, ValueType::kSet), context.arguments.subspan(2),
-                     true, [&edit](std::string_view name) { edit.take(name); });
-  edit.make_naming(CollectionEvent::kSetRemove, context.arguments.subspan(2));
-  context.reply.integer(removed);
+  remove_named(context, ValueType::kSet, CollectionEvent::kSetRemove);
 }
 
 // SMOVE source destination member

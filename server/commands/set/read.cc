@@ -12,27 +12,13 @@ using storage::Elements;
 using storage::Entry;
 using storage::ValueType;
 
-namespace {
-
-// False, with the error answered, if the key holds another type.
-bool read_set(CommandContext& context, const Entry*& entry) {
-  entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
-  return !refuse_other_type(context, entry, ValueType::kSet);
-}
-
-}  // namespace
-
 // SCARD key
-void scard_command(CommandContext& context) {
-  const Entry* entry = nullptr;
-  if (!read_set(context, entry)) return;
-  context.reply.integer(static_cast<int64_t>(elements_of(context, entry, ValueType::kSet).size()));
-}
+void scard_command(CommandContext& context) { reply_size(context, ValueType::kSet); }
 
 // SMEMBERS key
 void smembers_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSet, Lookup::kRead, entry)) return;
   const Elements members = elements_of(context, entry, ValueType::kSet);
   context.reply.set(members.size());
   base::LongLoop loop;
@@ -44,7 +30,7 @@ void smembers_command(CommandContext& context) {
 // SISMEMBER key member
 void sismember_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSet, Lookup::kRead, entry)) return;
   const Elements members = elements_of(context, entry, ValueType::kSet);
   context.reply.integer(members.find(context.arguments[2]).at_end() ? 0 : 1);
 }
@@ -52,7 +38,7 @@ void sismember_command(CommandContext& context) {
 // SMISMEMBER key member [member ...]
 void smismember_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSet, Lookup::kRead, entry)) return;
   const Elements members = elements_of(context, entry, ValueType::kSet);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());

@@ -198,14 +198,7 @@ void zincrby_command(CommandContext& context) { add_members(context, {.increment
 
 // ZREM key member [member ...]
 void zrem_command(CommandContext& context) {
-  const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kWrite);
-  if (refuse_other_type(context, entry, ValueType::kSortedSet)) return;
-  const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
-  CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
-  const int64_t removed = for_each_named(members, context.arguments.subspan(2), /*present=*/true,
-                                         [&edit](std::string_view name) { edit.take(name); });
-  edit.make_naming(CollectionEvent::kSortedSetRemove, context.arguments.subspan(2));
-  context.reply.integer(removed);
+  remove_named(context, ValueType::kSortedSet, CollectionEvent::kSortedSetRemove);
 }
 
 // ZREMRANGEBYRANK key start stop

@@ -15,12 +15,6 @@ using storage::ValueType;
 
 namespace {
 
-// False, with the error answered, if the key holds another type.
-bool read_sorted_set(CommandContext& context, const Entry*& entry) {
-  entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
-  return !refuse_other_type(context, entry, ValueType::kSortedSet);
-}
-
 void reply_score(CommandContext& context, const Elements::Place& member) {
   if (member.at_end()) {
     context.reply.null();
@@ -34,7 +28,7 @@ void reply_count(CommandContext& context, RangeBy by) {
   RangeLimits limits;
   if (!read_limits(context, by, context.arguments[2], context.arguments[3], limits)) return;
   const Entry* entry = nullptr;
-  if (!read_sorted_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSortedSet, Lookup::kRead, entry)) return;
   const Elements members = elements_of(context, entry, ValueType::kSortedSet);
   context.reply.integer(static_cast<int64_t>(find_span(members, limits).size()));
 }
@@ -47,7 +41,7 @@ void reply_rank(CommandContext& context, bool reverse) {
     return context.reply.error(kSyntaxError);
   }
   const Entry* entry = nullptr;
-  if (!read_sorted_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSortedSet, Lookup::kRead, entry)) return;
   const auto member =
       elements_by_name(context, entry, ValueType::kSortedSet).find(context.arguments[2]);
   if (member.at_end()) return with_score ? context.reply.null_array() : context.reply.null();
@@ -62,17 +56,12 @@ void reply_rank(CommandContext& context, bool reverse) {
 }  // namespace
 
 // ZCARD key
-void zcard_command(CommandContext& context) {
-  const Entry* entry = nullptr;
-  if (!read_sorted_set(context, entry)) return;
-  context.reply.integer(
-      static_cast<int64_t>(elements_of(context, entry, ValueType::kSortedSet).size()));
-}
+void zcard_command(CommandContext& context) { reply_size(context, ValueType::kSortedSet); }
 
 // ZSCORE key member
 void zscore_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_sorted_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSortedSet, Lookup::kRead, entry)) return;
   reply_score(context,
               elements_by_name(context, entry, ValueType::kSortedSet).find(context.arguments[2]));
 }
@@ -80,7 +69,7 @@ void zscore_command(CommandContext& context) {
 // ZMSCORE key member [member ...]
 void zmscore_command(CommandContext& context) {
   const Entry* entry = nullptr;
-  if (!read_sorted_set(context, entry)) return;
+  if (!find_collection(context, ValueType::kSortedSet, Lookup::kRead, entry)) return;
   const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
