@@ -1,12 +1,12 @@
 #include "tools/restore.h"
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "base/text.h"
+#include "storage/disk/whole_file.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/keyspace/users_key.h"
@@ -427,17 +427,12 @@ absl::Status Restore::write_snapshot() {
 
 // `birth` is the same on every node of the cluster.
 absl::Status Restore::copy_birth() {
-  const auto from =
-      files_.open(storage::join_path(options_.from, kBirthName), storage::OpenMode::kRead);
-  if (!from.ok()) return from.status();
-  std::string bytes(kCopyBytes, '\0');
-  const auto got = (*from)->read_at(0, bytes.data(), bytes.size());
-  if (!got.ok()) return got.status();
+  const auto birth =
+      storage::read_file_start(files_, storage::join_path(options_.from, kBirthName), kCopyBytes);
+  if (!birth.ok()) return birth.status();
   const auto to = storage::create_anew(files_, storage::join_path(options_.to, kBirthName));
   if (!to.ok()) return to.status();
-  const std::array<std::string_view, 1> pieces = {std::string_view(bytes).substr(0, *got)};
-  if (absl::Status status = (*to)->write_at(0, pieces); !status.ok()) return status;
-  return (*to)->sync();
+  return storage::write_and_sync(**to, *birth);
 }
 
 }  // namespace

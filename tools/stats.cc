@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/orphan_file.h"
 #include "storage/log/segment.h"
 #include "storage/snapshot/snapshot_reader.h"
@@ -87,9 +88,7 @@ absl::Status Stats::add_snapshot(storage::FileSystem& files, const std::string& 
 }
 
 absl::Status Stats::add_size(storage::FileSystem& files, const std::string& path, Files& kind) {
-  const auto file = files.open(path, storage::OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  const auto size = (*file)->size();
+  const auto size = storage::size_of_file(files, path);
   if (!size.ok()) return size.status();
   ++kind.files;
   kind.bytes += *size;

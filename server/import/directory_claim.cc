@@ -1,9 +1,9 @@
 #include "server/import/directory_claim.h"
 
-#include <array>
 #include <string_view>
 
 #include "base/text.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
@@ -21,14 +21,10 @@ std::string claim_of(const Options& options) {
 // Empty if there is none, or a crash has cut it short.
 absl::StatusOr<std::string> read_claim(storage::FileSystem& files, const std::string& directory) {
   constexpr size_t kMaxBytes = 4096;
-  const auto file = files.open(claim_path(directory), storage::OpenMode::kRead);
-  if (absl::IsNotFound(file.status())) return std::string();
-  if (!file.ok()) return file.status();
-  std::string text(kMaxBytes, '\0');
-  const absl::StatusOr<size_t> size = (*file)->read_at(0, text.data(), text.size());
-  if (!size.ok()) return size.status();
-  text.resize(*size);
-  return text.ends_with('\n') ? text.substr(0, text.size() - 1) : std::string();
+  const auto text = storage::read_file_start(files, claim_path(directory), kMaxBytes);
+  if (absl::IsNotFound(text.status())) return std::string();
+  if (!text.ok()) return text.status();
+  return text->ends_with('\n') ? text->substr(0, text->size() - 1) : std::string();
 }
 
 }  // namespace
@@ -41,9 +37,7 @@ absl::Status write_claim(storage::FileSystem& files, const Options& options) {
   if (!options.data_dir_is_shared) return absl::OkStatus();
   const auto file = storage::create_anew(files, claim_path(options.data_dir));
   if (!file.ok()) return file.status();
-  const std::string line = claim_of(options) + "\n";
-  absl::Status status = (*file)->write_at(0, std::array<std::string_view, 1>{line});
-  if (status.ok()) status = (*file)->sync();
+  const absl::Status status = storage::write_and_sync(**file, claim_of(options) + "\n");
   return status.ok() ? files.sync_directory(options.data_dir) : status;
 }
 

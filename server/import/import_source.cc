@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/import/aof_manifest.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
@@ -19,13 +20,9 @@ bool file_exists(storage::FileSystem& files, const std::string& path) {
 }
 
 absl::StatusOr<ImportSource> read_manifest(storage::FileSystem& files, const std::string& path) {
-  const auto file = files.open(path, storage::OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  std::string text(kMaxManifestBytes + 1, '\0');
-  const auto got = (*file)->read_at(0, text.data(), text.size());
-  if (!got.ok()) return got.status();
-  text.resize(*got);
-  const auto names = parse_aof_manifest(text);
+  const auto text = storage::read_file_start(files, path, kMaxManifestBytes + 1);
+  if (!text.ok()) return text.status();
+  const auto names = parse_aof_manifest(*text);
   if (!names.ok()) return absl::DataLossError(base::concat(path, ": ", names.status().message()));
   ImportSource source;
   source.kind = ImportSource::Kind::kManifest;

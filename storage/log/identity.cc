@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/crc32c.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 #include "storage/log/spare_segment.h"
@@ -115,12 +116,9 @@ absl::StatusOr<Identity> parse_identity(const std::string& path, std::string_vie
 
 absl::StatusOr<Identity> read_file(FileSystem& files, const std::string& path, uint32_t newest) {
   const std::string name = join_path(path, kIdentityName);
-  auto file = files.open(name, OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  std::string text(kMaxIdentityBytes, '\0');
-  const auto got = (*file)->read_at(0, text.data(), text.size());
-  if (!got.ok()) return got.status();
-  return parse_identity(name, std::string_view(text).substr(0, *got), newest);
+  const auto text = read_file_start(files, name, kMaxIdentityBytes);
+  if (!text.ok()) return text.status();
+  return parse_identity(name, *text, newest);
 }
 
 // Version 1 cannot store it, and a restored directory may be copied freely before its first start.
@@ -145,14 +143,9 @@ absl::Status write_identity(FileSystem& files, const std::string& path, Identity
     if (!birthmark.ok()) return birthmark.status();
     identity.birthmark = *birthmark;
   }
-  const std::string text = print_identity(identity);
-  const std::array<std::string_view, 1> pieces = {text};
-  if (absl::Status status = (*file)->write_at(0, pieces); !status.ok()) return status;
-  if (absl::Status status = (*file)->sync(); !status.ok()) return status;
-  if (absl::Status status = files.rename(temporary, join_path(path, kIdentityName)); !status.ok()) {
-    return status;
-  }
-  return files.sync_directory(path);
+  absl::Status status = write_and_sync(**file, print_identity(identity));
+  if (status.ok()) status = files.rename(temporary, join_path(path, kIdentityName));
+  return status.ok() ? files.sync_directory(path) : status;
 }
 
 // A directory without an identity file is only used if it holds nothing of anybody else's or, where

@@ -1,12 +1,12 @@
 #include "storage/log/import_directory.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
@@ -30,9 +30,7 @@ absl::Status ImportDirectory::check_unused(bool shared) const {
 }
 
 absl::Status ImportDirectory::check_mark_is_own() const {
-  const auto mark = files_.open(join_path(path_, kImportingName), OpenMode::kRead);
-  if (!mark.ok()) return mark.status();
-  const auto size = (*mark)->size();
+  const auto size = size_of_file(files_, join_path(path_, kImportingName));
   if (!size.ok() || *size == 0) return size.status();
   return absl::FailedPreconditionError(
       base::concat(path_,
@@ -47,9 +45,7 @@ absl::Status ImportDirectory::make_mark() const {
   auto mark = files_.open(path, OpenMode::kCreate);
   if (absl::IsAlreadyExists(mark.status())) mark = files_.open(path, OpenMode::kReadWrite);
   if (!mark.ok() || first_start_) return mark.status();
-  const std::array<std::string_view, 1> text = {"kvorum-wal\n"};
-  const absl::Status status = (*mark)->write_at(0, text);
-  return status.ok() ? (*mark)->sync() : status;
+  return write_and_sync(**mark, "kvorum-wal\n");
 }
 
 absl::Status ImportDirectory::remove_leftovers() const {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/log_plan.h"
 #include "storage/log/record.h"
 #include "storage/log/recovered_sync.h"
@@ -279,9 +280,7 @@ absl::StatusOr<std::vector<Wal::Spare>> Wal::measure_spares(FileSystem& files,
                                                             const std::vector<uint64_t>& numbers) {
   std::vector<Spare> spares;
   for (const uint64_t number : numbers) {
-    const auto file = files.open(join_path(directory, spare_file_name(number)), OpenMode::kRead);
-    if (!file.ok()) return file.status();
-    const auto bytes = (*file)->size();
+    const auto bytes = size_of_file(files, join_path(directory, spare_file_name(number)));
     if (!bytes.ok()) return bytes.status();
     spares.push_back({number, *bytes});
   }

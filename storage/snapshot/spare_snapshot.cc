@@ -5,22 +5,14 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "storage/disk/whole_file.h"
 #include "storage/snapshot/snapshot_file.h"
 
 namespace kvorum::storage {
-namespace {
-
-absl::StatusOr<uint64_t> size_of(FileSystem& files, const std::string& path) {
-  const auto file = files.open(path, OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  return (*file)->size();
-}
-
-}  // namespace
 
 absl::StatusOr<SpareSnapshot> make_spare_snapshot(FileSystem& files, const std::string& directory,
                                                   const std::string& path) {
-  const auto bytes = size_of(files, path);
+  const auto bytes = size_of_file(files, path);
   if (!bytes.ok()) return bytes.status();
   SpareSnapshot spare{unfinished_name(path), *bytes};
   if (spare.path == path) return spare;  // a spare that another one had displaced
@@ -48,7 +40,7 @@ absl::StatusOr<SpareSnapshot> find_spare_snapshot(FileSystem& files, const std::
   if (!paths.ok()) return paths.status();
   SpareSnapshot spare;
   for (const std::string& path : *paths) {
-    const auto bytes = size_of(files, path);
+    const auto bytes = size_of_file(files, path);
     if (!bytes.ok()) return bytes.status();
     std::string superfluous = path;
     if (*bytes > spare.bytes) {
