@@ -34,4 +34,14 @@ bool read_pop_arguments(CommandContext& context, size_t first,
   return false;
 }
 
+bool read_pop_count(CommandContext& context, uint64_t& count) {
+  int64_t value = 0;
+  if (!read_integer_between(context, context.arguments[2], 0, INT64_MAX, value,
+                            "ERR value is out of range, must be positive")) {
+    return false;
+  }
+  count = static_cast<uint64_t>(value);
+  return true;
+}
+
 }  // namespace kvorum::server

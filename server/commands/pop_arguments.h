@@ -1,5 +1,4 @@
-// The arguments that LMPOP and ZMPOP have in common with each other and with their blocking forms.
-// Belongs to the loop.
+// The arguments that the pop commands of lists, sets and sorted sets share. Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -23,5 +22,9 @@ struct PopArguments {
 [[nodiscard]] bool read_pop_arguments(CommandContext& context, size_t first,
                                       const std::array<std::string_view, 2>& ends,
                                       PopArguments& result);
+
+// The count of LPOP, SPOP, ZPOPMIN and the like, which follows the key. False if it has replied
+// with an error.
+[[nodiscard]] bool read_pop_count(CommandContext& context, uint64_t& count);
 
 }  // namespace kvorum::server

@@ -91,14 +91,7 @@ void pop_command(CommandContext& context, ListEnd end) {
   const resp::Arguments arguments = context.arguments;
   if (arguments.size() > 3) return reply_wrong_arity(context);
   ListPop pop{.keys = arguments.subspan(1, 1), .end = end, .has_count = arguments.size() == 3};
-  if (pop.has_count) {
-    int64_t count = 0;
-    if (!read_integer_between(context, arguments[2], 0, INT64_MAX, count,
-                              "ERR value is out of range, must be positive")) {
-      return;
-    }
-    pop.count = static_cast<uint64_t>(count);
-  }
+  if (pop.has_count && !read_pop_count(context, pop.count)) return;
   if (pop_elements(context, pop)) return;
   if (pop.has_count) {
     context.reply.null_array();

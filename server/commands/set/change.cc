@@ -1,10 +1,10 @@
 // Commands that change members of a set.
 #include <algorithm>
-#include <climits>
 #include <string_view>
 
 #include "base/long_work.h"
 #include "server/commands/collections.h"
+#include "server/commands/pop_arguments.h"
 #include "server/commands/set/handlers.h"
 #include "server/engine/arguments.h"
 
@@ -60,17 +60,14 @@ void spop_command(CommandContext& context) {
   const resp::Arguments arguments = context.arguments;
   if (arguments.size() > 3) return context.reply.error(kSyntaxError);
   const bool one = arguments.size() == 2;
-  int64_t count = 1;
-  if (!one && !read_integer_between(context, arguments[2], 0, LONG_MAX, count,
-                                    "ERR value is out of range, must be positive")) {
-    return;
-  }
+  uint64_t count = 1;
+  if (!one && !read_pop_count(context, count)) return;
   const Entry* entry = context.keys.lookup(arguments[1], Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kSet)) return;
   if (one && entry == nullptr) return context.reply.null();
   const Elements members = elements_of(context, entry, ValueType::kSet);
   const uint64_t size = members.size();
-  const uint64_t popped = std::min(static_cast<uint64_t>(count), size);
+  const uint64_t popped = std::min(count, size);
   if (!one) context.reply.set(popped);
   // The log has the names: the other nodes would choose others.
   CollectionEdit edit(context, arguments[1], entry, ValueType::kSet);

@@ -179,11 +179,8 @@ void remove_span(CommandContext& context, RangeBy by, CollectionEvent event) {
   if (!check_source_limits(context, members, limits)) return;
   const RankSpan span = find_span(members, limits);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
-  base::LongLoop loop;
-  auto place = members.at_rank(span.first);
-  for (uint64_t i = 0; i < span.size(); ++i, place.next(), loop.step()) {
-    edit.take(place.row().name);
-  }
+  visit_span(members, span, /*reverse=*/false,
+             [&edit](const storage::Row& member) { edit.take(member.name); });
   edit.make(event);
   context.reply.integer(static_cast<int64_t>(span.size()));
 }

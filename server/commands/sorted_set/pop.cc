@@ -1,7 +1,6 @@
 #include "server/commands/sorted_set/pop.h"
 
 #include <algorithm>
-#include <climits>
 #include <string_view>
 
 #include "base/long_work.h"
@@ -55,12 +54,7 @@ void pop_one_key(CommandContext& context, bool highest) {
   if (context.arguments.size() > 3) return context.reply.error(kSyntaxError);
   PopRequest request{.keys = context.arguments.subspan(1, 1), .highest = highest};
   if (context.arguments.size() == 3) {
-    int64_t count = 0;
-    if (!read_integer_between(context, context.arguments[2], 0, LONG_MAX, count,
-                              "ERR value is out of range, must be positive")) {
-      return;
-    }
-    request.count = static_cast<uint64_t>(count);
+    if (!read_pop_count(context, request.count)) return;
     request.form = form_with_scores(context);
   }
   if (!pop_members(context, request)) context.reply.array(0);

@@ -3,7 +3,6 @@
 #include <optional>
 #include <string_view>
 
-#include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/member_reply.h"
@@ -92,19 +91,6 @@ RankSpan requested_span(const Elements& members, const RangeRequest& request) {
   if (request.count >= 0) taken = std::min(static_cast<uint64_t>(request.count), taken);
   const uint64_t first = reverse ? span.end - skipped - taken : span.first + skipped;
   return {first, first + taken};
-}
-
-template <typename Visit>
-void visit_span(const Elements& members, RankSpan span, bool reverse, Visit visit) {
-  base::LongLoop loop;
-  if (reverse) {
-    return members.visit_backwards(span.end, span.size(), [&](const Row& member) {
-      visit(member);
-      loop.step();
-    });
-  }
-  auto place = members.at_rank(span.first);
-  for (uint64_t i = 0; i < span.size(); ++i, place.next(), loop.step()) visit(place.row());
 }
 
 void reply_range(CommandContext& context, RangeRequest request) {

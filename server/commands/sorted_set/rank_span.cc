@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/long_work.h"
+#include "server/commands/list/range.h"
 #include "server/engine/arguments.h"
 #include "server/engine/replayed_command.h"
 
@@ -45,15 +46,6 @@ bool parse_name_cut(std::string_view text, bool upper, Cut& cut) {
   cut.at = open == upper ? Cut::At::kBefore : Cut::At::kBehind;
   cut.name = text.substr(1);
   return true;
-}
-
-RankSpan span_by_rank(const Elements& elements, int64_t first, int64_t last) {
-  const auto size = static_cast<int64_t>(elements.size());
-  if (first < 0) first = std::max<int64_t>(first + size, 0);
-  if (last < 0) last += size;
-  last = std::min(last, size - 1);
-  if (first > last) return {};
-  return {static_cast<uint64_t>(first), static_cast<uint64_t>(last) + 1};
 }
 
 uint64_t rank_of_score(const Elements& elements, const Cut& cut) {
@@ -126,7 +118,8 @@ bool read_limits(CommandContext& context, RangeBy by, std::string_view from, std
 
 RankSpan find_span(const Elements& elements, const RangeLimits& limits) {
   if (limits.by == RangeBy::kRank) {
-    return span_by_rank(elements, limits.first_rank, limits.last_rank);
+    const ListRange range = range_between(elements.size(), limits.first_rank, limits.last_rank);
+    return {range.first, range.end()};
   }
   RankSpan span = limits.by == RangeBy::kScore ? RankSpan{rank_of_score(elements, limits.from),
                                                           rank_of_score(elements, limits.to)}

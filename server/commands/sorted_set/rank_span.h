@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/long_work.h"
 #include "server/engine/session/command.h"
 #include "storage/values/elements.h"
 
@@ -44,5 +45,19 @@ struct RangeLimits {
 // is a source's and its result there cannot be known.
 [[nodiscard]] bool check_source_limits(CommandContext& context, const storage::Elements& elements,
                                        const RangeLimits& limits);
+
+// Calls visit(member) for the members of the span, the last one first if `reverse`.
+template <typename Visit>
+void visit_span(const storage::Elements& members, RankSpan span, bool reverse, Visit visit) {
+  base::LongLoop loop;
+  if (reverse) {
+    return members.visit_backwards(span.end, span.size(), [&](const storage::Row& member) {
+      visit(member);
+      loop.step();
+    });
+  }
+  auto place = members.at_rank(span.first);
+  for (uint64_t i = 0; i < span.size(); ++i, place.next(), loop.step()) visit(place.row());
+}
 
 }  // namespace kvorum::server
