@@ -9,6 +9,7 @@
 #include "base/long_work.h"
 #include "server/commands/scan_options.h"
 #include "server/commands/shared_writes.h"
+#include "server/commands/string_changes.h"
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
@@ -196,22 +197,19 @@ void NewCollection::add(const Row& row) {
 void NewCollection::store(std::string_view key, storage::CollectionEvent event) {
   const int database = context_.session.database;
   const HeldType before = held_type(context_.keys.lookup(key, Lookup::kWrite));
-  storage::Effect effect{
-      .kind = storage::EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key};
   if (size_ == 0) {
-    if (!before) return share_delete_of_missing(context_, key);
-    context_.keys.change(effect);
-    context_.keys.notify('g', "del", key, database);
-    return;
+    return before ? delete_key(context_, key) : share_delete_of_missing(context_, key);
   }
   if (refuse_too_large(context_, rows_.size(), rows_.size())) return;
-  effect.kind = storage::EffectKind::kSet;
-  effect.type = type_;
-  effect.raw = limits_.exceeded(context_, type_, size_);
-  if (drops_signs_of_zeros(context_, type_, effect.raw)) storage::clear_signs_of_zeros(rows_, 0);
-  effect.event = event;
-  effect.value = rows_;
-  context_.keys.change(effect);
+  const bool outgrown = limits_.exceeded(context_, type_, size_);
+  if (drops_signs_of_zeros(context_, type_, outgrown)) storage::clear_signs_of_zeros(rows_, 0);
+  context_.keys.change({.kind = storage::EffectKind::kSet,
+                        .database = static_cast<uint8_t>(database),
+                        .type = type_,
+                        .raw = outgrown,
+                        .event = event,
+                        .key = key,
+                        .value = rows_});
   if (!before) context_.keys.notify('n', "new", key, database);
   notify_overwritten(context_.node.publications(), before, type_, key, database);
   context_.keys.notify(event_class(type_), event_name(event), key, database);

@@ -73,15 +73,14 @@ void notify_string(CommandContext& context, std::string_view key, bool created,
   context.keys.notify('$', event_name(event), key, context.session.database);
 }
 
-void delete_string(CommandContext& context, std::string_view key) {
+void delete_key(CommandContext& context, std::string_view key) {
   context.keys.change(Effect{.kind = EffectKind::kDelete,
                              .database = static_cast<uint8_t>(context.session.database),
                              .key = key});
   context.keys.notify('g', "del", key, context.session.database);
 }
 
-void change_string_expiry(CommandContext& context, std::string_view key,
-                          storage::ExpiryMs expiry_ms) {
+void change_key_expiry(CommandContext& context, std::string_view key, storage::ExpiryMs expiry_ms) {
   context.keys.change(Effect{.kind = EffectKind::kSetExpiry,
                              .database = static_cast<uint8_t>(context.session.database),
                              .key = key,

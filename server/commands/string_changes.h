@@ -27,9 +27,8 @@ void notify_string(CommandContext& context, std::string_view key, bool created,
                    storage::CollectionEvent event);
 
 // These two also report what they do. REQUIRES: the key exists; it may have any type.
-void delete_string(CommandContext& context, std::string_view key);
+void delete_key(CommandContext& context, std::string_view key);
 // 0 removes the expiry.
-void change_string_expiry(CommandContext& context, std::string_view key,
-                          storage::ExpiryMs expiry_ms);
+void change_key_expiry(CommandContext& context, std::string_view key, storage::ExpiryMs expiry_ms);
 
 }  // namespace kvorum::server

@@ -225,7 +225,7 @@ void bitop_command(CommandContext& context) {
                        context.session.database);
     notify_string(context, destination, !before, CollectionEvent::kStringSet);
   } else if (before) {
-    delete_string(context, destination);
+    delete_key(context, destination);
   } else {
     share_delete_of_missing(context, destination);
   }

@@ -7,6 +7,7 @@
 #include "server/commands/generic/handlers.h"
 #include "server/commands/observe.h"
 #include "server/commands/shared_writes.h"
+#include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 
@@ -157,10 +158,7 @@ void persist_command(CommandContext& context) {
     context.reply.integer(0);
     return;
   }
-  context.keys.change(Effect{.kind = EffectKind::kSetExpiry,
-                             .database = static_cast<uint8_t>(context.session.database),
-                             .key = key});
-  context.keys.notify('g', "persist", key, context.session.database);
+  change_key_expiry(context, key, 0);
   context.reply.integer(1);
 }
 

@@ -3,6 +3,7 @@
 #include "server/commands/generic/handlers.h"
 #include "server/commands/observe.h"
 #include "server/commands/shared_writes.h"
+#include "server/commands/string_changes.h"
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
@@ -67,57 +68,48 @@ bool read_copy_options(CommandContext& context, CopyOptions& options) {
   return true;
 }
 
+// Calls `found` with each key of the command, and replies how often it returned true.
+template <typename Found>
+void count_found_keys(CommandContext& context, Found found) {
+  const resp::Arguments keys = context.arguments.subspan(1);
+  int64_t count = 0;
+  base::LongLoop loop;
+  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database, keys);
+  for (const std::string_view key : keys) {
+    loop.step();
+    prefetch.step();
+    if (found(key)) ++count;
+  }
+  context.reply.integer(count);
+}
+
 }  // namespace
 
 // DEL key [key ...]
 // UNLINK key [key ...]
 void del_command(CommandContext& context) {
-  const int database = context.session.database;
-  int64_t deleted = 0;
-  base::LongLoop loop;
-  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database,
-                       context.arguments.subspan(1));
-  for (std::string_view key : context.arguments.subspan(1)) {
-    loop.step();
-    prefetch.step();
+  count_found_keys(context, [&context](std::string_view key) {
     if (context.keys.lookup(key, Lookup::kWrite) == nullptr) {
       share_delete_of_missing(context, key);
-      continue;
+      return false;
     }
-    context.keys.change(Effect{
-        .kind = EffectKind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
-    context.keys.notify('g', "del", key, database);
-    ++deleted;
-  }
-  context.reply.integer(deleted);
+    delete_key(context, key);
+    return true;
+  });
 }
 
 // EXISTS key [key ...]
 void exists_command(CommandContext& context) {
-  int64_t count = 0;  // a key named twice counts twice
-  base::LongLoop loop;
-  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database,
-                       context.arguments.subspan(1));
-  for (std::string_view key : context.arguments.subspan(1)) {
-    loop.step();
-    prefetch.step();
-    if (observe(context, key) != nullptr) ++count;
-  }
-  context.reply.integer(count);
+  // A key named twice counts twice.
+  count_found_keys(context,
+                   [&context](std::string_view key) { return observe(context, key) != nullptr; });
 }
 
 // TOUCH key [key ...]
 void touch_command(CommandContext& context) {
-  int64_t count = 0;
-  base::LongLoop loop;
-  KeyPrefetch prefetch(context.keys.keyspace(), context.session.database,
-                       context.arguments.subspan(1));
-  for (std::string_view key : context.arguments.subspan(1)) {
-    loop.step();
-    prefetch.step();
-    if (context.keys.lookup(key, Lookup::kRead) != nullptr) ++count;
-  }
-  context.reply.integer(count);
+  count_found_keys(context, [&context](std::string_view key) {
+    return context.keys.lookup(key, Lookup::kRead) != nullptr;
+  });
 }
 
 // TYPE key

@@ -134,7 +134,7 @@ void store_counted(CommandContext& context, const Entry* entry, typename Countin
   const bool had_expiry = entry != nullptr && entry->expiry_ms() != 0;
   const bool expires = expiry_ms != 0 && !(options.only_first_expiry && had_expiry);
   if (expires && expiry_ms <= context.node.clock().due_ms()) {
-    if (entry != nullptr) delete_string(context, key);
+    if (entry != nullptr) delete_key(context, key);
     return;
   }
   if (context.keys.shared()) {  // then it counts in integers
@@ -143,7 +143,7 @@ void store_counted(CommandContext& context, const Entry* entry, typename Countin
     store_number(context, entry, Counting::print(result), Counting::kEvent);
   }
   if (expires || (options.persist && had_expiry)) {
-    change_string_expiry(context, key, expiry_ms);
+    change_key_expiry(context, key, expiry_ms);
   } else if (options.persist) {
     share_persist_without_expiry(context, key);
   }

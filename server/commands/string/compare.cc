@@ -16,7 +16,7 @@ namespace {
 
 void delete_if_met(CommandContext& context, const Entry* entry, const ValueCondition& condition) {
   const bool deletes = entry != nullptr && condition.met_by(entry->string());
-  if (deletes) delete_string(context, context.arguments[1]);
+  if (deletes) delete_key(context, context.arguments[1]);
   context.reply.integer(deletes ? 1 : 0);
 }
 

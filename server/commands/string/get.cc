@@ -40,7 +40,7 @@ void get_command(CommandContext& context) { reply_string(context); }
 // GETDEL key
 void getdel_command(CommandContext& context) {
   const std::string_view key = context.arguments[1];
-  if (reply_string(context) != nullptr) return delete_string(context, key);
+  if (reply_string(context) != nullptr) return delete_key(context, key);
   const Entry* other = context.keys.keyspace().find(context.session.database, key);
   const bool missing = other == nullptr || other->expires_by(context.node.clock().due_ms());
   if (missing) share_delete_of_missing(context, key);
@@ -72,9 +72,9 @@ void getex_command(CommandContext& context) {
   const bool had_expiry = entry->expiry_ms() != 0;
   context.reply.bulk(entry->string());
   if (expires && expiry_ms <= context.node.clock().due_ms()) {
-    delete_string(context, context.arguments[1]);
+    delete_key(context, context.arguments[1]);
   } else if (expires || (options.persist && had_expiry)) {
-    change_string_expiry(context, context.arguments[1], expiry_ms);
+    change_key_expiry(context, context.arguments[1], expiry_ms);
   } else if (options.persist) {
     share_persist_without_expiry(context, context.arguments[1]);
   }
