@@ -1,6 +1,5 @@
 // What a client tells about itself and its connection, and CLIENT PAUSE and UNBLOCK.
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "base/text.h"
@@ -16,12 +15,12 @@
 namespace kvorum::server {
 namespace {
 
-// True for ON, false for OFF; nullopt if it has replied with an error.
-std::optional<bool> read_switch(CommandContext& context, std::string_view text) {
-  if (is_word(text, "on")) return true;
-  if (is_word(text, "off")) return false;
-  context.reply.error(kSyntaxError);
-  return std::nullopt;
+// For the subcommands that take ON or OFF.
+void set_switch(CommandContext& context, bool& setting) {
+  const bool on = is_word(context.arguments[2], "on");
+  if (!on && !is_word(context.arguments[2], "off")) return context.reply.error(kSyntaxError);
+  setting = on;
+  context.reply.ok();
 }
 
 // The leader may serve the other client at this very moment. So the reply waits until it is known
@@ -83,18 +82,12 @@ void client_import_source_command(CommandContext& context) {
 
 // CLIENT NO-EVICT ON|OFF
 void client_no_evict_command(CommandContext& context) {
-  const auto on = read_switch(context, context.arguments[2]);
-  if (!on) return;
-  context.session.settings.no_evict = *on;
-  context.reply.ok();
+  set_switch(context, context.session.settings.no_evict);
 }
 
 // CLIENT NO-TOUCH ON|OFF
 void client_no_touch_command(CommandContext& context) {
-  const auto on = read_switch(context, context.arguments[2]);
-  if (!on) return;
-  context.session.settings.no_touch = *on;
-  context.reply.ok();
+  set_switch(context, context.session.settings.no_touch);
 }
 
 // CLIENT PAUSE timeout [WRITE|ALL]
@@ -153,10 +146,7 @@ void client_reply_command(CommandContext& context) {
 
 // CLIENT ROLLBACK ON|OFF
 void client_rollback_command(CommandContext& context) {
-  const auto on = read_switch(context, context.arguments[2]);
-  if (!on) return;
-  context.session.settings.rolls_back = *on;
-  context.reply.ok();
+  set_switch(context, context.session.settings.rolls_back);
 }
 
 // CLIENT SETINFO LIB-NAME|LIB-VER value

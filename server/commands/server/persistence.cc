@@ -2,6 +2,7 @@
 #include "server/engine/persistence/persistence.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,15 +31,22 @@ bool has_more_than_abort(resp::Arguments arguments) {
                      [](std::string_view word) { return !is_word(word, "abort"); });
 }
 
+// The client waits until `try_finish` has replied and returns true. CLIENT UNBLOCK has no effect.
+void block_until(CommandContext& context, std::function<bool(Session&)> try_finish) {
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish = std::move(try_finish);
+  blocked->on_timeout = [](Session&) {};
+  context.node.waits().block(context.session, std::move(blocked));
+}
+
 }  // namespace
 
 // SAVE
 void save_command(CommandContext& context) {
   if (!has_begun(context, context.node.persistence().start_save())) return;
   const bool dumps = context.node.options().values().write_dump;
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->try_finish = [&node = context.node, dumps](Session& session) {
+  block_until(context, [&node = context.node, dumps](Session& session) {
     Persistence& persistence = node.persistence();
     if (persistence.save_in_progress()) return false;
     if (dumps ? persistence.dump().outcome().ok() : persistence.last_snapshot_written()) {
@@ -50,9 +58,7 @@ void save_command(CommandContext& context) {
                                           persistence.dump().outcome().message()));
     }
     return true;
-  };
-  blocked->on_timeout = [](Session&) {};
-  context.node.waits().block(context.session, std::move(blocked));
+  });
 }
 
 // BGSAVE [SCHEDULE | CANCEL]
@@ -95,13 +101,8 @@ void backup_command(CommandContext& context) {
   auto outcome = std::make_shared<std::optional<absl::Status>>();
   const absl::Status begun = context.node.persistence().start_backup(
       std::string(path), [outcome](const absl::Status& status) { *outcome = status; });
-  if (!begun.ok()) {
-    context.reply.error(base::concat("ERR ", begun.message()));
-    return;
-  }
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->try_finish = [outcome](Session& session) {
+  if (!has_begun(context, begun)) return;
+  block_until(context, [outcome](Session& session) {
     if (!outcome->has_value()) return false;
     if ((*outcome)->ok()) {
       session.writer().ok();
@@ -109,9 +110,7 @@ void backup_command(CommandContext& context) {
       session.writer().error(base::concat("ERR ", (*outcome)->message()));
     }
     return true;
-  };
-  blocked->on_timeout = [](Session&) {};
-  context.node.waits().block(context.session, std::move(blocked));
+  });
 }
 
 // LASTSAVE
@@ -156,15 +155,11 @@ void shutdown_command(CommandContext& context) {
         "majority.");
   }
   // The client only gets a reply if the node does not stop after all.
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->try_finish = [&node = context.node](Session& session) {
+  block_until(context, [&node = context.node](Session& session) {
     if (node.shut_down().in_progress()) return false;
     session.writer().error("ERR Errors trying to SHUTDOWN. Check logs.");
     return true;
-  };
-  blocked->on_timeout = [](Session&) {};
-  context.node.waits().block(context.session, std::move(blocked));
+  });
   context.node.shut_down().begin(save, force);
 }
 

@@ -43,6 +43,15 @@ void limit_entries_read(CommandContext& context, const Stream* stream, StreamGro
   group.entries_read = std::min(group.entries_read, added);
 }
 
+void store_group(CommandContext& context, const Stream* stream, StreamGroup group,
+                 CollectionEvent event) {
+  limit_entries_read(context, stream, group);
+  StreamEdit edit(context, context.arguments[2], stream);
+  edit.put(group);
+  edit.make(event);
+  context.reply.ok();
+}
+
 enum class XgroupNeeds : uint8_t { kNothing, kStream, kGroup };
 
 bool find_xgroup_stream(CommandContext& context, XgroupNeeds needs, const Stream*& stream) {
@@ -76,11 +85,7 @@ void xgroup_create_command(CommandContext& context) {
   if (stream != nullptr && stream->find_group(group.name)) {
     return context.reply.error("BUSYGROUP Consumer Group name already exists");
   }
-  limit_entries_read(context, stream, group);
-  StreamEdit edit(context, arguments[2], stream);
-  edit.put(group);
-  edit.make(CollectionEvent::kStreamCreateGroup);
-  context.reply.ok();
+  store_group(context, stream, group, CollectionEvent::kStreamCreateGroup);
 }
 
 // XGROUP SETID key group id|$ [ENTRIESREAD count]
@@ -93,11 +98,7 @@ void xgroup_setid_command(CommandContext& context) {
   if (arguments.size() > 7) return reply_subcommand_syntax(context);
   group.last_id = stream->head().last_id;
   if (arguments[4] != "$" && !read_id_or_extreme(context, arguments[4], group.last_id)) return;
-  limit_entries_read(context, stream, group);
-  StreamEdit edit(context, arguments[2], stream);
-  edit.put(group);
-  edit.make(CollectionEvent::kStreamSetGroupId);
-  context.reply.ok();
+  store_group(context, stream, group, CollectionEvent::kStreamSetGroupId);
 }
 
 // XGROUP DESTROY key group
