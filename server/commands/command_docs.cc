@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/replies/map_fields.h"
 
 namespace kvorum::server {
 namespace {
@@ -143,20 +144,15 @@ void write_argument_flags(resp::ReplyWriter& reply, const ArgumentDocumentation&
   if (argument.multiple_token) reply.simple_string("multiple_token");
 }
 
-void write_pair(resp::ReplyWriter& reply, std::string_view name, std::string_view value) {
-  reply.bulk(name);
-  reply.bulk(value);
-}
-
 // Nested no deeper than the rows are written.
 void write_arguments(resp::ReplyWriter& reply, const Arguments& arguments) {
   reply.array(arguments.size());
   for (const ArgumentDocumentation& argument : arguments) {
     const bool flags = argument.optional || argument.multiple;
     reply.map(2u + argument.has_token + flags + !argument.arguments.empty());
-    write_pair(reply, "name", argument.name);
-    write_pair(reply, "type", argument.type);
-    if (argument.has_token) write_pair(reply, "token", argument.token);
+    reply_field(reply, "name", argument.name);
+    reply_field(reply, "type", argument.type);
+    if (argument.has_token) reply_field(reply, "token", argument.token);
     write_argument_flags(reply, argument);
     if (!argument.arguments.empty()) {
       reply.bulk("arguments");
@@ -222,9 +218,9 @@ void write_command_documentation(resp::ReplyWriter& reply, const Command& comman
 
   reply.bulk(command.name);
   reply.map(3u + !arguments->empty() + !command.subcommands.empty());
-  write_pair(reply, "summary", command.summary);
-  write_pair(reply, "since", command.since);
-  write_pair(reply, "group", command.group);
+  reply_field(reply, "summary", command.summary);
+  reply_field(reply, "since", command.since);
+  reply_field(reply, "group", command.group);
   if (!arguments->empty()) {
     reply.bulk("arguments");
     write_arguments(reply, *arguments);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/commands/command_docs.h"
+#include "server/engine/replies/map_fields.h"
 
 namespace kvorum::server {
 namespace {
@@ -45,8 +46,7 @@ void write_spec_numbers(resp::ReplyWriter& reply,
   reply.bulk("spec");
   reply.map(numbers.size());
   for (const auto& [name, number] : numbers) {
-    reply.bulk(name);
-    reply.integer(number);
+    reply_field(reply, name, number);
   }
 }
 
@@ -59,8 +59,7 @@ void write_key_spec(resp::ReplyWriter& reply, const KeySpec& spec) {
     for (const std::string_view part : {"begin_search", "find_keys"}) {
       reply.bulk(part);
       reply.map(2);
-      reply.bulk("type");
-      reply.bulk("unknown");
+      reply_field(reply, "type", "unknown");
       reply.bulk("spec");
       reply.map(0);
     }
@@ -68,27 +67,23 @@ void write_key_spec(resp::ReplyWriter& reply, const KeySpec& spec) {
   }
   reply.bulk("begin_search");
   reply.map(2);
-  reply.bulk("type");
   if (spec.keyword.empty()) {
-    reply.bulk("index");
+    reply_field(reply, "type", "index");
     write_spec_numbers(reply, {{"index", spec.first}});
   } else {
-    reply.bulk("keyword");
+    reply_field(reply, "type", "keyword");
     reply.bulk("spec");
     reply.map(2);
-    reply.bulk("keyword");
-    reply.bulk(spec.keyword);
-    reply.bulk("startfrom");
-    reply.integer(spec.first);
+    reply_field(reply, "keyword", spec.keyword);
+    reply_field(reply, "startfrom", spec.first);
   }
   reply.bulk("find_keys");
   reply.map(2);
-  reply.bulk("type");
   if (spec.counted) {
-    reply.bulk("keynum");
+    reply_field(reply, "type", "keynum");
     return write_spec_numbers(reply, {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", spec.step}});
   }
-  reply.bulk("range");
+  reply_field(reply, "type", "range");
   write_spec_numbers(reply,
                      {{"lastkey", spec.last}, {"keystep", spec.step}, {"limit", spec.limit}});
 }

@@ -10,6 +10,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/replies/map_fields.h"
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
@@ -159,23 +160,17 @@ void hello_command(CommandContext& context) {
   resp::ReplyWriter reply = session.writer();  // in the protocol just chosen
   const std::string& zone = context.node.options().values().availability_zone;
   reply.map(zone.empty() ? 7 : 8);
-  reply.bulk("server");
-  reply.bulk("redis");
-  reply.bulk("version");
-  reply.bulk(context.node.options().values().redis_version);
-  reply.bulk("proto");
-  reply.integer(static_cast<int64_t>(session.protocol));
-  reply.bulk("id");
-  reply.integer(static_cast<int64_t>(session.id));
-  reply.bulk("mode");
-  reply.bulk(context.node.options().values().emulate_redis_cluster ? "cluster" : "standalone");
-  reply.bulk("role");
-  reply.bulk(context.node.appears_as_replica() ? "replica" : "master");
+  reply_field(reply, "server", "redis");
+  reply_field(reply, "version", context.node.options().values().redis_version);
+  reply_field(reply, "proto", static_cast<int64_t>(session.protocol));
+  reply_field(reply, "id", static_cast<int64_t>(session.id));
+  reply_field(reply, "mode",
+              context.node.options().values().emulate_redis_cluster ? "cluster" : "standalone");
+  reply_field(reply, "role", context.node.appears_as_replica() ? "replica" : "master");
   reply.bulk("modules");
   reply.array(0);
   if (zone.empty()) return;
-  reply.bulk("availability_zone");
-  reply.bulk(zone);
+  reply_field(reply, "availability_zone", zone);
 }
 
 // PING [message]

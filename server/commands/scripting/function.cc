@@ -13,6 +13,7 @@
 #include "server/engine/flush_mode.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/options/glob.h"
+#include "server/engine/replies/map_fields.h"
 #include "storage/rdb/dump_payload.h"
 
 namespace kvorum::server {
@@ -23,8 +24,7 @@ Libraries& libraries_of(CommandContext& context) { return Scripts::of(context.no
 
 void describe_function(resp::ReplyWriter& reply, const RegisteredFunction& function) {
   reply.map(3);
-  reply.bulk("name");
-  reply.bulk(function.name);
+  reply_field(reply, "name", function.name);
   reply.bulk("description");
   if (function.description) {
     reply.bulk(*function.description);
@@ -41,28 +41,23 @@ void describe_function(resp::ReplyWriter& reply, const RegisteredFunction& funct
 void describe_library(resp::ReplyWriter& reply, std::string_view name, const Library& library,
                       bool with_code) {
   reply.map(with_code ? 4 : 3);
-  reply.bulk("library_name");
-  reply.bulk(name);
-  reply.bulk("engine");
-  reply.bulk("LUA");
+  reply_field(reply, "library_name", name);
+  reply_field(reply, "engine", "LUA");
   reply.bulk("functions");
   reply.array(library.functions.size());
   for (const auto& [key, function] : library.functions) describe_function(reply, function);
   if (!with_code) return;
-  reply.bulk("library_code");
-  reply.bulk(library.code);
+  reply_field(reply, "library_code", library.code);
 }
 
 void describe_running_function(resp::ReplyWriter& reply, ScriptRun* run) {
   if (run == nullptr) return reply.null();
   reply.map(3);
-  reply.bulk("name");
-  reply.bulk(run->name());
+  reply_field(reply, "name", run->name());
   reply.bulk("command");
   reply.array(run->context().arguments.size());
   for (const std::string_view argument : run->context().arguments) reply.bulk(argument);
-  reply.bulk("duration_ms");
-  reply.integer(run->elapsed_ms());
+  reply_field(reply, "duration_ms", run->elapsed_ms());
 }
 
 }  // namespace
@@ -176,10 +171,8 @@ void function_stats_command(CommandContext& context) {
   reply.map(1);
   reply.bulk("LUA");
   reply.map(2);
-  reply.bulk("libraries_count");
-  reply.integer(static_cast<int64_t>(scripts.libraries().all().size()));
-  reply.bulk("functions_count");
-  reply.integer(static_cast<int64_t>(scripts.libraries().function_count()));
+  reply_field(reply, "libraries_count", static_cast<int64_t>(scripts.libraries().all().size()));
+  reply_field(reply, "functions_count", static_cast<int64_t>(scripts.libraries().function_count()));
 }
 
 }  // namespace kvorum::server

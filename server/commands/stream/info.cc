@@ -3,6 +3,7 @@
 #include "server/commands/stream/handlers.h"
 #include "server/commands/stream/idempotence.h"
 #include "server/commands/stream/progress.h"
+#include "server/engine/replies/map_fields.h"
 
 namespace kvorum::server {
 
@@ -20,18 +21,12 @@ const Stream* find_xinfo_stream(CommandContext& context) {
 }
 
 void xinfo_pair(ReplyWriter& reply, std::string_view name, uint64_t number) {
-  reply.bulk(name);
-  reply.integer(static_cast<int64_t>(number));
+  reply_field(reply, name, static_cast<int64_t>(number));
 }
 
 void xinfo_pair(ReplyWriter& reply, std::string_view name, StreamId id) {
   reply.bulk(name);
   reply_stream_id(reply, id);
-}
-
-void xinfo_pair(ReplyWriter& reply, std::string_view name, std::string_view text) {
-  reply.bulk(name);
-  reply.bulk(text);
 }
 
 // Thirteen pairs.
@@ -86,7 +81,7 @@ void xinfo_pending(ReplyWriter& reply, const storage::StreamRange<StreamPending>
 void xinfo_full_group(ReplyWriter& reply, const Stream& stream, const StreamGroup& group,
                       uint64_t count) {
   reply.map(8);
-  xinfo_pair(reply, "name", group.name);
+  reply_field(reply, "name", group.name);
   xinfo_progress(reply, stream, group);
   const auto pending = stream.pending(group.name);
   xinfo_pair(reply, "pel-count", pending.size());
@@ -97,7 +92,7 @@ void xinfo_full_group(ReplyWriter& reply, const Stream& stream, const StreamGrou
   reply.array(consumers.size());
   for (const StreamConsumer& consumer : consumers) {
     reply.map(5);
-    xinfo_pair(reply, "name", consumer.name);
+    reply_field(reply, "name", consumer.name);
     xinfo_pair(reply, "seen-time", consumer.seen_ms);
     xinfo_pair(reply, "active-time", consumer.active_ms);  // never: -1
     const auto owned = stream.pending_of(group.name, consumer.name);
@@ -156,7 +151,7 @@ void xinfo_groups_command(CommandContext& context) {
   reply.array(stream->groups().size());
   for (const StreamGroup& group : stream->groups()) {
     reply.map(6);
-    xinfo_pair(reply, "name", group.name);
+    reply_field(reply, "name", group.name);
     xinfo_pair(reply, "consumers", stream->consumers(group.name).size());
     xinfo_pair(reply, "pending", stream->pending(group.name).size());
     xinfo_progress(reply, *stream, group);
@@ -174,7 +169,7 @@ void xinfo_consumers_command(CommandContext& context) {
   reply.array(consumers.size());
   for (const StreamConsumer& consumer : consumers) {
     reply.map(4);
-    xinfo_pair(reply, "name", consumer.name);
+    reply_field(reply, "name", consumer.name);
     xinfo_pair(reply, "pending", stream->pending_of(group, consumer.name).size());
     xinfo_pair(reply, "idle", static_cast<uint64_t>(idle_ms(context, consumer.seen_ms)));
     reply.bulk("inactive");
