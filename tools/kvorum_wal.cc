@@ -38,11 +38,6 @@ constexpr int kGood = 0;
 constexpr int kDamaged = 1;
 constexpr int kUnusable = 2;
 
-void print_line(std::string_view line) {
-  std::fwrite(line.data(), 1, line.size(), stdout);
-  std::fputc('\n', stdout);
-}
-
 void print_warning(std::string_view text) {
   std::fprintf(stderr, "kvorum-wal: %.*s\n", static_cast<int>(text.size()), text.data());
 }

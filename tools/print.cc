@@ -42,12 +42,12 @@ std::string_view shown_change(const Effect& effect) {
   return of_users ? "(redacted)" : effect.value;
 }
 
+}  // namespace
+
 void print_line(std::string_view line) {
   std::fwrite(line.data(), 1, line.size(), stdout);
   std::fputc('\n', stdout);
 }
-
-}  // namespace
 
 std::string_view name_of(storage::FrameKind kind) {
   switch (kind) {

@@ -28,6 +28,8 @@ namespace kvorum::tools {
 [[nodiscard]] std::string describe(const storage::RecordHeader& header, size_t payload_bytes);
 [[nodiscard]] std::string describe(const storage::Effect& effect);
 
+// Writes the line and a line end to standard output.
+void print_line(std::string_view line);
 // Prints what it is shown to standard output.
 [[nodiscard]] std::unique_ptr<LogVisitor> make_printer(bool json);
 

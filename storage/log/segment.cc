@@ -1,7 +1,5 @@
 #include "storage/log/segment.h"
 
-#include <charconv>
-
 #include "base/text.h"
 
 namespace kvorum::storage {
@@ -23,9 +21,7 @@ std::optional<uint64_t> parse(std::string_view name, std::string_view prefix) {
   if (name.size() <= prefix.size() + kSuffix.size()) return std::nullopt;
   const std::string_view text =
       name.substr(prefix.size(), name.size() - prefix.size() - kSuffix.size());
-  uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  const uint64_t number = base::parse_integer<uint64_t>(text).value_or(0);
   if (number == 0 || digits(number) != text) return std::nullopt;
   return number;
 }
