@@ -23,17 +23,12 @@ bool read_deadline(CommandContext& context, std::string_view text, int64_t& dead
   long double seconds = 0;
   const int64_t now_us = context.node.clock().monotonic_us();
   if (!parse_long_double(text, seconds)) {
-    context.reply.error("ERR timeout is not a float or out of range");
-    return false;
+    return fail_with(context, "ERR timeout is not a float or out of range");
   }
   if (seconds * kMicroseconds > static_cast<long double>(INT64_MAX - now_us)) {
-    context.reply.error("ERR timeout is out of range");
-    return false;
+    return fail_with(context, "ERR timeout is out of range");
   }
-  if (seconds < 0) {
-    context.reply.error("ERR timeout is negative");
-    return false;
-  }
+  if (seconds < 0) return fail_with(context, "ERR timeout is negative");
   deadline_us =
       seconds == 0 ? 0 : now_us + static_cast<int64_t>(std::ceil(seconds * kMicroseconds));
   return true;

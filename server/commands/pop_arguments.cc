@@ -16,8 +16,7 @@ bool read_pop_arguments(CommandContext& context, size_t first,
   const bool complete = key_count < rest.size();
   result.end = complete && is_word(rest[key_count], ends[1]) ? 1 : 0;
   if (!complete || !is_word(rest[key_count], ends[result.end])) {
-    context.reply.error(kSyntaxError);
-    return false;
+    return fail_with(context, kSyntaxError);
   }
   result.keys = rest.first(key_count);
   const resp::Arguments options = rest.subspan(key_count + 1);
@@ -30,8 +29,7 @@ bool read_pop_arguments(CommandContext& context, size_t first,
   }
   result.count = static_cast<uint64_t>(count);
   if (has_count && options.size() == 2) return true;
-  context.reply.error(kSyntaxError);
-  return false;
+  return fail_with(context, kSyntaxError);
 }
 
 bool read_pop_count(CommandContext& context, uint64_t& count) {

@@ -44,13 +44,9 @@ bool read_count(CommandContext& context, std::string_view with_word, int64_t& co
   const resp::Arguments arguments = context.arguments;
   if (!read_integer_between(context, arguments[2], -LONG_MAX, LONG_MAX, count)) return false;
   with = arguments.size() == 4 && !with_word.empty() && is_word(arguments[3], with_word);
-  if (arguments.size() > (with ? 4u : 3u)) {
-    context.reply.error(kSyntaxError);
-    return false;
-  }
+  if (arguments.size() > (with ? 4u : 3u)) return fail_with(context, kSyntaxError);
   if (with && (count < -LONG_MAX / 2 || count > LONG_MAX / 2)) {
-    context.reply.error(kOutOfRange);
-    return false;
+    return fail_with(context, kOutOfRange);
   }
   return true;
 }

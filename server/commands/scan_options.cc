@@ -16,8 +16,7 @@ bool read_cursor(CommandContext& context, std::string_view argument, uint64_t& c
   cursor = std::strtoull(text.c_str(), &end, 10);
   const bool space = std::isspace(static_cast<unsigned char>(text.c_str()[0])) != 0;
   if (!space && *end == '\0' && errno != ERANGE) return true;
-  context.reply.error("ERR invalid cursor");
-  return false;
+  return fail_with(context, "ERR invalid cursor");
 }
 
 bool read_scan_options(CommandContext& context, size_t first, ScanOptions& options) {
@@ -45,8 +44,7 @@ bool read_scan_options(CommandContext& context, size_t first, ScanOptions& optio
       --i;  // it has no value
       continue;
     }
-    context.reply.error(kSyntaxError);
-    return false;
+    return fail_with(context, kSyntaxError);
   }
   return true;
 }

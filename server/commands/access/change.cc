@@ -10,6 +10,7 @@
 #include "server/commands/access/user_lines.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/users_to_load.h"
 #include "storage/disk/whole_file.h"
@@ -38,8 +39,7 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
   User user = account != nullptr ? account->user() : User(rule_context);
   const std::string& requirepass = context.node.options().values().requirepass;
   if (const std::optional<RuleError> error = user.apply(rules, rule_context, requirepass)) {
-    context.reply.error(error_of_setuser(*error));
-    return false;
+    return fail_with(context, error_of_setuser(*error));
   }
   access.users().put(name, user.stored_text());
   access.refresh(&context.session);

@@ -42,10 +42,10 @@ bool read_field_type(CommandContext& context, std::string_view text, BitField& f
     field.bits = static_cast<int>(bits);
     return true;
   }
-  context.reply.error(
+  return fail_with(
+      context,
       "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but "
       "i64 is.");
-  return false;
 }
 
 bool read_overflow(CommandContext& context, std::string_view word, Overflow& overflow) {
@@ -56,8 +56,7 @@ bool read_overflow(CommandContext& context, std::string_view word, Overflow& ove
   } else if (is_word(word, "FAIL")) {
     overflow = Overflow::kFail;
   } else {
-    context.reply.error("ERR Invalid OVERFLOW type specified");
-    return false;
+    return fail_with(context, "ERR Invalid OVERFLOW type specified");
   }
   return true;
 }
@@ -81,8 +80,7 @@ bool read_operations(CommandContext& context, std::vector<FieldOperation>& opera
     } else if (words.size() >= 4 && is_word(words[0], "INCRBY")) {
       next.kind = kIncrement;
     } else {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     }
     if (!read_field_type(context, words[1], next.field)) return false;
     if (!read_bit_offset(context, words[2], next.field.bits, next.field.offset)) return false;

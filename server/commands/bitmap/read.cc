@@ -19,8 +19,7 @@ namespace {
 bool read_unit(CommandContext& context, std::string_view word, bool& in_bits) {
   in_bits = is_word(word, "BIT");
   if (in_bits || is_word(word, "BYTE")) return true;
-  context.reply.error(kSyntaxError);
-  return false;
+  return fail_with(context, kSyntaxError);
 }
 
 // From `first` to `last`, both included; negative ones count from the end of the string.
@@ -61,8 +60,7 @@ bool read_bit_offset(CommandContext& context, std::string_view text, int field_b
     offset = static_cast<uint64_t>(number);
     return true;
   }
-  context.reply.error("ERR bit offset is not an integer or out of range");
-  return false;
+  return fail_with(context, "ERR bit offset is not an integer or out of range");
 }
 
 // GETBIT key offset

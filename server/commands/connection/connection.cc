@@ -89,8 +89,7 @@ bool read_hello(CommandContext& context, HelloRequest& request) {
       return false;
     }
     if (version < 2 || version > 3) {
-      context.reply.error("NOPROTO unsupported protocol version");
-      return false;
+      return fail_with(context, "NOPROTO unsupported protocol version");
     }
     request.protocol = version;
   }
@@ -103,13 +102,10 @@ bool read_hello(CommandContext& context, HelloRequest& request) {
     } else if (base::equal_ignoring_case(arguments[i], "setname") && more >= 1) {
       request.has_name = true;
       request.name = arguments[++i];
-      if (!valid_client_word(request.name)) {
-        context.reply.error(kInvalidClientName);
-        return false;
-      }
+      if (!valid_client_word(request.name)) return fail_with(context, kInvalidClientName);
     } else {
-      context.reply.error(base::concat("ERR Syntax error in HELLO option '", arguments[i], "'"));
-      return false;
+      return fail_with(context,
+                       base::concat("ERR Syntax error in HELLO option '", arguments[i], "'"));
     }
   }
   return true;

@@ -47,18 +47,17 @@ bool read_conditions(CommandContext& context, ExpireConditions& conditions) {
     } else if (is_word(word, "LT")) {
       conditions.only_earlier = true;
     } else {
-      context.reply.error(base::concat("ERR Unsupported option ", word.substr(0, word.find('\0'))));
-      return false;
+      return fail_with(context,
+                       base::concat("ERR Unsupported option ", word.substr(0, word.find('\0'))));
     }
   }
   if (conditions.only_without &&
       (conditions.only_with || conditions.only_later || conditions.only_earlier)) {
-    context.reply.error("ERR NX and XX, GT or LT options at the same time are not compatible");
-    return false;
+    return fail_with(context,
+                     "ERR NX and XX, GT or LT options at the same time are not compatible");
   }
   if (conditions.only_later && conditions.only_earlier) {
-    context.reply.error("ERR GT and LT options at the same time are not compatible");
-    return false;
+    return fail_with(context, "ERR GT and LT options at the same time are not compatible");
   }
   return true;
 }

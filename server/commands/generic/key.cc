@@ -61,8 +61,7 @@ bool read_copy_options(CommandContext& context, CopyOptions& options) {
     } else if (is_word(arguments[i], "DB") && i + 1 < arguments.size()) {
       if (!read_database(context, arguments[++i], options.database)) return false;
     } else {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     }
   }
   return true;

@@ -103,8 +103,7 @@ bool read_sort_options(CommandContext& context, bool may_store, SortOptions& opt
     } else if (is_word(arguments[i], "GET") && left >= 1) {
       options.get.emplace_back(arguments[++i]);
     } else {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     }
   }
   return true;
@@ -233,8 +232,7 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
   }
   selected = load_elements(elements, 0, size);
   if (!weigh(context, options, selected)) {
-    context.reply.error("ERR One or more scores can't be converted into double");
-    return false;
+    return fail_with(context, "ERR One or more scores can't be converted into double");
   }
   if (!options.by || !options.as_text || !context.node.clock().replays()) {
     sort_range(options, selected, begin, begin + count);

@@ -43,10 +43,9 @@ bool read_point(CommandContext& context, resp::Arguments words, GeoPoint& point)
   if (std::abs(point.longitude) <= kMaxLongitude && std::abs(point.latitude) <= kMaxLatitude) {
     return true;
   }
-  context.reply.error(base::concat("ERR invalid longitude,latitude pair ",
-                                   std::to_string(point.longitude), ",",
-                                   std::to_string(point.latitude)));
-  return false;
+  return fail_with(
+      context, base::concat("ERR invalid longitude,latitude pair ", std::to_string(point.longitude),
+                            ",", std::to_string(point.latitude)));
 }
 
 bool read_distance_unit(CommandContext& context, std::string_view word, double& unit_m) {
@@ -57,8 +56,7 @@ bool read_distance_unit(CommandContext& context, std::string_view word, double& 
     unit_m = meters;
     return true;
   }
-  context.reply.error("ERR unsupported unit provided. please use M, KM, FT, MI");
-  return false;
+  return fail_with(context, "ERR unsupported unit provided. please use M, KM, FT, MI");
 }
 
 std::optional<GeoPoint> point_of_member(const CommandContext& context, const Entry* entry,

@@ -103,8 +103,7 @@ void pop_command(CommandContext& context, ListEnd end) {
 bool read_list_end(CommandContext& context, std::string_view word, ListEnd& end) {
   end = is_word(word, "RIGHT") ? ListEnd::kRight : ListEnd::kLeft;
   if (end == ListEnd::kRight || is_word(word, "LEFT")) return true;
-  context.reply.error(kSyntaxError);
-  return false;
+  return fail_with(context, kSyntaxError);
 }
 
 }  // namespace

@@ -32,10 +32,10 @@ bool read_position_options(CommandContext& context, PositionOptions& options) {
         return false;
       }
       if (options.rank == 0) {
-        context.reply.error(
+        return fail_with(
+            context,
             "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or "
             "use negative to start from the end of the list");
-        return false;
       }
     } else if (has_value && is_word(arguments[i], "COUNT")) {
       options.has_count = true;
@@ -49,8 +49,7 @@ bool read_position_options(CommandContext& context, PositionOptions& options) {
         return false;
       }
     } else {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     }
   }
   return true;

@@ -57,20 +57,15 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
   if (command != nullptr && !command->subcommands.empty() && arguments.size() > 1) {
     command = find_subcommand(*command, arguments[1]);
   }
-  if (command == nullptr) {
-    context.reply.error("ERR Invalid command specified");
-    return false;
-  }
+  if (command == nullptr) return fail_with(context, "ERR Invalid command specified");
   const auto specs = key_specs(command->keys);
   if (std::all_of(specs.begin(), specs.end(), [](const KeySpec& spec) {
         return std::find(spec.flags.begin(), spec.flags.end(), "not_key") != spec.flags.end();
       })) {
-    context.reply.error("ERR The command has no key arguments");
-    return false;
+    return fail_with(context, "ERR The command has no key arguments");
   }
   if (!arity_fits(*command, arguments.size())) {
-    context.reply.error("ERR Invalid number of arguments specified for command");
-    return false;
+    return fail_with(context, "ERR Invalid number of arguments specified for command");
   }
   for (const KeySpec& spec : specs) {
     const size_t before = keys.size();
@@ -81,8 +76,7 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
       return !optional;  // of a repeated option, Redis names the first key
     });
     if (keys.size() == before && !optional && !(command->flags & command_flag::kNoMandatoryKeys)) {
-      context.reply.error("ERR Invalid arguments specified for command");
-      return false;
+      return fail_with(context, "ERR Invalid arguments specified for command");
     }
   }
   return true;

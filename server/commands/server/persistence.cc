@@ -22,8 +22,7 @@ namespace {
 // False if it has replied with the error.
 bool has_begun(CommandContext& context, const absl::Status& status) {
   if (status.ok()) return true;
-  context.reply.error(base::concat("ERR ", status.message()));
-  return false;
+  return fail_with(context, base::concat("ERR ", status.message()));
 }
 
 bool has_more_than_abort(resp::Arguments arguments) {

@@ -140,8 +140,7 @@ bool read_combination_option(CommandContext& context, size_t& at, Combination& c
     combination.limit = static_cast<uint64_t>(limit);
     at += 2;
   } else {
-    context.reply.error(kSyntaxError);
-    return false;
+    return fail_with(context, kSyntaxError);
   }
   return true;
 }

@@ -49,8 +49,7 @@ bool read_range_option(CommandContext& context, size_t& at, RangeRequest& reques
   } else if (!request.by && is_word(arguments[at], "BYSCORE")) {
     request.by = RangeBy::kScore;
   } else {
-    context.reply.error(kSyntaxError);
-    return false;
+    return fail_with(context, kSyntaxError);
   }
   return true;
 }
@@ -63,13 +62,13 @@ bool read_range(CommandContext& context, size_t first, RangeRequest& request) {
   }
   const RangeBy by = request.by.value_or(RangeBy::kRank);
   if (by == RangeBy::kRank && request.count != -1) {
-    context.reply.error(
+    return fail_with(
+        context,
         "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
-    return false;
   }
   if (by == RangeBy::kName && request.with_scores) {
-    context.reply.error("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
-    return false;
+    return fail_with(context,
+                     "ERR syntax error, WITHSCORES not supported in combination with BYLEX");
   }
   // In reverse, the higher limit comes first.
   const bool exchanged = request.reverse.value_or(false) && by != RangeBy::kRank;

@@ -104,14 +104,12 @@ bool read_limits(CommandContext& context, RangeBy by, std::string_view from, std
       if (parse_score_cut(from, false, limits.from) && parse_score_cut(to, true, limits.to)) {
         return true;
       }
-      context.reply.error("ERR min or max is not a float");
-      return false;
+      return fail_with(context, "ERR min or max is not a float");
     case RangeBy::kName:
       if (parse_name_cut(from, false, limits.from) && parse_name_cut(to, true, limits.to)) {
         return true;
       }
-      context.reply.error("ERR min or max not valid string range item");
-      return false;
+      return fail_with(context, "ERR min or max not valid string range item");
   }
   return false;
 }

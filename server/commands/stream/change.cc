@@ -85,8 +85,7 @@ bool read_xadd_options(CommandContext& context, XaddOptions& options) {
     return false;
   }
   if (options.given == XaddOptions::Given::kWholeId && options.id == StreamId()) {
-    context.reply.error("ERR The ID specified in XADD must be greater than 0-0");
-    return false;
+    return fail_with(context, "ERR The ID specified in XADD must be greater than 0-0");
   }
   return true;
 }

@@ -136,8 +136,7 @@ bool read_xclaim_options(CommandContext& context, resp::Arguments words, ClaimOp
     } else if (has_value && is_word(word, "LASTID")) {
       if (!read_stream_id(context, words[++at], options.last_id)) return false;
     } else {
-      context.reply.error(base::concat("ERR Unrecognized XCLAIM option ", quoted_name(word)));
-      return false;
+      return fail_with(context, base::concat("ERR Unrecognized XCLAIM option ", quoted_name(word)));
     }
   }
   return true;
@@ -149,8 +148,7 @@ bool read_xautoclaim_options(CommandContext& context, ClaimOptions& options, int
     if (is_word(arguments[at], "JUSTID")) {
       options.only_ids = true;
     } else if (at + 1 == arguments.size() || !is_word(arguments[at], "COUNT")) {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     } else if (!read_integer_between(context, arguments[++at], 1, INT64_MAX / 16, count,
                                      "ERR COUNT must be > 0")) {
       return false;

@@ -26,10 +26,7 @@ bool read_xgroup_options(CommandContext& context, StreamGroup& group, bool* crea
     }
     int64_t read = 0;
     if (!read_integer(context, arguments[++at], read)) return false;
-    if (read < -1) {
-      context.reply.error("ERR value for ENTRIESREAD must be positive or -1");
-      return false;
-    }
+    if (read < -1) return fail_with(context, "ERR value for ENTRIESREAD must be positive or -1");
     group.entries_read = static_cast<uint64_t>(read);
   }
   return true;
@@ -58,10 +55,10 @@ bool find_xgroup_stream(CommandContext& context, XgroupNeeds needs, const Stream
   if (!find_stream(context, context.arguments[2], Lookup::kWrite, stream)) return false;
   if (needs == XgroupNeeds::kNothing) return true;
   if (stream == nullptr) {
-    context.reply.error(
+    return fail_with(
+        context,
         "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to "
         "use the MKSTREAM option to create an empty stream automatically.");
-    return false;
   }
   if (needs == XgroupNeeds::kStream || stream->find_group(context.arguments[3])) return true;
   reply_no_such_group(context);

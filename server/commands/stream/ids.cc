@@ -94,8 +94,7 @@ bool read_first_id(CommandContext& context, std::string_view text, StreamId& id)
   if (!text.starts_with('(')) return read_id_or_extreme(context, text, id, 0);
   if (!read_plain_id(context, text.substr(1), id, 0)) return false;
   if (id == storage::kMaxStreamId) {
-    context.reply.error("ERR invalid start ID for the interval");
-    return false;
+    return fail_with(context, "ERR invalid start ID for the interval");
   }
   id = next_id(id);
   return true;
@@ -104,10 +103,7 @@ bool read_first_id(CommandContext& context, std::string_view text, StreamId& id)
 bool read_last_id(CommandContext& context, std::string_view text, StreamId& id) {
   if (!text.starts_with('(')) return read_id_or_extreme(context, text, id, UINT64_MAX);
   if (!read_plain_id(context, text.substr(1), id, UINT64_MAX)) return false;
-  if (id == StreamId()) {
-    context.reply.error("ERR invalid end ID for the interval");
-    return false;
-  }
+  if (id == StreamId()) return fail_with(context, "ERR invalid end ID for the interval");
   if (id.sequence-- == 0) --id.ms;
   return true;
 }

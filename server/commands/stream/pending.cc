@@ -25,10 +25,7 @@ bool read_pending_filter(CommandContext& context, PendingFilter& filter) {
     if (!read_integer(context, rest[1], filter.min_idle_ms)) return false;
     rest = rest.subspan(2);
   }
-  if (too_long || rest.size() < 3) {
-    context.reply.error(kSyntaxError);
-    return false;
-  }
+  if (too_long || rest.size() < 3) return fail_with(context, kSyntaxError);
   if (rest.size() > 3) filter.consumer = rest[3];
   return read_integer(context, rest[2], filter.count) &&
          read_first_id(context, rest[0], filter.first) &&

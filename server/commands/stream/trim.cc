@@ -24,9 +24,8 @@ bool read_trim_number(CommandContext& context, std::string_view option, std::str
 bool read_trim_threshold(CommandContext& context, size_t& at, StreamTrim& trim) {
   const resp::Arguments arguments = context.arguments;
   if (trim.by != StreamTrim::By::kNothing) {
-    context.reply.error(
-        "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
-    return false;
+    return fail_with(
+        context, "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
   }
   trim.by = is_word(arguments[at++], "MINID") ? StreamTrim::By::kId : StreamTrim::By::kLength;
   if (at + 1 < arguments.size() && (arguments[at] == "~" || arguments[at] == "=")) {
@@ -251,11 +250,10 @@ bool read_trim_options(CommandContext& context, size_t& at, StreamTrim& trim) {
 bool check_trim_options(CommandContext& context, const StreamTrim& trim) {
   // In its files Redis replaces `~` by `=`, and leaves the LIMIT.
   if (trim.limit < 0 || trim.whole_nodes || context.node.clock().replays()) return true;
-  context.reply.error(
-      trim.limit > 0 && trim.by == StreamTrim::By::kNothing
-          ? "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy"
-          : "ERR syntax error, LIMIT cannot be used without the special ~ option");
-  return false;
+  return fail_with(
+      context, trim.limit > 0 && trim.by == StreamTrim::By::kNothing
+                   ? "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy"
+                   : "ERR syntax error, LIMIT cannot be used without the special ~ option");
 }
 
 uint64_t trim_stream(CommandContext& context, const Stream& stream, const StreamTrim& trim) {

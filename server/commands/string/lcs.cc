@@ -38,13 +38,11 @@ bool read_options(CommandContext& context, LcsOptions& options) {
     } else if (is_word(arguments[i], "MINMATCHLEN") && i + 1 < arguments.size()) {
       if (!read_integer(context, arguments[++i], options.min_match_length)) return false;
     } else {
-      context.reply.error(kSyntaxError);
-      return false;
+      return fail_with(context, kSyntaxError);
     }
   }
   if (options.indexes && options.length_only) {
-    context.reply.error("ERR If you want both the length and indexes, please just use IDX.");
-    return false;
+    return fail_with(context, "ERR If you want both the length and indexes, please just use IDX.");
   }
   return true;
 }

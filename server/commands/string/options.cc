@@ -54,8 +54,7 @@ bool read_string_options(CommandContext& context, size_t first, OptionsOf comman
       options.expiry = arguments[++i];
       continue;
     }
-    context.reply.error(kSyntaxError);
-    return false;
+    return fail_with(context, kSyntaxError);
   }
   return true;
 }
