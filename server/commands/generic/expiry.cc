@@ -13,8 +13,6 @@
 
 namespace kvorum::server {
 
-using storage::Effect;
-using storage::EffectKind;
 using storage::Entry;
 using storage::ExpiryMs;
 
@@ -79,7 +77,6 @@ bool read_time(CommandContext& context, int64_t scale, int64_t base, ExpiryMs& t
 void expire(CommandContext& context, int64_t scale, int64_t base) {
   Node& node = context.node;
   const std::string_view key = context.arguments[1];
-  const int database = context.session.database;
   ExpireConditions conditions;
   ExpiryMs time_ms = 0;
   if (!read_conditions(context, conditions)) return;
@@ -91,12 +88,11 @@ void expire(CommandContext& context, int64_t scale, int64_t base) {
     context.reply.integer(0);
     return;
   }
-  const bool past = time_ms <= node.clock().due_ms();
-  node.keys().change(Effect{.kind = past ? EffectKind::kDelete : EffectKind::kSetExpiry,
-                            .database = static_cast<uint8_t>(database),
-                            .key = key,
-                            .expiry_ms = past ? 0 : time_ms});
-  node.keys().notify('g', past ? "del" : "expire", key, database);
+  if (time_ms <= node.clock().due_ms()) {
+    delete_key(context, key);
+  } else {
+    change_key_expiry(context, key, time_ms);
+  }
   context.reply.integer(1);
 }
 
