@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "resp/request.h"
 #include "server/engine/shown_text.h"
@@ -23,12 +24,13 @@ Feed::Feed(TaskContext& task, std::string id, storage::Lsn after, int64_t offset
 }
 
 void Feed::add_mark() {
+  CHECK(marks_.empty() || marks_.back().offset <= offset_);
   // Enough for 4 GiB that a replica has not acknowledged.
   constexpr size_t kMostMarks = size_t{1} << 16;
   if (marks_.size() == kMostMarks) marks_.pop_front();
   if (!marks_.empty() && marks_.back().offset == offset_) marks_.pop_back();
   marks_.push_back({offset_, scan_->position(), database_});
-  *pin_ = std::max(*pin_, marks_.front().lsn);
+  release_log(marks_.front().lsn);
 }
 
 void Feed::add(const storage::Change& change) {
@@ -86,7 +88,7 @@ void Feed::acknowledged(int64_t offset) {
   acknowledged_ = offset;
   if (offset == offset_) add_mark();
   while (marks_.size() > 1 && marks_[1].offset <= offset) marks_.pop_front();
-  *pin_ = marks_.front().lsn;
+  release_log(marks_.front().lsn);
 }
 
 storage::Lsn Feed::acknowledged_lsn() const {

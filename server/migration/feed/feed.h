@@ -38,7 +38,7 @@ class Feed final : private storage::ChangeSink {
   // Continues the stream after `offset`, under `new_id`. False: a partial resync is impossible.
   [[nodiscard]] bool resume(int64_t offset, std::string new_id);
   // The feed keeps the log that resume() needs. This releases it, up to and including `lsn`.
-  void release_log(storage::Lsn lsn = storage::Lsn::max()) { *pin_ = lsn; }
+  void release_log(storage::Lsn lsn = storage::Lsn::max()) { *pin_ = std::max(*pin_, lsn); }
 
  private:
   // A point from which the log alone determines the stream, up to the next mark.
@@ -59,7 +59,7 @@ class Feed final : private storage::ChangeSink {
   int64_t offset_, acknowledged_;
   int64_t resumed_;  // the replica has the bytes up to here already
   std::optional<uint8_t> database_;
-  std::deque<Mark> marks_;  // never empty
+  std::deque<Mark> marks_;  // never empty, by rising offset
   const LogPin pin_;        // at the first mark, or after it by release_log()
   std::string failure_;
   // While a record is translated.

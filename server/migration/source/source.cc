@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/core/cluster_of.h"
@@ -103,6 +104,7 @@ void Source::follow(const std::string& address) {
 }
 
 void Source::end() {
+  CHECK(node_.migration_status().follows_source());
   link_.reset();
   check_.forget();
   trouble_.clear();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "resp/request.h"
 #include "server/engine/options/tls_options.h"
@@ -170,6 +171,7 @@ void SourceConnection::pause_input(bool pause) {
 }
 
 void SourceConnection::acknowledge(int64_t offset) {
+  CHECK(streams());
   std::string command;
   resp::append_request(command, {"REPLCONF", "ACK", std::to_string(offset)});
   channel_.send(std::move(command));

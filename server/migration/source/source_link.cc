@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
@@ -191,6 +192,7 @@ bool SourceLink::may_log() const {
 }
 
 bool SourceLink::work() {
+  CHECK(is_current() && !node_.log().record_open());
   constexpr int64_t kSliceUs = 4000;
   const auto no_room = [](const Spool& spool) {
     return SourceFailure{base::concat("what it sends cannot be kept: ", spool.status().message()),
@@ -228,9 +230,7 @@ bool SourceLink::work() {
 bool SourceLink::load_copy() {
   if (!loader_.has_value()) {
     if (!copy_->written()) return false;
-    node_.keys()
-        .changes()
-        .remove_all_data();  // what an earlier attempt, or the earlier source, has left
+    node_.keys().changes().remove_all_data();  // of an earlier attempt, or the earlier source
     state_ = {.address = state_.address, .id_address = state_.id_address};
     save_source_state(node_, state_);
     node_.keys().changes().seal();

@@ -23,7 +23,7 @@ KeyTransfer::KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order)
       fence_(task.log),
       record_(task.log.last()),
       heard_us_(task.clock.patience_us()) {
-  CHECK(task.log.leading());
+  CHECK(task.log.leading() && !task.changes.migration().holds_writes);
   task.changes.migration().holds_writes = true;
 }
 

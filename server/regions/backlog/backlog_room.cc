@@ -35,7 +35,7 @@ BacklogRoom::BacklogRoom(TaskContext& task, Persistence& persistence, const Ledg
       persistence_(persistence),
       ledger_(ledger),
       reserve_(reserve),
-      floor_(ledger.mark.floor.lsn),
+      floor_(ledger.mark().floor.lsn),
       floor_moved_us_(task.clock.patience_us()),
       sampled_us_(floor_moved_us_),
       sampled_bytes_(task.log.wal().appended_bytes()) {
@@ -48,7 +48,7 @@ void BacklogRoom::tick() {
   constexpr double kWeightOfRise = 0.8, kWeightOfFall = 0.2;
   const Options& options = task_.options;
   const int64_t now_us = task_.clock.patience_us();
-  if (std::exchange(floor_, ledger_.mark.floor.lsn) != floor_) floor_moved_us_ = now_us;
+  if (std::exchange(floor_, ledger_.mark().floor.lsn) != floor_) floor_moved_us_ = now_us;
   stalled_ = now_us - floor_moved_us_ > kMarkPaceUs + 1000 * options.region_timeout_ms;
   plan_waiting();
 
@@ -56,8 +56,7 @@ void BacklogRoom::tick() {
   room_bytes_ = persistence_.log_room_bytes();
   room_bytes_ -= std::min(room_bytes_, bytes_kept_free(room_bytes_, used));
   // A fast writer can fill the disk before the backlog counts as stalled.
-  const Persistence& persistence = persistence_;
-  const bool frees_room = persistence.writes_wait() || persistence.snapshot_in_progress();
+  const bool frees_room = persistence_.writes_wait() || persistence_.snapshot_in_progress();
   fills_disk_ = any_silent() && (reserve_.in_use() || (room_bytes_ == 0 && !frees_room));
   if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
     room_bytes_ = std::min(room_bytes_, limit - std::min(limit, used));
@@ -73,11 +72,10 @@ void BacklogRoom::tick() {
 
 void BacklogRoom::plan_waiting() {
   const storage::Wal& wal = task_.log.wal();
-  const Persistence& persistence = persistence_;
   low_bytes_ =
-      bytes_kept_free(persistence.log_room_bytes(), wal.bytes_since(wal.oldest_lsn().previous()));
+      bytes_kept_free(persistence_.log_room_bytes(), wal.bytes_since(wal.oldest_lsn().previous()));
   const bool has_shrunk = std::exchange(oldest_, wal.oldest_lsn()) != oldest_;
-  if (has_shrunk || !disk_is_low() || persistence.snapshot_in_progress()) {
+  if (has_shrunk || !disk_is_low() || persistence_.snapshot_in_progress()) {
     waits_until_us_ = task_.clock.patience_us() + kLongestWaitForRoomUs;
   }
 }
@@ -94,7 +92,7 @@ bool BacklogRoom::writes_wait() const {
 // Regions without writes send a record each second.
 bool BacklogRoom::any_silent() const {
   constexpr int64_t kSilentUs = 2'000'000;
-  return std::ranges::any_of(ledger_.table.regions, [this](const storage::Region& each) {
+  return std::ranges::any_of(ledger_.table().regions, [this](const storage::Region& each) {
     return each.id != ledger_.self() && !each.gone && ledger_.silent_us(each.id) > kSilentUs;
   });
 }
@@ -108,17 +106,17 @@ int64_t BacklogRoom::room_seconds() const {
 
 // Only one side of a cut may go on: the home of everything, or else the majority.
 std::vector<storage::RegionId> BacklogRoom::removable() const {
-  const storage::RegionTable& table = ledger_.table;
+  const storage::RegionTable& table = ledger_.table();
   const auto homes_of = [&table](storage::RegionId id) {
     return std::count(table.homes.begin(), table.homes.begin() + storage::kDatabaseCount, id);
   };
   std::vector<storage::RegionId> silent;
-  const size_t members = quorum_members(table, ledger_.progress);
+  const size_t members = quorum_members(table, ledger_.progress());
   size_t present = 0;
   for (const storage::Region& region : table.regions) {
     if (region.removed) continue;
     if (region.id == table.self || ledger_.is_present(region.id)) {
-      if (counts_for_quorums(table, ledger_.progress, region.id)) ++present;
+      if (counts_for_quorums(table, ledger_.progress(), region.id)) ++present;
     } else if (homes_of(region.id) == 0) {
       silent.push_back(region.id);
     } else {

@@ -21,7 +21,7 @@ class BacklogRoom {
 
   // The backlog has not been shortened for longer than region-timeout-ms plus 3 s.
   [[nodiscard]] bool stalled() const { return stalled_; }
-  [[nodiscard]] bool stalled_for_others() const { return stalled_ && ledger_.table.count() > 1; }
+  [[nodiscard]] bool stalled_for_others() const { return stalled_ && ledger_.table().count() > 1; }
   // True if writes must be refused: the backlog is stalled at its limit, or about to fill the disk.
   [[nodiscard]] bool full() const {
     return fills_disk_ || (stalled_for_others() && room_bytes_ == 0);

@@ -4,8 +4,8 @@ namespace kvorum::server {
 
 OwnRecordSearch::OwnRecordSearch(TaskContext& task, Ledger& ledger)
     : OwnRecordSearch(task, ledger,
-                      ledger.mark.resume.lsn > ledger.mark.floor.lsn ? ledger.mark.resume
-                                                                     : ledger.mark.floor) {}
+                      ledger.mark().resume.lsn > ledger.mark().floor.lsn ? ledger.mark().resume
+                                                                         : ledger.mark().floor) {}
 
 OwnRecordSearch::OwnRecordSearch(TaskContext& task, Ledger& ledger, const storage::Checkpoint& from)
     : task_(task),

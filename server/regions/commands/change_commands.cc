@@ -86,14 +86,14 @@ void region_home_command(CommandContext& context) {
   RegionLeader* const leader = serving_leader(context);
   if (leader == nullptr) return;
   const Ledger& ledger = leader->ledger();
-  const Region* const home = read_region(context, ledger.table, context.arguments[3]);
+  const Region* const home = read_region(context, ledger.table(), context.arguments[3]);
   if (home == nullptr) return;
   const uint32_t databases =
-      read_own_databases(context, ledger.table, storage::kSystemDatabase + 1);
+      read_own_databases(context, ledger.table(), storage::kSystemDatabase + 1);
   if (databases == 0) return;
   if (home->id == ledger.self()) return context.reply.ok();
   // Nobody would write these databases until it is back, or removed.
-  if (!ledger.progress.has_joined(home->id) || !ledger.is_present(home->id)) {
+  if (!ledger.progress().has_joined(home->id) || !ledger.is_present(home->id)) {
     return context.reply.error(
         base::concat("ERR region '", home->name, "' is absent, or still joining"));
   }
@@ -106,7 +106,7 @@ void region_share_command(CommandContext& context) {
   RegionLeader* const leader = serving_leader(context);
   if (leader == nullptr) return;
   const uint32_t databases =
-      read_own_databases(context, leader->ledger().table, storage::kDatabaseCount);
+      read_own_databases(context, leader->ledger().table(), storage::kDatabaseCount);
   if (databases == 0) return;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     const std::string_view contents = unsharable_contents(context.node.keyspace(), database);
@@ -124,7 +124,7 @@ void region_share_command(CommandContext& context) {
 void region_remove_command(CommandContext& context) {
   RegionLeader* const leader = serving_leader(context);
   if (leader == nullptr) return;
-  const Region* const region = read_region(context, leader->ledger().table, context.arguments[2]);
+  const Region* const region = read_region(context, leader->ledger().table(), context.arguments[2]);
   if (region == nullptr) return;
   if (region->id == leader->ledger().self()) {
     return context.reply.error("ERR a region cannot remove itself: run this in another region");

@@ -23,10 +23,10 @@ class RegionCount {
     if (leader == nullptr || leader->ledger().newest_own() == storage::Hlc{0}) return 0;
     const Ledger& ledger = leader->ledger();
     if (!wanted_.has_value() || !ledger.vector().covers(*wanted_)) wanted_ = ledger.data_vector();
-    return std::count_if(ledger.table.regions.begin(), ledger.table.regions.end(),
+    return std::count_if(ledger.table().regions.begin(), ledger.table().regions.end(),
                          [&](const storage::Region& region) {
                            return !region.removed && region.id != ledger.self() &&
-                                  ledger.progress.has_joined(region.id) &&
+                                  ledger.progress().has_joined(region.id) &&
                                   leader->vector_of(region.id).covers(*wanted_);
                          });
   }

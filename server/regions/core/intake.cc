@@ -21,8 +21,8 @@ namespace {
 
 // A joiner's copy has all that such a record has done, but for shared keys.
 bool is_in_copy(const Ledger& ledger, const RegionRecord& record, const Item& item) {
-  return item.kind == ItemKind::kChange ? record.stamp <= ledger.mark.settled
-                                        : record.stamp <= ledger.table.copied[record.origin];
+  return item.kind == ItemKind::kChange ? record.stamp <= ledger.mark().settled
+                                        : record.stamp <= ledger.table().copied[record.origin];
 }
 
 bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
@@ -43,12 +43,12 @@ Link* Intake::next_link() {
   Link* oldest = nullptr;
   storage::Hlc stamp = storage::Hlc::max();
   for (Link* link : links_.all()) {
-    const RegionRecord* const record = link->queue().next(ledger_.progress.logged);
+    const RegionRecord* const record = link->queue().next(ledger_.progress().logged);
     if (record != nullptr && record->stamp < stamp && merger_.takes(*record)) {
       oldest = link;
       stamp = record->stamp;
     } else if (link->queue().malformed()) {
-      links_.refuse(*link, base::concat("region '", ledger_.table.name_of(link->region()),
+      links_.refuse(*link, base::concat("region '", ledger_.table().name_of(link->region()),
                                         "' has sent a malformed record"));
       return nullptr;
     }
@@ -76,29 +76,30 @@ void Intake::prefetch(RecordQueue& queue) {
     return looks < keys.size();
   });
   if (count < 2) return;
-  if (ledger_.table.is_shared(database)) merger_.prefetch_arrivals(database, {keys.data(), count});
+  if (ledger_.table().is_shared(database))
+    merger_.prefetch_arrivals(database, {keys.data(), count});
   task_.keyspace().prefetch(database, {keys.data(), count});
 }
 
 bool Intake::fits(const Item& item, const RegionRecord& record) const {
   if (item.kind == ItemKind::kChange) {
-    return storage::is_valid(item.change) && ledger_.table.is_shared(item.change.effect.database);
+    return storage::is_valid(item.change) && ledger_.table().is_shared(item.change.effect.database);
   }
   if (item.kind == ItemKind::kEffect) {
     return may_come_from_home(item.change.effect, task_.regions().shared);
   }
   if (item.kind == ItemKind::kConflict) return storage::decode_conflict(item.text).has_value();
   // A change of the table is alone in its record.
-  storage::RegionTable table = ledger_.table;
+  storage::RegionTable table = ledger_.table();
   return item.bytes.size() == record.items.size() &&
          storage::change_table(table, item.kind, item.text, {record.stamp, record.origin});
 }
 
 std::string Intake::objection_to(const RegionRecord& record) const {
-  const storage::Region* const origin = ledger_.table.find(record.origin);
-  const storage::VersionVector& logged = ledger_.progress.logged;
+  const storage::Region* const origin = ledger_.table().find(record.origin);
+  const storage::VersionVector& logged = ledger_.progress().logged;
   if (origin == nullptr || origin->id == ledger_.self() ||
-      (origin->gone && record.stamp > ledger_.table.copied[origin->id])) {
+      (origin->gone && record.stamp > ledger_.table().copied[origin->id])) {
     return "its origin is unknown, removed, or this region itself";
   }
   if (record.previous != logged[record.origin]) {
@@ -107,7 +108,8 @@ std::string Intake::objection_to(const RegionRecord& record) const {
   }
   for (const auto& [region, stamp] : record.seen) {
     if (stamp > (region == ledger_.self() ? ledger_.newest_own() : logged[region])) {
-      return base::concat("a record of '", ledger_.table.name_of(region), "' is missing before it");
+      return base::concat("a record of '", ledger_.table().name_of(region),
+                          "' is missing before it");
     }
   }
   Item item;
@@ -152,11 +154,11 @@ bool Intake::step(TimeSlice& time) {
     Link* const link = next_link();
     if (link == nullptr) break;
     prefetch(link->queue());
-    const RegionRecord& record = *link->queue().next(ledger_.progress.logged);
+    const RegionRecord& record = *link->queue().next(ledger_.progress().logged);
     if (const std::string objection = objection_to(record); !objection.empty()) {
-      links_.refuse(*link, base::concat("'", ledger_.table.name_of(ledger_.self()),
+      links_.refuse(*link, base::concat("'", ledger_.table().name_of(ledger_.self()),
                                         "' does not take a record from '",
-                                        ledger_.table.name_of(link->region()), "': ", objection));
+                                        ledger_.table().name_of(link->region()), "': ", objection));
       break;
     }
     changed_table = apply(record);

@@ -39,10 +39,10 @@ Quorums::Quorums(Node& node, const Ledger& ledger, const Merger& merger, Links& 
       links_(links),
       round_(round),
       first_round_(++round),
-      members_(quorum_members(ledger.table, ledger.progress)) {}
+      members_(quorum_members(ledger.table(), ledger.progress())) {}
 
 bool Quorums::counts(storage::RegionId region) const {
-  return counts_for_quorums(ledger_.table, ledger_.progress, region);
+  return counts_for_quorums(ledger_.table(), ledger_.progress(), region);
 }
 
 size_t Quorums::linked_members() const {
@@ -51,9 +51,9 @@ size_t Quorums::linked_members() const {
 }
 
 bool Quorums::all_count_this_region() const {
-  return std::ranges::all_of(ledger_.table.regions, [this](const storage::Region& each) {
+  return std::ranges::all_of(ledger_.table().regions, [this](const storage::Region& each) {
     return each.removed || each.id >= ledger_.self() ||
-           has_seen_join(ledger_.table, ledger_.progress, each.id, ledger_.self());
+           has_seen_join(ledger_.table(), ledger_.progress(), each.id, ledger_.self());
   });
 }
 
@@ -147,7 +147,7 @@ void Quorums::extend_gate(const Session& session, bool writes, std::optional<Gat
 uint64_t Quorums::begin_round() { return std::exchange(round_wanted_, false) ? ++round_ : round_; }
 
 bool Quorums::follow_links() {
-  const size_t members = quorum_members(ledger_.table, ledger_.progress);
+  const size_t members = quorum_members(ledger_.table(), ledger_.progress());
   bool news = std::exchange(members_, members) != members;
   if (node_.cluster_status().members > 1) return false;
   const auto raise_both = [&news](auto& value, auto to) {
@@ -159,7 +159,9 @@ bool Quorums::follow_links() {
     raise_both(confirmed_by_[link->region()], link->sender().confirmed());
     raise_both(answered_by_[link->region()], link->answered_rounds());
   }
-  const auto removed = [this](const auto& each) { return ledger_.table.find(each.first)->removed; };
+  const auto removed = [this](const auto& each) {
+    return ledger_.table().find(each.first)->removed;
+  };
   absl::erase_if(confirmed_by_, removed);
   absl::erase_if(answered_by_, removed);
   // A reader waits for the merge of its keys, unless its read quorum is 1 or its build is older. So

@@ -37,7 +37,7 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       room_(node.tasks(), node.persistence(), ledger_, reserve) {}
 
 bool RegionLeader::is_current() const {
-  return fence_.holds() && began_copying_ == (ledger_.table.stage == RegionStage::kCopying);
+  return fence_.holds() && began_copying_ == (ledger_.table().stage == RegionStage::kCopying);
 }
 
 bool RegionLeader::awaits_first_links() const {
@@ -56,7 +56,7 @@ storage::VersionVector RegionLeader::vector_of(RegionId region) const {
 void RegionLeader::remove(RegionId region) {
   note_.change_table(storage::ItemKind::kRemoved, storage::removed_text(region));
   links_.follow_table();
-  node_.host().log(LogLevel::kWarning, base::concat("region '", ledger_.table.name_of(region),
+  node_.host().log(LogLevel::kWarning, base::concat("region '", ledger_.table().name_of(region),
                                                     "' with id ", region.value(), " is removed"));
 }
 
@@ -71,7 +71,7 @@ void RegionLeader::end_turn() {
   constexpr int64_t kShortestSliceUs = 2000, kLongestSliceUs = 8000;
   // The shell ends a turn again as long as that gives it something to send, which each slice does.
   // A second slice would keep it from reading what clients have sent.
-  if (!node_.tasks().budget.is_new_turn(turn_) && busy_) return;
+  if (!node_.tasks().budget.claim_turn(turn_) && busy_) return;
   Host& host = node_.host();
   const int64_t now_us = host.monotonic_us();
   const uint64_t commands =
@@ -107,9 +107,9 @@ bool RegionLeader::work_without_writing(int64_t slice_us) {
 
 bool RegionLeader::work(int64_t slice_us) {
   search_ = nullptr;
-  if (ledger_.table.stage == RegionStage::kCopying) return links_.take_copy();
+  if (ledger_.table().stage == RegionStage::kCopying) return links_.take_copy();
   follow_table();
-  if (ledger_.table.stopped()) return false;
+  if (ledger_.table().stopped()) return false;
   links_.directory_check().save();
   beat();
   if (must_wait_for_commit()) return false;
@@ -135,7 +135,7 @@ bool RegionLeader::merge(int64_t slice_us) {
   if (!links_.all().empty()) time_.note_link();
   TimeSlice taking(node_.tasks().budget, slice_us);
   if (merger_.takes_arrivals() && !links_.directory_unverified() && intake_.step(taking)) {
-    if (ledger_.table.stopped()) return false;
+    if (ledger_.table().stopped()) return false;
     more = std::any_of(links_.all().begin(), links_.all().end(),
                        [](const Link* each) { return !each->queue().empty(); });
   }
@@ -148,16 +148,14 @@ bool RegionLeader::merge(int64_t slice_us) {
 }
 
 void RegionLeader::follow_table() {
-  storage::RegionTable& table = ledger_.table;
+  const storage::RegionTable& table = ledger_.table();
   if (const auto& verdict = links_.verdict(); verdict.has_value()) {
     node_.host().log(LogLevel::kError, base::concat("ALARM: ", verdict->reason));
-    table.stage = verdict->stage;
-    ledger_.save_table();
+    ledger_.set_stage(verdict->stage);
     node_.keys().changes().seal();
   } else if (table.stage == RegionStage::kCatchingUp &&
-             ledger_.progress.shown.covers(table.copied)) {
-    table.stage = RegionStage::kMember;
-    ledger_.save_table();
+             ledger_.progress().shown.covers(table.copied)) {
+    ledger_.set_stage(RegionStage::kMember);
     note_.open();
     node_.keys().changes().seal();
     node_.host().log(LogLevel::kInfo,
@@ -228,8 +226,9 @@ void RegionLeader::tick() {
 void RegionLeader::note_absent_clocks() {
   constexpr int64_t kAbsentAfterUs = 5'000'000;
   std::vector<RegionId> absent;
-  for (const storage::Region& region : ledger_.table.regions) {
-    if (region.removed || region.id == ledger_.self() || !ledger_.progress.has_joined(region.id) ||
+  for (const storage::Region& region : ledger_.table().regions) {
+    if (region.removed || region.id == ledger_.self() ||
+        !ledger_.progress().has_joined(region.id) ||
         (ledger_.was_heard(region.id) && ledger_.silent_us(region.id) < kAbsentAfterUs)) {
       continue;
     }
@@ -249,7 +248,7 @@ void RegionLeader::tend_reserve(bool writes) {
 // join.
 void RegionLeader::raise_common_version() {
   const uint32_t lowest = links_.notices().lowest_version();
-  if (ledger_.table.primary() != ledger_.self() || ledger_.table.count() == 1 ||
+  if (ledger_.table().primary() != ledger_.self() || ledger_.table().count() == 1 ||
       lowest < storage::kRegionEvictionVersion ||
       lowest <= stored_common_version(node_.keyspace())) {
     return;
@@ -267,21 +266,23 @@ void RegionLeader::note_resume() {
   if (watched_us_ - resume_us_ < kIntervalUs) return;
   resume_us_ = watched_us_;
   const storage::Checkpoint* resume = nullptr;
-  for (const storage::Region& region : ledger_.table.regions) {
+  for (const storage::Region& region : ledger_.table().regions) {
     if (region.removed || region.id == ledger_.self() || !ledger_.is_present(region.id)) continue;
     const storage::Checkpoint* const place = ledger_.checkpoint_for(ledger_.known_of(region.id));
     if (place != nullptr && (resume == nullptr || place->lsn < resume->lsn)) resume = place;
   }
-  if (resume == nullptr || resume->lsn <= std::max(ledger_.mark.resume.lsn, ledger_.mark.floor.lsn))
+  if (resume == nullptr ||
+      resume->lsn <= std::max(ledger_.mark().resume.lsn, ledger_.mark().floor.lsn))
     return;
-  ledger_.mark.resume = *resume;
-  ledger_.save_mark();
+  storage::RegionMark mark = ledger_.mark();
+  mark.resume = *resume;
+  ledger_.set_mark(std::move(mark));
   node_.keys().changes().seal();
 }
 
 void RegionLeader::watch_others() {
   constexpr int64_t kLastsUs = 600'000;
-  time_.raise_alarms(ledger_.table, alarms_);
+  time_.raise_alarms(ledger_.table(), alarms_);
   // The others are silent then, but not to blame.
   if (node_.log().disk().full()) {
     return alarms_.raise("disk",
@@ -289,7 +290,7 @@ void RegionLeader::watch_others() {
                          "room for about twice what it has missed",
                          kLastsUs);
   }
-  const storage::RegionTable& table = ledger_.table;
+  const storage::RegionTable& table = ledger_.table();
   const bool removes =
       std::any_of(table.regions.begin(), table.regions.end(),
                   [](const storage::Region& each) { return each.removed && !each.gone; });

@@ -26,7 +26,7 @@ CopyGiver::CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& 
       joiner_(std::move(joiner)) {}
 
 std::optional<Refusal> CopyGiver::admit(bool may_write) {
-  const storage::RegionTable& table = ledger_.table;
+  const storage::RegionTable& table = ledger_.table();
   const auto refuse = [this](const auto&... parts) {
     return Refusal{.text = base::concat("'", joiner_.name, "' cannot join: ", parts...)};
   };
@@ -46,14 +46,14 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
     return refuse("it has users, and the primary has none to put in their place");
   }
   if (const Region* const known = table.find(joiner_.name)) {
-    if (known->incarnation != joiner_.incarnation || ledger_.progress.has_joined(known->id) ||
+    if (known->incarnation != joiner_.incarnation || ledger_.progress().has_joined(known->id) ||
         known->id == table.self) {
       return refuse("another region has that name; choose another one, or REGION REMOVE it");
     }
     id_ = known->id;
     return std::nullopt;
   }
-  if (ledger_.table.count() >= storage::kMaxRegions ||
+  if (ledger_.table().count() >= storage::kMaxRegions ||
       table.regions.back().id == storage::RegionId::max()) {
     return refuse("there are ", storage::kMaxRegions, " regions already");
   }
@@ -69,16 +69,16 @@ std::optional<Refusal> CopyGiver::admit(bool may_write) {
 
 // Otherwise the joiner might confirm writes, and then be unknown to the regions that survive.
 bool CopyGiver::all_know_it() {
-  const storage::RegionStamp admitted = ledger_.table.find(id_)->admitted;
+  const storage::RegionStamp admitted = ledger_.table().find(id_)->admitted;
   const auto is_earlier = [this](const Region& each) { return !each.removed && each.id < id_; };
   // Two joiners that some region does not count yet could make a majority without it.
   const auto counts_earlier_joiners = [&](const Region& region) {
-    return std::ranges::all_of(ledger_.table.regions, [&](const Region& joiner) {
+    return std::ranges::all_of(ledger_.table().regions, [&](const Region& joiner) {
       return !is_earlier(joiner) || joiner.id <= region.id ||
-             has_seen_join(ledger_.table, ledger_.progress, region.id, joiner.id);
+             has_seen_join(ledger_.table(), ledger_.progress(), region.id, joiner.id);
     });
   };
-  for (const Region& region : ledger_.table.regions) {
+  for (const Region& region : ledger_.table().regions) {
     if (!is_earlier(region) || region.id == ledger_.self() ||
         (ledger_.known_of(region.id)[admitted.region] >= admitted.hlc &&
          counts_earlier_joiners(region))) {

@@ -38,7 +38,7 @@ bool CopyTaker::add(const link::CopyPart& part) {
 
 // The users stay until the copy replaces them: without any, the node would be open to everybody.
 void CopyTaker::clear_data() {
-  ledger_.save_table();
+  ledger_.set_stage(storage::RegionStage::kCopying);
   task_.host.log(LogLevel::kInfo, base::concat("region '", name_, "' is getting its copy"));
   KeyChanges& changes = task_.changes;
   changes.remove_all_data();
@@ -82,22 +82,13 @@ bool CopyTaker::finish(link::CopyEnd end) {
       self->id == end.table.self || self->incarnation != task_.log.disk().identity().incarnation) {
     return false;
   }
-  storage::RegionTable& table = ledger_.table;
   const storage::RegionId id = self->id;
-  table = std::move(end.table);
+  storage::RegionTable table = std::move(end.table);
   table.copied = end.progress.logged;
   table.copied.raise(table.self, end.cut);
   table.self = id;
   table.stage = storage::RegionStage::kCatchingUp;
-  const storage::VersionVector& begin = end.mark.floor.vector;
-  ledger_.progress = {.logged = begin, .shown = begin, .heard = {}};
-  const storage::Hlc now = task_.log.open(task_.clock.now_ms());
-  ledger_.mark = {
-      .settled = end.mark.settled, .floor = {task_.log.next().lsn, now, begin}, .resume = {}};
-  ledger_.mark.unchanged_until.fill(now);
-  ledger_.save_progress();
-  ledger_.save_mark();
-  ledger_.save_table();
+  ledger_.begin_with_copy(std::move(table), end.mark);
   task_.host.log(LogLevel::kInfo, base::concat("region '", name_, "' has its copy, ", taken_bytes_,
                                                " bytes, and catches up"));
   return true;

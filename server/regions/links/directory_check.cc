@@ -41,7 +41,7 @@ std::string_view DirectoryCheck::awaited(const std::vector<Link*>& links,
   std::vector<RegionId> neighbours, their_neighbours;
   for (const Link* link : links) {
     if (!link->sender().knows_all_they_have_of_ours()) {
-      return ledger_.table.name_of(link->region());
+      return ledger_.table().name_of(link->region());
     }
     neighbours.push_back(link->region());
     const std::vector<RegionId>& direct = link->sender().their_links();
@@ -49,9 +49,9 @@ std::string_view DirectoryCheck::awaited(const std::vector<Link*>& links,
   }
   std::string_view silent;
   bool any_relayed = false;
-  for (const storage::Region& region : ledger_.table.regions) {
+  for (const storage::Region& region : ledger_.table().regions) {
     if (region.id == ledger_.self() || std::ranges::count(neighbours, region.id) > 0 ||
-        !counts_for_quorums(ledger_.table, ledger_.progress, region.id)) {
+        !counts_for_quorums(ledger_.table(), ledger_.progress(), region.id)) {
       continue;
     }
     // It runs and does not link with this region, so a neighbour has all that it has of ours.

@@ -13,12 +13,13 @@ void KeyCheck::received(Check check) { (check.is_answer ? answer_ : question_) =
 
 bool KeyCheck::shows(storage::VersionVector has) const {
   has.erase(ledger_.self());
-  return !merger_.merging() && ledger_.progress.shown.covers(has);
+  return !merger_.merging() && ledger_.progress().shown.covers(has);
 }
 
 std::optional<uint64_t> KeyCheck::digest_at_rest(uint8_t database, std::string_view key,
                                                  storage::Hlc until) const {
-  if (ledger_.table.is_shared(database) && !merger_.is_settled(database, key)) return std::nullopt;
+  if (ledger_.table().is_shared(database) && !merger_.is_settled(database, key))
+    return std::nullopt;
   const storage::Entry* const entry = task_.keyspace().find(database, key);
   if (entry == nullptr) return 0;
   if (entry->stamp().hlc > until) return std::nullopt;

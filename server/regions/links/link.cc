@@ -25,9 +25,9 @@ std::vector<RegionId> Link::overdue(bool takes, int64_t longest_us) {
   std::vector<RegionId> lacking;
   storage::VersionVector progress;
   for (const auto& [origin, stamp] : queue_.awaited()) {
-    if (ledger_.progress.logged[origin] >= stamp) continue;
+    if (ledger_.progress().logged[origin] >= stamp) continue;
     lacking.push_back(origin);
-    progress.raise(origin, ledger_.progress.logged[origin]);
+    progress.raise(origin, ledger_.progress().logged[origin]);
   }
   if (std::exchange(awaited_progress_, progress) != progress || lacking.empty() || !takes) {
     progress_us_ = now_us;
@@ -52,8 +52,8 @@ std::optional<int64_t> Link::received(const link::Status& status) {
 
 LoggedAndShown<uint64_t> Link::answered_rounds() {
   if (!sender_.may_have_lost_records()) {
-    logged_here_.follow(ledger_.progress.logged);
-    shown_here_.follow(ledger_.progress.shown);
+    logged_here_.follow(ledger_.progress().logged);
+    shown_here_.follow(ledger_.progress().shown);
   }
   return {logged_here_.reached(), shown_here_.reached()};
 }

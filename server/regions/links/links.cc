@@ -28,10 +28,10 @@ int64_t pause_after(const Refusal& refusal) {
 
 bool is_stranded_joiner(const Ledger& ledger, const link::Hello& hello) {
   if (hello.id != storage::kNoRegion || !ledger.is_member()) return false;
-  const storage::Region* const admitted = ledger.table.find(hello.name);
+  const storage::Region* const admitted = ledger.table().find(hello.name);
   return admitted != nullptr && admitted->incarnation == hello.incarnation &&
-         admitted->id != ledger.self() && !ledger.progress.has_joined(admitted->id) &&
-         ledger.table.find(ledger.table.primary())->removed;
+         admitted->id != ledger.self() && !ledger.progress().has_joined(admitted->id) &&
+         ledger.table().find(ledger.table().primary())->removed;
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ bool Links::any_behind() const {
 }
 
 bool Links::is_joining(RegionId region) const {
-  return !parts_.ledger.progress.has_joined(region) &&
+  return !parts_.ledger.progress().has_joined(region) &&
          (find(region) != nullptr ||
           std::any_of(contacts_.begin(), contacts_.end(), [region](const auto& each) {
             return !each->ended && each->giver != nullptr && each->giver->id() == region;
@@ -91,7 +91,7 @@ std::vector<Notices::Neighbour> Links::neighbours() const {
 
 void Links::opened(std::shared_ptr<RegionChannel> channel) {
   TaskContext& task = parts_.task;
-  const storage::RegionTable& table = parts_.ledger.table;
+  const storage::RegionTable& table = parts_.ledger.table();
   link::Hello ours{.version = task.cluster.status.version,
                    .federation = table.federation,
                    .id = table.self,
@@ -111,10 +111,10 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
   Ledger& ledger = parts_.ledger;
   const link::Hello& hello = contact.theirs.emplace(std::move(theirs));
   if (const auto refusal =
-          judge_greeting(ledger.table, ledger.table_committed(), contact.ours, hello)) {
+          judge_greeting(ledger.table(), ledger.table_committed(), contact.ours, hello)) {
     return refuse(contact, *refusal);
   }
-  if (is_stranded_joiner(ledger, hello)) stranded_joiner_ = ledger.table.find(hello.name)->id;
+  if (is_stranded_joiner(ledger, hello)) stranded_joiner_ = ledger.table().find(hello.name)->id;
   // Only the joiner knows where it wants to join.
   const bool joins = contact.ours.id == storage::kNoRegion;
   if (joins != (hello.id == storage::kNoRegion) && joins != contact.channel->dialled()) {
@@ -222,7 +222,7 @@ void Links::follow_table() {
     const RegionId id = contact->link != nullptr    ? contact->link->region()
                         : contact->giver != nullptr ? contact->giver->id()
                                                     : storage::kNoRegion;
-    if (id != storage::kNoRegion && parts_.ledger.table.find(id)->removed) end(*contact, 0);
+    if (id != storage::kNoRegion && parts_.ledger.table().find(id)->removed) end(*contact, 0);
   }
 }
 
@@ -287,7 +287,7 @@ void Links::check_sender(Contact& contact) {
     case Fault::kNone:
       return;
     case Fault::kTheyLostRecords:
-      if (!parts_.ledger.progress.has_joined(contact.theirs->id)) {
+      if (!parts_.ledger.progress().has_joined(contact.theirs->id)) {
         return refuse(contact, {Refusal::Cause::kNotYet, "it has to catch up elsewhere first"});
       }
       return refuse(contact, {Refusal::Cause::kRolledBack, lost(theirs, ours)});
@@ -297,7 +297,7 @@ void Links::check_sender(Contact& contact) {
     case Fault::kForked:
       return refuse(contact, {.text = base::concat(
                                   "'", ours, "' and '", theirs, "' have different records of '",
-                                  parts_.ledger.table.name_of(sender.forked()),
+                                  parts_.ledger.table().name_of(sender.forked()),
                                   "', which was rolled back: remove it and one of the two")});
     case Fault::kUnreadable:
       // The mark may have passed the cursor, if they got those records from elsewhere.
@@ -363,7 +363,7 @@ void Links::tick(bool takes) {
       parts_.alarms.raise(
           "differing keys",
           base::concat("a key of database ", int{key->database},
-                       " differs between this region and '", ledger.table.name_of(each->region()),
+                       " differs between this region and '", ledger.table().name_of(each->region()),
                        "': write it again, or let one of them join anew"),
           RegionAlarms::kUsualUs, base::concat("; it is '", key->name, "'"));
     }

@@ -26,12 +26,12 @@ Notices::Notices(TaskContext& task, Eviction& eviction, const Ledger& ledger)
     : task_(task),
       eviction_(eviction),
       ledger_(ledger),
-      told_limit_bytes_(eviction.limit_bytes()) {}
+      told_limit_bytes_(eviction_.limit_bytes()) {}
 
 Notices::~Notices() { eviction_.set_other_regions({}); }
 
 void Notices::received(Notice notice, std::span<const Neighbour> neighbours) {
-  if (notice.origin == ledger_.self() || ledger_.table.find(notice.origin) == nullptr) return;
+  if (notice.origin == ledger_.self() || ledger_.table().find(notice.origin) == nullptr) return;
   const int64_t now_us = task_.clock.patience_us();
   const auto [place, first] = heard_.try_emplace(notice.origin);
   Heard& heard = place->second;
@@ -84,14 +84,13 @@ std::vector<Notice::Use> Notices::take_uses() {
 }
 
 void Notices::tick(std::span<const Neighbour> neighbours, bool merging) {
-  Eviction& eviction = eviction_;
   const int64_t now_us = task_.clock.patience_us();
-  if (std::exchange(told_limit_bytes_, eviction.limit_bytes()) != eviction.limit_bytes()) {
+  if (std::exchange(told_limit_bytes_, eviction_.limit_bytes()) != eviction_.limit_bytes()) {
     limit_is_new_until_us_ = now_us + 2 * kEvictionTurnUs;
     next_us_ = now_us;
   }
   if (std::exchange(told_neighbours_, neighbours.size()) < neighbours.size()) next_us_ = now_us;
-  eviction.set_other_regions(other_regions(merging));
+  eviction_.set_other_regions(other_regions(merging));
   std::vector<Notice::Use> uses = take_uses();
   if (uses.empty() && now_us < next_us_) return;
   next_us_ = now_us + std::min(kNoticeIntervalUs, 250 * task_.options.region_timeout_ms);
@@ -100,7 +99,7 @@ void Notices::tick(std::span<const Neighbour> neighbours, bool merging) {
            .number = static_cast<uint64_t>(task_.clock.monotonic_us()),
            .version = task_.cluster.status.version,
            .limit_bytes = told_limit_bytes_,
-           .ranks_by_use = eviction.ranks_by_use(),
+           .ranks_by_use = eviction_.ranks_by_use(),
            .uses = std::move(uses)},
           neighbours);
 }
@@ -138,7 +137,7 @@ Eviction::OtherRegions Notices::other_regions(bool merging) const {
 
 uint32_t Notices::lowest_version() const {
   uint32_t lowest = task_.cluster.status.version;
-  for (const storage::Region& region : ledger_.table.regions) {
+  for (const storage::Region& region : ledger_.table().regions) {
     if (region.removed || region.id == ledger_.self()) continue;
     const auto heard = heard_.find(region.id);
     lowest = std::min(lowest, heard == heard_.end() ? 0 : heard->second.notice.version);

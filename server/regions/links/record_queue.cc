@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace kvorum::server {
 
 uint64_t RecordQueue::restart() {
@@ -32,12 +34,14 @@ bool RecordQueue::behind() const {
 }
 
 void RecordQueue::skip(size_t bytes) {
+  CHECK(bytes <= batches_.front().unread && bytes <= waiting_bytes_);
   waiting_bytes_ -= bytes;
   batches_.front().unread -= bytes;
   if (batches_.front().unread == 0) batches_.pop_front();
 }
 
 void RecordQueue::pop() {
+  CHECK(has_next_);
   has_next_ = false;
   skip(1 + next_.bytes.size());
 }

@@ -15,7 +15,7 @@ void RecordSender::start(link::Start start) {
   shown_there_.forget_awaited();
   cursor_ = nullptr;
   // It may have been under way for long, while newer records of theirs came by another path.
-  if (start_.has[to_] < ledger_.progress.logged[to_]) start_.has.raise(ledger_.known_of(to_));
+  if (start_.has[to_] < ledger_.progress().logged[to_]) start_.has.raise(ledger_.known_of(to_));
   storage::VersionVector has = start_.has;
   has.raise(to_, Hlc::max());
   const storage::Checkpoint* const from = ledger_.checkpoint_for(has);
@@ -48,8 +48,9 @@ void RecordSender::await_ack() {
   for (const auto& [origin, stamp] : passed_) {
     if (origin == to_) continue;
     logged.raise(origin, stamp);
-    shown.raise(origin,
-                origin == ledger_.self() ? stamp : std::min(stamp, ledger_.progress.shown[origin]));
+    shown.raise(origin, origin == ledger_.self()
+                            ? stamp
+                            : std::min(stamp, ledger_.progress().shown[origin]));
   }
   logged_there_.add(cursor_->position(), std::move(logged));
   shown_there_.add(cursor_->position(), std::move(shown));

@@ -17,9 +17,9 @@ ConflictWatch::ConflictWatch(TaskContext& task, const Ledger& ledger, OwnNote& n
     own_writes_ = std::make_unique<OwnWrites>(ledger.self(), task.keyspace().hash_seed());
     return;
   }
-  reads_end_ = ledger.mark.resume.lsn > ledger.mark.floor.lsn;
-  known_after_ = ledger.mark.resume.vector[ledger.self()];
-  begin_reading(reads_end_ ? ledger.mark.resume : ledger.mark.floor);
+  reads_end_ = ledger.mark().resume.lsn > ledger.mark().floor.lsn;
+  known_after_ = ledger.mark().resume.vector[ledger.self()];
+  begin_reading(reads_end_ ? ledger.mark().resume : ledger.mark().floor);
 }
 
 void ConflictWatch::begin_reading(const storage::Checkpoint& from) {
@@ -43,7 +43,7 @@ bool ConflictWatch::read_backlog(TimeSlice& time) {
   if (stop == BacklogCursor::Stop::kAtEnd || !ready()) own_writes_ = std::move(read_writes_);
   read_writes_ = nullptr;
   cursor_ = nullptr;
-  if (std::exchange(reads_end_, false)) begin_reading(ledger_.mark.floor);
+  if (std::exchange(reads_end_, false)) begin_reading(ledger_.mark().floor);
   return true;
 }
 

@@ -65,7 +65,7 @@ void MarkMover::write_base(const ChangeHistory::Key& key) {
 }
 
 void MarkMover::move() {
-  storage::RegionMark& mark = ledger_.mark;
+  storage::RegionMark mark = ledger_.mark();
   if (task_.keyspace().size(mark.base_table) > 0) {
     apply({.kind = EffectKind::kFlush, .database = mark.base_table});
   }
@@ -74,7 +74,7 @@ void MarkMover::move() {
   mark.resume = {};
   mark.base_table = table_;
   mark.unchanged_until.fill(task_.log.open(task_.clock.now_ms()));
-  ledger_.save_mark();
+  ledger_.set_mark(std::move(mark));
 }
 
 }  // namespace kvorum::server

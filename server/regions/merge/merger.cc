@@ -23,7 +23,7 @@ constexpr int64_t kMergerPatienceUs = 1'000'000;
 
 // Where no other region is left, no change can be late.
 bool may_have_late_changes(const TaskContext& task, const Ledger& ledger) {
-  return task.regions().shared != 0 && ledger.table.count() > 1;
+  return task.regions().shared != 0 && ledger.table().count() > 1;
 }
 
 bool is_small_counter(const Entry* entry) {
@@ -47,17 +47,17 @@ Merger::Merger(TaskContext& task, Ledger& ledger, OwnNote& note, RegionAlarms& a
       ledger_(ledger),
       note_(note),
       alarms_(alarms),
-      bases_(task.changes, ledger.mark),
+      bases_(task.changes, ledger.mark()),
       conflicts_(task, ledger, note, alarms, may_have_late_changes(task, ledger)),
       replayer_(task, bases_),
       history_(
-          make_history(task.regions().shared == 0 ? ledger.mark.settled : task.log.last_hlc())),
+          make_history(task.regions().shared == 0 ? ledger.mark().settled : task.log.last_hlc())),
       spare_(make_history(Hlc{0})),
       must_rebuild_(may_have_late_changes(task, ledger)),
       began_us_(task.clock.monotonic_us()),
       clean_us_(began_us_) {
-  for (const auto& [region, stamp] : ledger.progress.logged) {
-    if (ledger.progress.shown[region] < stamp) held_.push_back(region);
+  for (const auto& [region, stamp] : ledger.progress().logged) {
+    if (ledger.progress().shown[region] < stamp) held_.push_back(region);
   }
   must_rebuild_ |= !held_.empty();
   if (!held_.empty()) unmerged_keys_.add_all();  // only the backlog knows them
@@ -200,7 +200,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
     history_->add_shown_overwrite(key, stamp);
     if (change.effect.kind == storage::EffectKind::kSet ||
         task_.keyspace().find(database, key.name) != nullptr) {
-      task_.changes.show(change.effect);
+      task_.changes.apply_and_notify(change.effect);
     }
   } else if (change.kind == ChangeKind::kOverwrite) {
     history_->add_overwrite(key, stamp, change);
@@ -213,7 +213,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
     bool changed = false;
     const auto apply = [&](const Effect& effect) {
       if (!std::exchange(changed, true)) bases_.save(database, entry);
-      task_.changes.show(effect);
+      task_.changes.apply_and_notify(effect);
     };
     if (!key.dirty())
       storage::resolve(change, record.time_ms, entry, task_.keyspace().hash_seed(), apply);
@@ -253,10 +253,9 @@ bool Merger::raise_shown() {
   if (!history_->any_dirty()) unshown_.clear();
   if (!merging()) unmerged_keys_.clear();
   bool raised = false;
-  for (const auto& [region, stamp] : ledger_.progress.logged) {
+  for (const auto& [region, stamp] : ledger_.progress().logged) {
     if (is_among(held_, region) || is_among(unshown_, region)) continue;
-    raised |= ledger_.progress.shown[region] < stamp;
-    ledger_.progress.shown.raise(region, stamp);
+    raised |= ledger_.note_shown(region);
   }
   return raised;
 }
@@ -381,7 +380,7 @@ bool Merger::move_mark(TimeSlice& time) {
     if (!history_->fold(to->hlc, 0, time) || history_->any_folded_dirty()) return true;
     mover_ = std::make_unique<MarkMover>(task_, ledger_, bases_, *history_, *to, ++moves_);
   }
-  const size_t bases = task_.keyspace().size(ledger_.mark.base_table);
+  const size_t bases = task_.keyspace().size(ledger_.mark().base_table);
   if (!mover_->step(time)) return true;
   mover_ = nullptr;
   // After each move, every busy key saves its base again.

@@ -10,7 +10,7 @@ using storage::RegionId;
 
 Rebuild::Rebuild(TaskContext& task, const Ledger& ledger, ChangeHistory& history)
     : task_(task), ledger_(ledger), history_(history) {
-  history_.reset(ledger.mark.settled);
+  history_.reset(ledger.mark().settled);
 }
 
 Hlc Rebuild::fed_horizon() const {
@@ -26,7 +26,7 @@ Rebuild::State Rebuild::step(size_t max_bytes, TimeSlice& time) {
   const storage::VersionVector logged = ledger_.vector();
   for (const auto& [origin, stamp] : logged) {
     if (sources_.contains(origin)) continue;
-    const storage::Checkpoint& floor = ledger_.mark.floor;
+    const storage::Checkpoint& floor = ledger_.mark().floor;
     sources_[origin] = {
         std::make_unique<BacklogCursor>(task_.host, task_.log, ledger_.self(), floor),
         floor.vector[origin]};
@@ -63,7 +63,7 @@ BacklogCursor::Stop Rebuild::read(RegionId origin, Source& source, TimeSlice& ti
         time.over(1 + record.items.size() / 256);
         if (record.origin != origin) return;
         source.fed = record.stamp;
-        if (record.stamp > ledger_.mark.settled) feed(record);
+        if (record.stamp > ledger_.mark().settled) feed(record);
       },
       [&] {
         return time.over() || source.fed >= newest ||

@@ -22,20 +22,25 @@ class Ledger {
   // `saved` is called when the table or the mark has been written.
   Ledger(TaskContext& task, storage::RegionTable table, std::function<void()> saved);
 
-  // A caller that changes one of these three must save it in the same record.
-  storage::RegionTable table;
-  storage::RegionProgress progress;
-  storage::RegionMark mark;
-  // Each save adds an effect to the open record, or opens one.
-  void save_table();
+  [[nodiscard]] const storage::RegionTable& table() const { return table_; }
+  [[nodiscard]] const storage::RegionProgress& progress() const { return progress_; }
+  [[nodiscard]] const storage::RegionMark& mark() const { return mark_; }
+
+  // --- Each of these adds effects to the open record, or opens one.
+  // A region never returns to an earlier stage.
+  void set_stage(storage::RegionStage stage);
+  // The floor never moves back: the log before it may be gone.
+  void set_mark(storage::RegionMark mark);
+  // A joiner has its copy. `source` is the mark of the region that has sent it.
+  void begin_with_copy(storage::RegionTable table, const storage::RegionMark& source);
+  // Has to follow note_arrived() and note_shown(), in the same record.
   void save_progress();
-  void save_mark();
   // Applies an item to the table, and saves the result. False: see storage::change_table().
   [[nodiscard]] bool change_table(storage::ItemKind kind, std::string_view text,
                                   storage::RegionStamp by);
 
-  [[nodiscard]] storage::RegionId self() const { return table.self; }
-  [[nodiscard]] bool is_member() const { return table.stage == storage::RegionStage::kMember; }
+  [[nodiscard]] storage::RegionId self() const { return table_.self; }
+  [[nodiscard]] bool is_member() const { return table_.stage == storage::RegionStage::kMember; }
   [[nodiscard]] bool table_committed() const { return table_lsn_ <= task_.log.commit().lsn; }
 
   // --- What this region has.
@@ -56,6 +61,8 @@ class Ledger {
   // Sets newest_own() from the log, for a leader that cannot write (see OwnRecordSearch).
   void note_found_own(storage::Hlc stamp);
   void note_arrived(const storage::RegionRecord& record);
+  // Clients can see all that has arrived from `region`. Returns false if nothing changed.
+  bool note_shown(storage::RegionId region);
   // Call it at the end of each turn, when no record is open.
   void follow_commit();
 
@@ -64,7 +71,7 @@ class Ledger {
   [[nodiscard]] bool is_present(storage::RegionId region) const;
   // Like is_present(), but this leader must itself have received a record of `region`.
   [[nodiscard]] bool was_heard(storage::RegionId region) const {
-    return heard_us_.contains(region) && progress.has_joined(region) && is_present(region);
+    return heard_us_.contains(region) && progress_.has_joined(region) && is_present(region);
   }
   [[nodiscard]] int64_t silent_us(storage::RegionId region) const;
   // The records that `region` has, according to its own newest record here.
@@ -94,6 +101,14 @@ class Ledger {
     int64_t made_us = 0;  // monotonic
   };
 
+  void save_table();
+  void save_mark();
+
+  // Between records, these three equal what the keyspace has.
+  storage::RegionTable table_;
+  storage::RegionProgress progress_;  // `logged` covers `shown`
+  storage::RegionMark mark_;
+  bool progress_unsaved_ = false;
   TaskContext& task_;
   const std::function<void()> saved_;
   const int64_t began_us_;  // TurnClock::patience_us(), as heard_us_
@@ -107,7 +122,7 @@ class Ledger {
   storage::Lsn data_lsn_, table_lsn_;
   bool vector_changed_ = true;
   std::deque<std::pair<storage::Lsn, Committed>> uncommitted_;
-  std::deque<TimedCheckpoint> checkpoints_;                    // after mark.floor
+  std::deque<TimedCheckpoint> checkpoints_;                    // after the floor, by rising lsn
   absl::btree_map<storage::Lsn, storage::Checkpoint> passed_;  // from note_passed(); hlc is 0
 };
 

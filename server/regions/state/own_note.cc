@@ -40,12 +40,12 @@ void OwnNote::record_ends(bool sealed) {
   if (!std::exchange(open_, false)) return;
   if (sealed) {
     note_.assign(1, storage::kOwnNote);
-    if (items_.empty() || ledger_.table.count() == ledger_.table.regions.size()) {
-      ledger_.progress.shown.append_to(note_);
+    if (items_.empty() || ledger_.table().count() == ledger_.table().regions.size()) {
+      ledger_.progress().shown.append_to(note_);
     } else {
       // The entries of regions that are gone change no more: the empty records tell them.
-      storage::VersionVector seen = ledger_.progress.shown;
-      for (const storage::Region& region : ledger_.table.regions) {
+      storage::VersionVector seen = ledger_.progress().shown;
+      for (const storage::Region& region : ledger_.table().regions) {
         if (region.gone) seen.erase(region.id);
       }
       seen.append_to(note_);

@@ -8,7 +8,7 @@ int64_t SharedExpiry::free_until_ms() const {
   // The regions take turns, so that a key is mostly freed by one change, not by one of each.
   constexpr int64_t kTurnMs = 1000;
   int64_t turns = 0;
-  for (const storage::Region& region : ledger_.table.regions) {
+  for (const storage::Region& region : ledger_.table().regions) {
     if (!region.removed && region.id < ledger_.self() && ledger_.is_present(region.id)) ++turns;
   }
   return time_.due_everywhere_ms() - turns * kTurnMs;
