@@ -246,8 +246,8 @@ void ReplicaDriver::do_log_changes(const Ready& ready) {
 
 void ReplicaDriver::begin_leading() {
   node_.refresh_clock();  // the voters' answers have brought the time
-  log_.set_tells_time(replica_->version() >= replication::ClusterTime::kSince);
-  log_.set_tells_expiries(replica_->version() >= storage::kMigrationVersion);
+  log_.builder().set_tells_time(replica_->version() >= replication::ClusterTime::kSince);
+  log_.builder().set_tells_expiries(replica_->version() >= storage::kMigrationVersion);
   log_.lead(replica_->term(), cluster_.time_to_write_ms());
   proposed_ = log_.last();
   replica_->propose(proposed_);

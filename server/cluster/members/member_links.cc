@@ -106,8 +106,8 @@ void MemberLinks::tick() {
   if (std::exchange(reviewed_, replica.membership_lsn()) != replica.membership_lsn()) {
     review();
     links_.renew_next_hello();
-    log_.set_tells_time(cluster_.version() >= replication::ClusterTime::kSince);
-    log_.set_tells_expiries(cluster_.version() >= storage::kMigrationVersion);
+    log_.builder().set_tells_time(cluster_.version() >= replication::ClusterTime::kSince);
+    log_.builder().set_tells_expiries(cluster_.version() >= storage::kMigrationVersion);
   }
   if (cluster_.leads() && announced_ != replica.membership_lsn()) {
     announced_ = replica.membership_lsn();

@@ -51,7 +51,7 @@ void KeyChanges::apply_to_collection(const Effect& effect) {
   if (told && emptied) events.notify('g', "del", effect.key, effect.database);
 }
 
-void KeyChanges::show(const Effect& effect) {
+void KeyChanges::apply_and_notify(const Effect& effect) {
   Publications& events = listeners_.publications;
   if (events.wants_events()) notify_effect(events, *keyspace_, effect, clock_.now_ms());
   if (apply_here(effect)) events.notify('g', "del", effect.key, effect.database);
@@ -68,7 +68,7 @@ void KeyChanges::remove_all_data() {
 }
 
 void KeyChanges::merge(storage::Stamp stamp, std::string_view effects) {
-  log_.observe(stamp.hlc);
+  log_.builder().observe(stamp.hlc);
   apply({.kind = EffectKind::kMerge, .stamp = stamp});
   Effect effect;
   while (!effects.empty()) {

@@ -20,8 +20,6 @@ using storage::RecordView;
 
 namespace {
 
-// A scratch buffer that grew beyond this is given back after the record.
-constexpr size_t kKeptScratchBytes = 1 << 20;
 // What a record costs in memory until it is committed, besides its bytes and its inverse.
 constexpr size_t kRecordOverheadBytes = 128;
 // Room for more uncommitted records than this is given back when all are committed.
@@ -48,11 +46,6 @@ bool removes(EffectKind kind) {
   return true;
 }
 
-void clear_scratch(std::string& scratch) {
-  scratch.clear();
-  if (scratch.capacity() > kKeptScratchBytes) scratch.shrink_to_fit();
-}
-
 }  // namespace
 
 RecordLog::RecordLog(DiskWriter& disk, RecordApplier& applier, Events events)
@@ -69,7 +62,7 @@ void RecordLog::start(storage::Keyspace& keyspace, LogStart start) {
   applied_hlc_ = commit_hlc_ = start.applied_hlc;
   time_ms_ = start.time_ms;
   recent_ = std::move(start.recent);
-  clock_.observe(start.last_hlc);
+  builder_.observe(start.last_hlc);
   events_.keyspace_changed();
 }
 
@@ -107,9 +100,9 @@ bool RecordLog::change(const Effect& effect, uint64_t now_ms) {
   if (!open_) open_record(now_ms);
   open_removes_ |= removes(effect.kind);
   open_swaps_ |= effect.kind == EffectKind::kSwapDatabases;
-  storage::encode_effect(effect, record_);
+  storage::encode_effect(effect, builder_.bytes());
   // Fill the inverse in its place in the queue: to move it there costs more than to fill it.
-  const bool emptied = keyspace_->apply(effect, open_stamp_, uncommitted_.back().inverse);
+  const bool emptied = keyspace_->apply(effect, builder_.stamp(), uncommitted_.back().inverse);
   open_removes_ |= emptied;
   changes_.step();
   return emptied;
@@ -130,7 +123,7 @@ void RecordLog::abandon() {
   keyspace_->take_back(std::move(uncommitted_.back().inverse));
   uncommitted_.pop_back();
   open_ = open_removes_ = open_swaps_ = false;
-  clear_scratch(record_);
+  builder_.clear();
   if (tell_record_ends_) events_.record_ends(false);
   events_.keyspace_changed();
 }
@@ -138,40 +131,35 @@ void RecordLog::abandon() {
 Position RecordLog::add(RecordKind kind, std::string_view payload, uint64_t now_ms) {
   CHECK(leading_ && !open_);
   open_record(now_ms);
-  record_ += payload;
+  builder_.bytes() += payload;
   close_record(kind, {}, nullptr);
   return last_;
 }
 
 void RecordLog::open_record(uint64_t now_ms) {
   open_ = true;
-  const auto shifted = [now_ms](int64_t offset_ms) {
-    return static_cast<uint64_t>(std::max<int64_t>(static_cast<int64_t>(now_ms) + offset_ms, 0));
-  };
-  open_stamp_ = {clock_.next(shifted(offsets_.stamp_ms)), node_};
-  time_ms_ = shifted(offsets_.time_ms);
-  storage::begin_record(record_);
+  builder_.begin(node_, now_ms);
+  time_ms_ = builder_.time_ms();
   Uncommitted& record = uncommitted_.emplace_back();
   record.lsn = next().lsn;
-  record.hlc = open_stamp_.hlc;
+  record.hlc = builder_.stamp().hlc;
 }
 
 void RecordLog::close_record(RecordKind kind, storage::RecordSource source,
                              const storage::RecordOutput* output) {
   open_ = false;
   last_ = next();
-  storage::RecordHeader header{last_.lsn, last_.term, open_stamp_, kind, 0, source};
-  if (tells_time_ && header.unix_ms() != time_ms_) header.time_ms = time_ms_;
-  storage::seal_record(disk_.identity().incarnation, header, record_, output);
-  count(uncommitted_.back(), record_.size());
-  last_hlc_ = open_stamp_.hlc;
-  if (record_.size() > base::kStretchBytes) {
-    queue_long(header, std::exchange(record_, {}));
+  storage::RecordHeader header{last_.lsn, last_.term, builder_.stamp(), kind, 0, source};
+  builder_.finish(disk_.identity().incarnation, header, output);
+  count(uncommitted_.back(), builder_.size());
+  last_hlc_ = builder_.stamp().hlc;
+  if (builder_.size() > base::kStretchBytes) {
+    queue_long(header, std::exchange(builder_.bytes(), {}));
   } else {
-    wal_->append(header, record_);
-    if (keep_recent_) recent_.append(header, record_);
+    wal_->append(header, builder_.bytes());
+    if (keep_recent_) recent_.append(header, builder_.bytes());
   }
-  clear_scratch(record_);
+  builder_.clear();
 }
 
 // Without copying: the log and the links to the followers share the bytes.
@@ -186,7 +174,7 @@ void RecordLog::release_idle_buffers() {
   // Its blocks keep the allocator from giving back the pages that they lie in.
   keyspace_->release_pool();
   if (open_ || std::exchange(idle_at_, last_.lsn) != last_.lsn) return;
-  record_.shrink_to_fit();
+  builder_.bytes().shrink_to_fit();
   wal_->release_buffers();
   uncommitted_.release_above(0);
 }
@@ -230,16 +218,16 @@ void RecordLog::lead_unlogged(storage::Keyspace& keyspace, storage::NodeId node,
   keyspace_ = &keyspace;
   node_ = node;
   last_hlc_ = commit_hlc_ = hlc;
-  clock_.observe(hlc);
+  builder_.observe(hlc);
   leading_ = true;
 }
 
 void RecordLog::keep_unlogged() {
   CHECK(!started() && open_);
   uncommitted_.pop_back();
-  last_hlc_ = commit_hlc_ = open_stamp_.hlc;
+  last_hlc_ = commit_hlc_ = builder_.stamp().hlc;
   open_ = open_removes_ = open_swaps_ = false;
-  clear_scratch(record_);
+  builder_.clear();
 }
 
 // --- Following.
@@ -258,7 +246,7 @@ void RecordLog::accept(std::span<const RecordView> records) {
   const storage::RecordHeader& newest = records.back().header;
   last_ = Position{newest.term, newest.lsn};
   last_hlc_ = newest.stamp.hlc;
-  clock_.observe(last_hlc_);
+  builder_.observe(last_hlc_);
 }
 
 Hlc RecordLog::hlc_at(Position position) const {
@@ -302,7 +290,7 @@ void RecordLog::install(storage::Keyspace& keyspace, Position cut, Hlc hlc, bool
     recent_.reset(cut);
     last_ = cut;
     last_hlc_ = hlc;
-    clock_.observe(hlc);
+    builder_.observe(hlc);
   }
   if (cut.lsn > commit_.lsn) {
     commit_ = cut;

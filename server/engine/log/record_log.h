@@ -17,7 +17,7 @@
 #include "base/ring.h"
 #include "server/engine/log/pins.h"
 #include "server/engine/log/recent_records.h"
-#include "storage/disk/hlc.h"
+#include "server/engine/log/record_builder.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/keyspace.h"
@@ -86,19 +86,12 @@ class RecordLog {
   // Opens a record if none is open, and returns its stamp. It has to get an effect.
   storage::Hlc open(uint64_t now_ms) {
     if (!open_) open_record(now_ms);
-    return open_stamp_.hlc;
+    return builder_.stamp().hlc;
   }
   bool record_open() const { return open_; }
   // Of the open record; 0: none is.
-  size_t open_bytes() const { return record_.size(); }
-  // The next record's stamp is above this one.
-  void observe(storage::Hlc hlc) { clock_.observe(hlc); }
-  // What is added to the time of day for the stamp and for the time of each new record. Only a
-  // region sets them.
-  struct TimeOffsets {
-    int64_t stamp_ms = 0, time_ms = 0;
-  };
-  void set_time_offsets(TimeOffsets offsets) { offsets_ = offsets; }
+  size_t open_bytes() const { return builder_.size(); }
+  RecordBuilder& builder() { return builder_; }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
   storage::Position seal(storage::RecordSource source = {},
                          const storage::RecordOutput* output = nullptr);
@@ -106,12 +99,6 @@ class RecordLog {
   void abandon();
   // A record of another kind than effects. REQUIRES: leading, !record_open().
   storage::Position add(storage::RecordKind kind, std::string_view payload, uint64_t now_ms);
-  // Whether records may contain the time of day, where it differs from their stamps: older builds
-  // cannot read such records.
-  void set_tells_time(bool tells) { tells_time_ = tells; }
-  // Whether they may say what has expired (storage::kMigrationVersion).
-  void set_tells_expiries(bool tells) { tells_expiries_ = tells; }
-  bool tells_expiries() const { return tells_expiries_; }
   // The position the open record, or else the next one, will have.
   storage::Position next() const { return {term_, last_.lsn.next()}; }
   // Undoes what is not committed; the records stay in the log. REQUIRES: !record_open().
@@ -221,8 +208,6 @@ class RecordLog {
   RecordApplier& applier_;
   const Events events_;
   storage::Wal* wal_ = nullptr;  // the DiskWriter's
-  storage::HybridLogicalClock clock_;
-  TimeOffsets offsets_;
   storage::NodeId node_{0};
   storage::Term term_{0};  // of the records made here
   storage::Position last_, commit_, applied_;
@@ -240,10 +225,8 @@ class RecordLog {
 
   bool open_ = false;
   bool open_removes_ = false, open_swaps_ = false;
-  storage::Stamp open_stamp_;
   uint64_t time_ms_ = 0;  // while a record is open: its own
-  bool tells_time_ = false, tells_expiries_ = false;
-  std::string record_;  // the open one; kept for its capacity
+  RecordBuilder builder_;
   base::LongLoop changes_;
 
   base::Ring<Uncommitted> uncommitted_;  // leading: oldest first; the open record is the last

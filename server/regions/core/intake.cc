@@ -147,7 +147,7 @@ bool Intake::apply(const RegionRecord& record) {
 bool Intake::step(TimeSlice& time) {
   constexpr size_t kBatchBytes = size_t{512} << 10;
   RecordLog& log = task_.log;
-  for (const Link* link : links_.all()) log.observe(link->queue().newest());
+  for (const Link* link : links_.all()) log.builder().observe(link->queue().newest());
   note_.assign(1, static_cast<char>(storage::NoteKind::kArrived));
   bool changed_table = false;
   while (!changed_table && note_.size() + log.open_bytes() < kBatchBytes) {

@@ -58,7 +58,7 @@ bool CopyTaker::apply(std::string_view effects) {
 }
 
 std::optional<link::Refusal> CopyTaker::step() {
-  if (end_.has_value()) task_.log.observe(end_->cut);
+  if (end_.has_value()) task_.log.builder().observe(end_->cut);
   if (!std::exchange(begun_, true)) clear_data();
   bool valid = true;
   if (parts_.empty()) {

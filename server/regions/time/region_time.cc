@@ -35,7 +35,7 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
            (!joining && std::count_if(table->regions.begin(), table->regions.end(), remains) < 2);
   if (table == nullptr) {
     task_.changes.regions().doubt = {};
-    return log.set_time_offsets({});
+    return log.builder().set_time_offsets({});
   }
   for (const storage::Region& each : table->regions) {
     if (each.removed) vote_.forget(each.id);
@@ -116,8 +116,8 @@ void RegionTime::pace_stamps() {
   }
   // A change drops its key if that is due by its record's time, also a key that has not arrived
   // yet.
-  log.set_time_offsets({.stamp_ms = base_ms + stamps_ahead_ms_ - now_ms,
-                        .time_ms = is_range() ? floor_ms - now_ms : 0});
+  log.builder().set_time_offsets({.stamp_ms = base_ms + stamps_ahead_ms_ - now_ms,
+                                  .time_ms = is_range() ? floor_ms - now_ms : 0});
 }
 
 void RegionTime::hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks) {

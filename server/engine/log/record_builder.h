@@ -1,0 +1,63 @@
+// The bytes, stamp and time of the record that a leader is making. Belongs to the loop.
+#pragma once
+
+#include <algorithm>
+#include <string>
+
+#include "storage/disk/hlc.h"
+#include "storage/log/record.h"
+
+namespace kvorum::server {
+
+class RecordBuilder {
+ public:
+  // The next record's stamp is above this one.
+  void observe(storage::Hlc hlc) { clock_.observe(hlc); }
+  // What is added to the time of day for the stamp and for the time of each new record. Only a
+  // region sets them.
+  struct TimeOffsets {
+    int64_t stamp_ms = 0, time_ms = 0;
+  };
+  void set_time_offsets(TimeOffsets offsets) { offsets_ = offsets; }
+  // Whether records may contain the time of day, where it differs from their stamps: older builds
+  // cannot read such records.
+  void set_tells_time(bool tells) { tells_time_ = tells; }
+  // Whether they may say what has expired (storage::kMigrationVersion).
+  void set_tells_expiries(bool tells) { tells_expiries_ = tells; }
+  bool tells_expiries() const { return tells_expiries_; }
+
+  // --- For RecordLog: begin(), append the payload to bytes(), finish(), clear().
+  void begin(storage::NodeId node, uint64_t now_ms) {
+    const auto shifted = [now_ms](int64_t offset_ms) {
+      return static_cast<uint64_t>(std::max<int64_t>(static_cast<int64_t>(now_ms) + offset_ms, 0));
+    };
+    stamp_ = {clock_.next(shifted(offsets_.stamp_ms)), node};
+    time_ms_ = shifted(offsets_.time_ms);
+    storage::begin_record(bytes_);
+  }
+  // Completes `header`, and writes it and the checksum into bytes().
+  void finish(const storage::Incarnation& incarnation, storage::RecordHeader& header,
+              const storage::RecordOutput* output) {
+    if (tells_time_ && header.unix_ms() != time_ms_) header.time_ms = time_ms_;
+    storage::seal_record(incarnation, header, bytes_, output);
+  }
+  void clear() {
+    constexpr size_t kKeptBytes = size_t{1} << 20;
+    bytes_.clear();
+    if (bytes_.capacity() > kKeptBytes) bytes_.shrink_to_fit();
+  }
+  std::string& bytes() { return bytes_; }
+  size_t size() const { return bytes_.size(); }
+  const storage::Stamp& stamp() const { return stamp_; }
+  uint64_t time_ms() const { return time_ms_; }
+
+ private:
+  storage::HybridLogicalClock clock_;
+  TimeOffsets offsets_;
+  storage::Stamp stamp_;
+  uint64_t time_ms_ = 0;
+  bool tells_time_ = false, tells_expiries_ = false;
+  std::string bytes_;
+};
+
+}  // namespace kvorum::server
