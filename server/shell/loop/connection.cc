@@ -24,10 +24,6 @@ constexpr size_t kPeerReadBytes = 64 * 1024;
 // While a session waits, no more input than this is read from its client. The rest stays in the
 // socket.
 constexpr size_t kReadAheadBytes = 1 << 20;
-// At most this much is copied into one write request when the socket is full.
-constexpr size_t kWriteBytes = 1 << 20;
-// This many bytes of replies are worth a system call of their own.
-constexpr size_t kMaxDeferredBytes = 16 * 1024;
 
 // A client that has closed its half of the connection and waits for replies is probed after this
 // many idle seconds.
@@ -64,6 +60,7 @@ bool Connection::open_session(SocketKind kind) {
   const int64_t keepalive_s = server_.options().tcp_keepalive_s;
   if (keepalive_s > 0) transport_->probe_when_idle(static_cast<int>(keepalive_s));
   session_ = &server_.node().connect();
+  sender_.attach(*session_);
   session_->connection.address = addresses.peer;
   session_->connection.local_address = addresses.local;
   session_->connection.loopback = addresses.loopback;
@@ -111,7 +108,7 @@ void Connection::change_limits(bool peer, bool trusted) {
 bool Connection::admit_as(Speaker speaker) {
   const std::string_view reason = server_.refuse_as(speaker, *session_, tls_.get());
   if (reason.empty()) return true;
-  if (session_->output.sendable().empty() && writing_bytes_ == 0) {
+  if (session_->output.sendable().empty() && !sender_.writing()) {
     transport_->write_now(base::concat("-ERR ", reason, "\r\n"));  // best effort
   }
   session_->close_now();
@@ -404,24 +401,8 @@ void Connection::execute_queued() {
   // Defer only if no reply was due: a client that keeps sending must not delay one repeatedly.
   const bool none_older = session_->output.size() == 0 && session_->forwarding.commands == 0;
   execute_waiting();
-  if (none_older && replies_can_join_later_ones()) {
-    deferred_bytes_ = session_->output.sendable().size();
-    if (!std::exchange(awaits_tick_, true)) server_.input_queue().defer(*this);
-  }
+  if (none_older) sender_.defer();
   if (input_ended_) end_wait_for_key();  // before the next client in the queue pushes an element
-}
-
-// Sending costs more than most commands do, so +QUEUED, for example, leaves with the reply of EXEC.
-bool Connection::replies_can_join_later_ones() const {
-  const size_t sendable = session_->output.sendable().size();
-  const bool more_follow = sendable < session_->output.size() || session_->forwarding.commands != 0;
-  return more_follow && sendable > 0 && sendable < kMaxDeferredBytes && session_->open() &&
-         !session_->blocked_anywhere() && !server_.script_busy();
-}
-
-void Connection::stop_deferring() {
-  awaits_tick_ = false;
-  if (std::exchange(deferred_bytes_, 0) != 0) session_->make_ready();
 }
 
 void Connection::finish_queued(size_t clients_in_turn) {
@@ -533,45 +514,16 @@ void Connection::flush() {
   }
   watch_for_hang_up();
   OutputQueue& output = session_->output;
-  const bool nothing_new = output.sendable().size() == deferred_bytes_;
-  if (nothing_new && replies_can_join_later_ones()) return;
-  deferred_bytes_ = 0;
-  while (!gone_ && writing_bytes_ == 0 && !output.sendable().empty()) {
-    const Transfer sent = transport_->write_now(output.sendable());
-    if (sent.outcome == Transfer::Outcome::kNotNow) {
-      queue_write();
-      return;
-    }
-    if (!sent.done()) {
-      client_is_gone();
-      break;
-    }
-    server_.count_output(*session_, sent.bytes);
-    output.sent(sent.bytes);
-    if (!session_->subscriptions.any())
-      session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
-    // Encrypting may be slower than the client reads. The socket is then never full.
-    if (tls_ != nullptr && !output.sendable().empty()) return queue_write();
-  }
+  if (!gone_ && !sender_.send(*transport_)) client_is_gone();
   if (gone_) output.sent(output.sendable().size());
-  if (!session_->closing() || writing_bytes_ > 0 || (!gone_ && output.size() > 0)) return;
+  if (!session_->closing() || sender_.writing() || (!gone_ && output.size() > 0)) return;
   if (!gone_ && !transport_->all_sent()) return transport_->wait_for_room();
   close();
 }
 
-void Connection::queue_write() {
-  const std::string_view bytes = session_->output.sendable().substr(0, kWriteBytes);
-  if (!transport_->write_later(bytes)) return client_is_gone();
-  writing_bytes_ = bytes.size();
-  session_->output.sent(writing_bytes_);
-}
-
 void Connection::write_finished(bool succeeded) {
-  const size_t bytes = std::exchange(writing_bytes_, 0);
-  if (!succeeded) return client_is_gone();
-  server_.count_output(*session_, bytes);
-  session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
-  flush();
+  sender_.write_finished(succeeded);
+  succeeded ? flush() : client_is_gone();
 }
 
 void Connection::close() {
@@ -593,7 +545,7 @@ void Connection::close() {
 
 bool Connection::idle_since(int64_t monotonic_us) const {
   // With a write under way, it is the client that does not read.
-  if (session_->output.size() > 0 && writing_bytes_ == 0) return false;
+  if (session_->output.size() > 0 && !sender_.writing()) return false;
   return session_->activity.last_interaction_us < monotonic_us && !session_->waits() &&
          session_->forwarding.commands == 0 && !session_->subscriptions.any() &&
          !session_->is_monitor() && !session_->is_replica && standing_ != Standing::kPeer;

@@ -11,6 +11,7 @@
 #include "server/engine/session/session.h"
 #include "server/shell/loop/held_input.h"
 #include "server/shell/loop/peer_admission.h"
+#include "server/shell/loop/reply_sender.h"
 #include "server/shell/net/socket_transport.h"
 #include "server/shell/net/tls/handshakes.h"
 #include "server/shell/net/tls/tls_stream.h"
@@ -44,8 +45,6 @@ class Connection final : private TransportEvents {
   void execute_queued();
   // Sends the replies. It may defer them to join later ones, which wait for the log or the leader.
   void finish_queued(size_t clients_in_turn);
-  // Lets deferred replies leave at the end of this turn.
-  void stop_deferring();
 
   // See Host::serve_while_busy.
   void serve_while_busy(Readiness readiness);
@@ -55,6 +54,7 @@ class Connection final : private TransportEvents {
 
   Session& session() { return *session_; }
   const Transport& transport() const { return *transport_; }
+  const ReplySender& sender() const { return sender_; }
   Standing standing() const { return standing_; }
   bool idle_since(int64_t monotonic_us) const;
   // Sends the error that says why it is not served; the next turn closes the connection. REQUIRES:
@@ -105,7 +105,6 @@ class Connection final : private TransportEvents {
   void end_wait_for_key();
   void execute_waiting();
   void answer_and_go_on();
-  bool replies_can_join_later_ones() const;
   void execute_buffered();
   bool execute_command();
   bool execute_checked();
@@ -113,7 +112,6 @@ class Connection final : private TransportEvents {
   void look_ahead();
   bool is_http(resp::Arguments arguments);
   void flush();
-  void queue_write();
 
   Server& server_;
   // Null: a plain connection. Once an I/O thread uses it, call only claims_to_be_node().
@@ -122,6 +120,7 @@ class Connection final : private TransportEvents {
   resp::Parser parser_;
   std::unique_ptr<HeldInput> held_input_;  // while there is some, the loop does not read
   Session* session_ = nullptr;
+  ReplySender sender_{server_, tls_ != nullptr};
   Greeting greeting_;  // of a plain connection
   bool reading_ = false;
   bool input_ended_ = false;  // the client sends nothing more, but may wait for replies
@@ -137,11 +136,8 @@ class Connection final : private TransportEvents {
   bool command_waits_ = false;  // parser_.arguments() has to be executed again
   bool said_hello_ = false;     // it has greeted as another node or region
   bool queued_ = false;         // its input waits in the InputQueue
-  bool awaits_tick_ = false;    // the InputQueue will call stop_deferring()
-  size_t deferred_bytes_ = 0;   // sendable, but waiting for later replies
   size_t queued_bytes_ = 0;     // received since its input was last executed
   size_t room_bytes_ = 0;       // of the last input_room()
-  size_t writing_bytes_ = 0;    // of the write_later() that is under way; 0: none is
 };
 
 }  // namespace kvorum::server

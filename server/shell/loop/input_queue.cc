@@ -29,12 +29,12 @@ InputQueue::InputQueue(uv_loop_t* loop, Node& node, IoThreads& threads)
 void InputQueue::close() { uv_close(reinterpret_cast<uv_handle_t*>(&turning_), nullptr); }
 
 void InputQueue::tick() {
-  for (Connection* connection : deferred_) connection->stop_deferring();
+  for (ReplySender* sender : deferred_) sender->stop_deferring();
   deferred_.clear();
 }
 
 void InputQueue::forget(Connection& connection) {
-  std::erase(deferred_, &connection);
+  std::erase(deferred_, &connection.sender());
   std::ranges::replace(queue_, &connection, static_cast<Connection*>(nullptr));
 }
 

@@ -16,6 +16,7 @@
 namespace kvorum::server {
 
 class Connection;
+class ReplySender;
 
 class InputQueue {
  public:
@@ -27,7 +28,7 @@ class InputQueue {
   // Connections get execute_queued() in the order in which they were added, then finish_queued().
   void add(Connection& connection) { queue_.push_back(&connection); }
   // The next tick() calls stop_deferring(), so that a stuck write does not delay earlier replies.
-  void defer(Connection& connection) { deferred_.push_back(&connection); }
+  void defer(ReplySender& sender) { deferred_.push_back(&sender); }
   void tick();
   void forget(Connection& connection);
 
@@ -48,7 +49,7 @@ class InputQueue {
   IoThreads& threads_;
   uv_idle_t turning_;               // while it is active, the loop does not block
   std::vector<Connection*> queue_;  // null: closed since
-  std::vector<Connection*> deferred_;
+  std::vector<ReplySender*> deferred_;
   int64_t turn_input_us_ = 0;  // when the first input of this turn was executed; 0: not yet
 };
 
