@@ -1,7 +1,6 @@
 #include "server/cluster/forwarding/remote_client.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -185,18 +184,17 @@ void RemoteClient::execute_some() {
 // time, not one after the other. Returns how many it has looked at, one at least.
 size_t RemoteClient::prefetch_keys() {
   if (has_lone_command()) return 1;
-  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  const peer::KeysAhead ahead = peer::look_ahead(unexecuted(), keys);
-  node_.keyspace().prefetch(std::min<int>(ahead.database, storage::kDatabaseCount - 1),
-                            {keys.data(), ahead.keys});
-  return ahead.commands;
+  KeyBatch batch;
+  const size_t commands = gather_keys(batch);
+  batch.prefetch(node_.keyspace());
+  return commands;
 }
 
-std::string_view RemoteClient::lone_key(int database) const {
-  if (!has_lone_command()) return {};
-  std::string_view key;
-  const peer::KeysAhead ahead = peer::look_ahead(unexecuted(), {&key, 1});
-  return ahead.database == database ? key : std::string_view();
+size_t RemoteClient::gather_keys(KeyBatch& batch) const {
+  const peer::KeysAhead ahead = peer::look_ahead(unexecuted(), batch.room());
+  const int database = std::min<int>(ahead.database, storage::kDatabaseCount - 1);
+  if (batch.accepts(database)) batch.added(database, ahead.keys);
+  return ahead.commands;
 }
 
 Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t oldest_unanswered) {

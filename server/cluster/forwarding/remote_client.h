@@ -15,6 +15,7 @@
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_commands.h"
 #include "server/engine/dispatch.h"
+#include "server/engine/keys/key_prefetch.h"
 #include "server/engine/log/recorded_replies.h"
 #include "server/engine/session/session.h"
 #include "server/engine/stats/call_report.h"
@@ -65,8 +66,8 @@ class RemoteClient {
   Next serve();
   // Exactly one command waits to be executed. For a pipeline, serve() prefetches by itself.
   bool has_lone_command() const { return !waiting_.empty() && received_ - executed_ == 1; }
-  // The lone command's likely key, for prefetching. Empty if there is none in `database`.
-  std::string_view lone_key(int database) const;
+  // Adds the likely keys of the next commands; returns how many commands. REQUIRES: one waits.
+  size_t gather_keys(KeyBatch& batch) const;
   // True if the client exceeded a buffer limit here, and its node was told to disconnect it.
   bool cut_off() const { return cut_off_; }
 

@@ -1,7 +1,6 @@
 #include "server/cluster/forwarding/remote_sessions.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "server/engine/node.h"
@@ -98,18 +97,14 @@ void RemoteSessions::schedule(RemoteClient& client) {
 
 // Clients without a pipeline come with one command each, so their keys are prefetched together.
 // Returns the index in scheduled_ after those that it has looked at.
-size_t RemoteSessions::prefetch_keys(size_t first, int database) {
-  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  const size_t end = std::min(first + keys.size(), scheduled_.size());
-  size_t found = 0;
-  for (size_t i = first; i < end; ++i) {
-    const auto row = clients_.find(scheduled_[i]);
-    if (row == clients_.end()) continue;
-    keys[found] = row->second->lone_key(database);
-    if (!keys[found].empty()) ++found;
+size_t RemoteSessions::prefetch_keys(size_t next) {
+  KeyBatch batch;
+  for (; next < scheduled_.size() && !batch.room().empty(); ++next) {
+    const auto row = clients_.find(scheduled_[next]);
+    if (row != clients_.end() && row->second->has_lone_command()) row->second->gather_keys(batch);
   }
-  if (found > 1) node_.keyspace().prefetch(database, {keys.data(), found});
-  return end;
+  if (batch.keys().size() > 1) batch.prefetch(node_.keyspace());
+  return next;
 }
 
 void RemoteSessions::end_turn() {
@@ -128,8 +123,7 @@ void RemoteSessions::end_turn() {
       next_turn.push_back(key);
       continue;
     }
-    if (i >= prefetched_end && client.has_lone_command())
-      prefetched_end = prefetch_keys(i, client.session.database);
+    if (i >= prefetched_end && client.has_lone_command()) prefetched_end = prefetch_keys(i);
     const RemoteClient::Next next = client.serve();
     client.session.looked_at();  // serve() has dealt with what its own commands have caused
     client.scheduled = next != RemoteClient::Next::kNothing;

@@ -50,7 +50,7 @@ class RemoteSessions final : public SessionOwner {
   template <class Predicate>
   void end_where(const Predicate& over);
   void schedule(RemoteClient& client);
-  size_t prefetch_keys(size_t first, int database);
+  size_t prefetch_keys(size_t next);
 
   Node& node_;
   const ClusterView& cluster_;

@@ -1,5 +1,4 @@
-// For commands with many keys: loads the next few from memory together, while the command works
-// through them. Belongs to the loop.
+// Loads several keys from memory together, before they are looked up. Belongs to the loop.
 #pragma once
 
 #include <array>
@@ -11,6 +10,29 @@
 
 namespace kvorum::server {
 
+// Gathers the keys that the next commands will use.
+class KeyBatch {
+ public:
+  // False: it is full, or has keys of another database.
+  [[nodiscard]] bool accepts(int database) const {
+    return count_ == 0 || (count_ < keys_.size() && database == database_);
+  }
+  // Write keys to room(), then call added(). REQUIRES: accepts(database).
+  std::span<std::string_view> room() { return std::span(keys_).subspan(count_); }
+  void added(int database, size_t count) {
+    database_ = database;
+    count_ += count;
+  }
+  [[nodiscard]] std::span<const std::string_view> keys() const { return {keys_.data(), count_}; }
+  void prefetch(const storage::Keyspace& keyspace) const { keyspace.prefetch(database_, keys()); }
+
+ private:
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys_;
+  size_t count_ = 0;
+  int database_ = 0;
+};
+
+// For a command with many keys: stays ahead while the command works through them.
 class KeyPrefetch {
  public:
   // Every `stride`th of the arguments is a key, from the first on.

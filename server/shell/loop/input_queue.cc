@@ -1,11 +1,11 @@
 #include "server/shell/loop/input_queue.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <string_view>
 #include <utility>
 
+#include "server/engine/keys/key_prefetch.h"
 #include "server/shell/loop/connection.h"
 #include "server/shell/loop/pipeline_prefetch.h"
 
@@ -72,18 +72,18 @@ void InputQueue::serve() {
 
 // Prefetches one batch of keys, and returns the first connection that has none in it.
 size_t InputQueue::prefetch_from(size_t first) {
-  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  size_t count = 0, next = first;
+  KeyBatch batch;
+  size_t next = first;
   const Session* session = nullptr;
-  for (; next < queue_.size() && count < keys.size(); ++next) {
+  for (; next < queue_.size(); ++next) {
     Connection* connection = queue_[next];
     if (connection == nullptr) continue;
-    if (count > 0 && connection->session().database != session->database) break;
+    if (!batch.accepts(connection->session().database)) break;
     session = &connection->session();
-    count += connection->next_keys(std::span(keys).subspan(count));
+    batch.added(session->database, connection->next_keys(batch.room()));
   }
-  if (count > 0) prefetch_keys(node_, *session, {keys.data(), count});
-  threads_.count_prefetch(count);
+  if (!batch.keys().empty()) prefetch_keys(node_, *session, batch.keys());
+  threads_.count_prefetch(batch.keys().size());
   return next;
 }
 
