@@ -55,9 +55,7 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
     if (status.ok()) status = file.write_at(report.bytes, pieces);
     report.bytes += bytes.size();
   };
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    report.keys += keyspace.size(database);
-  }
+  report.keys += keyspace.keys_of_clients();
   progress.begin("export: writing", report.keys);
   uint64_t keys = 0;
   writer.begin(survey.version(), report.unix_ms);

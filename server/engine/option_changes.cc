@@ -76,12 +76,26 @@ bool has_value(const OptionTable& table, const Option& option, std::string_view 
   return scratch.set(option, text).ok() && scratch.get(option) == table.get(option);
 }
 
-// For a name of Redis that stands for several options, the first of them.
-const Option* option_named(std::string_view name) {
-  if (name == "appendonly") return nullptr;
-  return OptionTable::find(name == "save"          ? "snapshot-interval"
-                           : name == kOutputLimits ? "max-output-bytes"
-                                                   : name);
+// A name of Redis that stands for several options.
+struct CompoundOption {
+  std::string_view name;
+  std::string_view first_option;
+  std::string_view counts_as;  // when a command is checked for names that it has twice
+  absl::Status (*add)(std::string_view value, OptionChanges& changes);
+};
+constexpr CompoundOption kCompoundOptions[] = {
+    {"save", "snapshot-interval", "snapshot-interval",
+     [](std::string_view value, OptionChanges& changes) {
+       return add_save_rules(value, changes.own);
+     }},
+    {kOutputLimits, "max-output-bytes", kOutputLimits,
+     [](std::string_view value, OptionChanges& changes) {
+       return add_output_limits(base::split(value, " "), changes.own, changes.without_meaning);
+     }}};
+
+const CompoundOption* compound_named(std::string_view name) {
+  const auto* found = std::ranges::find(kCompoundOptions, name, &CompoundOption::name);
+  return found == std::end(kCompoundOptions) ? nullptr : found;
 }
 
 // Of the directives without meaning: OK would assure the client that this node is never promoted,
@@ -99,7 +113,9 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
   std::vector<std::string> seen;
   for (size_t i = 2; i < arguments.size(); i += 2) {
     std::string name = base::lower(arguments[i]);
-    const Option* option = option_named(name);
+    const CompoundOption* compound = compound_named(name);
+    const Option* option = OptionTable::find(compound ? compound->first_option : name);
+    if (name == "appendonly") option = nullptr;
     if (scope == OptionScope::kOnlyShared && (option == nullptr || !is_shared(*option))) continue;
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
@@ -116,8 +132,7 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
                           : !base::equal_ignoring_case(fixed_value->second, arguments[i + 1])) {
       return config_set_failure(name, "can't set immutable config");
     }
-    std::string canonical =
-        option != nullptr && name != kOutputLimits ? std::string(option->name) : name;
+    std::string canonical(compound ? compound->counts_as : option ? option->name : name);
     if (std::find(seen.begin(), seen.end(), canonical) != seen.end()) {
       return config_set_failure(name, "duplicate parameter");
     }
@@ -138,10 +153,7 @@ absl::Status add_value(const Option& option, std::string_view text, OptionValues
 
 absl::Status add_change(const NamedOption& named, OptionScope scope, OptionChanges& changes) {
   const Option& option = *named.option;
-  if (named.name == "save") return add_save_rules(named.value, changes.own);
-  if (named.name == kOutputLimits) {
-    return add_output_limits(base::split(named.value, " "), changes.own, changes.without_meaning);
-  }
+  if (const auto* compound = compound_named(named.name)) return compound->add(named.value, changes);
   if (scope == OptionScope::kNode || !is_shared(option)) {
     return add_value(option, named.value, changes.own);
   }

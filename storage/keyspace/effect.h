@@ -13,7 +13,8 @@
 
 namespace kvorum::storage {
 
-inline constexpr int kDatabaseCount = 16;       // of clients
+inline constexpr int kDatabaseCount = 16;  // of clients
+inline constexpr uint32_t kTablesOfClients = (1U << kDatabaseCount) - 1;
 inline constexpr uint8_t kAllDatabases = 0xff;  // for kFlush: all of these
 // Holds what is replicated besides the clients' keys: scripts, functions, request ids. It is never
 // flushed or swapped, and no client can select it.

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
+#include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/values/collection.h"
@@ -425,6 +426,14 @@ const Entry* Keyspace::undo_step(Inverse::Step& step) {
   }
   return nullptr;
 }
+
+size_t Keyspace::keys_of_clients() const {
+  size_t keys = 0;
+  for (int database = 0; database < kDatabaseCount; ++database) keys += size(database);
+  return keys;
+}
+
+bool Keyspace::has_functions() const { return find(kSystemDatabase, kFunctionsKey) != nullptr; }
 
 size_t Keyspace::size(int database) const { return database_table(database).size(); }
 

@@ -86,6 +86,8 @@ class Keyspace {
   const Tombstones* tombstones() const { return tombstones_.get(); }  // null: off
 
   size_t size(int database) const;
+  size_t keys_of_clients() const;  // in all their databases
+  bool has_functions() const;
   size_t expires(int database) const;  // keys with an expiry
   int64_t average_ttl_ms(int database, int64_t now_ms) const;
   // Entries, tables, tombstones and what is waiting to be reclaimed.

@@ -1,6 +1,5 @@
 #include "server/cluster/members/birth_file.h"
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -9,6 +8,7 @@
 #include "resp/parser.h"
 #include "server/cluster/wire/peer_fields.h"
 #include "storage/disk/crc32c.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
@@ -22,19 +22,6 @@ constexpr uint64_t kMaxBytes = 1024 * 1024;
 std::string print(const peer::Birth& birth) {
   std::string text = peer::encode(birth);
   text += base::concat("checksum ", peer::hex(uint64_t{storage::crc32c(text)}), "\n");
-  return text;
-}
-
-absl::StatusOr<std::string> read(storage::FileSystem& files, const std::string& path) {
-  auto file = files.open(path, storage::OpenMode::kRead);
-  if (!file.ok()) return file.status();
-  const absl::StatusOr<uint64_t> size = (*file)->size();
-  if (!size.ok()) return size.status();
-  if (*size > kMaxBytes) return std::string();  // not one of ours
-  std::string text(*size, '\0');
-  const absl::StatusOr<size_t> got = (*file)->read_at(0, text.data(), text.size());
-  if (!got.ok()) return got.status();
-  text.resize(*got);
   return text;
 }
 
@@ -62,9 +49,7 @@ absl::Status save_birth(storage::FileSystem& files, const std::string& directory
     file = files.open(temporary, storage::OpenMode::kCreate);
   }
   if (!file.ok()) return file.status();
-  const std::array<std::string_view, 1> pieces = {text};
-  if (absl::Status status = (*file)->write_at(0, pieces); !status.ok()) return status;
-  if (absl::Status status = (*file)->sync(); !status.ok()) return status;
+  if (absl::Status status = storage::write_and_sync(**file, text); !status.ok()) return status;
   const std::string path = storage::join_path(directory, kName);
   if (absl::Status status = files.rename(temporary, path); !status.ok()) return status;
   return files.sync_directory(directory);
@@ -72,7 +57,7 @@ absl::Status save_birth(storage::FileSystem& files, const std::string& directory
 
 absl::StatusOr<peer::Birth> load_birth(storage::FileSystem& files, const std::string& directory) {
   const std::string path = storage::join_path(directory, kName);
-  const absl::StatusOr<std::string> text = read(files, path);
+  const absl::StatusOr<std::string> text = storage::read_file_start(files, path, kMaxBytes);
   if (!text.ok()) return text.status();
   peer::Birth birth;
   if (parse(*text, birth)) return birth;

@@ -7,6 +7,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
+#include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/rdb/dump_payload.h"
 #include "storage/values/stream_rows.h"
@@ -90,8 +91,7 @@ bool read_payload(CommandContext& context, RdbValue& value) {
     context.reply.error("ERR Bad data format");
   } else if (context.node.cluster_status().version < version_that_holds(value)) {
     context.reply.error(
-        base::concat("ERR 'restore' of this value needs version ", version_that_holds(value),
-                     " of the cluster: ", context.node.cluster_interface().how_to_upgrade()));
+        needs_version(context.node, "ERR 'restore' of this value", version_that_holds(value)));
   } else {
     if (value.type == ValueType::kStream &&
         context.node.cluster_status().version < storage::kStreamExtrasVersion) {

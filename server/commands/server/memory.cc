@@ -63,10 +63,7 @@ void memory_stats_command(CommandContext& context) {
   const auto active = static_cast<double>(process.allocator_active_bytes);
   const auto resident = static_cast<double>(process.allocator_resident_bytes);
   const auto process_resident = static_cast<double>(process.resident_bytes);
-  double keys = 0;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    keys += static_cast<double>(node.keyspace().size(database));
-  }
+  const auto keys = static_cast<double>(node.keyspace().keys_of_clients());
   size_t client_bytes = 0;
   for (const auto& [id, session] : node.sessions()) client_bytes += buffer_bytes_of(*session);
   const Figure figures[] = {

@@ -49,8 +49,7 @@ class KeyChanges {
   const MigrationStatus& migration() const { return migration_; }
   // Bit n: another region or a source writes database n, so nothing in it is evicted here.
   uint32_t foreign_databases() const {
-    return migration_.follows_source() ? (1U << storage::kDatabaseCount) - 1
-                                       : regions_.status.foreign;
+    return migration_.follows_source() ? storage::kTablesOfClients : regions_.status.foreign;
   }
   bool is_foreign(int database) const { return (foreign_databases() >> database & 1) != 0; }
   // True if expired keys and fields of this database are hidden instead of removed: another region
@@ -76,9 +75,9 @@ class KeyChanges {
   }
   [[nodiscard]] bool record_too_long() const { return log_.open_bytes() > max_record_bytes_; }
 
-  // --- For changes that no command has asked for. None is sent to other regions.
+  // --- For changes that no command has asked for. The first three use apply_here().
   // Applies the effect, with the keyspace events that a follower makes of it.
-  void show(const storage::Effect& effect);
+  void apply_and_notify(const storage::Effect& effect);
   // Sets a string of the system database. An empty value deletes it.
   void set_system_key(std::string_view key, std::string_view value);
   // Empties the clients' databases, and removes the functions.

@@ -300,10 +300,7 @@ void Loader::update_progress() {
           ? static_cast<double>(progress_.total_bytes - progress_.loaded_bytes) /
                 progress_.bytes_per_second
           : 0;
-  progress_.loaded_keys = 0;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    progress_.loaded_keys += keyspace_->size(database);
-  }
+  progress_.loaded_keys = keyspace_->keys_of_clients();
   if (now_us - shown_us_ < kShowIntervalUs) return;
   shown_us_ = now_us;
   host_.show_loading(progress_);

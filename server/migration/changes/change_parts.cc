@@ -1,12 +1,12 @@
 #include "server/migration/changes/change_parts.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 
 #include "base/check.h"
 #include "storage/changes/effect_commands.h"
 #include "storage/disk/byte_order.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/values/row.h"
 
 namespace kvorum::server {
@@ -19,13 +19,8 @@ constexpr size_t kChangePartBytes = size_t{256} << 10;
 // A part of commands has the database, the key and the event, and then for each command the number
 // of its words and the words. A word is its length plus one and its bytes, or 0 for the key: a long
 // key would otherwise take more memory than its value.
-void append_part_number(uint64_t number, std::string& out) {
-  std::array<char, storage::varint_size(UINT64_MAX)> bytes;
-  out.append(bytes.data(), storage::store_varint(bytes.data(), number));
-}
-
 void append_part_word(std::string_view word, std::string& out) {
-  append_part_number(word.size() + 1, out);
+  storage::append_varint(word.size() + 1, out);
   out += word;
 }
 
@@ -123,14 +118,14 @@ void ChangePartWriter::add_command(const storage::Change& change) {
   const std::string_view key = *change.key;
   if (open_.empty()) {
     open_ += kPartOfCommands;
-    append_part_number(*change.database, open_);
+    storage::append_varint(*change.database, open_);
     append_part_word(key, open_);
     append_part_word(change.event, open_);
   }
-  append_part_number(change.command.size(), open_);
+  storage::append_varint(change.command.size(), open_);
   reply_bytes_ += kChangeHeadBytes + key.size();
   for (const std::string_view word : change.command) {
-    word == key ? append_part_number(0, open_) : append_part_word(word, open_);
+    word == key ? storage::append_varint(0, open_) : append_part_word(word, open_);
     reply_bytes_ += kWordHeadBytes + word.size();
   }
   if (reply_bytes_ >= kChangePartBytes) finish_part();

@@ -73,8 +73,8 @@ std::string_view why_replica_keeps_its_data(Node& node, std::string_view id, int
   if (!node.log().leading() && cluster_of(node).replica().doubtful()) {
     return "this node may have lost records, and has not caught up yet";
   }
-  if (!is_own_feed_id(node, id) && keys_of_clients(node.keyspace()) == 0 &&
-      !has_functions(node.keyspace())) {
+  if (!is_own_feed_id(node, id) && node.keyspace().keys_of_clients() == 0 &&
+      !node.keyspace().has_functions()) {
     return "this cluster is empty, and the replica has another history. To overwrite the replica "
            "all the same, write a key here first";
   }

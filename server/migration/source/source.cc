@@ -61,8 +61,8 @@ std::string Source::obstacle(std::string_view address) const {
     return needs_version(node_, "following a source", storage::kMigrationVersion);
   }
   if (node_.region_status().active) return "a region cannot follow a source";
-  const uint64_t keys = keys_of_clients(node_.keyspace());
-  if (keys == 0 && !has_functions(node_.keyspace())) return {};
+  const uint64_t keys = node_.keyspace().keys_of_clients();
+  if (keys == 0 && !node_.keyspace().has_functions()) return {};
   return base::concat(
       "only a cluster without keys and functions can follow a source, and this has ", keys,
       keys == 0 ? " keys, but functions" : " keys",
@@ -331,9 +331,9 @@ void Source::report_progress() {
   };
   if (figures.copies) {
     report(human_bytes(figures.copy_received_bytes), " of its copy received, ",
-           keys_of_clients(node_.keyspace()), " keys loaded");
+           node_.keyspace().keys_of_clients(), " keys loaded");
   } else if (begins || (figures.follows && behind > kLittleBytes)) {
-    report("following at offset ", state_->offset, " with ", keys_of_clients(node_.keyspace()),
+    report("following at offset ", state_->offset, " with ", node_.keyspace().keys_of_clients(),
            " keys, ", human_bytes(static_cast<uint64_t>(behind)), " behind");
   }
 }

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/text.h"
-#include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/source_key.h"
 
 namespace kvorum::server {
@@ -45,18 +44,6 @@ void save_source_state(Node& node, const SourceState& state) {
   }
   node.keys().changes().set_system_key(storage::kSourceKey, text);
   node.migration().keyspace_changed();
-}
-
-uint64_t keys_of_clients(const storage::Keyspace& keyspace) {
-  uint64_t keys = 0;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    keys += keyspace.size(database);
-  }
-  return keys;
-}
-
-bool has_functions(const storage::Keyspace& keyspace) {
-  return keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
 }
 
 }  // namespace kvorum::server

@@ -29,7 +29,5 @@ struct SourceState {
 [[nodiscard]] std::optional<SourceState> parse_source_state(std::string_view text);
 // Adds the state to the open record, or opens one.
 void save_source_state(Node& node, const SourceState& state);
-[[nodiscard]] uint64_t keys_of_clients(const storage::Keyspace& keyspace);
-[[nodiscard]] bool has_functions(const storage::Keyspace& keyspace);
 
 }  // namespace kvorum::server

@@ -32,7 +32,7 @@ bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
   }
   constexpr uint64_t kLongestString = uint64_t{4} << 30;
   const uint32_t tables = tables_changed_by(effect);
-  return tables != 0 && (tables & ~(kTablesOfClients & ~shared)) == 0 &&
+  return tables != 0 && (tables & ~(storage::kTablesOfClients & ~shared)) == 0 &&
          effect.length <= kLongestString &&
          (effect.database < storage::kDatabaseCount || effect.kind == EffectKind::kFlush);
 }
@@ -138,7 +138,7 @@ bool Intake::apply(const RegionRecord& record) {
     } else if (!stores_request_id(effect) ||
                task_.keyspace().find(effect.database, effect.key) == nullptr) {
       changed_users_ |= changes_users_or_functions(effect);
-      task_.changes.show(effect);
+      task_.changes.apply_and_notify(effect);
     }
   }
   return false;

@@ -253,17 +253,9 @@ std::string Regions::obstacle_to_joining() const {
       return base::concat("database ", database, " has keys, and only an empty cluster can join");
     }
   }
-  const bool has_functions =
-      node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey) != nullptr;
-  return has_functions ? "it has functions, and only an empty cluster can join: FUNCTION FLUSH"
-                       : "";
-}
-
-bool Regions::has_keys_of_clients() const {
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    if (node_.keyspace().size(database) > 0) return true;
-  }
-  return false;
+  return node_.keyspace().has_functions()
+             ? "it has functions, and only an empty cluster can join: FUNCTION FLUSH"
+             : "";
 }
 
 // A node with an empty or a removed region's disk is mostly still known to clients. With keys and
@@ -279,7 +271,7 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
     }
     return has_lost_its_region() ? "LOADING This cluster " + loss_in_words() : "";
   }
-  if (!has_quorum && !has_lost_its_region() && has_keys_of_clients()) return {};
+  if (!has_quorum && !has_lost_its_region() && node_.keyspace().keys_of_clients() > 0) return {};
   const std::string obstacle = obstacle_to_joining();
   if (obstacle.empty()) return "LOADING This region is joining, and is getting the data";
   return base::concat("LOADING This cluster has region-join, and cannot join: ", obstacle);
@@ -366,7 +358,7 @@ std::string Regions::refusal_of_operator(const Session& session, const Command& 
   const bool sets_users = command.flags & kSetsUsers;
   if (!sets_users && !(command.flags & kCopiesAllData)) return {};
   if (!table_.has_value()) {
-    const bool has_own_data = has_keys_of_clients() && !has_lost_its_region();
+    const bool has_own_data = node_.keyspace().keys_of_clients() > 0 && !has_lost_its_region();
     return has_own_data && !sets_users ? "" : refusal_without_table(session.regions);
   }
   if (table_->stage < RegionStage::kMember) return std::string(refusals_.of_all_keys());
@@ -434,7 +426,7 @@ bool Regions::change(const Effect& effect) {
   // The source of a copy has the same value in other regions only if it is written here.
   const RegionStatus& status = node_.region_status();
   const uint32_t source = effect.kind == EffectKind::kCopy ? 1U << effect.database : 0;
-  if (((databases | source) & kTablesOfClients & (status.shared | status.foreign)) == 0) {
+  if (((databases | source) & storage::kTablesOfClients & (status.shared | status.foreign)) == 0) {
     return change_at_home(effect);
   }
   bool emptied = false;

@@ -65,7 +65,6 @@ class Regions final : public RegionInterface {
   [[nodiscard]] std::string loss_in_words() const;
   void refresh();
   [[nodiscard]] bool speaks_for_region() const;
-  [[nodiscard]] bool has_keys_of_clients() const;
   [[nodiscard]] std::string refusal_of_operator(const Session& session, const Command& command);
   [[nodiscard]] Placement place_without_table(const Session& session, const Command& command) const;
   [[nodiscard]] bool lacks_backlog() const;

@@ -38,9 +38,7 @@ namespace kvorum::server {
          key == storage::kConflictsKey || key == storage::kConflictCountKey;
 }
 
-// Here and below, bit n stands for table n.
-inline constexpr uint32_t kTablesOfClients = (1U << storage::kDatabaseCount) - 1;
-
+// Bit n stands for table n.
 [[nodiscard]] inline uint32_t tables_changed_by(const storage::Effect& effect) {
   uint32_t tables = storage::replaced_databases(effect);
   storage::for_each_changed_key(
