@@ -1,5 +1,7 @@
 // Messages between nodes, on their way out.
 #include <algorithm>
+#include <concepts>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -14,6 +16,53 @@ namespace {
 
 using replication::MessageKind;
 
+// A field that is left out unless it is `present`.
+template <class Field>
+std::optional<Field> field_if(bool present, Field field) {
+  return present ? std::optional<Field>(field) : std::nullopt;
+}
+
+struct FieldSizes {
+  size_t fields = 0, string_bytes = 0;
+
+  template <class Field>
+  void add(const Field& field) {
+    if constexpr (requires { field.has_value(); }) {
+      if (field.has_value()) add(*field);
+    } else {
+      fields += std::same_as<Field, storage::Position> ? 2 : 1;
+      if constexpr (requires { field.size(); }) string_bytes += field.size();
+    }
+  }
+};
+
+template <class Field>
+void write_field(FieldWriter& out, const Field& field) {
+  if constexpr (requires { field.has_value(); }) {
+    if (field.has_value()) write_field(out, *field);
+  } else if constexpr (requires { typename Field::rep; }) {  // Term, Lsn, NodeId
+    out.number(field.value());
+  } else if constexpr (std::same_as<Field, storage::Position>) {
+    out.position(field);
+  } else if constexpr (std::signed_integral<Field>) {
+    out.signed_number(field);
+  } else if constexpr (std::unsigned_integral<Field>) {  // flags too
+    out.number(field);
+  } else {
+    out.bytes(field);
+  }
+}
+
+// A whole message. The type of each field decides how it is written.
+template <class... Field>
+std::string encode_fields(std::string_view word, const Field&... fields) {
+  FieldSizes sizes;
+  (sizes.add(fields), ...);
+  FieldWriter out(word, sizes.fields, sizes.string_bytes);
+  (write_field(out, fields), ...);
+  return out.take();
+}
+
 // Up to the length line of the records.
 std::string append_head(const replication::Message& message, size_t records_bytes) {
   return FieldWriter(kAppend, 7)
@@ -26,46 +75,15 @@ std::string append_head(const replication::Message& message, size_t records_byte
       .take();
 }
 
-std::string encode_ack(std::string_view word, const replication::Message& message) {
-  const bool tells_synced = message.synced < message.position.lsn;
-  FieldWriter out(word, tells_synced ? 6 : 5);
-  out.number(message.term.value())
-      .position(message.position)
-      .signed_number(message.sent_us)
-      .signed_number(message.wall_us);
-  if (tells_synced) out.number(message.synced.value());
-  return out.take();
-}
-
-std::string encode_voted(const replication::Message& message) {
-  const bool tells_time = message.time_us != 0;
-  FieldWriter out(kVoted, tells_time ? 10 : 9);
-  out.number(message.term.value())
-      .position(message.position)
-      .signed_number(message.sent_us)
-      .flag(message.pre_vote)
-      .flag(message.granted)
-      .position(message.claim)
-      .signed_number(message.wall_us);
-  if (tells_time) out.signed_number(message.time_us);
-  return out.take();
-}
-
 std::string encode_message(const replication::Message& message) {
-  const uint64_t term = message.term.value();
   switch (message.kind) {
     case MessageKind::kVoteRequest:
-      return FieldWriter(kVote, 8)
-          .number(term)
-          .position(message.position)
-          .signed_number(message.sent_us)
-          .flag(message.pre_vote)
-          .flag(message.transfer)
-          .flag(message.everyone)
-          .signed_number(message.wall_us)
-          .take();
+      return encode_fields(kVote, message.term, message.position, message.sent_us, message.pre_vote,
+                           message.transfer, message.everyone, message.wall_us);
     case MessageKind::kVoteReply:
-      return encode_voted(message);
+      return encode_fields(kVoted, message.term, message.position, message.sent_us,
+                           message.pre_vote, message.granted, message.claim, message.wall_us,
+                           field_if(message.time_us != 0, message.time_us));
     case MessageKind::kAppend: {
       size_t bytes = 0;
       for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
@@ -74,11 +92,12 @@ std::string encode_message(const replication::Message& message) {
       return out += "\r\n";
     }
     case MessageKind::kAck:
-      return encode_ack(kAck, message);
     case MessageKind::kReject:
-      return encode_ack(kReject, message);
+      return encode_fields(message.kind == MessageKind::kAck ? kAck : kReject, message.term,
+                           message.position, message.sent_us, message.wall_us,
+                           field_if(message.synced < message.position.lsn, message.synced));
     case MessageKind::kTimeoutNow:
-      return FieldWriter(kTimeoutNow, 2).number(term).signed_number(message.wall_us).take();
+      return encode_fields(kTimeoutNow, message.term, message.wall_us);
   }
   CHECK(false) << "a message of no kind";
   return {};
@@ -129,45 +148,25 @@ struct Encode {
   }
   std::string operator()(const Hello& hello) const { return encode_hello(hello, true); }
   std::string operator()(const DirectoryVersion& noted) const {
-    return FieldWriter(kVersion, 1).number(noted.version).take();
+    return encode_fields(kVersion, noted.version);
   }
   std::string operator()(const Birth& birth) const {
-    return FieldWriter(kBirth, 3)
-        .id(birth.incarnation)
-        .digest(birth.hash_seed)
-        .bytes(birth.record)
-        .take();
+    return encode_fields(kBirth, hex(birth.incarnation), hex(birth.hash_seed), birth.record);
   }
   std::string operator()(const Members& members) const {
-    return FieldWriter(kMembers, 2)
-        .number(members.lsn.value())
-        .bytes(replication::encode_membership(members.membership))
-        .take();
+    return encode_fields(kMembers, members.lsn, replication::encode_membership(members.membership));
   }
   std::string operator()(const SnapshotChunk& chunk) const {
-    return FieldWriter(kSnapshot, 7, chunk.bytes.size())
-        .number(chunk.term.value())
-        .position(chunk.cut)
-        .number(chunk.total_bytes)
-        .number(chunk.offset)
-        .flag(chunk.keyspace_only)
-        .bytes(chunk.bytes)
-        .take();
+    return encode_fields(kSnapshot, chunk.term, chunk.cut, chunk.total_bytes, chunk.offset,
+                         chunk.keyspace_only, chunk.bytes);
   }
   std::string operator()(const SnapshotAck& ack) const {
-    return FieldWriter(kSnapshotAck, 5)
-        .number(ack.term.value())
-        .position(ack.cut)
-        .number(ack.offset)
-        .flag(ack.failed)
-        .take();
+    return encode_fields(kSnapshotAck, ack.term, ack.cut, ack.offset, ack.failed);
   }
   std::string operator()(const SnapshotWanted& wanted) const {
-    return FieldWriter(kSnapshotWanted, 1).number(wanted.at_least.value()).take();
+    return encode_fields(kSnapshotWanted, wanted.at_least);
   }
-  std::string operator()(const Sync& sync) const {
-    return FieldWriter(kSync, 1).number(sync.through.value()).take();
-  }
+  std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
     FieldWriter out(kStanding, 4 + standing.silent.size());
     out.number(standing.priority)
@@ -177,82 +176,49 @@ struct Encode {
     return out.flag(standing.announced).take();
   }
   std::string operator()(const Edits& edits) const {
-    return FieldWriter(kEdits, 5)
-        .flag(edits.of_users)
-        .number(edits.serial)
-        .bytes(edits.digests_before)
-        .bytes(edits.values)
-        .flag(edits.only_note)
-        .take();
+    return encode_fields(kEdits, edits.of_users, edits.serial, edits.digests_before, edits.values,
+                         edits.only_note);
   }
   std::string operator()(const Edited& edited) const {
-    return FieldWriter(kEdited, 4)
-        .number(edited.serial)
-        .position(edited.record)
-        .bytes(edited.outcome)
-        .take();
+    return encode_fields(kEdited, edited.serial, edited.record, edited.outcome);
   }
   std::string operator()(const Commands& commands) const {
-    return FieldWriter(kCommands, 5, commands.bytes.size())
-        .number(commands.stream)
-        .number(commands.sequence)
-        .number(commands.term.value())
-        .number(commands.oldest_unanswered)
-        .bytes(commands.bytes)
-        .take();
+    return encode_fields(kCommands, commands.stream, commands.sequence, commands.term,
+                         commands.oldest_unanswered, commands.bytes);
   }
   std::string operator()(const Replies& replies) const {
-    return FieldWriter(kReplies, 7, replies.calls.size() + replies.bytes.size())
-        .number(replies.stream)
-        .number(replies.sequence)
-        .position(replies.reflects)
-        .flag(replies.cut_off)
-        .bytes(replies.calls)
-        .bytes(replies.bytes)
-        .take();
+    return encode_fields(kReplies, replies.stream, replies.sequence, replies.reflects,
+                         replies.cut_off, replies.calls, replies.bytes);
   }
   std::string operator()(const Messages& messages) const {
-    return FieldWriter(kMessages, 2, messages.bytes.size())
-        .number(messages.last)
-        .bytes(messages.bytes)
-        .take();
+    return encode_fields(kMessages, messages.last, messages.bytes);
   }
   std::string operator()(const MessagesAck& ack) const {
-    return FieldWriter(kMessagesAck, 1).number(ack.last).take();
+    return encode_fields(kMessagesAck, ack.last);
   }
   std::string operator()(const Forward& forward) const { return encode_forward(forward); }
   std::string operator()(const Relay& relay) const {
-    return FieldWriter(kRelay, 6)
-        .number(relay.client)
-        .number(relay.sequence)
-        .position(relay.reflects)
-        .flag(relay.refused)
-        .bytes(relay.bytes)
-        .take();
+    return encode_fields(kRelay, relay.client, relay.sequence, relay.reflects, relay.refused,
+                         relay.bytes);
   }
-  std::string operator()(const Gone& gone) const {
-    return FieldWriter(kGone, 1).number(gone.client).take();
-  }
+  std::string operator()(const Gone& gone) const { return encode_fields(kGone, gone.client); }
 
-  std::string operator()(const Alive&) const { return FieldWriter(kGone, 1).number(0).take(); }
+  std::string operator()(const Alive&) const { return encode_fields(kGone, 0); }
   std::string operator()(const Recall& recall) const {
-    return FieldWriter(kRecall, 2).number(recall.client).number(recall.sequence).take();
+    return encode_fields(kRecall, recall.client, recall.sequence);
   }
   std::string operator()(const ReadIndex& request) const {
-    return FieldWriter(kReadIndex, 2).number(request.term.value()).number(request.sequence).take();
+    return encode_fields(kReadIndex, request.term, request.sequence);
   }
   std::string operator()(const ReadIndexAck& ack) const {
-    const bool tells_users = ack.users != 0;
-    FieldWriter out(kReadIndexAck, tells_users ? 5 : 4);
-    out.number(ack.term.value()).number(ack.sequence).number(ack.index.value()).flag(ack.refused);
-    if (tells_users) out.number(ack.users);
-    return out.take();
+    return encode_fields(kReadIndexAck, ack.term, ack.sequence, ack.index, ack.refused,
+                         field_if(ack.users != 0, ack.users));
   }
   std::string operator()(const Published& published) const {
-    FieldWriter out(kPublished, published.number == 0 ? 2 : 5);
-    out.bytes(published.channel).bytes(published.message);
-    if (published.number != 0) out.position(published.record).number(published.number);
-    return out.take();
+    const bool recorded = published.number != 0;
+    return encode_fields(kPublished, published.channel, published.message,
+                         field_if(recorded, published.record),
+                         field_if(recorded, published.number));
   }
   std::string operator()(const Subscribers& report) const {
     FieldWriter out(kSubscribers, 1 + 3 * report.counts.size());
@@ -272,30 +238,20 @@ struct Encode {
       to[6] = static_cast<char>(key.raised);
       to += kUsedKeyBytes;
     }
-    return FieldWriter(kUsed, 1).bytes(bytes).take();
+    return encode_fields(kUsed, bytes);
   }
   std::string operator()(const DigestReport& report) const {
-    return FieldWriter(kDigest, 2).number(report.lsn.value()).digest(report.digest).take();
+    return encode_fields(kDigest, report.lsn, hex(report.digest));
   }
   std::string operator()(const Differs& differs) const {
-    return FieldWriter(kDiffers, 2).number(differs.lsn.value()).digest(differs.majority).take();
+    return encode_fields(kDiffers, differs.lsn, hex(differs.majority));
   }
   std::string operator()(const Orphans& orphans) const {
-    return FieldWriter(kOrphans, 3)
-        .number(orphans.term.value())
-        .number(orphans.files_left)
-        .bytes(orphans.records)
-        .take();
+    return encode_fields(kOrphans, orphans.term, orphans.files_left, orphans.records);
   }
   std::string operator()(const OrphansAck& ack) const {
-    return FieldWriter(kOrphansAck, 7)
-        .number(ack.term.value())
-        .position(ack.last)
-        .number(ack.merged)
-        .number(ack.lost)
-        .number(ack.kept)
-        .flag(ack.refused)
-        .take();
+    return encode_fields(kOrphansAck, ack.term, ack.last, ack.merged, ack.lost, ack.kept,
+                         ack.refused);
   }
   std::string operator()(const Request& request) const {
     FieldWriter out(kRequest, 3 + request.words.size());
@@ -304,22 +260,14 @@ struct Encode {
     return out.take();
   }
   std::string operator()(const Answer& answer) const {
-    return FieldWriter(kAnswer, 2).number(answer.number).bytes(answer.reply).take();
+    return encode_fields(kAnswer, answer.number, answer.reply);
   }
   std::string operator()(const Pause& pause) const {
-    return FieldWriter(kPause, 5)
-        .number(pause.number)
-        .signed_number(pause.ended)
-        .signed_number(pause.begun)
-        .number(static_cast<uint8_t>(pause.mode))
-        .signed_number(pause.left_us)
-        .take();
+    return encode_fields(kPause, pause.number, pause.ended, pause.begun,
+                         static_cast<uint8_t>(pause.mode), pause.left_us);
   }
   std::string operator()(const Busy& busy) const {
-    return FieldWriter(kBusy, 2)
-        .number(static_cast<uint8_t>(busy.with))
-        .number(busy.client_node.value())
-        .take();
+    return encode_fields(kBusy, static_cast<uint8_t>(busy.with), busy.client_node);
   }
   std::string operator()(const Part& part) const { return encode_part(part.bytes, part.last); }
 };
@@ -337,7 +285,7 @@ EncodedAppend encode_append(const replication::Message& message, size_t records_
 std::string encode_hello_answer(const Hello& hello) { return encode_hello(hello, false); }
 
 std::string encode_part(std::string_view bytes, bool last) {
-  return FieldWriter(kPart, 2, bytes.size()).flag(last).bytes(bytes).take();
+  return encode_fields(kPart, last, bytes);
 }
 
 }  // namespace kvorum::server::peer
