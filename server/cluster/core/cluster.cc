@@ -29,6 +29,14 @@ namespace {
 // Records applied in one turn of a follower's loop.
 constexpr size_t kAppliedPerTurn = 2000;
 
+// One overload set from several lambdas, for std::visit.
+template <class... Handler>
+struct MessageHandlers : Handler... {
+  using Handler::operator()...;
+};
+template <class... Handler>
+MessageHandlers(Handler...) -> MessageHandlers<Handler...>;
+
 }  // namespace
 
 Cluster::Cluster(Node& node)
@@ -459,15 +467,67 @@ void Cluster::handle_message(Session& session, resp::Arguments arguments) {
   if (!std::holds_alternative<peer::Subscribers>(*message)) {
     sessions_.heard(session.peer, clock_.monotonic_us());
   }
-  std::visit([&](auto& each) { handle(session, each); }, *message);
+  dispatch(session, *message);
   if (!std::holds_alternative<peer::Members>(*message)) driver_.forget_members(session);
 }
 
-void Cluster::handle(Session& session, const peer::Hello&) {
-  handshake_.refuse_malformed(session, absl::InvalidArgumentError("HELLO after the handshake"));
+void Cluster::dispatch(Session& session, peer::Message& message) {
+  const MessageHandlers handlers{
+      [&](const peer::Hello&) {
+        handshake_.refuse_malformed(session,
+                                    absl::InvalidArgumentError("HELLO after the handshake"));
+      },
+      [&](const peer::Members& members) { receive_members(session, members); },
+      [&](replication::Message& raft) { driver_.receive(session, raft); },
+      [&](const peer::Part& part) { receive_part(session, part); },
+      [&](const peer::DirectoryVersion& noted) { versions_.receive(session.peer, noted); },
+      [&](const peer::Birth& birth) { receive_birth(session, birth); },
+      [&](peer::SnapshotChunk& chunk) { receive_chunk(session, chunk); },
+      [&](const peer::SnapshotAck& ack) {
+        if (started()) snapshots_.handle(session.peer, ack);
+      },
+      [&](const peer::SnapshotWanted& wanted) {
+        if (started()) snapshots_.handle(session.peer, wanted);
+      },
+      [&](const peer::Sync& sync) {
+        if (started()) driver_.sync_for_leader(sync.through);
+      },
+      [&](const peer::Standing& standing) { standings_.receive(session.peer, standing); },
+      [&](const peer::Edits& edits) { file_edits_.receive(session.peer, edits); },
+      [&](const peer::Edited& answer) { file_edits_.receive(answer); },
+      [&](const peer::Messages& messages) { message_receiver_.receive(session, messages); },
+      [&](const peer::MessagesAck& ack) { message_sender_.receive(session.peer, ack); },
+      [&](const peer::ReadIndex& request) { receive_read_index(session, request); },
+      [&](const peer::ReadIndexAck& ack) {
+        if (started()) read_index_.receive(session.peer, ack);
+      },
+      [&](const peer::Published& published) { message_receiver_.receive(published); },
+      [&](const peer::Subscribers& report) { subscriber_reports_.receive(session, report); },
+      [&](const peer::Used& used) {
+        if (started()) node_.eviction().usage().note_reported(node_.keyspace(), used.keys);
+      },
+      [&](const peer::DigestReport& report) { keyspace_check_.receive(session.peer, report); },
+      [&](const peer::Differs& differs) { keyspace_check_.receive(session.peer, differs); },
+      [&](const peer::Orphans& orphans) { receive_orphans(session, orphans); },
+      [&](const peer::OrphansAck& ack) {
+        if (started()) orphan_offer_.receive(session.peer, ack);
+      },
+      [&](const peer::Request& request) { requests_.receive(session, request); },
+      [&](const peer::Answer& answer) { requests_.receive(session, answer); },
+      [&](const peer::Pause& pause) { pause_.receive(session, pause); },
+      [&](const peer::Busy& busy) { busy_nodes_.receive(session, busy); },
+      [&](const peer::Commands&) { listener_->receive(session, message); },
+      [&](const peer::Replies&) { listener_->receive(session, message); },
+      [&](const peer::Forward&) { listener_->receive(session, message); },
+      [&](const peer::Relay&) { listener_->receive(session, message); },
+      [&](const peer::Gone&) { listener_->receive(session, message); },
+      [&](const peer::Recall&) { listener_->receive(session, message); },
+      [](const peer::Alive&) {},  // it only has to be heard
+  };
+  std::visit(handlers, message);
 }
 
-void Cluster::handle(Session& session, const peer::Members& members) {
+void Cluster::receive_members(Session& session, const peer::Members& members) {
   driver_.note_members(session, members);
   if (!member_links_.note(members)) return;
   if (!started()) return member_links_.review();
@@ -480,11 +540,7 @@ void Cluster::handle(Session& session, const peer::Members& members) {
   member_links_.review();
 }
 
-void Cluster::handle(Session& session, replication::Message& message) {
-  driver_.receive(session, message);
-}
-
-void Cluster::handle(Session& session, const peer::Part& part) {
+void Cluster::receive_part(Session& session, const peer::Part& part) {
   // A long append arrives in parts for a while, so a part counts as a sign of the leader. Other
   // messages do not count: a former leader still relays replies.
   if (started()) {
@@ -497,11 +553,7 @@ void Cluster::handle(Session& session, const peer::Part& part) {
   whole->release();
 }
 
-void Cluster::handle(Session& session, const peer::DirectoryVersion& noted) {
-  versions_.receive(session.peer, noted);
-}
-
-void Cluster::handle(Session& session, const peer::Birth& birth) {
+void Cluster::receive_birth(Session& session, const peer::Birth& birth) {
   if (birth_ == nullptr) return;
   if (absl::Status status = birth_->received(birth); !status.ok()) {
     node_.host().log(LogLevel::kWarning,
@@ -510,120 +562,24 @@ void Cluster::handle(Session& session, const peer::Birth& birth) {
   }
 }
 
-void Cluster::handle(Session& session, peer::SnapshotChunk& chunk) {
+void Cluster::receive_chunk(Session& session, peer::SnapshotChunk& chunk) {
   if (!started()) return;
   driver_.advance_time();
   driver_.replica().heard_from_leader(session.peer, chunk.term);
   snapshots_.handle(session.peer, std::move(chunk));
 }
 
-void Cluster::handle(Session& session, const peer::SnapshotAck& ack) {
-  if (started()) snapshots_.handle(session.peer, ack);
-}
-
-void Cluster::handle(Session& session, const peer::SnapshotWanted& wanted) {
-  if (started()) snapshots_.handle(session.peer, wanted);
-}
-
-void Cluster::handle(Session&, const peer::Sync& sync) {
-  if (started()) driver_.sync_for_leader(sync.through);
-}
-
-void Cluster::handle(Session& session, const peer::Standing& standing) {
-  standings_.receive(session.peer, standing);
-}
-
-void Cluster::handle(Session& session, const peer::Edits& edits) {
-  file_edits_.receive(session.peer, edits);
-}
-
-void Cluster::handle(Session&, const peer::Edited& answer) { file_edits_.receive(answer); }
-
-void Cluster::handle(Session& session, peer::Commands& commands) {
-  listener_->receive(session, std::move(commands));
-}
-
-void Cluster::handle(Session& session, const peer::Replies& replies) {
-  listener_->receive(session, replies);
-}
-
-void Cluster::handle(Session& session, const peer::Messages& messages) {
-  message_receiver_.receive(session, messages);
-}
-
-void Cluster::handle(Session& session, const peer::MessagesAck& ack) {
-  message_sender_.receive(session.peer, ack);
-}
-
-void Cluster::handle(Session& session, const peer::Forward& forward) {
-  listener_->receive(session, forward);
-}
-
-void Cluster::handle(Session& session, const peer::Relay& relay) {
-  listener_->receive(session, relay);
-}
-
-void Cluster::handle(Session& session, const peer::Gone& gone) {
-  listener_->receive(session, gone);
-}
-
-void Cluster::handle(Session& session, const peer::Recall& recall) {
-  listener_->receive(session, recall);
-}
-
-void Cluster::handle(Session& session, const peer::ReadIndex& request) {
+void Cluster::receive_read_index(Session& session, const peer::ReadIndex& request) {
   if (!started()) return;
   driver_.advance_time();
   read_index_.receive(session, request);
   driver_.do_ready();
 }
 
-void Cluster::handle(Session& session, const peer::ReadIndexAck& ack) {
-  if (started()) read_index_.receive(session.peer, ack);
-}
-
-void Cluster::handle(Session&, const peer::Published& published) {
-  message_receiver_.receive(published);
-}
-
-void Cluster::handle(Session& session, const peer::Subscribers& report) {
-  subscriber_reports_.receive(session, report);
-}
-
-void Cluster::handle(Session&, const peer::Used& used) {
-  if (started()) node_.eviction().usage().note_reported(node_.keyspace(), used.keys);
-}
-
-void Cluster::handle(Session& session, const peer::DigestReport& report) {
-  keyspace_check_.receive(session.peer, report);
-}
-
-void Cluster::handle(Session& session, const peer::Differs& differs) {
-  keyspace_check_.receive(session.peer, differs);
-}
-
-void Cluster::handle(Session& session, const peer::Orphans& orphans) {
+void Cluster::receive_orphans(Session& session, const peer::Orphans& orphans) {
   if (!started()) return;
   driver_.advance_time();
   orphan_merge_.receive(session, orphans);
-}
-
-void Cluster::handle(Session& session, const peer::OrphansAck& ack) {
-  if (started()) orphan_offer_.receive(session.peer, ack);
-}
-
-void Cluster::handle(Session& session, const peer::Request& request) {
-  requests_.receive(session, request);
-}
-
-void Cluster::handle(Session& session, const peer::Answer& answer) {
-  requests_.receive(session, answer);
-}
-
-void Cluster::handle(Session& session, const peer::Pause& pause) { pause_.receive(session, pause); }
-
-void Cluster::handle(Session& session, const peer::Busy& busy) {
-  busy_nodes_.receive(session, busy);
 }
 
 }  // namespace kvorum::server

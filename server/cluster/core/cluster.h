@@ -140,41 +140,13 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
 
   // Each message goes to its part.
   void handle_message(Session& session, resp::Arguments arguments);
-  void handle(Session& session, const peer::Hello& hello);
-  void handle(Session& session, const peer::Members& members);
-  void handle(Session& session, replication::Message& message);
-  void handle(Session& session, const peer::Part& part);
-  void handle(Session& session, const peer::DirectoryVersion& noted);
-  void handle(Session& session, const peer::Birth& birth);
-  void handle(Session& session, peer::SnapshotChunk& chunk);
-  void handle(Session& session, const peer::SnapshotAck& ack);
-  void handle(Session& session, const peer::SnapshotWanted& wanted);
-  void handle(Session& session, const peer::Sync& sync);
-  void handle(Session& session, const peer::Standing& standing);
-  void handle(Session& session, const peer::Edits& edits);
-  void handle(Session& session, const peer::Edited& answer);
-  void handle(Session& session, peer::Commands& commands);
-  void handle(Session& session, const peer::Replies& replies);
-  void handle(Session& session, const peer::Messages& messages);
-  void handle(Session& session, const peer::MessagesAck& ack);
-  void handle(Session& session, const peer::Forward& forward);
-  void handle(Session& session, const peer::Relay& relay);
-  void handle(Session& session, const peer::Gone& gone);
-  void handle(Session& session, const peer::Recall& recall);
-  void handle(Session& session, const peer::ReadIndex& request);
-  void handle(Session& session, const peer::ReadIndexAck& ack);
-  void handle(Session& session, const peer::Published& published);
-  void handle(Session& session, const peer::Subscribers& report);
-  void handle(Session& session, const peer::Used& used);
-  void handle(Session& session, const peer::DigestReport& report);
-  void handle(Session& session, const peer::Differs& differs);
-  void handle(Session& session, const peer::Orphans& orphans);
-  void handle(Session& session, const peer::OrphansAck& ack);
-  void handle(Session& session, const peer::Request& request);
-  void handle(Session& session, const peer::Answer& answer);
-  void handle(Session& session, const peer::Pause& pause);
-  void handle(Session& session, const peer::Busy& busy);
-  void handle(Session&, const peer::Alive&) {}  // it only has to be heard
+  void dispatch(Session& session, peer::Message& message);
+  void receive_members(Session& session, const peer::Members& members);
+  void receive_part(Session& session, const peer::Part& part);
+  void receive_birth(Session& session, const peer::Birth& birth);
+  void receive_chunk(Session& session, peer::SnapshotChunk& chunk);
+  void receive_read_index(Session& session, const peer::ReadIndex& request);
+  void receive_orphans(Session& session, const peer::Orphans& orphans);
 
   Node& node_;
   ClusterListener* listener_ = nullptr;

@@ -9,13 +9,9 @@ namespace kvorum::server {
 
 class ClusterListener {
  public:
-  // --- Messages. `from` is the session of the peer that sent them.
-  virtual void receive(Session& from, peer::Commands&& commands) = 0;
-  virtual void receive(Session& from, const peer::Forward& forward) = 0;
-  virtual void receive(Session& from, const peer::Replies& replies) = 0;
-  virtual void receive(Session& from, const peer::Relay& relay) = 0;
-  virtual void receive(Session& from, const peer::Gone& gone) = 0;
-  virtual void receive(Session& from, const peer::Recall& recall) = 0;
+  // Commands, Forward, Replies, Relay, Gone or Recall; its contents may be moved away. `from` is
+  // the session of the peer that sent it.
+  virtual void receive(Session& from, peer::Message& message) = 0;
 
   // --- What has changed.
   // The outgoing link to the peer is up, or is lost.

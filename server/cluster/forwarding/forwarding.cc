@@ -25,17 +25,25 @@ void Forwarding::receive_own_messages() {
   if (!links_.any_own()) return;
   const storage::NodeId self = cluster_.identity().node;
   while (std::optional<peer::Message> message = links_.take_own()) {
-    if (auto* commands = std::get_if<peer::Commands>(&*message)) {
-      remote_sessions_.receive({self, 0, {}, false}, std::move(*commands));
-    } else if (const auto* gone = std::get_if<peer::Gone>(&*message)) {
-      remote_sessions_.receive(self, *gone);
-    } else if (const auto* recall = std::get_if<peer::Recall>(&*message)) {
-      remote_sessions_.receive(self, *recall);
-    } else if (const auto* replies = std::get_if<peer::Replies>(&*message)) {
-      forwarder_.receive(self, *replies);
-    } else {
-      forwarder_.receive(self, std::get<peer::Relay>(*message));
-    }
+    dispatch({self, 0, {}, false}, *message);
+  }
+}
+
+void Forwarding::dispatch(CommandOrigin origin, peer::Message& message) {
+  const storage::NodeId sender = origin.follower;
+  if (auto* commands = std::get_if<peer::Commands>(&message)) {
+    remote_sessions_.receive(origin, std::move(*commands));
+  } else if (const auto* replies = std::get_if<peer::Replies>(&message)) {
+    forwarder_.receive(sender, *replies);
+  } else if (const auto* gone = std::get_if<peer::Gone>(&message)) {
+    remote_sessions_.receive(sender, *gone);
+  } else if (const auto* recall = std::get_if<peer::Recall>(&message)) {
+    remote_sessions_.receive(sender, *recall);
+  } else if (const auto* forward = std::get_if<peer::Forward>(&message)) {
+    origin.old_build = true;
+    remote_sessions_.receive(origin, peer::commands_of(*forward));
+  } else {
+    forwarder_.receive(sender, std::get<peer::Relay>(message));
   }
 }
 

@@ -17,8 +17,7 @@ namespace kvorum::server {
 class Forwarding final : public ClusterListener {
  public:
   Forwarding(Node& node, const ClusterView& cluster, ReadIndex& read_index)
-      : node_(node),
-        cluster_(cluster),
+      : cluster_(cluster),
         links_(cluster),
         forwarder_(node, cluster, read_index, links_),
         remote_sessions_(node, cluster, links_) {}
@@ -31,25 +30,8 @@ class Forwarding final : public ClusterListener {
   void wait_elsewhere(Session& session, Blocked wait, bool silent);
 
   // --- ClusterListener.
-  void receive(Session& from, peer::Commands&& commands) override {
-    remote_sessions_.receive({from.peer, from.id, from.connection.address, false},
-                             std::move(commands));
-  }
-  void receive(Session& from, const peer::Forward& forward) override {
-    remote_sessions_.receive({from.peer, from.id, from.connection.address, true},
-                             peer::commands_of(forward));
-  }
-  void receive(Session& from, const peer::Replies& replies) override {
-    forwarder_.receive(from.peer, replies);
-  }
-  void receive(Session& from, const peer::Relay& relay) override {
-    forwarder_.receive(from.peer, relay);
-  }
-  void receive(Session& from, const peer::Gone& gone) override {
-    remote_sessions_.receive(from.peer, gone);
-  }
-  void receive(Session& from, const peer::Recall& recall) override {
-    remote_sessions_.receive(from.peer, recall);
+  void receive(Session& from, peer::Message& message) override {
+    dispatch({from.peer, from.id, from.connection.address, false}, message);
   }
   void link_ready(storage::NodeId peer) override { remote_sessions_.link_ready(peer); }
   void link_lost(storage::NodeId peer) override {
@@ -84,8 +66,8 @@ class Forwarding final : public ClusterListener {
 
  private:
   void receive_own_messages();
+  void dispatch(CommandOrigin origin, peer::Message& message);
 
-  Node& node_;
   const ClusterView& cluster_;
   ForwardingLinks links_;
   Forwarder forwarder_;

@@ -420,13 +420,17 @@ TEST_F(ForwardingTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
   EXPECT_EQ(ask(client, {"GET", "a"}), "$6\r\ntheirs\r\n");
 }
 
+void deliver_forwarded(Node& node, Session& link, peer::Message message) {
+  forwarding_of(node).receive(link, message);
+}
+
 TEST_F(ForwardingTest, ARepeatedCommandIsNotExecutedTwice) {
   start_three();
   Member& at = *leader();
   Session& link = inbound(at, follower());
-  forwarding_of(*at.node).receive(link, forward(at, 1, {"INCR", "counter"}));
-  forwarding_of(*at.node).receive(link, forward(at, 1, {"INCR", "counter"}));
-  forwarding_of(*at.node).receive(link, forward(at, 2, {"INCR", "counter"}));
+  deliver_forwarded(*at.node, link, forward(at, 1, {"INCR", "counter"}));
+  deliver_forwarded(*at.node, link, forward(at, 1, {"INCR", "counter"}));
+  deliver_forwarded(*at.node, link, forward(at, 2, {"INCR", "counter"}));
   run_ms(50);
   EXPECT_EQ(ask(connect(at), {"GET", "counter"}), "$-1\r\n") << "the first was still waiting";
 }
@@ -435,10 +439,10 @@ TEST_F(ForwardingTest, AGapInTheSequenceEndsAClientsStream) {
   start_three();
   Member& at = *leader();
   Session& link = inbound(at, follower());
-  forwarding_of(*at.node).receive(link, forward(at, 1, {"INCR", "counter"}));
+  deliver_forwarded(*at.node, link, forward(at, 1, {"INCR", "counter"}));
   run_ms(10);
-  forwarding_of(*at.node).receive(link, forward(at, 3, {"INCR", "counter"}));
-  forwarding_of(*at.node).receive(link, forward(at, 2, {"INCR", "counter"}));
+  deliver_forwarded(*at.node, link, forward(at, 3, {"INCR", "counter"}));
+  deliver_forwarded(*at.node, link, forward(at, 2, {"INCR", "counter"}));
   run_ms(10);
   EXPECT_EQ(ask(connect(at), {"GET", "counter"}), "$1\r\n1\r\n");
 }
@@ -450,10 +454,10 @@ TEST_F(ForwardingTest, ACommandForAnotherTermIsRefused) {
     peer::Forward message = forward(at, 1, {"SET", "a", "1"});
     message.client += static_cast<uint64_t>(difference);
     message.term = storage::Term{message.term.value() + static_cast<uint64_t>(difference)};
-    forwarding_of(*at.node).receive(inbound(at, follower()), message);
+    deliver_forwarded(*at.node, inbound(at, follower()), message);
   }
   peer::Forward message = forward(at, 2, {"SET", "a", "1"});  // and one that begins in the middle
-  forwarding_of(*at.node).receive(inbound(at, follower()), message);
+  deliver_forwarded(*at.node, inbound(at, follower()), message);
   run_ms(50);
   EXPECT_EQ(ask(connect(at), {"EXISTS", "a"}), ":0\r\n");
   EXPECT_EQ(forwarding_of(*at.node).remote_sessions().size(), 0u);
@@ -464,7 +468,7 @@ TEST_F(ForwardingTest, AForwardedCommandIsNeverForwardedAgain) {
   std::vector<Member*> others = alive();
   std::erase(others, leader());
   Member& at = *others[0];
-  forwarding_of(*at.node).receive(inbound(at, *others[1]), forward(at, 1, {"SET", "a", "1"}));
+  deliver_forwarded(*at.node, inbound(at, *others[1]), forward(at, 1, {"SET", "a", "1"}));
   run_ms(100);
   EXPECT_EQ(ask(connect(*leader()), {"EXISTS", "a"}), ":0\r\n");
 }
