@@ -119,31 +119,31 @@ bool Admission::has_peers() const {
 void Admission::start(LoadedLog result, bool newborn) {
   ClusterStart start;
   start.identity = directory_->identity;
-  start.hard_state = result.log.hard_state;
-  start.log = std::move(result.terms);
-  start.commit = log_.commit();
-  start.newborn = newborn;
-  start.claim = result.log.claim;
-  start.claim_unknown = result.log.claim_unknown;
-  start.cut_by_damage = result.log.cut_by_damage;
-  start.known_membership = result.log.membership;
+  start.replica.hard_state = result.log.hard_state;
+  start.replica.log = std::move(result.terms);
+  start.replica.commit = log_.commit();
+  start.replica.newborn = newborn;
+  start.replica.claim = result.log.claim;
+  start.replica.claim_unknown = result.log.claim_unknown;
+  start.replica.cut_by_damage = result.log.cut_by_damage;
+  start.replica.known_membership = result.log.membership;
   start.log_time_ms = result.time_ms;
   start.birth = birth_;
   start.save_birth = [this](const peer::Birth& birth) { return grown(birth); };
   if (!result.memberships.empty()) {
-    start.membership_lsn = result.memberships.back().first;
-    start.membership = std::move(result.memberships.back().second);
+    start.replica.membership_lsn = result.memberships.back().first;
+    start.replica.membership = std::move(result.memberships.back().second);
     result.memberships.pop_back();
     if (!result.memberships.empty()) {
-      start.earlier_membership_lsn = result.memberships.back().first;
-      start.earlier_membership = std::move(result.memberships.back().second);
+      start.replica.earlier_membership_lsn = result.memberships.back().first;
+      start.replica.earlier_membership = std::move(result.memberships.back().second);
     }
   } else if (birth_.has_value()) {
-    begin_with_founding_record(start);
+    begin_with_founding_record(start.replica);
   } else {
-    start.membership = lone_membership(options_, directory_->identity);
+    start.replica.membership = lone_membership(options_, directory_->identity);
   }
-  warn_of_difference(start.membership);
+  warn_of_difference(start.replica.membership);
   cluster_.start(std::move(start));
 }
 
@@ -170,7 +170,7 @@ void Admission::warn_of_difference(const replication::Membership& membership) co
 
 // The founding record is the first in every log of the cluster, and is committed from the
 // beginning. A node that is not named in it gets it from the leader, like any other record.
-void Admission::begin_with_founding_record(ClusterStart& start) {
+void Admission::begin_with_founding_record(replication::ReplicaStart& start) {
   std::string_view bytes = birth_->record;
   storage::RecordView record;
   CHECK(storage::decode_record(birth_->incarnation, bytes, record) == storage::RecordError::kNone);

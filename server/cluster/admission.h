@@ -38,7 +38,7 @@ class Admission final : public ClusterStorage {
   void born(const peer::Birth& birth, bool learner);
   absl::Status check_grown() const;
   absl::Status grown(const peer::Birth& birth);
-  void begin_with_founding_record(ClusterStart& start);
+  void begin_with_founding_record(replication::ReplicaStart& start);
   void warn_of_difference(const replication::Membership& membership) const;
 
   Host& host_;

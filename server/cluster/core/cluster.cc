@@ -136,7 +136,7 @@ void Cluster::start(ClusterStart start) {
     // connections makes them ask again.
     sessions_.close_where([](NodeId) { return true; });
   } else if (start.birth.has_value()) {
-    make_birth(start.membership, std::move(start.birth), nullptr);
+    make_birth(start.replica.membership, std::move(start.birth), nullptr);
   }
   driver_.start(std::move(start));
   region_ = node_.region_status().active;

@@ -42,23 +42,11 @@ ReplicaDriver::ReplicaDriver(Node& node, ClusterView& cluster, MemberLinks& memb
       listener_(listener) {}
 
 void ReplicaDriver::start(ClusterStart start) {
-  replication::ReplicaStart replica;
+  replication::ReplicaStart& replica = start.replica;
   replica.id = start.identity.node;
   replica.instance = start.identity.instance;
   replica.seed = host_.random();
   replica.now_us = host_.monotonic_us();
-  replica.hard_state = start.hard_state;
-  replica.log = std::move(start.log);
-  replica.commit = start.commit;
-  replica.membership = std::move(start.membership);
-  replica.membership_lsn = start.membership_lsn;
-  replica.earlier_membership = std::move(start.earlier_membership);
-  replica.earlier_membership_lsn = start.earlier_membership_lsn;
-  replica.newborn = start.newborn;
-  replica.claim = start.claim;
-  replica.claim_unknown = start.claim_unknown;
-  replica.cut_by_damage = start.cut_by_damage;
-  replica.known_membership = start.known_membership;
   replica.commit_news_delay_us = host_.soon_us();
   replica.lease_based_reads = node_.options().values().lease_based_reads;
   if (replica.membership.version >= replication::ClusterTime::kSince) {

@@ -28,20 +28,9 @@ class Node;
 // What the replica has to know from the data directory.
 struct ClusterStart {
   storage::Identity identity;
-  storage::HardState hard_state;
-  replication::TermIndex log;
-  storage::Position commit;
-  replication::Membership membership;
-  storage::Lsn membership_lsn{0};
-  std::optional<replication::Membership> earlier_membership;
-  storage::Lsn earlier_membership_lsn{0};
-  bool newborn = false;
-  storage::Position claim;
-  bool claim_unknown = false;
-  bool cut_by_damage = false;
-  storage::Lsn known_membership{0};
-  uint64_t log_time_ms = 0;          // time of day in the newest record
-  std::optional<peer::Birth> birth;  // bootstrap data for later nodes; none if standalone
+  replication::ReplicaStart replica;  // the driver adds identity, times and options
+  uint64_t log_time_ms = 0;           // time of day in the newest record
+  std::optional<peer::Birth> birth;   // bootstrap data for later nodes; none if standalone
   // Makes a founding record durable, when a standalone node grows.
   using SaveBirth = std::function<absl::Status(const peer::Birth&)>;
   SaveBirth save_birth;
