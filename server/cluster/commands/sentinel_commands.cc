@@ -118,23 +118,8 @@ void fail_over_as_follower(CommandContext& context) {
   }
   const std::string_view words[] = {"FAILOVER"};
   const auto call = cluster.requests().ask(cluster.leader(), words, resp::Protocol::kResp2);
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->deadline_us =
-      context.node.clock().monotonic_us() + 1000 * context.node.options().values().write_timeout_ms;
-  blocked->on_timeout = [to = call->to](Session& session) {
-    session.writer().error(base::concat("TIMEOUT The command was passed on to node ", to.value(),
-                                        ", which has not answered. It may have been executed."));
-  };
-  blocked->try_finish = [call, give_up = blocked->on_timeout](Session& session) {
-    if (call->reply.has_value()) {
-      write_as_sentinel(*call->reply, session);
-    } else if (call->lost) {
-      give_up(session);
-    }
-    return call->over();
-  };
-  context.node.waits().block(context.session, std::move(blocked));
+  cluster.requests().relay_answer(
+      context.session, call, context.node.options().values().write_timeout_ms, write_as_sentinel);
 }
 
 }  // namespace

@@ -57,23 +57,30 @@ bool NodeRequests::pass_on(CommandContext& context, NodeId to, int64_t more_ms) 
   if (context.session.inside.any()) return true;
   constexpr int64_t kLongestMs = 3'600'000;
   const int64_t wait_ms = node_.options().values().write_timeout_ms + std::min(more_ms, kLongestMs);
+  relay_answer(context.session, call, wait_ms, [](const std::string& reply, Session& session) {
+    session.output.buffer().append(reply);
+  });
+  return true;
+}
+
+void NodeRequests::relay_answer(Session& client, const std::shared_ptr<const Call>& call,
+                                int64_t wait_ms, WriteReply write) {
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->deadline_us = node_.clock().monotonic_us() + 1000 * wait_ms;
-  blocked->on_timeout = [to](Session& session) {
+  blocked->on_timeout = [to = call->to](Session& session) {
     session.writer().error(base::concat("TIMEOUT The command was passed on to node ", to.value(),
                                         ", which has not answered. It may have been executed."));
   };
-  blocked->try_finish = [call, give_up = blocked->on_timeout](Session& session) {
+  blocked->try_finish = [call, write, give_up = blocked->on_timeout](Session& session) {
     if (call->reply.has_value()) {
-      session.output.buffer().append(*call->reply);
+      write(*call->reply, session);
     } else if (call->lost) {
       give_up(session);
     }
     return call->over();
   };
-  node_.waits().block(context.session, std::move(blocked));
-  return true;
+  node_.waits().block(client, std::move(blocked));
 }
 
 void NodeRequests::receive(const Session& from, const peer::Answer& answer) {
