@@ -2,10 +2,7 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
-#include <cstdint>
 #include <cstring>
 #include <mutex>
 #include <system_error>
@@ -13,6 +10,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "server/shell/net/threads/doorbell.h"
 
 namespace kvorum::server {
 
@@ -24,17 +22,14 @@ struct NameLookups::Inbox {
     Addresses addresses;
   };
 
-  const int arrived = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  Doorbell arrived;
   std::mutex mutex;
   std::vector<Answer> answers;  // guarded by mutex
-
-  ~Inbox() { ::close(arrived); }
 
   void add(Answer answer) {
     const std::lock_guard lock(mutex);
     answers.push_back(std::move(answer));
-    const uint64_t one = 1;
-    CHECK_EQ(write(arrived, &one, sizeof(one)), ssize_t{sizeof(one)});
+    arrived.ring();
   }
 };
 
@@ -53,12 +48,8 @@ NameLookups::Addresses addresses_of(const addrinfo* found) {
 
 NameLookups::NameLookups(uv_loop_t* loop, Resolver resolve)
     : resolve_(resolve), inbox_(std::make_shared<Inbox>()) {
-  CHECK(inbox_->arrived >= 0) << "no eventfd for look-ups";
-  CHECK_EQ(uv_poll_init(loop, &arrived_, inbox_->arrived), 0);
-  arrived_.data = this;
-  uv_poll_start(&arrived_, UV_READABLE, [](uv_poll_t* event, int, int) {
-    static_cast<NameLookups*>(event->data)->deliver();
-  });
+  const absl::Status status = inbox_->arrived.open(loop, [this] { deliver(); });
+  CHECK(status.ok()) << "no eventfd for look-ups";
 }
 
 NameLookups::~NameLookups() = default;
@@ -100,8 +91,6 @@ void NameLookups::forget(size_t query) {
 }
 
 void NameLookups::deliver() {
-  uint64_t told = 0;
-  if (read(inbox_->arrived, &told, sizeof(told)) < 0) return;
   std::vector<Inbox::Answer> answers;
   {
     const std::lock_guard lock(inbox_->mutex);
@@ -114,8 +103,7 @@ void NameLookups::deliver() {
 }
 
 void NameLookups::close() {
-  auto* handle = reinterpret_cast<uv_handle_t*>(&arrived_);
-  if (uv_is_closing(handle) == 0) uv_close(handle, nullptr);
+  if (!std::exchange(closed_, true)) inbox_->arrived.close();
 }
 
 }  // namespace kvorum::server

@@ -51,7 +51,7 @@ class NameLookups {
 
   const Resolver resolve_;
   std::shared_ptr<Inbox> inbox_;
-  uv_poll_t arrived_;
+  bool closed_ = false;
   std::map<Name, std::vector<Query>> queries_;  // all that are under way, even if nobody waits
   size_t newest_query_ = 0;
 };
