@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/text.h"
-#include "server/cluster/members/membership_keeper.h"
+#include "server/cluster/members/membership_change.h"
 
 namespace kvorum::server {
 
@@ -41,14 +41,38 @@ void MemberWatch::disconnect_silent_followers() {
   }
 }
 
+// nullopt: all is well, or a change is under way.
+std::optional<replication::Membership> MemberWatch::next_membership() const {
+  const replication::Replica& replica = cluster_.replica();
+  if (!may_change_membership(replica).ok()) return std::nullopt;
+  replication::Membership changed = replica.membership();
+  for (replication::Member& member : changed.members) {
+    if (member.id == replica.id()) continue;
+    const peer::Hello* found = links_.hello_of(member.id);
+    if (found == nullptr) continue;
+    if (member.instance != found->instance) {
+      member.instance = found->instance;
+      member.voter = false;
+      return changed;
+    }
+    const std::string& address = links_.find(member.id)->address();
+    if (member.address != address) {
+      member.address = address;
+      return changed;
+    }
+    if (!member.voter && !member.stays_learner && caught_up(replica, member.id)) {
+      member.voter = true;
+      return changed;
+    }
+  }
+  const uint32_t noted_by_all = versions_.noted_by_all(changed);
+  if (noted_by_all <= changed.version) return std::nullopt;
+  changed.version = noted_by_all;
+  return changed;
+}
+
 void MemberWatch::propose_membership() {
-  const auto find = [this](NodeId peer) -> std::optional<MembershipKeeper::Found> {
-    const peer::Hello* hello = links_.hello_of(peer);
-    if (hello == nullptr) return std::nullopt;
-    return MembershipKeeper::Found{hello->instance, links_.find(peer)->address()};
-  };
-  const auto changed = MembershipKeeper::next(cluster_.replica(), find,
-                                              versions_.noted_by_all(cluster_.membership()));
+  const auto changed = next_membership();
   if (!changed.has_value() || log_.record_open()) return;
   driver_.change_membership(*changed);
   driver_.do_ready();

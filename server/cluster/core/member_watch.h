@@ -1,8 +1,9 @@
 // The leader's checks of the members at each tick: logs wrong clocks, disconnects silent followers,
-// and proposes the changes that MembershipKeeper asks for. Belongs to the loop.
+// and proposes changes of the membership. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/links/peer_links.h"
@@ -35,10 +36,19 @@ class MemberWatch {
 
   void log_wrong_clocks();
   void disconnect_silent_followers();
+  // The changes of the membership that a leader makes by itself. A member whose data directory is
+  // not the one that the membership knows (it is new, wiped or restored) becomes a learner, bound
+  // to the new directory. A learner becomes a voter when it has caught up, unless it is to stay a
+  // learner. Each is a record that changes one voter (Raft dissertation, section 4.2.2). A member
+  // that answers at another address than the membership has gets that address there. The cluster's
+  // version rises to what all members have noted (version_keeper.h).
+  //
   // REQUIRES: the replica is settled, and does not transfer its leadership.
   void propose_membership();
 
  private:
+  std::optional<replication::Membership> next_membership() const;
+
   const ClusterView& cluster_;
   ReplicaDriver& driver_;
   const PeerLinks& links_;
