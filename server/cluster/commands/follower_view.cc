@@ -13,9 +13,8 @@ using replication::Progress;
 namespace {
 
 std::string_view state_of(const Cluster& cluster, storage::NodeId id, const Progress& progress) {
-  if (const auto sending = cluster.snapshots().sending(id)) {
-    return sending->waiting ? "wait_bgsave" : "send_bulk";
-  }
+  const std::string_view sending = cluster.snapshots().sending_state(id);
+  if (!sending.empty()) return sending;
   return progress.state == Progress::State::kSnapshot ? "wait_bgsave" : "online";
 }
 

@@ -47,20 +47,19 @@ SnapshotSender::SnapshotSender(Host& host, Source source, storage::Term term, bo
 SnapshotSender::~SnapshotSender() { reading_->abandoned = true; }
 
 void SnapshotSender::start() {
-  acknowledged_us_ = last_io_us_ = host_.monotonic_us();
+  acknowledged_us_ = host_.monotonic_us();
   read_on();
 }
 
 void SnapshotSender::acknowledged(const peer::SnapshotAck& ack) {
   if (finished_ || ack.term != term_ || ack.cut != source_.cut) return;
-  last_io_us_ = host_.monotonic_us();
   if (ack.failed) return finish(absl::AbortedError("the follower could not receive or load it"));
   if (ack.offset > source_.bytes || ack.offset == acknowledged_) return;
   // After a resend the follower may acknowledge more than was sent again: the first copy had
   // arrived after all.
   sent_ = ack.offset < acknowledged_ ? ack.offset : std::max(sent_, ack.offset);
   acknowledged_ = ack.offset;
-  acknowledged_us_ = last_io_us_;
+  acknowledged_us_ = host_.monotonic_us();
   if (acknowledged_ == source_.bytes) return finish(absl::OkStatus());
   read_on();
 }
@@ -93,7 +92,6 @@ void SnapshotSender::send_chunks() {
   const std::shared_ptr<Reading> reading = reading_;  // `send` may destroy this
   if (finished_) return;
   if (!reading->status.ok()) return finish(reading->status);
-  last_io_us_ = host_.monotonic_us();
   std::string_view rest = reading->bytes;
   uint64_t offset = reading->offset;
   // Stops if sending has gone back to another offset meanwhile.

@@ -51,10 +51,8 @@ class SnapshotSender {
   void tick();
 
   const Source& source() const { return source_; }
-  uint64_t total_bytes() const { return source_.bytes; }
   uint64_t sent_bytes() const { return sent_; }
   uint64_t acknowledged_bytes() const { return acknowledged_; }
-  int64_t last_io_us() const { return last_io_us_; }  // monotonic: of a chunk or acknowledgement
 
  private:
   struct Reading;
@@ -72,7 +70,6 @@ class SnapshotSender {
   uint64_t sent_ = 0;                       // everything before it was given to `send`
   uint64_t acknowledged_ = 0;
   int64_t acknowledged_us_ = 0;  // when that moved, or was sent again
-  int64_t last_io_us_ = 0;
   bool busy_ = false;
   bool finished_ = false;
 };

@@ -132,16 +132,10 @@ void SnapshotTransfer::handle(NodeId from, const peer::SnapshotWanted& wanted) {
   order.at_least = wanted.at_least;
 }
 
-std::optional<SnapshotTransfer::Sending> SnapshotTransfer::sending(NodeId follower) const {
+std::string_view SnapshotTransfer::sending_state(NodeId follower) const {
   const auto order = orders_.find(follower);
-  if (order == orders_.end()) return std::nullopt;
-  Sending sending;
-  const SnapshotSender* sender = order->second.sender.get();
-  sending.waiting = sender == nullptr;
-  if (sender != nullptr) {
-    sending.progress = {sender->total_bytes(), sender->acknowledged_bytes(), sender->last_io_us()};
-  }
-  return sending;
+  if (order == orders_.end()) return {};
+  return order->second.sender == nullptr ? "wait_bgsave" : "send_bulk";
 }
 
 // --- Following.

@@ -7,9 +7,9 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "replication/replica.h"
 #include "server/cluster/members/member_links.h"
@@ -72,13 +72,8 @@ class SnapshotTransfer {
   };
   // Of what is being received; zeros: nothing.
   Progress received() const;
-  // Of what is being sent to the follower; nullptr: nothing. `waiting`: the snapshot is being
-  // taken.
-  struct Sending {
-    bool waiting = false;
-    Progress progress;
-  };
-  std::optional<Sending> sending(storage::NodeId follower) const;
+  // In Redis' words: wait_bgsave while the snapshot is taken, then send_bulk. Empty: none is due.
+  std::string_view sending_state(storage::NodeId follower) const;
   // To whom something is being sent, or will be.
   std::set<storage::NodeId> receivers() const;
 
