@@ -109,9 +109,7 @@ void Cluster::make_birth(replication::Membership seed, std::optional<peer::Birth
                            identity_.incarnation, identity_.hash_seed};
   settings.listens_until_us = node_.host().monotonic_us() + 2 * PeerLink::kMaxUnreachedBackoffUs;
   Birth::Events events;
-  events.send = [this](NodeId peer, const peer::Birth& offered) {
-    if (PeerLink* link = ready_link(peer)) link->send(offered);
-  };
+  events.send = [this](NodeId peer, const peer::Birth& offered) { send_to(peer, offered); };
   events.born = std::move(born);
   if (birth.has_value()) {
     birth_ = std::make_unique<Birth>(node_.host(), std::move(settings), std::move(events),

@@ -26,8 +26,7 @@ void KeyspaceCheck::find_own_binding() {
 
 void KeyspaceCheck::digest_reached(Lsn lsn, storage::Digest digest) {
   digests_.report(cluster_.identity().node, {lsn, digest});
-  PeerLink* link = cluster_.ready_link(cluster_.leader());
-  if (link != nullptr) link->send(peer::DigestReport{lsn, digest});
+  cluster_.send_to(cluster_.leader(), peer::DigestReport{lsn, digest});
 }
 
 void KeyspaceCheck::receive(NodeId from, const peer::Differs& differs) {
@@ -81,8 +80,8 @@ void KeyspaceCheck::act_on_verdict() {
       differs_ = true;
       driver_.step_down();
       snapshots_.want_keyspace(verdict->lsn);
-    } else if (PeerLink* link = cluster_.ready_link(node)) {
-      link->send(peer::Differs{verdict->lsn, verdict->majority});
+    } else {
+      cluster_.send_to(node, peer::Differs{verdict->lsn, verdict->majority});
     }
   }
   driver_.do_ready();

@@ -19,7 +19,7 @@ void Standings::receive(NodeId from, const peer::Standing& standing) {
 }
 
 void Standings::link_ready(NodeId peer) const {
-  if (PeerLink* link = cluster_.link_since(peer, peer::Standing::kSince)) link->send(own_);
+  cluster_.send_to(peer, own_, peer::Standing::kSince);
 }
 
 void Standings::tick() {

@@ -73,9 +73,8 @@ void VersionKeeper::write() {
 }
 
 void VersionKeeper::tell(NodeId peer) const {
-  PeerLink* link = cluster_.ready_link(peer);
-  if (link == nullptr || link->version() < peer::DirectoryVersion::kSince) return;
-  link->send(peer::DirectoryVersion{cluster_.identity().version});
+  cluster_.send_to(peer, peer::DirectoryVersion{cluster_.identity().version},
+                   peer::DirectoryVersion::kSince);
 }
 
 uint32_t VersionKeeper::noted_by_all(const Membership& membership) const {

@@ -112,8 +112,7 @@ void OrphanMerge::receive(const Session& from, const peer::Orphans& orphans) {
 void OrphanMerge::serve() {
   const Lsn commit = log_.commit().lsn;
   while (!waiting_.empty() && waiting_.front().gate <= commit) {
-    PeerLink* link = cluster_.ready_link(waiting_.front().peer);
-    if (link != nullptr) link->send(waiting_.front().ack);
+    cluster_.send_to(waiting_.front().peer, waiting_.front().ack);
     waiting_.pop_front();
   }
 }

@@ -79,10 +79,7 @@ void MessageReceiver::end_turn() {
 void MessageReceiver::confirm() {
   for (auto& [sender, received] : received_) {
     if (std::exchange(received.confirmed, true)) continue;
-    PeerLink* link = cluster_.ready_link(sender);
-    if (link != nullptr && link->version() >= peer::Messages::kSince) {
-      link->send(peer::MessagesAck{received.last});
-    }
+    cluster_.send_to(sender, peer::MessagesAck{received.last}, peer::Messages::kSince);
   }
 }
 
@@ -122,9 +119,8 @@ bool MessageReceiver::is_new(storage::NodeId sender, const MessageId& id) {
 
 void MessageReceiver::link_ready(storage::NodeId peer) {
   const auto row = received_.find(peer);
-  PeerLink& link = *cluster_.ready_link(peer);
-  if (row == received_.end() || link.version() < peer::Messages::kSince) return;
-  link.send(peer::MessagesAck{row->second.last});
+  if (row == received_.end()) return;
+  cluster_.send_to(peer, peer::MessagesAck{row->second.last}, peer::Messages::kSince);
 }
 
 void MessageReceiver::peer_session_closed(const Session& session) {

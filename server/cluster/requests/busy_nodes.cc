@@ -24,9 +24,8 @@ void BusyNodes::script_ended() {
 }
 
 void BusyNodes::tell(const peer::Busy& busy) {
-  for (const auto& [peer, link] : cluster_.links()) {
-    if (takes_requests(peer)) link->send(busy);
-  }
+  for (const auto& [peer, link] : cluster_.links())
+    cluster_.send_to(peer, busy, peer::Request::kSince);
   host_.dialler(LinkKind::kPeer).flush_now();
 }
 

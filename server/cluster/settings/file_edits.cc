@@ -164,8 +164,7 @@ void FileEdits::find_edits(SettingKind kind) {
 void FileEdits::serve_others() {
   for (const auto& [sender, edits] : std::exchange(received_, {})) {
     const auto answer = apply_edits(node_, cluster_, propose_, sender.first, edits);
-    PeerLink* link = cluster_.ready_link(sender.first);
-    if (answer.has_value() && link != nullptr) link->send(*answer);
+    if (answer.has_value()) cluster_.send_to(sender.first, *answer);
   }
 }
 

@@ -147,12 +147,12 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
     const Lsn here = std::min(log_.applied().lsn, log_.last().lsn);
     if (chunk.keyspace_only ? wanted_ == Lsn{0} : chunk.cut.lsn <= here) {
       // This node has all of it already: to install it would undo newer changes.
-      acknowledge(from, {chunk.term, chunk.cut, chunk.total_bytes, false});
+      cluster_.send_to(from, peer::SnapshotAck{chunk.term, chunk.cut, chunk.total_bytes, false});
       return;
     }
     SnapshotReceiver::Events events;
     events.acknowledge = [this](const peer::SnapshotAck& ack) {
-      acknowledge(cluster_.leader(), ack);
+      cluster_.send_to(cluster_.leader(), ack);
     };
     events.installed = [this](std::unique_ptr<storage::Keyspace>&& keyspace,
                               const storage::SnapshotInfo& info, const std::string& path,
@@ -180,10 +180,6 @@ std::set<NodeId> SnapshotTransfer::receivers() const {
   std::set<NodeId> followers;
   for (const auto& [follower, order] : orders_) followers.insert(follower);
   return followers;
-}
-
-void SnapshotTransfer::acknowledge(NodeId leader, const peer::SnapshotAck& ack) {
-  if (PeerLink* link = cluster_.ready_link(leader)) link->send(ack);
 }
 
 void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,

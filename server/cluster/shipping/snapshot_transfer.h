@@ -90,7 +90,6 @@ class SnapshotTransfer {
   const PublishedSnapshot* snapshot_for(storage::NodeId follower, const Order& order) const;
   void start_sending(storage::NodeId follower, Order& order);
   void finished(storage::NodeId follower, const absl::Status& status);
-  void acknowledge(storage::NodeId leader, const peer::SnapshotAck& ack);
   void installed(std::unique_ptr<storage::Keyspace>&& keyspace, const storage::SnapshotInfo& info,
                  const std::string& path, uint64_t bytes);
 

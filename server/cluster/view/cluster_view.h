@@ -65,6 +65,10 @@ class ClusterView {
     PeerLink* link = ready_link(peer);
     return link != nullptr && link->version() >= version ? link : nullptr;
   }
+  // Sends a short message, or drops it if there is no link_since(to, since).
+  void send_to(storage::NodeId to, const peer::Message& message, uint32_t since = 0) const {
+    if (PeerLink* link = link_since(to, since)) link->send(message);
+  }
 
   // --- REQUIRES: started().
   const replication::Replica& replica() const { return *replica_; }
