@@ -261,6 +261,8 @@ class Replica {
   const TermIndex& log() const { return log_; }
   storage::Position durable() const { return durable_; }  // on this node
   const Membership& membership() const { return memberships_.back().membership; }
+  int64_t heartbeat_us() const { return int64_t{membership().heartbeat_ms} * 1000; }
+  int64_t election_timeout_us() const { return int64_t{membership().election_timeout_ms} * 1000; }
   // The version that a leader may write: that of the newest membership known to be committed.
   uint32_t version() const {
     const auto& newest = membership_committed() ? memberships_.back() : memberships_.front();
@@ -347,8 +349,6 @@ class Replica {
   static constexpr int64_t kLongAgo = std::numeric_limits<int64_t>::min() / 2;
 
   // --- replica.cc: what all roles share.
-  int64_t heartbeat_us() const { return int64_t{membership().heartbeat_ms} * 1000; }
-  int64_t election_timeout_us() const { return int64_t{membership().election_timeout_ms} * 1000; }
   size_t majority() const { return membership().voters().size() / 2 + 1; }
   bool only_voter() const;
   // The membership has `id` as a voter, bound to this instance or to none yet.

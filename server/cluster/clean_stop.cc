@@ -26,7 +26,7 @@ bool CleanStop::may_stop(bool patient) {
   // Until the other nodes have heard of the new leader, they forward commands here. This node stays
   // to refuse them, so that they are sent to the new leader. Without an answer their outcome would
   // be unknown.
-  const bool leader_known = now_us - led_us_ >= int64_t{2000} * cluster_.membership().heartbeat_ms;
+  const bool leader_known = now_us - led_us_ >= 2 * cluster_.heartbeat_us();
   if (!patient) forwarding_.forwarder().hurry();
   const RemoteSessions& remote = forwarding_.remote_sessions();
   // What was taken for a client has to reach it. That is worth waiting as long as a write may take.

@@ -108,8 +108,7 @@ void take_over(CommandContext& context) {
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   // The leader tries for one election timeout, and the election may take another two.
-  blocked->deadline_us = context.node.clock().monotonic_us() +
-                         int64_t{4000} * cluster.membership().election_timeout_ms;
+  blocked->deadline_us = context.node.clock().monotonic_us() + 4 * cluster.election_timeout_us();
   blocked->on_timeout = [](Session& session) {
     session.writer().error("TIMEOUT Leadership was not handed over in time. ROLE says who leads.");
   };

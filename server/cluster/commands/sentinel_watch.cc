@@ -87,7 +87,7 @@ void SentinelWatch::look_at_leader() {
     publish("+switch-master",
             base::concat(name, " ", host_and_port_words(before.empty() ? address : before), " ",
                          host_and_port_words(address)),
-            failed ? int64_t{1000} * cluster_.membership().election_timeout_ms : 0);
+            failed ? cluster_.election_timeout_us() : 0);
   }
 }
 

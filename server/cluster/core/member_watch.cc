@@ -31,8 +31,7 @@ void MemberWatch::log_wrong_clocks() {
 // If our messages reach a follower, but its messages do not reach us, it goes on sending commands
 // that never arrive, and waits for the answers. Closing its connection tells it.
 void MemberWatch::disconnect_silent_followers() {
-  const int64_t limit_us =
-      clock_.monotonic_us() - int64_t{3000} * cluster_.membership().election_timeout_ms;
+  const int64_t limit_us = clock_.monotonic_us() - 3 * cluster_.election_timeout_us();
   for (const auto& [peer, progress] : cluster_.replica().progress()) {
     const int64_t heard = std::max(progress.heard_us, sessions_.heard_us(peer));
     if (heard <= limit_us && member_links_.member_link(peer) != nullptr) {
@@ -41,7 +40,7 @@ void MemberWatch::disconnect_silent_followers() {
   }
 }
 
-// nullopt: all is well, or a change is under way.
+// The next membership to propose; nullopt: no change is needed, or one is under way.
 std::optional<replication::Membership> MemberWatch::next_membership() const {
   const replication::Replica& replica = cluster_.replica();
   if (!may_change_membership(replica).ok()) return std::nullopt;

@@ -80,13 +80,11 @@ void ReplicaDriver::advance_time() {
   // silence of the other nodes. But the usual length of a turn counts as silence, so that elections
   // still happen, if late, where every turn is slow.
   const int64_t now_us = clock_.monotonic_us();
-  const int64_t usual_us =
-      std::max(kUsualTurnUs, int64_t{1000} * replica_->membership().heartbeat_ms);
+  const int64_t usual_us = std::max(kUsualTurnUs, replica_->heartbeat_us());
   const int64_t slept_us = now_us - std::exchange(advanced_us_, now_us) - usual_us;
   if (slept_us > 0) {
     const int64_t silent_us = std::max(silent_us_, now_us - sign_us_);
-    replica_->overslept(slept_us,
-                        silent_us < int64_t{1000} * replica_->membership().election_timeout_ms);
+    replica_->overslept(slept_us, silent_us < replica_->election_timeout_us());
     leader_watch_.overslept(slept_us);
   }
   sign_us_ = now_us;
@@ -274,7 +272,7 @@ void ReplicaDriver::send(const Message& message) {
 
 void ReplicaDriver::ask_followers_to_sync(storage::Lsn lsn) {
   const int64_t now_us = clock_.monotonic_us();
-  const int64_t repeat_us = int64_t{1000} * replica_->membership().heartbeat_ms;
+  const int64_t repeat_us = replica_->heartbeat_us();
   for (const auto& [follower, progress] : replica_->progress()) {
     if (progress.match.lsn < lsn || progress.synced >= lsn) continue;
     SyncRequest& request = sync_requests_[follower];
@@ -309,7 +307,7 @@ void ReplicaDriver::keep_alive() {
   if (replica_ == nullptr) return;
   const int64_t now_us = host_.monotonic_us();
   const int64_t silent_us = now_us - sign_us_;
-  if (silent_us < int64_t{1000} * replica_->membership().heartbeat_ms) return;
+  if (silent_us < replica_->heartbeat_us()) return;
   silent_us_ = std::max(silent_us_, silent_us);
   sign_us_ = now_us;
   for (const replication::Message& sign : replica_->signs_of_life(now_us, host_.wall_us())) {

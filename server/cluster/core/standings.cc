@@ -63,8 +63,8 @@ bool Standings::is_silent(NodeId member) const {
   }
   const auto& followers = cluster_.replica().progress();
   const auto row = followers.find(member);
-  return row != followers.end() && clock_.monotonic_us() - row->second.heard_us >=
-                                       int64_t{1000} * cluster_.membership().election_timeout_ms;
+  return row != followers.end() &&
+         clock_.monotonic_us() - row->second.heard_us >= cluster_.election_timeout_us();
 }
 
 }  // namespace kvorum::server

@@ -86,7 +86,7 @@ void Succession::hand_over_if_disk_is_bad() {
   const int64_t started_us = log_.disk().write_started_us();
   const bool slow = disk_watch_.look(
       {.now_us = now_us,
-       .election_timeout_us = int64_t{1000} * cluster_.membership().election_timeout_ms,
+       .election_timeout_us = cluster_.election_timeout_us(),
        .write_started_us = started_us,
        .last = log_.last().lsn,
        .elsewhere = durable_elsewhere(driver_.replica(), cluster_.voters() / 2 + 1)});
@@ -138,7 +138,7 @@ void Succession::hand_over_if_another_is_preferred() {
       handing_over() || replica.transferring() || hand_over_.pausing(now_us)) {
     return;
   }
-  const int64_t interval_us = int64_t{2000} * cluster_.membership().election_timeout_ms;
+  const int64_t interval_us = 2 * cluster_.election_timeout_us();
   preferred_.next_look_us = now_us + interval_us;
   const Lsn needed = std::exchange(preferred_.commit, log_.commit().lsn);
   NodeId best = replica.id();

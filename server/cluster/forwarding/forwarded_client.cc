@@ -413,7 +413,7 @@ bool ForwardedClient::waits_for_apply(const ForwardedCommand& command) {
   if (!waits_for_commit || !same_leader() || cluster_.leads() || shared_.read_index.behind())
     return false;
   const int64_t now_us = node_.clock().patience_us();
-  if (since_us != 0 && now_us - since_us >= int64_t{2000} * cluster_.membership().heartbeat_ms) {
+  if (since_us != 0 && now_us - since_us >= 2 * cluster_.heartbeat_us()) {
     shared_.read_index.fell_behind(command.reflects.lsn);
     return false;
   }
@@ -533,7 +533,6 @@ void ForwardedClient::stop_taking_answers() {
 // election timeout to answer. This node always answers itself, and its log does not tell of that.
 void ForwardedClient::look_at_unanswered() {
   if (shared_.links.is_self(leader_)) return;
-  const replication::Membership& membership = cluster_.membership();
   const int64_t now_us = node_.clock().patience_us();
   const bool overdue = now_us >= give_up_us_;
   if (lost_) {
@@ -541,7 +540,7 @@ void ForwardedClient::look_at_unanswered() {
     // If only a connection was lost, no new term ends the stream, so the leader has to. It is asked
     // again soon: it cannot answer before its own connection is up, too.
     if (!shared_.links.takes_commands(leader_) || now_us < ask_us_) return;
-    ask_us_ = now_us + int64_t{1000} * membership.heartbeat_ms;
+    ask_us_ = now_us + cluster_.heartbeat_us();
     shared_.links.send_to_leader(leader_, peer::Gone{stream_});
     recall();
     return;
@@ -556,7 +555,7 @@ void ForwardedClient::look_at_unanswered() {
   } else if (overdue) {
     stop_taking_answers();
   } else if (give_up_us_ == kNeverUs) {
-    give_up_us_ = now_us + int64_t{1000} * membership.election_timeout_ms;
+    give_up_us_ = now_us + cluster_.election_timeout_us();
   }
 }
 

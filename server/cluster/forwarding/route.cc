@@ -57,7 +57,7 @@ Route route_of_local_read(Node& node, Session& session) {
     return Route::kIndexed;
   }
   // This node has been behind for too long: better read at the leader.
-  const bool long_behind = waited_us >= int64_t{1000} * cluster.membership().election_timeout_ms;
+  const bool long_behind = waited_us >= cluster.election_timeout_us();
   return long_behind && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kLater;
 }
 
@@ -157,7 +157,7 @@ Route route_of_stream_read(Node& node, Session& session, const Command& command,
   const Route route = route_of_read(node, session, command, arguments);
   if (route != Route::kLeader || !reads_from_end(command, arguments)) return route;
   if (session.forwarding.commands != 0) return Route::kLater;
-  const int64_t limit_us = int64_t{1000} * cluster_of(node).membership().election_timeout_ms;
+  const int64_t limit_us = cluster_of(node).election_timeout_us();
   return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kLeader;
 }
 
@@ -248,8 +248,7 @@ bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& sessio
   if (session.reads.seen <= applied && session.reads.wait->answered_lsn <= applied.lsn) {
     return false;
   }
-  if (read_waited_us(node, session) < int64_t{2000} * cluster.membership().heartbeat_ms)
-    return true;
+  if (read_waited_us(node, session) < 2 * cluster.heartbeat_us()) return true;
   forwarder.forget_relayed();  // or each later command would wait as long
   return false;
 }
@@ -263,7 +262,7 @@ bool waits_for_current_options(Node& node, Session& session, const Command& comm
   if (cluster.busy_nodes().leader_is_busy()) return false;
   if (session.multi.open || session.forwarding.commands != 0 || !index.started() ||
       index.behind() || cluster.ready_link(cluster.leader()) == nullptr || index.ready(session) ||
-      read_waited_us(node, session) >= int64_t{2000} * cluster.membership().heartbeat_ms) {
+      read_waited_us(node, session) >= 2 * cluster.heartbeat_us()) {
     return false;
   }
   index.ask(session);

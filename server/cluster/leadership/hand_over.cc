@@ -10,10 +10,6 @@ using storage::NodeId;
 
 namespace {
 
-int64_t election_timeout_us(const Replica& replica) {
-  return int64_t{1000} * replica.membership().election_timeout_ms;
-}
-
 // A voter that cannot catch up within moments would only keep writes waiting.
 absl::Status check(const Replica& replica, NodeId to, const HandOver::Repaired& repaired) {
   const Readiness readiness = repaired.contains(to) ? Readiness::kAway : replica.readiness(to);
@@ -37,7 +33,7 @@ absl::Status HandOver::begin(Replica& replica, const Request& request, const Rep
   }
   term_ = replica.term();
   deadline_us_ =
-      now_us + (request.timeout_us == 0 ? election_timeout_us(replica) : request.timeout_us);
+      now_us + (request.timeout_us == 0 ? replica.election_timeout_us() : request.timeout_us);
   in_progress_ = true;
   hurried_ = false;
   return absl::OkStatus();
@@ -46,7 +42,7 @@ absl::Status HandOver::begin(Replica& replica, const Request& request, const Rep
 bool HandOver::attempt(Replica& replica, const Repaired& repaired, int64_t now_us) {
   const NodeId to = request_.to != NodeId{0} ? request_.to : replica.successor(repaired);
   if (!replica.transfer(to)) return false;
-  next_us_ = now_us + 2 * election_timeout_us(replica);
+  next_us_ = now_us + 2 * replica.election_timeout_us();
   return true;
 }
 

@@ -72,8 +72,7 @@ void LeaderWatch::log_missing_leader() {
     host_.log(LogLevel::kInfo, base::concat("there is a leader again, after ", seconds, " s"));
     return;
   }
-  const int64_t limit_us =
-      std::max(kLeaderlessUs, int64_t{4000} * cluster_.membership().election_timeout_ms);
+  const int64_t limit_us = std::max(kLeaderlessUs, 4 * cluster_.election_timeout_us());
   if (leaderless_us_ != 0 || cluster_.removed() || now_us - leader_lost_us_ < limit_us) return;
   leaderless_us_ = leader_lost_us_;
   host_.log(LogLevel::kError, base::concat("ALARM: no leader heard of for ", limit_us / 1'000'000,
@@ -82,7 +81,7 @@ void LeaderWatch::log_missing_leader() {
 
 bool LeaderWatch::update_outage() {
   const int64_t now_us = clock_.monotonic_us();
-  const int64_t timeout_us = int64_t{1000} * cluster_.membership().election_timeout_ms;
+  const int64_t timeout_us = cluster_.election_timeout_us();
   const bool led = cluster_.leads() || cluster_.ready_link(cluster_.leader()) != nullptr;
   const bool elects = cluster_.leader() == NodeId{0};
   const bool majority_heard =

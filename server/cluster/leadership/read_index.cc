@@ -126,7 +126,7 @@ void ReadIndex::update_current() {
   // /ready depends on it, too.
   const bool wanted = tracking_.anyone() || keeps_current_ || options_.metrics_port != 0 ||
                       applied_us_ < wanted_us_;
-  probe_due_ = wanted && now_us - sent_us_ >= int64_t{1000} * cluster_.membership().heartbeat_ms;
+  probe_due_ = wanted && now_us - sent_us_ >= cluster_.heartbeat_us();
   if (cluster_.leads_alone()) {
     applied_us_ = now_us;
   } else if (cluster_.leads()) {
@@ -148,7 +148,7 @@ void ReadIndex::tick() {
   update_current();
   refused_ = false;
   const int64_t now_us = clock_.monotonic_us();
-  const int64_t election_us = int64_t{1000} * cluster_.membership().election_timeout_ms;
+  const int64_t election_us = cluster_.election_timeout_us();
   if (in_flight_ != 0 && now_us - sent_us_ >= election_us) in_flight_ = 0;
   const auto overdue = std::find_if(confirmed_.begin(), confirmed_.end(), [&](Session* session) {
     const std::optional<ReadWait>& wait = session->reads.wait;

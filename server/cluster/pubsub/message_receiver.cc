@@ -17,8 +17,7 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
     received_[from.peer] = {from.id, messages.last, /*confirmed=*/false};
     return confirm();
   }
-  const int64_t until_us =
-      clock_.patience_us() + int64_t{2000} * cluster_.membership().heartbeat_ms;
+  const int64_t until_us = clock_.patience_us() + 2 * cluster_.heartbeat_us();
   held_.push_back({from.peer,
                    from.id,
                    {messages.last, base::copy_of_long(rest)},

@@ -41,8 +41,7 @@ bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
   const int64_t silent_us =
       clock_.patience_us() -
       std::max(receiver.confirmed_us, queued(receiver.confirmed + 1).added_us);
-  return silent_us < int64_t{1000} * cluster_.membership().election_timeout_ms &&
-         subscribers_.has_subscribers(peer);
+  return silent_us < cluster_.election_timeout_us() && subscribers_.has_subscribers(peer);
 }
 
 uint64_t MessageSender::confirmed() const {

@@ -78,8 +78,8 @@ void RecordedMessages::end_turn() {
   while (!awaited_.empty()) {
     const Awaited& oldest = awaited_.front();
     // While earlier messages keep coming, it is only behind them on a slow link.
-    const int64_t due_us = std::max(oldest.applied_us, received_us_) +
-                           int64_t{1000} * cluster_.membership().election_timeout_ms;
+    const int64_t due_us =
+        std::max(oldest.applied_us, received_us_) + cluster_.election_timeout_us();
     const bool may_come = !delivered(oldest.place) &&
                           oldest.place.first.term >= log_.commit().term &&
                           clock_.patience_us() < due_us;

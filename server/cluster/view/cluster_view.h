@@ -65,7 +65,7 @@ class ClusterView {
     PeerLink* link = ready_link(peer);
     return link != nullptr && link->version() >= version ? link : nullptr;
   }
-  // Sends a short message, or drops it if there is no link_since(to, since).
+  // Sends a short message, or drops it if the link is down or its version is below `since`.
   void send_to(storage::NodeId to, const peer::Message& message, uint32_t since = 0) const {
     if (PeerLink* link = link_since(to, since)) link->send(message);
   }
@@ -74,6 +74,8 @@ class ClusterView {
   const replication::Replica& replica() const { return *replica_; }
   storage::Term term() const { return replica_->term(); }
   const replication::Membership& membership() const { return replica_->membership(); }
+  int64_t heartbeat_us() const { return replica_->heartbeat_us(); }
+  int64_t election_timeout_us() const { return replica_->election_timeout_us(); }
   // True if orphans (records that a deposed leader had to drop) are merged, not only saved. Never
   // in a multi-region setup: other regions would take a merged orphan for a new write.
   bool merges() const { return membership().merges() && !region_; }
