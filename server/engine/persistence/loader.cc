@@ -22,6 +22,11 @@ constexpr int64_t kShowIntervalUs = 500'000;
 }  // namespace
 
 struct Loader::Slot {
+  void note_read(const absl::StatusOr<bool>& has_more) {
+    status = has_more.status();
+    more = has_more.value_or(false);
+  }
+
   storage::SnapshotBlock block;
   storage::RecoverySlice slice;
   bool more = false;
@@ -131,13 +136,8 @@ absl::Status Loader::check_snapshot() const {
 }
 
 void Loader::read_block() {
-  run_blocking(
-      [this](Slot& slot) {
-        const absl::StatusOr<bool> more = snapshot_->read_block(slot.block);
-        slot.status = more.status();
-        slot.more = more.ok() && *more;
-      },
-      [this](Slot& slot) { block_read(slot); });
+  run_blocking([this](Slot& slot) { slot.note_read(snapshot_->read_block(slot.block)); },
+               [this](Slot& slot) { block_read(slot); });
 }
 
 void Loader::block_read(Slot& slot) {
@@ -161,20 +161,12 @@ void Loader::begin_log() {
     result_.applied = info.position;
     result_.applied_hlc = info.hlc;
     result_.time_ms = info.wall_ms;
-    replication::Membership membership;
-    if (replication::decode_membership(info.membership, membership)) {
-      keyspace_->keep_tombstones(membership.merges(), info.hlc);
-      result_.memberships.emplace_back(info.position.lsn, std::move(membership));
-    }
+    take_membership(info.position.lsn, info.membership);
     term_ends = info.term_ends;
   }
   result_.terms = replication::TermIndex(result_.applied);
   result_.terms.remember(term_ends);
   result_.recent.reset(result_.applied);
-  load_log();
-}
-
-void Loader::load_log() {
   if (settings_.identity.restored) return begin_restored_log();
   run_blocking([this](Slot& slot) { slot.status = open_log(); }, [this](Slot&) { read_slice(); });
 }
@@ -209,13 +201,8 @@ absl::Status Loader::open_log() {
 }
 
 void Loader::read_slice() {
-  run_blocking(
-      [this](Slot& slot) {
-        const absl::StatusOr<bool> more = log_->read_some(kSliceBytes, slot.slice);
-        slot.status = more.status();
-        slot.more = more.ok() && *more;
-      },
-      [this](Slot& slot) { slice_read(slot); });
+  run_blocking([this](Slot& slot) { slot.note_read(log_->read_some(kSliceBytes, slot.slice)); },
+               [this](Slot& slot) { slice_read(slot); });
 }
 
 void Loader::slice_read(Slot& slot) {
@@ -255,14 +242,17 @@ void Loader::read_earlier_terms() {
       [this](Slot&) { finish(absl::OkStatus()); });
 }
 
+void Loader::take_membership(storage::Lsn lsn, std::string_view encoded) {
+  replication::Membership membership;
+  if (!replication::decode_membership(encoded, membership)) return;
+  keyspace_->keep_tombstones(membership.merges(), result_.applied_hlc);
+  result_.memberships.emplace_back(lsn, std::move(membership));
+}
+
 void Loader::take_record(const storage::RecordView& record) {
   const storage::Position position{record.header.term, record.header.lsn};
   if (record.header.kind == storage::RecordKind::kMembership) {
-    replication::Membership membership;
-    if (replication::decode_membership(record.payload, membership)) {
-      keyspace_->keep_tombstones(membership.merges(), result_.applied_hlc);
-      result_.memberships.emplace_back(position.lsn, std::move(membership));
-    }
+    take_membership(position.lsn, record.payload);
   }
   result_.terms.append(position);
   result_.recent.append(record.header, record.bytes);

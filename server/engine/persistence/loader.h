@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -72,6 +73,7 @@ class Loader {
   // loaded.
   bool put_snapshot_aside(const absl::Status& status);
   void begin_log();
+  void take_membership(storage::Lsn lsn, std::string_view encoded);
   void take_record(const storage::RecordView& record);
   void apply_committed(storage::Lsn commit);
   void apply(const storage::RecordView& record);
@@ -79,7 +81,6 @@ class Loader {
   void block_read(Slot& slot);
   absl::Status open_log();  // background thread
   void begin_restored_log();
-  void load_log();
   void read_slice();
   void slice_read(Slot& slot);
   void read_earlier_terms();

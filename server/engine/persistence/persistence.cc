@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
@@ -54,14 +55,9 @@ storage::Identity newborn(const Options& options, Host& host) {
 
 // 40 hex digits, as Redis' replication ids have, made of the incarnation.
 std::string replication_id_of(const storage::Incarnation& incarnation) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (size_t i = 0; i < 20; ++i) {
-    const uint8_t byte = incarnation[i % incarnation.size()];
-    text += kDigits[byte >> 4];
-    text += kDigits[byte & 15];
-  }
-  return text;
+  const std::string digits = absl::BytesToHexString(
+      {reinterpret_cast<const char*>(incarnation.data()), incarnation.size()});
+  return (digits + digits).substr(0, 40);
 }
 
 absl::Status differing_keyspace() {
@@ -155,8 +151,7 @@ void Persistence::load() {
 }
 
 void Persistence::loaded(const absl::Status& status, LoadedLog result) {
-  absl::Status outcome = status;
-  if (outcome.ok()) outcome = start_log(std::move(result));
+  const absl::Status outcome = status.ok() ? start_log(std::move(result)) : status;
   if (!outcome.ok()) {
     host_.log(LogLevel::kError, base::concat("cannot load the data directory ", directory_.path,
                                              ": ", outcome.message()));
@@ -346,14 +341,13 @@ bool Persistence::snapshot_due() const {
   if (log_.disk().waits_for_room()) {
     return snapshot_may_free_room() || clock_.monotonic_us() - failed_us_ >= kMaxRetryUs;
   }
-  const uint64_t last_bytes = retention_.newest() == nullptr ? 0 : retention_.newest()->bytes;
   const auto exceeds = [this](uint64_t bytes, uint64_t limit) {
     return bytes > limit / 100 * limit_percent_;
   };
   if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return true;
   if (options_.snapshot_wal_size != 0 &&
-      exceeds(log_.wal().bytes_since(snapshot_lsn()),
-              std::max(options_.snapshot_wal_size, last_bytes))) {
+      exceeds(log_.wal().bytes_since(retention_.newest_lsn()),
+              std::max(options_.snapshot_wal_size, retention_.newest_bytes()))) {
     return true;
   }
   return save_rule_applies(options_, retention_.newest_age_ms(), changes_since_snapshot());
@@ -500,7 +494,7 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
     return;
   }
   retry_us_ = 0;
-  if (retention_.newest() != nullptr && outcome.info.position.lsn < retention_.newest()->lsn) {
+  if (outcome.info.position.lsn < retention_.newest_lsn()) {
     // Meanwhile a newer one has come from the leader.
     retention_.drop(outcome.path);
     return retention_.retire();
@@ -538,13 +532,9 @@ void Persistence::update_fsync() {
   wal.set_fsync(fsync_policy());
 }
 
-storage::Lsn Persistence::snapshot_lsn() const {
-  return retention_.newest() == nullptr ? storage::Lsn{0} : retention_.newest()->lsn;
-}
-
 uint64_t Persistence::changes_since_snapshot() const {
   const uint64_t applied = log_.applied().lsn.value();
-  return applied - std::min(applied, snapshot_lsn().value());
+  return applied - std::min(applied, retention_.newest_lsn().value());
 }
 
 PersistenceFigures Persistence::figures() const {
@@ -565,7 +555,7 @@ PersistenceFigures Persistence::figures() const {
     figures.snapshot_keys_total = taker_.keys_total();
   }
   figures.snapshots_taken = taken_;
-  figures.snapshot_last_bytes = retention_.newest() == nullptr ? 0 : retention_.newest()->bytes;
+  figures.snapshot_last_bytes = retention_.newest_bytes();
   if (!cluster_.status.started) return figures;
   figures.changes_since_snapshot = changes_since_snapshot();
   const storage::WalStats wal = log_.wal().stats();

@@ -185,7 +185,6 @@ class Persistence {
     const bool writing = taker_.in_progress() && !taker_.waits_for_log();
     return writing || retention_.retiring() || (snapshot_requested_ && backup_.writing());
   }
-  storage::Lsn snapshot_lsn() const;
   uint64_t changes_since_snapshot() const;
 
   Host& host_;

@@ -46,6 +46,9 @@ class Retention {
   const PublishedSnapshot* newest() const {
     return snapshots_.empty() ? nullptr : &snapshots_.back();
   }
+  // Both are 0 if there is no snapshot.
+  storage::Lsn newest_lsn() const { return newest() == nullptr ? storage::Lsn{0} : newest()->lsn; }
+  uint64_t newest_bytes() const { return newest() == nullptr ? 0 : newest()->bytes; }
   // The newest one before the backlog, if the log after it is still there.
   const PublishedSnapshot* before_backlog() const;
   // While the result lives, the snapshot's file is not overwritten: who has opened it can read it
@@ -85,7 +88,6 @@ class Retention {
  private:
   struct Job;
 
-  storage::Lsn newest_lsn() const { return newest() == nullptr ? storage::Lsn{0} : newest()->lsn; }
   void note_backlog();
   BacklogHold::Files held() const;
   // Of the records from `first` up to, but without, `end`.

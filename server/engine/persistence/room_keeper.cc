@@ -62,14 +62,13 @@ uint64_t RoomKeeper::log_left() const {
 
 uint64_t RoomKeeper::snapshot_bytes() const {
   const uint64_t keyspace_bytes = changes_.keyspace().snapshot_limit_bytes();
-  const PublishedSnapshot* last = retention_.newest();
-  const storage::Lsn lsn = last == nullptr ? storage::Lsn{0} : last->lsn;
+  const storage::Lsn lsn = retention_.newest_lsn();
   // Longer than the last one by as much as the keyspace has grown since; where that is not known,
   // by no more than was written since.
-  const bool known = last != nullptr && newest_cut_.lsn == lsn;
+  const bool known = retention_.newest() != nullptr && newest_cut_.lsn == lsn;
   const uint64_t grown = known ? keyspace_bytes - std::min(keyspace_bytes, newest_cut_.bytes)
                                : log_.wal().bytes_since(lsn);
-  return std::min(keyspace_bytes, (last == nullptr ? 0 : last->bytes) + grown);
+  return std::min(keyspace_bytes, retention_.newest_bytes() + grown);
 }
 
 void RoomKeeper::snapshot_begins(storage::Lsn cut) {
