@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/arguments.h"
@@ -215,13 +216,10 @@ absl::Status add_save_rules(std::string_view rules, OptionValues& values) {
   if (!scratch.set(further, rules).ok())
     return absl::InvalidArgumentError("Invalid save parameters");
   const std::vector<int64_t>& numbers = scratch.values().snapshot_further_rules;
-  std::string rest;
-  for (size_t i = 2; i < numbers.size(); i += 2) {
-    rest += base::concat(i == 2 ? "" : " ", numbers[i], " ", numbers[i + 1]);
-  }
+  const auto rest = numbers.begin() + (numbers.empty() ? 0 : 2);
   values["snapshot-interval"] = std::to_string(numbers.empty() ? 0 : numbers[0]);
   if (!numbers.empty()) values["snapshot-changes"] = std::to_string(numbers[1]);
-  values[std::string(further.name)] = rest;
+  values[std::string(further.name)] = absl::StrJoin(rest, numbers.end(), " ");
   return absl::OkStatus();
 }
 

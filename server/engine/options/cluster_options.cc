@@ -26,9 +26,12 @@ bool printable(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c < 0x7f; });
 }
 
-// Says which id or address `peer` shares with one of the others; empty: none.
-std::string clash(const std::vector<PeerAddress>& others, const PeerAddress& peer) {
-  for (const PeerAddress& other : others) {
+// Parses the peer and appends it, unless its id or address is taken. Returns the error, or empty.
+std::string add_parsed_peer(std::string_view text, std::vector<PeerAddress>& peers) {
+  const absl::StatusOr<PeerAddress> parsed = parse_peer(text);
+  if (!parsed.ok()) return std::string(parsed.status().message());
+  const PeerAddress& peer = *parsed;
+  for (const PeerAddress& other : peers) {
     if (other.id == peer.id) {
       return base::concat("two peers have the id ", peer.id.value(), ": ", other.address, " and ",
                           peer.address);
@@ -38,17 +41,15 @@ std::string clash(const std::vector<PeerAddress>& others, const PeerAddress& pee
                           " and ", peer.id.value());
     }
   }
+  peers.push_back(peer);
   return {};
 }
 
 std::optional<ClusterProblem> check_peers(const Options& options) {
   std::vector<PeerAddress> seen;
   for (size_t i = 0; i < options.peers.size(); ++i) {
-    const absl::StatusOr<PeerAddress> peer = parse_peer(options.peers[i]);
-    if (!peer.ok()) return ClusterProblem{"peers", i, std::string(peer.status().message())};
-    std::string what = clash(seen, *peer);
+    std::string what = add_parsed_peer(options.peers[i], seen);
     if (!what.empty()) return ClusterProblem{"peers", i, std::move(what)};
-    seen.push_back(*peer);
   }
   const bool own = std::any_of(seen.begin(), seen.end(), [&](const PeerAddress& peer) {
     return static_cast<int64_t>(peer.id.value()) == options.id;
@@ -126,12 +127,8 @@ absl::StatusOr<PeerAddress> parse_peer(std::string_view text) {
 absl::StatusOr<std::vector<PeerAddress>> parse_peers(std::span<const std::string> texts) {
   std::vector<PeerAddress> peers;
   for (const std::string& text : texts) {
-    absl::StatusOr<PeerAddress> peer = parse_peer(text);
-    if (!peer.ok()) return peer.status();
-    if (std::string what = clash(peers, *peer); !what.empty()) {
-      return absl::InvalidArgumentError(what);
-    }
-    peers.push_back(*std::move(peer));
+    const std::string error = add_parsed_peer(text, peers);
+    if (!error.empty()) return absl::InvalidArgumentError(error);
   }
   std::sort(peers.begin(), peers.end(),
             [](const PeerAddress& a, const PeerAddress& b) { return a.id < b.id; });
@@ -199,14 +196,10 @@ std::vector<std::string> cluster_warnings(const Options& options) {
 }
 
 std::optional<std::string> join_address(std::string_view host, std::string_view port) {
-  constexpr size_t kLongestHost = 255;
-  const bool plain =
-      std::all_of(host.begin(), host.end(), [](char c) { return c > ' ' && c <= '~'; });
   const bool bare_ipv6 = host.find(':') != std::string_view::npos && !host.starts_with('[');
   const std::string address =
       bare_ipv6 ? base::concat("[", host, "]:", port) : base::concat(host, ":", port);
-  const bool valid = plain && host.size() <= kLongestHost && split_address(address).has_value();
-  return valid ? std::optional(address) : std::nullopt;
+  return split_address(address) ? std::optional(address) : std::nullopt;
 }
 
 }  // namespace kvorum::server

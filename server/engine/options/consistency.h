@@ -14,24 +14,18 @@ enum class Consistency : uint8_t {
   kPrefix,        // sees what the node has applied, which may be old
 };
 
-// "linearizable", "session" or "prefix", in lower case.
-[[nodiscard]] constexpr std::optional<Consistency> parse_consistency(std::string_view text) {
-  if (text == "linearizable") return Consistency::kLinearizable;
-  if (text == "session") return Consistency::kSession;
-  if (text == "prefix") return Consistency::kPrefix;
-  return std::nullopt;
+[[nodiscard]] constexpr std::string_view text_of(Consistency level) {
+  constexpr std::string_view kNames[] = {"linearizable", "session", "prefix"};
+  return kNames[static_cast<uint8_t>(level)];
 }
 
-[[nodiscard]] constexpr std::string_view text_of(Consistency level) {
-  switch (level) {
-    case Consistency::kLinearizable:
-      return "linearizable";
-    case Consistency::kSession:
-      return "session";
-    case Consistency::kPrefix:
-      break;
+// Takes only lower case.
+[[nodiscard]] constexpr std::optional<Consistency> parse_consistency(std::string_view text) {
+  using enum Consistency;
+  for (const Consistency level : {kLinearizable, kSession, kPrefix}) {
+    if (text == text_of(level)) return level;
   }
-  return "prefix";
+  return std::nullopt;
 }
 
 }  // namespace kvorum::server

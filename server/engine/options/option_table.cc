@@ -1,9 +1,12 @@
 // OptionTable: finds options, and converts their values from and to text.
 #include <algorithm>
 #include <bit>
+#include <concepts>
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "replication/membership.h"
@@ -25,40 +28,35 @@ const OptionRow& row_of(const Option& option) {
   return option_rows().front();
 }
 
-bool parse_octal(std::string_view text, int64_t& value) {
-  if (text.empty() || text.size() > 6) return false;
-  value = 0;
+std::optional<int64_t> parse_octal(std::string_view text) {
+  if (text.empty() || text.size() > 6) return std::nullopt;
+  int64_t value = 0;
   for (const char digit : text) {
-    if (digit < '0' || digit > '7') return false;
+    if (digit < '0' || digit > '7') return std::nullopt;
     value = value * 8 + (digit - '0');
   }
-  return true;
-}
-
-bool parse_decimal(std::string_view text, int64_t& value) {
-  const auto number = base::parse_integer<int64_t>(text);
-  if (number) value = *number;
-  return number.has_value();
+  return value;
 }
 
 absl::Status parse_number(const Option& option, std::string_view text, int64_t& value) {
   const bool takes_percent = option.type == OptionType::kBytesOrPercent;
-  if (takes_percent && text.ends_with('%') &&
-      parse_decimal(text.substr(0, text.size() - 1), value) && value >= 0) {
-    value = -value;
-    if (value >= -100) return absl::OkStatus();
-    return absl::InvalidArgumentError("percentage argument must be less or equal to 100");
+  if (takes_percent && text.ends_with('%')) {
+    const auto percent = base::parse_integer<int64_t>(text.substr(0, text.size() - 1));
+    if (percent && *percent >= 0) {
+      value = -*percent;
+      if (*percent <= 100) return absl::OkStatus();
+      return absl::InvalidArgumentError("percentage argument must be less or equal to 100");
+    }
   }
   const bool bytes = takes_percent || option.type == OptionType::kBytes;
-  const std::optional<int64_t> amount = bytes ? parse_bytes(text) : std::nullopt;
-  if (amount) value = *amount;
-  const bool parsed = bytes                               ? amount.has_value()
-                      : option.type == OptionType::kOctal ? parse_octal(text, value)
-                                                          : parse_decimal(text, value);
+  const auto parsed = bytes                               ? parse_bytes(text)
+                      : option.type == OptionType::kOctal ? parse_octal(text)
+                                                          : base::parse_integer<int64_t>(text);
   if (!parsed) {
     return absl::InvalidArgumentError(bytes ? "argument must be a memory value"
                                             : "argument couldn't be parsed into an integer");
   }
+  value = *parsed;
   if (value < option.minimum || value > option.maximum) {
     return absl::InvalidArgumentError(base::concat("argument must be between ", option.minimum,
                                                    " and ", option.maximum, " inclusive"));
@@ -71,24 +69,13 @@ absl::Status parse_number(const Option& option, std::string_view text, int64_t& 
   return absl::OkStatus();
 }
 
-template <typename Parts>
-std::string join(const Parts& parts, std::string_view separator) {
-  std::string text;
-  for (const std::string_view part : parts) {
-    if (!text.empty()) text += separator;
-    text += part;
-  }
-  return text;
-}
-
 absl::Status check_choice(const Option& option, std::string_view text) {
   const auto choices = base::split(option.choices, "|");
   if (std::find(choices.begin(), choices.end(), text) != choices.end()) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      base::concat("argument(s) must be one of the following: ", join(choices, ", ")));
+      base::concat("argument(s) must be one of the following: ",
+                   absl::StrJoin(choices, ", ", absl::StreamFormatter())));
 }
-
-constexpr std::string_view kFsyncNames[] = {"always", "everysec", "never"};
 
 // Assigns `text` to a field of the right type.
 struct Setter {
@@ -105,16 +92,11 @@ struct Setter {
     values.*field = yes;
     return absl::OkStatus();
   }
-  absl::Status operator()(int64_t Options::*field) const {
+  template <std::integral Integer>
+  absl::Status operator()(Integer Options::*field) const {
     int64_t number = 0;
     if (absl::Status status = parse_number(option, text, number); !status.ok()) return status;
-    values.*field = number;
-    return absl::OkStatus();
-  }
-  absl::Status operator()(uint64_t Options::*field) const {
-    int64_t number = 0;
-    if (absl::Status status = parse_number(option, text, number); !status.ok()) return status;
-    values.*field = static_cast<uint64_t>(number);
+    values.*field = static_cast<Integer>(number);
     return absl::OkStatus();
   }
   absl::Status operator()(std::string Options::*field) const {
@@ -186,22 +168,15 @@ struct Getter {
       return base::concat(-(values.*field), "%");
     }
     if (option.type != OptionType::kOctal) return std::to_string(values.*field);
-    std::string digits;
-    for (int64_t rest = values.*field; rest > 0; rest /= 8) {
-      digits.insert(digits.begin(), static_cast<char>('0' + rest % 8));
-    }
-    return digits.empty() ? "0" : digits;
+    return absl::StrFormat("%o", values.*field);
   }
   std::string operator()(uint64_t Options::*field) const { return std::to_string(values.*field); }
   std::string operator()(std::string Options::*field) const { return values.*field; }
   std::string operator()(std::vector<std::string> Options::*field) const {
-    return join(values.*field, " ");
+    return absl::StrJoin(values.*field, " ");
   }
   std::string operator()(std::vector<int64_t> Options::*field) const {
-    std::string text;
-    for (const int64_t number : values.*field)
-      text += base::concat(text.empty() ? "" : " ", number);
-    return text;
+    return absl::StrJoin(values.*field, " ");
   }
   std::string operator()(storage::FsyncPolicy Options::*field) const {
     return std::string(kFsyncNames[static_cast<size_t>(values.*field)]);

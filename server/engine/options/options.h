@@ -198,6 +198,9 @@ struct Options {
   int64_t io_threads_in_force() const { return io_threads != 0 ? io_threads : default_io_threads; }
 };
 
+// In the order of storage::FsyncPolicy.
+inline constexpr std::string_view kFsyncNames[] = {"always", "everysec", "never"};
+
 enum class OptionType : uint8_t {
   kBoolean,
   kInteger,

@@ -90,38 +90,16 @@ std::vector<std::string_view> redact(resp::Arguments arguments) {
 
 void append_quoted(std::string& out, std::string_view bytes) {
   constexpr char kHex[] = "0123456789abcdef";
+  constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b", kEscapeLetters = "\\\"nrtab";
   out += '"';
   for (const char c : bytes) {
-    switch (c) {
-      case '\\':
-        out += "\\\\";
-        break;
-      case '"':
-        out += "\\\"";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      case '\a':
-        out += "\\a";
-        break;
-      case '\b':
-        out += "\\b";
-        break;
-      default:
-        if (absl::ascii_isprint(static_cast<unsigned char>(c))) {
-          out += c;
-        } else {
-          out += "\\x";
-          out += kHex[static_cast<unsigned char>(c) >> 4];
-          out += kHex[static_cast<unsigned char>(c) & 15];
-        }
+    const auto byte = static_cast<unsigned char>(c);
+    if (absl::ascii_isprint(byte) && c != '\\' && c != '"') {
+      out += c;
+    } else if (const size_t at = kEscaped.find(c); at != std::string_view::npos) {
+      out += {'\\', kEscapeLetters[at]};
+    } else {
+      out += {'\\', 'x', kHex[byte >> 4], kHex[byte & 15]};
     }
   }
   out += '"';

@@ -89,18 +89,6 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   return result;
 }
 
-std::string_view fsync_name(storage::FsyncPolicy policy) {
-  switch (policy) {
-    case storage::FsyncPolicy::kAlways:
-      return "always";
-    case storage::FsyncPolicy::kEverySecond:
-      return "everysec";
-    case storage::FsyncPolicy::kNever:
-      return "never";
-  }
-  return "unknown";
-}
-
 }  // namespace
 
 Persistence::Persistence(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
@@ -541,7 +529,7 @@ PersistenceFigures Persistence::figures() const {
   PersistenceFigures figures;
   figures.backup = backup_.figures();
   figures.wal_sector_bytes = sector_bytes_;
-  figures.fsync_policy = fsync_name(fsync_policy());
+  figures.fsync_policy = kFsyncNames[static_cast<size_t>(fsync_policy())];
   if (loader_ != nullptr) figures.loading = loader_->progress();
   figures.snapshot_in_progress = taker_.in_progress();
   figures.snapshot_last_ok = last_ok_;
