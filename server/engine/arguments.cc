@@ -11,29 +11,21 @@ namespace kvorum::server {
 
 bool read_integer(CommandContext& context, std::string_view text, int64_t& value,
                   std::string_view error) {
-  if (parse_integer(text, value)) return true;
-  context.reply.error(error);
-  return false;
+  return parse_integer(text, value) || fail_with(context, error);
 }
 
 bool read_double(CommandContext& context, std::string_view text, double& value,
                  std::string_view error) {
-  if (parse_double(text, value)) return true;
-  context.reply.error(error);
-  return false;
+  return parse_double(text, value) || fail_with(context, error);
 }
 
 bool read_integer_between(CommandContext& context, std::string_view text, int64_t minimum,
                           int64_t maximum, int64_t& value, std::string_view error) {
   if (!read_integer(context, text, value, error.empty() ? kNotAnInteger : error)) return false;
   if (value >= minimum && value <= maximum) return true;
-  if (error.empty()) {
-    context.reply.error(
-        base::concat("ERR value is out of range, value must between ", minimum, " and ", maximum));
-  } else {
-    context.reply.error(error);
-  }
-  return false;
+  if (!error.empty()) return fail_with(context, error);
+  return fail_with(context, base::concat("ERR value is out of range, value must between ", minimum,
+                                         " and ", maximum));
 }
 
 bool read_database(CommandContext& context, std::string_view text, int& database,
@@ -41,8 +33,7 @@ bool read_database(CommandContext& context, std::string_view text, int& database
   int64_t value = 0;
   if (!read_integer_between(context, text, INT_MIN, INT_MAX, value, error)) return false;
   if (value < 0 || value >= context.node.options().values().databases) {
-    context.reply.error(kDatabaseOutOfRange);
-    return false;
+    return fail_with(context, kDatabaseOutOfRange);
   }
   database = static_cast<int>(value);
   return true;
@@ -52,9 +43,7 @@ bool read_timeout_ms(CommandContext& context, std::string_view text, int64_t& ti
   if (!read_integer(context, text, timeout_ms, "ERR timeout is not an integer or out of range")) {
     return false;
   }
-  if (timeout_ms >= 0) return true;
-  context.reply.error("ERR timeout is negative");
-  return false;
+  return timeout_ms >= 0 || fail_with(context, "ERR timeout is negative");
 }
 
 void reply_invalid_expiry(CommandContext& context) {

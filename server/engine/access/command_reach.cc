@@ -52,14 +52,10 @@ uint8_t CommandReach::uses_of(const Keys& keys, resp::Arguments arguments) const
 
 void CommandReach::for_each_key(resp::Arguments arguments, KeyVisitor visit) const {
   for (const Keys& keys : keys_) {
-    if (!visit_keys(keys, arguments, visit)) return;
+    const uint8_t uses = uses_of(keys, arguments);
+    const auto visit_place = [&](size_t index) { return visit(index, uses); };
+    if (!for_each_key_place(name_, range_, keys.spec, arguments, visit_place)) return;
   }
-}
-
-bool CommandReach::visit_keys(const Keys& keys, resp::Arguments arguments, KeyVisitor visit) const {
-  const uint8_t uses = uses_of(keys, arguments);
-  return for_each_key_place(name_, range_, keys.spec, arguments,
-                            [&](size_t index) { return visit(index, uses); });
 }
 
 size_t CommandReach::channels_end(resp::Arguments arguments) const {

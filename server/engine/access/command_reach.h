@@ -46,8 +46,6 @@ class CommandReach {
   };
 
   [[nodiscard]] uint8_t uses_of(const Keys& keys, resp::Arguments arguments) const;
-  [[nodiscard]] bool visit_keys(const Keys& keys, resp::Arguments arguments,
-                                KeyVisitor visit) const;
 
   std::string_view name_;
   KeyRange range_;

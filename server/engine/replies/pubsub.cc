@@ -16,26 +16,6 @@ namespace {
 // Between nodes a channel's name begins with its kind.
 constexpr std::string_view kPlain = "c", kShard = "s";
 
-// A push for sessions of either protocol, encoded once for each.
-class Message {
- public:
-  explicit Message(std::initializer_list<std::string_view> parts) : parts_(parts) {}
-
-  std::string_view encoded(resp::Protocol protocol) {
-    std::string& bytes = encoded_[protocol == resp::Protocol::kResp3];
-    if (bytes.empty()) {
-      resp::ReplyWriter writer(bytes, protocol);
-      writer.push(parts_.size());
-      for (const std::string_view part : parts_) writer.bulk(part);
-    }
-    return bytes;
-  }
-
- private:
-  std::vector<std::string_view> parts_;
-  std::array<std::string, 2> encoded_;
-};
-
 }  // namespace
 
 bool PubSub::subscribe(Session& session, Subscription kind, std::string_view name) {
@@ -82,16 +62,28 @@ void PubSub::report_now() {
   if (reporter_ != nullptr) reporter_->report_now();
 }
 
+size_t PubSub::send(const Listeners& listeners, std::initializer_list<std::string_view> parts,
+                    storage::Position gate, int64_t subscribed_by_us) {
+  std::array<std::string, 2> encoded;  // once for each protocol
+  for (const auto& [id, listener] : listeners) {
+    if (listener.since_us > subscribed_by_us) continue;
+    Session& session = *listener.session;
+    std::string& bytes = encoded[session.protocol == resp::Protocol::kResp3];
+    if (bytes.empty()) {
+      resp::ReplyWriter writer(bytes, session.protocol);
+      writer.push(parts.size());
+      for (const std::string_view part : parts) writer.bulk(part);
+    }
+    gates_.push(session, bytes, gate);
+  }
+  return listeners.size();
+}
+
 size_t PubSub::send(const Channels& channels, std::string_view kind, std::string_view channel,
                     std::string_view message, storage::Position gate, int64_t subscribed_by_us) {
   const auto row = channels.find(channel);
   if (row == channels.end()) return 0;
-  Message push({kind, channel, message});
-  for (const auto& [id, listener] : row->second) {
-    if (listener.since_us > subscribed_by_us) continue;
-    gates_.push(*listener.session, push.encoded(listener.session->protocol), gate);
-  }
-  return row->second.size();
+  return send(row->second, {kind, channel, message}, gate, subscribed_by_us);
 }
 
 size_t PubSub::send_here(std::string_view channel, std::string_view message, storage::Position gate,
@@ -101,12 +93,7 @@ size_t PubSub::send_here(std::string_view channel, std::string_view message, sto
   for (const auto& [pattern, listeners] : patterns_) {
     loop.step_over(pattern.size() * channel.size());
     if (!glob_matches(pattern, channel)) continue;
-    Message push({"pmessage", pattern, channel, message});
-    for (const auto& [id, listener] : listeners) {
-      if (listener.since_us > subscribed_by_us) continue;
-      gates_.push(*listener.session, push.encoded(listener.session->protocol), gate);
-    }
-    receivers += listeners.size();
+    receivers += send(listeners, {"pmessage", pattern, channel, message}, gate, subscribed_by_us);
   }
   return receivers;
 }

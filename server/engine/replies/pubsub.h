@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -95,6 +96,10 @@ class PubSub {
     return use(kind == Subscription::kChannel ? self.channels_ : self.shard_channels_);
   }
   void remove(const Session& session, Subscription kind, std::string_view name);
+  // Pushes `parts` to listeners that subscribed by `subscribed_by_us`. The result counts the others
+  // too.
+  size_t send(const Listeners& listeners, std::initializer_list<std::string_view> parts,
+              storage::Position gate, int64_t subscribed_by_us);
   size_t send(const Channels& channels, std::string_view kind, std::string_view channel,
               std::string_view message, storage::Position gate, int64_t subscribed_by_us);
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_format.h"
 #include "server/engine/access/account.h"
 #include "server/engine/arguments.h"
 #include "server/engine/replies/map_fields.h"
@@ -193,10 +194,7 @@ void region_digest_command(CommandContext& context) {
                       [&](const storage::Entry& entry) { sum += storage::content_digest(entry); });
     digest += storage::database_digest(static_cast<size_t>(database), sum, keyspace.size(database));
   }
-  std::string text(16, '0');
-  for (size_t i = text.size(); i > 0; --i, digest >>= 4)
-    text[i - 1] = "0123456789abcdef"[digest & 15];
-  context.reply.bulk(text);
+  context.reply.bulk(absl::StrFormat("%016x", digest));
 }
 
 }  // namespace kvorum::server
