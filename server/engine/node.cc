@@ -87,14 +87,13 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       dispatch_(*this),
       client_eviction_(std::make_unique<ClientEviction>(options.values(), sessions_,
                                                         cluster_handle_, statistics_)),
-      access_(std::make_unique<Access>(Access::Parts{host, options.values(), clock_, log_, keys_,
-                                                     sessions_, *pubsub_, *monitors_, *tracking_,
-                                                     cluster_handle_, parts.find_command})),
+      access_(std::make_unique<Access>(
+          *tasks_,
+          Access::Parts{keys_, sessions_, *pubsub_, *monitors_, *tracking_, parts.find_command})),
       eviction_(std::make_unique<Eviction>(*tasks_, keys_)),
       persistence_(std::make_unique<Persistence>(
-          host, options.values(), clock_, log_, keys_.changes(), cluster_handle_,
-          Persistence::Events{[this] { refresh_clock(); },
-                              [this] { return shut_down_->in_progress(); }})),
+          *tasks_, Persistence::Events{[this] { refresh_clock(); },
+                                       [this] { return shut_down_->in_progress(); }})),
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,
           [this](bool patient) { return cluster_interface_->may_stop(patient); })),

@@ -7,26 +7,21 @@
 #include "server/engine/access/denial_log.h"
 #include "server/engine/access/logins.h"
 #include "server/engine/access/users.h"
-#include "server/engine/log/record_log.h"
+#include "server/engine/keys/task_context.h"
 
 namespace kvorum::server {
 
 class Access {
  public:
   struct Parts {
-    Host& host;
-    const Options& options;
-    const TurnClock& clock;
-    RecordLog& log;
     KeyAccess& keys;
     const Sessions& sessions;
     PubSub& pubsub;
     Monitors& monitors;
     const Tracking& tracking;
-    const ClusterHandle& cluster;
     CommandLookup::Find find_command;
   };
-  explicit Access(const Parts& parts);
+  Access(const TaskContext& task, const Parts& parts);
 
   Users& users() { return users_; }
   Logins& logins() { return logins_; }
@@ -57,12 +52,8 @@ class Access {
   }
   void seed();
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  RecordLog& log_;
+  const TaskContext& task_;
   Monitors& monitors_;
-  const ClusterHandle& cluster_;
   Users users_;
   Logins logins_;
   DenialLog denials_;

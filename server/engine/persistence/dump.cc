@@ -17,13 +17,13 @@ void Dump::find_file() {
 void Dump::take_into_use() {
   saved_unix_s_ = persistence_.figures().save.last_unix_s;
   in_use_ = true;
-  begun_us_ = clock_.monotonic_us();
+  begun_us_ = task_.clock.monotonic_us();
 }
 
 void Dump::begin() {
   CHECK(!in_progress());
   take_into_use();
-  begun_us_ = host_.monotonic_us();  // the turn may have begun before the command arrived
+  begun_us_ = task_.host.monotonic_us();  // the turn may have begun before the command arrived
   stage_ = Stage::kAwaitsWrites;
   step();
 }
@@ -36,7 +36,7 @@ void Dump::step() {
     stage_ = Stage::kAwaitsTurn;
   }
   if (stage_ == Stage::kAwaitsTurn && !persistence_.snapshot_in_progress()) {
-    cut_ = log_.applied().lsn;
+    cut_ = task_.log.applied().lsn;
     outcome_.Update(persistence_.start_snapshot());
     stage_ = Stage::kAwaitsSnapshot;
   }
@@ -54,7 +54,7 @@ void Dump::write_file() {
   if (persistence_.last_snapshot_written()) snapshot_ = persistence_.lend_snapshot(cut_);
   if (snapshot_ == nullptr) return finish(absl::UnavailableError("its snapshot has failed"));
   stage_ = Stage::kWriting;
-  writer_.emplace(host_,
+  writer_.emplace(task_.host,
                   [place = place(), path = snapshot_->path, room = persistence_.room_for_others()] {
                     return open_dump_writer(place, path, room);
                   });
@@ -74,28 +74,30 @@ void Dump::finish(absl::Status status) {
   if (outcome_.ok()) {
     last_ok_ = true;
     saved_cut_ = cut_;
-    saved_unix_s_ = host_.wall_us() / 1'000'000;
-    host_.log(LogLevel::kInfo, base::concat("the dump ", options_.dbfilename, " is written"));
+    saved_unix_s_ = task_.host.wall_us() / 1'000'000;
+    task_.host.log(LogLevel::kInfo,
+                   base::concat("the dump ", task_.options.dbfilename, " is written"));
     return;
   }
-  host_.run(
+  task_.host.run(
       Lane::kBackground, [place = place()] { remove_unfinished_dump(place); }, [] {});
   if (absl::IsCancelled(outcome_)) return;
   last_ok_ = false;
-  host_.log(LogLevel::kError, base::concat("the dump ", options_.dbfilename,
-                                           " could not be written: ", outcome_.message()));
+  task_.host.log(LogLevel::kError, base::concat("the dump ", task_.options.dbfilename,
+                                                " could not be written: ", outcome_.message()));
 }
 
 bool Dump::due() const {
-  if (!in_use_ || !options_.write_dump || in_progress()) return false;
-  const uint64_t changes = std::max(log_.applied().lsn, saved_cut_).value() - saved_cut_.value();
+  if (!in_use_ || !task_.options.write_dump || in_progress()) return false;
+  const uint64_t changes =
+      std::max(task_.log.applied().lsn, saved_cut_).value() - saved_cut_.value();
   return changes > 0 &&
-         save_rule_applies(options_, (clock_.monotonic_us() - begun_us_) / 1000, changes);
+         save_rule_applies(task_.options, (task_.clock.monotonic_us() - begun_us_) / 1000, changes);
 }
 
 void Dump::show_in(SaveFigures& figures) const {
   figures.in_progress |= in_progress();
-  if (!in_use_ || !options_.write_dump) return;
+  if (!in_use_ || !task_.options.write_dump) return;
   figures.last_ok &= last_ok_;
   figures.last_unix_s = saved_unix_s_;
 }

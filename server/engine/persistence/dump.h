@@ -15,9 +15,8 @@ namespace kvorum::server {
 
 class Dump {
  public:
-  Dump(Host& host, const Options& options, const TurnClock& clock, const RecordLog& log,
-       Persistence& persistence)
-      : host_(host), options_(options), clock_(clock), log_(log), persistence_(persistence) {}
+  Dump(const TaskContext& task, Persistence& persistence)
+      : task_(task), persistence_(persistence) {}
 
   // Once, after loading. Blocks on the disk.
   void find_file();
@@ -38,15 +37,14 @@ class Dump {
  private:
   enum class Stage : uint8_t { kIdle, kAwaitsWrites, kAwaitsTurn, kAwaitsSnapshot, kWriting };
 
-  DumpPlace place() const { return {host_.file_system(), options_.data_dir, options_.dbfilename}; }
+  DumpPlace place() const {
+    return {task_.host.file_system(), task_.options.data_dir, task_.options.dbfilename};
+  }
   void take_into_use();
   void write_file();
   void finish(absl::Status status);
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  const RecordLog& log_;
+  const TaskContext& task_;
   Persistence& persistence_;
   Stage stage_ = Stage::kIdle;
   bool in_use_ = false;   // the file was there at the start, or was asked for since

@@ -91,37 +91,32 @@ storage::WalOptions wal_options(const Options& options, Host& host,
 
 }  // namespace
 
-Persistence::Persistence(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-                         KeyChanges& changes, const ClusterHandle& cluster, Events events)
-    : host_(host),
-      options_(options),
-      clock_(clock),
-      log_(log),
-      changes_(changes),
-      cluster_(cluster),
+Persistence::Persistence(const TaskContext& task, Events events)
+    : task_(task),
       events_(std::move(events)),
-      taker_(host, log, [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
-      backup_(host, log),
-      retention_(host, options, clock, log, cluster, changes.regions().status),
-      room_(host, options, clock, log, changes, retention_, taker_),
-      dump_(std::make_unique<Dump>(host, options, clock, log, *this)) {}
+      taker_(task.host, task.log,
+             [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
+      backup_(task.host, task.log),
+      retention_(task),
+      room_(task, retention_, taker_),
+      dump_(std::make_unique<Dump>(task, *this)) {}
 
 Persistence::~Persistence() = default;
 
-ClusterStorage& Persistence::cluster() const { return cluster_->storage(); }
+ClusterStorage& Persistence::cluster() const { return task_.cluster->storage(); }
 
 absl::Status Persistence::open() {
-  absl::StatusOr<storage::DataDirectory> directory =
-      storage::open_data_directory(host_.file_system(), options_.data_dir, newborn(options_, host_),
-                                   host_.newest_version(), options_.data_dir_is_shared);
+  absl::StatusOr<storage::DataDirectory> directory = storage::open_data_directory(
+      task_.host.file_system(), task_.options.data_dir, newborn(task_.options, task_.host),
+      task_.host.newest_version(), task_.options.data_dir_is_shared);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
-  sector_bytes_ = choose_sector_bytes(host_, options_);
+  sector_bytes_ = choose_sector_bytes(task_.host, task_.options);
   return cluster().admit(directory_, [this] { load(); });
 }
 
 void Persistence::load() {
-  changes_.reset(directory_.identity.hash_seed);
+  task_.changes.reset(directory_.identity.hash_seed);
   replication_id_ = replication_id_of(directory_.identity.incarnation);
   Loader::Settings settings;
   settings.identity = directory_.identity;
@@ -129,11 +124,11 @@ void Persistence::load() {
   settings.member = cluster().has_peers();
   settings.sector_bytes = sector_bytes_;
   settings.reset = [this]() -> storage::Keyspace& {
-    changes_.reset(directory_.identity.hash_seed);
-    return changes_.keyspace();
+    task_.changes.reset(directory_.identity.hash_seed);
+    return task_.keyspace();
   };
   loader_ = std::make_unique<Loader>(
-      host_, changes_.keyspace(), std::move(settings),
+      task_.host, task_.keyspace(), std::move(settings),
       [this](const absl::Status& status, LoadedLog result) { loaded(status, std::move(result)); });
   loader_->start();
 }
@@ -141,18 +136,18 @@ void Persistence::load() {
 void Persistence::loaded(const absl::Status& status, LoadedLog result) {
   const absl::Status outcome = status.ok() ? start_log(std::move(result)) : status;
   if (!outcome.ok()) {
-    host_.log(LogLevel::kError, base::concat("cannot load the data directory ", directory_.path,
-                                             ": ", outcome.message()));
-    host_.stopped(1);
+    task_.host.log(LogLevel::kError, base::concat("cannot load the data directory ",
+                                                  directory_.path, ": ", outcome.message()));
+    task_.host.stopped(1);
   }
 }
 
 // Decides whether this node still has all that it acknowledged, and acts on that.
 absl::Status Persistence::judge_directory(LoadedLog& result) {
   if (directory_.identity.restored) return absl::OkStatus();  // it has acknowledged nothing
-  storage::FileSystem& files = host_.file_system();
+  storage::FileSystem& files = task_.host.file_system();
   const auto mark = storage::read_end_mark(files, directory_.path, directory_.identity.instance,
-                                           host_.kernel_boot());
+                                           task_.host.kernel_boot());
   if (!mark.ok()) return mark.status();
   storage::Findings found{directory_.path, directory_.identity, result.log, *mark};
   found.first_start_unfinished = directory_.first_start_unfinished;
@@ -161,20 +156,20 @@ absl::Status Persistence::judge_directory(LoadedLog& result) {
   found.member = cluster().has_peers() || (!result.memberships.empty() &&
                                            result.memberships.back().second.members.size() > 1);
   // Older builds did not store their policy, so it is taken to be that of this start.
-  if (options_.fsync != storage::FsyncPolicy::kAlways &&
-      !ended_as_region(changes_.keyspace(), result.recent)) {
-    const bool same_boot = result.log.kernel_boot == host_.kernel_boot();
+  if (task_.options.fsync != storage::FsyncPolicy::kAlways &&
+      !ended_as_region(task_.keyspace(), result.recent)) {
+    const bool same_boot = result.log.kernel_boot == task_.host.kernel_boot();
     found.kept_by_older_build = same_boot ? storage::Kept::kInCache : storage::Kept::kInLostCache;
   }
   const storage::TrustVerdict verdict = storage::judge_directory(found);
   if (verdict.trust == storage::Trust::kRefused) return absl::DataLossError(verdict.reason);
   if (verdict.trust != storage::Trust::kWhole) {
-    host_.log(LogLevel::kWarning, base::concat("the data directory ", verdict.reason));
+    task_.host.log(LogLevel::kWarning, base::concat("the data directory ", verdict.reason));
   }
   directory_.identity.copied = verdict.copied;
   storage::apply_trust(verdict.trust, *mark, result.log);
   if (verdict.trust != storage::Trust::kNewInstance) return absl::OkStatus();
-  return storage::renew_instance(files, directory_, random_id(host_));
+  return storage::renew_instance(files, directory_, random_id(task_.host));
 }
 
 // What has to be done and noted after loading, before the log is written to.
@@ -183,13 +178,14 @@ absl::Status Persistence::prepare_log(LoadedLog& result) {
   newborn_ = empty && !directory_.identity.has_log;
   if (absl::Status status = judge_directory(result); !status.ok()) return status;
   if (result.log.damaged) {
-    host_.log(LogLevel::kError,
-              base::concat("ALARM: ", result.log.damage,
-                           "; the log ends before it, the rest comes from the other nodes"));
+    task_.host.log(LogLevel::kError,
+                   base::concat("ALARM: ", result.log.damage,
+                                "; the log ends before it, the rest comes from the other nodes"));
   }
   if (!result.log.clean_stop && !empty) {
-    host_.log(LogLevel::kInfo, base::concat("the log ends with lsn ", result.log.last.lsn.value(),
-                                            " and without a clean stop"));
+    task_.host.log(LogLevel::kInfo,
+                   base::concat("the log ends with lsn ", result.log.last.lsn.value(),
+                                " and without a clean stop"));
   }
   // The new segment's start names the newest membership: the one whose record was read. The log may
   // name a later one, whose record did not reach the disk.
@@ -201,24 +197,24 @@ absl::Status Persistence::prepare_log(LoadedLog& result) {
 
 absl::Status Persistence::start_log(LoadedLog result) {
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
-  storage::FileSystem& files = host_.file_system();
-  storage::WalOptions settings = wal_options(options_, host_, directory_, sector_bytes_);
+  storage::FileSystem& files = task_.host.file_system();
+  storage::WalOptions settings = wal_options(task_.options, task_.host, directory_, sector_bytes_);
   // A member or a region would tell the others that it has synced all of its log.
   settings.may_defer_recovery_sync =
-      !holds_region(changes_.keyspace()) &&
-      (!cluster().has_peers() || options_.fsync != storage::FsyncPolicy::kAlways);
+      !holds_region(task_.keyspace()) &&
+      (!cluster().has_peers() || task_.options.fsync != storage::FsyncPolicy::kAlways);
   auto wal = storage::Wal::start(files, std::move(settings), directory_.identity, result.log);
   if (!wal.ok()) return wal.status();
   const storage::Identity found = directory_.identity;
   if ((*wal)->begun()) {
     if (absl::Status status = storage::note_log(files, directory_); !status.ok()) return status;
   } else {
-    host_.log(LogLevel::kError,
-              "the disk is full: writes are refused until there is room, reads are answered");
+    task_.host.log(LogLevel::kError,
+                   "the disk is full: writes are refused until there is room, reads are answered");
   }
   storage::Identity identity = directory_.identity;
   // note_log() has cleared this. A region has to know: it may lack records that it has sent.
-  identity.copied = found.copied && holds_region(changes_.keyspace());
+  identity.copied = found.copied && holds_region(task_.keyspace());
   LogStart start;
   start.last = result.log.last;
   start.last_hlc = result.log.last_hlc;
@@ -227,17 +223,18 @@ absl::Status Persistence::start_log(LoadedLog result) {
   start.time_ms = result.time_ms;
   start.recent = std::move(result.recent);
   events_.refresh_clock();
-  log_.disk().start(*std::move(wal), directory_.path, std::move(identity), result.log.hard_state);
-  log_.start(changes_.keyspace(), std::move(start));
+  task_.log.disk().start(*std::move(wal), directory_.path, std::move(identity),
+                         result.log.hard_state);
+  task_.log.start(task_.keyspace(), std::move(start));
   retention_.start(std::move(result.snapshots), std::move(result.spare),
                    static_cast<int64_t>(result.time_ms));
   dump_->find_file();
   update_fsync();
   draw_limit();
-  last_check_us_ = clock_.monotonic_us();
-  host_.log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
-                                          " keys, lsn ", result.log.last.lsn.value(), ", term ",
-                                          result.log.hard_state.term.value()));
+  last_check_us_ = task_.clock.monotonic_us();
+  task_.host.log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
+                                               " keys, lsn ", result.log.last.lsn.value(),
+                                               ", term ", result.log.hard_state.term.value()));
   cluster().start(std::move(result), newborn_);
   return absl::OkStatus();
 }
@@ -259,7 +256,7 @@ void Persistence::release_keyspace(std::unique_ptr<storage::Keyspace> keyspace) 
 }
 
 bool Persistence::step(SpareTime& time) {
-  if (!cluster_.status.started) return false;
+  if (!task_.cluster.status.started) return false;
   retention_.tick();
   if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
   if (left_region_at_ != storage::Lsn{0}) update_fsync();
@@ -270,12 +267,12 @@ bool Persistence::step(SpareTime& time) {
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
   if (!another_plan && !writes_need_snapshot_ &&
-      clock_.monotonic_us() - last_check_us_ < kCheckIntervalUs)
+      task_.clock.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
-  last_check_us_ = clock_.monotonic_us();
+  last_check_us_ = task_.clock.monotonic_us();
   if (events_.stopping()) return false;
   if (dump_->due() && may_try_snapshot() && !backlog_needs_the_room() &&
-      !log_.disk().waits_for_room()) {
+      !task_.log.disk().waits_for_room()) {
     dump_->begin();
     return true;
   }
@@ -286,8 +283,8 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
   // A follower that catches up could fill a small disk before its room is first measured, and would
   // then have none for a snapshot.
   constexpr uint64_t kUnplannedBytes = 64 << 10;
-  const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !log_.leading();
-  if (unplanned && log_.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
+  const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !task_.log.leading();
+  if (unplanned && task_.log.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
   if (room_.has_room(bytes) || retention_.snapshot_is_futile()) return false;
   // If the last plan has room, wait only until the disk is looked at again.
   if (!room_.plan_has_room(bytes)) {
@@ -299,25 +296,26 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
 }
 
 void Persistence::tell_of_waiting() {
-  if (clock_.monotonic_us() < next_wait_log_us_) return;
-  next_wait_log_us_ = clock_.monotonic_us() + kWaitLogIntervalUs;
-  host_.log(LogLevel::kWarning,
-            "little room is left on the disk: writes wait until a snapshot has been taken and "
-            "old log removed");
+  if (task_.clock.monotonic_us() < next_wait_log_us_) return;
+  next_wait_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
+  task_.host.log(LogLevel::kWarning,
+                 "little room is left on the disk: writes wait until a snapshot has been taken and "
+                 "old log removed");
 }
 
 // Writes to a deleted file succeed, and are lost with the process. The node keeps running, as its
 // memory may be the only copy.
 void Persistence::report_deleted_files() {
-  if (clock_.monotonic_us() < next_deleted_log_us_) return;
-  next_deleted_log_us_ = clock_.monotonic_us() + kWaitLogIntervalUs;
-  host_.log(LogLevel::kError, base::concat("ALARM: the files of ", directory_.path,
-                                           " were deleted or moved: send BACKUP before this node "
-                                           "stops, and start it on that backup"));
+  if (task_.clock.monotonic_us() < next_deleted_log_us_) return;
+  next_deleted_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
+  task_.host.log(LogLevel::kError,
+                 base::concat("ALARM: the files of ", directory_.path,
+                              " were deleted or moved: send BACKUP before this node "
+                              "stops, and start it on that backup"));
 }
 
 bool Persistence::may_try_snapshot() const {
-  const bool failed = !last_ok_ && clock_.monotonic_us() - failed_us_ < retry_us_;
+  const bool failed = !last_ok_ && task_.clock.monotonic_us() - failed_us_ < retry_us_;
   return !failed && !snapshot_requested_ && !taker_.in_progress();
 }
 
@@ -326,26 +324,26 @@ bool Persistence::snapshot_due() const {
   if (!may_try_snapshot()) return false;
   if (writes_need_snapshot_) return true;
   if (backlog_needs_the_room()) return false;
-  if (log_.disk().waits_for_room()) {
-    return snapshot_may_free_room() || clock_.monotonic_us() - failed_us_ >= kMaxRetryUs;
+  if (task_.log.disk().waits_for_room()) {
+    return snapshot_may_free_room() || task_.clock.monotonic_us() - failed_us_ >= kMaxRetryUs;
   }
   const auto exceeds = [this](uint64_t bytes, uint64_t limit) {
     return bytes > limit / 100 * limit_percent_;
   };
   if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return true;
-  if (options_.snapshot_wal_size != 0 &&
-      exceeds(log_.wal().bytes_since(retention_.newest_lsn()),
-              std::max(options_.snapshot_wal_size, retention_.newest_bytes()))) {
+  if (task_.options.snapshot_wal_size != 0 &&
+      exceeds(task_.log.wal().bytes_since(retention_.newest_lsn()),
+              std::max(task_.options.snapshot_wal_size, retention_.newest_bytes()))) {
     return true;
   }
-  return save_rule_applies(options_, retention_.newest_age_ms(), changes_since_snapshot());
+  return save_rule_applies(task_.options, retention_.newest_age_ms(), changes_since_snapshot());
 }
 
 // While a region is absent, a snapshot only shortens the next start, and the one before the backlog
 // stays beside it. That is not worth most of the room that is left.
 bool Persistence::backlog_needs_the_room() const {
   return retention_.backlog_bytes() > retention_.bytes_to_free() &&
-         room_.log_left() / 2 < room_.snapshot_bytes() && !log_.disk().waits_for_room() &&
+         room_.log_left() / 2 < room_.snapshot_bytes() && !task_.log.disk().waits_for_room() &&
          retention_.bytes_to_free() < room_.snapshot_bytes();
 }
 
@@ -358,10 +356,10 @@ bool Persistence::snapshot_may_free_room() const {
 
 // Drawn at random: the nodes of a cluster have the same log, and would all take their snapshots at
 // once.
-void Persistence::draw_limit() { limit_percent_ = 75 + host_.random() % 26; }
+void Persistence::draw_limit() { limit_percent_ = 75 + task_.host.random() % 26; }
 
 absl::Status Persistence::start_snapshot() {
-  if (!cluster_.status.started) return absl::UnavailableError("the data is being loaded");
+  if (!task_.cluster.status.started) return absl::UnavailableError("the data is being loaded");
   if (taker_.in_progress()) return absl::UnavailableError("Background save already in progress");
   cancelled_ = false;
   // One snapshot at a time: while a backup takes one, this one waits.
@@ -369,36 +367,36 @@ absl::Status Persistence::start_snapshot() {
   if (!backup_.writing()) info = cut(/*another_node=*/false);
   snapshot_requested_ = !info.has_value();
   if (snapshot_requested_) return absl::OkStatus();
-  started_us_ = clock_.monotonic_us();
+  started_us_ = task_.clock.monotonic_us();
   writes_need_snapshot_ = false;
   if (room_.plan().spare_to_give > 0) retention_.release_spares(room_.plan().spare_to_give);
   room_.snapshot_begins(info->position.lsn);
-  taker_.start(changes_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
+  taker_.start(task_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
   return absl::OkStatus();
 }
 
 absl::Status Persistence::start_save() {
   if (save_in_progress()) return absl::UnavailableError("Background save already in progress");
-  if (!options_.write_dump || !cluster_.status.started) return start_snapshot();
+  if (!task_.options.write_dump || !task_.cluster.status.started) return start_snapshot();
   dump_->begin();
   return absl::OkStatus();
 }
 
 // A dump waits for a snapshot that is under way. If BGSAVE were refused, no new file would come.
 bool Persistence::save_in_progress() const {
-  return dump_->in_progress() || (!options_.write_dump && snapshot_in_progress());
+  return dump_->in_progress() || (!task_.options.write_dump && snapshot_in_progress());
 }
 
 std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
   // Inside a transaction the cut has to wait for the end of its record.
-  if (log_.record_open()) return std::nullopt;
+  if (task_.log.record_open()) return std::nullopt;
   std::optional<SnapshotLabel> label = cluster().snapshot_label(another_node);
   if (!label.has_value()) return std::nullopt;
   storage::SnapshotInfo info;
   info.incarnation = directory_.identity.incarnation;
   info.node = directory_.identity.node;
-  info.position = log_.applied();
-  info.hlc = log_.applied_hlc();
+  info.position = task_.log.applied();
+  info.hlc = task_.log.applied_hlc();
   info.membership = std::move(label->membership);
   info.wall_ms = label->wall_ms;
   info.term_ends = std::move(label->term_ends);
@@ -406,7 +404,7 @@ std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
 }
 
 absl::Status Persistence::start_backup(const std::string& directory, Backup::Done done) {
-  if (!cluster_.status.started) return absl::UnavailableError("the data is being loaded");
+  if (!task_.cluster.status.started) return absl::UnavailableError("the data is being loaded");
   if (backup_.in_progress()) return absl::UnavailableError("a backup is in progress already");
   if (cluster().keyspace_differs()) return differing_keyspace();
   Backup::Room room{directory_.path, room_.snapshot_bytes(), room_.room_for_others()};
@@ -417,10 +415,11 @@ absl::Status Persistence::start_backup(const std::string& directory, Backup::Don
 
 void Persistence::note_version(uint32_t version, std::function<void(const absl::Status&)> done) {
   auto status = std::make_shared<absl::Status>();
-  host_.run(
+  task_.host.run(
       Lane::kBackground,
       [this, identity = directory_.identity, status, version] {
-        *status = storage::note_version(host_.file_system(), directory_.path, identity, version);
+        *status =
+            storage::note_version(task_.host.file_system(), directory_.path, identity, version);
       },
       [this, status, version, done = std::move(done)] {
         if (status->ok()) directory_.identity.version = version;
@@ -431,13 +430,13 @@ void Persistence::note_version(uint32_t version, std::function<void(const absl::
 absl::StatusOr<bool> Persistence::has_writes_until(int64_t time_us) {
   if (cluster().keyspace_differs()) return differing_keyspace();
   if (cluster().has_writes_until(time_us)) return true;
-  if (clock_.monotonic_us() - time_us < 1000 * options_.write_timeout_ms) return false;
+  if (task_.clock.monotonic_us() - time_us < 1000 * task_.options.write_timeout_ms) return false;
   return absl::UnavailableError(
       "this node may lack acknowledged writes, as it has no leader or is still catching up: "
       "try again, or back up another node");
 }
 
-bool Persistence::loads_source() const { return storage::loads_source(changes_.keyspace()); }
+bool Persistence::loads_source() const { return storage::loads_source(task_.keyspace()); }
 
 bool Persistence::step_backup(SpareTime& time) {
   if (backup_.writing()) return backup_.step(time);
@@ -446,7 +445,7 @@ bool Persistence::step_backup(SpareTime& time) {
   if (!current.value_or(false)) return false;
   std::optional<storage::SnapshotInfo> info = cut(/*another_node=*/true);
   if (!info.has_value()) return false;
-  backup_.write(changes_.keyspace(), *std::move(info), cluster().version());
+  backup_.write(task_.keyspace(), *std::move(info), cluster().version());
   return true;
 }
 
@@ -459,8 +458,9 @@ bool Persistence::cancel_save() {
   const bool had_snapshot = std::exchange(snapshot_requested_, false) || taker_.cancel();
   if (!had_snapshot && !had_dump) return false;
   cancelled_ = true;
-  if (had_snapshot) host_.log(LogLevel::kInfo, "the snapshot is given up, as a client has asked");
-  if (had_dump) host_.log(LogLevel::kInfo, "the dump is given up, as a client has asked");
+  if (had_snapshot)
+    task_.host.log(LogLevel::kInfo, "the snapshot is given up, as a client has asked");
+  if (had_dump) task_.host.log(LogLevel::kInfo, "the dump is given up, as a client has asked");
   return true;
 }
 
@@ -469,16 +469,17 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
     room_.look_again();
     return retention_.give_back(outcome.spare);
   }
-  last_seconds_ = (host_.monotonic_us() - started_us_) / 1'000'000;
+  last_seconds_ = (task_.host.monotonic_us() - started_us_) / 1'000'000;
   last_ok_ = outcome.status.ok();
   room_.look_again();
   if (!last_ok_) {
     retention_.give_back(outcome.spare);
-    failed_us_ = host_.monotonic_us();
+    failed_us_ = task_.host.monotonic_us();
     const bool undone = absl::IsAborted(outcome.status);  // no fault of the disk
     retry_us_ = undone ? 0 : std::clamp(2 * retry_us_, kMinRetryUs, kMaxRetryUs);
-    host_.log(LogLevel::kError, base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
-                                             " failed: ", outcome.status.message()));
+    task_.host.log(LogLevel::kError,
+                   base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
+                                " failed: ", outcome.status.message()));
     return;
   }
   retry_us_ = 0;
@@ -490,28 +491,29 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   ++taken_;
   draw_limit();
   retention_.add({outcome.path, outcome.info.position.lsn, outcome.info.wall_ms, outcome.bytes});
-  if (outcome.info.position.lsn > log_.last().lsn) cluster().log_replaced(outcome.info);
-  host_.log(LogLevel::kInfo, base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
-                                          ": ", outcome.info.client_keys(), " keys, ",
-                                          outcome.bytes, " bytes, ", last_seconds_, " s"));
+  if (outcome.info.position.lsn > task_.log.last().lsn) cluster().log_replaced(outcome.info);
+  task_.host.log(LogLevel::kInfo,
+                 base::concat("snapshot at lsn ", outcome.info.position.lsn.value(), ": ",
+                              outcome.info.client_keys(), " keys, ", outcome.bytes, " bytes, ",
+                              last_seconds_, " s"));
   retention_.retire();
 }
 
 void Persistence::options_changed() {
-  if (!cluster_.status.started) return;
+  if (!task_.cluster.status.started) return;
   update_fsync();
-  log_.wal().set_retention(options_.keep_bytes);
+  task_.log.wal().set_retention(task_.options.keep_bytes);
 }
 
 // An older build decides by the log whether acknowledged records may be lost (ended_as_region). So
 // the option counts again only when the end of the region is on disk.
 void Persistence::update_fsync() {
-  storage::Wal& wal = log_.wal();
-  if (changes_.regions().status.active) {
+  storage::Wal& wal = task_.log.wal();
+  if (task_.regions().active) {
     if (!std::exchange(syncs_for_region_, true)) wal.request_sync();
     left_region_at_ = storage::Lsn{0};
   } else if (syncs_for_region_) {
-    if (left_region_at_ == storage::Lsn{0}) left_region_at_ = log_.applied().lsn;
+    if (left_region_at_ == storage::Lsn{0}) left_region_at_ = task_.log.applied().lsn;
     if (wal.synced().lsn >= left_region_at_) {
       syncs_for_region_ = false;
       left_region_at_ = storage::Lsn{0};
@@ -521,7 +523,7 @@ void Persistence::update_fsync() {
 }
 
 uint64_t Persistence::changes_since_snapshot() const {
-  const uint64_t applied = log_.applied().lsn.value();
+  const uint64_t applied = task_.log.applied().lsn.value();
   return applied - std::min(applied, retention_.newest_lsn().value());
 }
 
@@ -538,16 +540,16 @@ PersistenceFigures Persistence::figures() const {
   dump_->show_in(figures.save);
   figures.snapshot_last_seconds = last_seconds_;
   if (taker_.in_progress()) {
-    figures.snapshot_current_seconds = (clock_.monotonic_us() - started_us_) / 1'000'000;
+    figures.snapshot_current_seconds = (task_.clock.monotonic_us() - started_us_) / 1'000'000;
     figures.snapshot_keys_done = taker_.keys_done();
     figures.snapshot_keys_total = taker_.keys_total();
   }
   figures.snapshots_taken = taken_;
   figures.snapshot_last_bytes = retention_.newest_bytes();
-  if (!cluster_.status.started) return figures;
+  if (!task_.cluster.status.started) return figures;
   figures.changes_since_snapshot = changes_since_snapshot();
-  const storage::WalStats wal = log_.wal().stats();
-  figures.wal_last_write_ok = !log_.disk().full();
+  const storage::WalStats wal = task_.log.wal().stats();
+  figures.wal_last_write_ok = !task_.log.disk().full();
   figures.wal_last_error = figures.wal_last_write_ok ? "" : "No space left on device";
   figures.disk_free_bytes = room_.free_bytes();
   figures.wal_room_bytes = room_.log_left();

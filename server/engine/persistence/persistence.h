@@ -12,12 +12,11 @@
 #include "absl/status/status.h"
 #include "server/engine/host/loading_progress.h"
 #include "server/engine/host/spare_time.h"
-#include "server/engine/keys/key_changes.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/backup.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/room_keeper.h"
 #include "server/engine/persistence/snapshot_taker.h"
-#include "server/engine/session/cluster_interface.h"
 #include "storage/log/identity.h"
 
 namespace kvorum::server {
@@ -68,8 +67,7 @@ class Persistence {
     std::function<bool()> stopping;       // no snapshot begins by itself then
   };
 
-  Persistence(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-              KeyChanges& changes, const ClusterHandle& cluster, Events events);
+  Persistence(const TaskContext& task, Events events);
   ~Persistence();
 
   // Locks and opens the data directory, begins to load it.
@@ -148,7 +146,7 @@ class Persistence {
   void options_changed();
   // The one in force: a region always syncs.
   storage::FsyncPolicy fsync_policy() const {
-    return syncs_for_region_ ? storage::FsyncPolicy::kAlways : options_.fsync;
+    return syncs_for_region_ ? storage::FsyncPolicy::kAlways : task_.options.fsync;
   }
   // How much the log can still grow; UINT64_MAX until the disk has been measured. The room for a
   // snapshot is set aside.
@@ -187,12 +185,7 @@ class Persistence {
   }
   uint64_t changes_since_snapshot() const;
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  RecordLog& log_;
-  KeyChanges& changes_;
-  const ClusterHandle& cluster_;
+  const TaskContext& task_;
   const Events events_;
   storage::DataDirectory directory_;
   uint64_t sector_bytes_ = 0;

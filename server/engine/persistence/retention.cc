@@ -36,29 +36,29 @@ void Retention::start(std::vector<PublishedSnapshot> snapshots, storage::SpareSn
   for (const PublishedSnapshot& each : snapshots_) {
     earlier.push_back({each.lsn, static_cast<int64_t>(each.wall_ms)});
   }
-  ages_.start(earlier, std::min(log_time_ms, clock_.now_ms()), monotonic_ms());
+  ages_.start(earlier, std::min(log_time_ms, task_.clock.now_ms()), monotonic_ms());
   saved_ms_ = monotonic_ms();
   if (!earlier.empty()) saved_unix_ms_ = earlier.back().unix_ms;
   note_backlog();
   // The last process may have ended before it had removed what the backlog had left behind.
-  if (regions_.active) held_from_ = Lsn{0};
+  if (task_.regions().active) held_from_ = Lsn{0};
 }
 
 int64_t Retention::last_save_unix_ms() const {
-  return saved_unix_ms_ != 0 ? saved_unix_ms_ : clock_.now_ms() - newest_age_ms();
+  return saved_unix_ms_ != 0 ? saved_unix_ms_ : task_.clock.now_ms() - newest_age_ms();
 }
 
-int64_t Retention::keep_for_ms() const { return options_.keep_for_s * 1000; }
+int64_t Retention::keep_for_ms() const { return task_.options.keep_for_s * 1000; }
 
-int64_t Retention::monotonic_ms() const { return clock_.monotonic_us() / 1000; }
+int64_t Retention::monotonic_ms() const { return task_.clock.monotonic_us() / 1000; }
 
 BacklogHold::Files Retention::held() const {
-  return backlog_.files(snapshots_, log_.wal().oldest_lsn());
+  return backlog_.files(snapshots_, task_.log.wal().oldest_lsn());
 }
 
 void Retention::tick() {
   ages_.set_keep(keep_for_ms());
-  ages_.note(log_.last().lsn, monotonic_ms());
+  ages_.note(task_.log.last().lsn, monotonic_ms());
   note_backlog();
   if (backlog_.from() == Lsn::max() && held_from_ == Lsn::max()) return;
   const Lsn held_from = held().first_lsn;
@@ -67,10 +67,10 @@ void Retention::tick() {
 }
 
 void Retention::note_backlog() {
-  backlog_.note(regions_.backlog_from,
-                {.applied = log_.applied().lsn,
-                 .safe = std::min(log_.commit().lsn, log_.wal().synced().lsn),
-                 .last_undo = log_.generation_of_last_undo()});
+  backlog_.note(task_.regions().backlog_from,
+                {.applied = task_.log.applied().lsn,
+                 .safe = std::min(task_.log.commit().lsn, task_.log.wal().synced().lsn),
+                 .last_undo = task_.log.generation_of_last_undo()});
 }
 
 const PublishedSnapshot* Retention::before_backlog() const {
@@ -87,7 +87,7 @@ void Retention::add(PublishedSnapshot snapshot) {
   });
   snapshots_.push_back(std::move(snapshot));
   saved_ms_ = monotonic_ms();
-  saved_unix_ms_ = clock_.now_ms();
+  saved_unix_ms_ = task_.clock.now_ms();
 }
 
 void Retention::give_back(storage::SpareSnapshot spare) {
@@ -98,7 +98,8 @@ void Retention::give_back(storage::SpareSnapshot spare) {
 
 uint64_t Retention::bytes_between(Lsn first, Lsn end) const {
   if (first >= end) return 0;
-  return log_.wal().bytes_since(first.previous()) - log_.wal().bytes_since(end.previous());
+  return task_.log.wal().bytes_since(first.previous()) -
+         task_.log.wal().bytes_since(end.previous());
 }
 
 uint64_t Retention::history_bytes() const {
@@ -121,13 +122,13 @@ uint64_t Retention::backlog_bytes() const {
 
 size_t Retention::oldest_wanted(Lsn& first_lsn) const {
   // What is kept must start with a snapshot: the newest one that is as old as the options want.
-  const storage::Wal& wal = log_.wal();
+  const storage::Wal& wal = task_.log.wal();
   const Lsn old_enough = ages_.old_enough(monotonic_ms());
   size_t first = 0;
   bool reached = false;
   for (size_t i = 0; i < snapshots_.size(); ++i) {
     if (snapshots_[i].lsn > old_enough) continue;
-    if (wal.bytes_since(snapshots_[i].lsn) < options_.keep_bytes) continue;
+    if (wal.bytes_since(snapshots_[i].lsn) < task_.options.keep_bytes) continue;
     first = i;
     reached = true;
   }
@@ -136,11 +137,11 @@ size_t Retention::oldest_wanted(Lsn& first_lsn) const {
   if (!reached && wal.oldest_lsn() == Lsn{1}) first_lsn = Lsn{1};
   if (old_enough < first_lsn) first_lsn = old_enough.next();
   // Keep the log for followers that are not far behind, which then need no snapshot.
-  for (const Lsn position : cluster_->storage().follower_positions()) {
-    const bool near = wal.bytes_since(position) <= 2 * options_.snapshot_wal_size;
+  for (const Lsn position : task_.cluster->storage().follower_positions()) {
+    const bool near = wal.bytes_since(position) <= 2 * task_.options.snapshot_wal_size;
     if (near) first_lsn = std::min(first_lsn, position.next());
   }
-  log_.pins().for_each([&](Lsn pin) {
+  task_.log.pins().for_each([&](Lsn pin) {
     if (pin < first_lsn) first_lsn = pin.next();
   });
   return first;
@@ -169,7 +170,7 @@ void Retention::retire(uint64_t excess) {
   note_backlog();
   const BacklogHold::Files kept = held();
   held_from_ = kept.first_lsn;
-  storage::Wal& wal = log_.wal();
+  storage::Wal& wal = task_.log.wal();
   size_t first = 0;
   Lsn first_lsn{1};
   uint64_t excess_left = excess;
@@ -219,49 +220,49 @@ void Retention::hold(uint64_t bytes) {
 void Retention::release_spares(uint64_t bytes) {
   if (retiring_) return;
   auto job = std::make_shared<Job>();
-  job->log = log_.wal().release_spares(bytes);
+  job->log = task_.log.wal().release_spares(bytes);
   if (job->log != nullptr) start(std::move(job));
 }
 
 void Retention::start(std::shared_ptr<Job> job) {
   retiring_ = true;
-  host_.run(
+  task_.host.run(
       Lane::kBackground, [this, job] { run(*job); }, [this, job] { finish(*job); });
 }
 
 // Runs on the background thread.
 void Retention::run(Job& job) const {
-  storage::FileSystem& files = host_.file_system();
+  storage::FileSystem& files = task_.host.file_system();
   if (job.log != nullptr) job.log->run();
   if (job.held_bytes > 0) {
-    auto spare =
-        storage::grow_spare_snapshot(files, log_.disk().directory(), job.spare, job.held_bytes);
+    auto spare = storage::grow_spare_snapshot(files, task_.log.disk().directory(), job.spare,
+                                              job.held_bytes);
     job.status.Update(spare.status());
     if (spare.ok()) job.spare = *std::move(spare);
   }
   for (const std::string& path : job.removed) job.status.Update(files.remove(path));
   if (job.copy_bytes > 0) {
-    auto copies = storage::remove_copies(files, log_.disk().directory(), job.copy_bytes);
+    auto copies = storage::remove_copies(files, task_.log.disk().directory(), job.copy_bytes);
     job.status.Update(copies.status());
     if (copies.ok()) job.removed_copies = *std::move(copies);
   }
   if (job.reused.empty()) return;
-  auto spare = storage::make_spare_snapshot(files, log_.disk().directory(), job.reused);
+  auto spare = storage::make_spare_snapshot(files, task_.log.disk().directory(), job.reused);
   job.status.Update(spare.status());
   if (spare.ok()) job.spare = *std::move(spare);
 }
 
 void Retention::finish(Job& job) {
   retiring_ = false;
-  if (job.log != nullptr) job.status.Update(log_.wal().finish(std::move(job.log)));
+  if (job.log != nullptr) job.status.Update(task_.log.wal().finish(std::move(job.log)));
   give_back(std::move(job.spare));
   for (const std::string& name : job.removed_copies) {
-    host_.log(LogLevel::kWarning, base::concat("little room is left on the disk: ", name,
-                                               ", a copy for people to read, is removed"));
+    task_.host.log(LogLevel::kWarning, base::concat("little room is left on the disk: ", name,
+                                                    ", a copy for people to read, is removed"));
   }
   if (job.status.ok()) return;
-  host_.log(LogLevel::kWarning,
-            base::concat("old files could not be removed: ", job.status.message()));
+  task_.host.log(LogLevel::kWarning,
+                 base::concat("old files could not be removed: ", job.status.message()));
 }
 
 }  // namespace kvorum::server

@@ -9,14 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "server/engine/host/host.h"
-#include "server/engine/host/turn_clock.h"
-#include "server/engine/log/record_log.h"
-#include "server/engine/options/options.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/backlog_hold.h"
 #include "server/engine/persistence/log_ages.h"
-#include "server/engine/session/cluster_interface.h"
-#include "server/engine/session/region_interface.h"
 #include "storage/disk/types.h"
 #include "storage/snapshot/spare_snapshot.h"
 
@@ -24,14 +19,7 @@ namespace kvorum::server {
 
 class Retention {
  public:
-  Retention(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-            const ClusterHandle& cluster, const RegionStatus& regions)
-      : host_(host),
-        options_(options),
-        clock_(clock),
-        log_(log),
-        cluster_(cluster),
-        regions_(regions) {}
+  explicit Retention(const TaskContext& task) : task_(task) {}
 
   // `log_time_ms`: the time of day of the log's newest record.
   void start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
@@ -105,12 +93,7 @@ class Retention {
   int64_t keep_for_ms() const;
   int64_t monotonic_ms() const;
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  RecordLog& log_;
-  const ClusterHandle& cluster_;
-  const RegionStatus& regions_;
+  const TaskContext& task_;
   LogAges ages_;
   BacklogHold backlog_;
   storage::Lsn held_from_ = storage::Lsn::max();  // by the backlog, at the last retirement

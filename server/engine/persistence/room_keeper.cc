@@ -31,14 +31,15 @@ uint64_t growth_of_segments(uint64_t segment_bytes) {
 }
 
 bool RoomKeeper::tick() {
-  if (!looking_ && (clock_.monotonic_us() >= next_look_us_ || !has_room(0))) {
+  if (!looking_ && (task_.clock.monotonic_us() >= next_look_us_ || !has_room(0))) {
     looking_ = true;
-    next_look_us_ = clock_.monotonic_us() + kLookIntervalUs;
+    next_look_us_ = task_.clock.monotonic_us() + kLookIntervalUs;
     auto free = std::make_shared<absl::StatusOr<uint64_t>>();
     auto deleted = std::make_shared<bool>();
-    host_.run(
+    task_.host.run(
         Lane::kBackground,
-        [&files = host_.file_system(), directory = log_.disk().directory(), free, deleted] {
+        [&files = task_.host.file_system(), directory = task_.log.disk().directory(), free,
+         deleted] {
           *free = files.free_bytes(directory);
           *deleted =
               absl::IsNotFound(files
@@ -54,25 +55,25 @@ bool RoomKeeper::tick() {
   return std::exchange(changed_, false);
 }
 
-uint64_t RoomKeeper::log_bytes() const { return log_.wal().appended_bytes(); }
+uint64_t RoomKeeper::log_bytes() const { return task_.log.wal().appended_bytes(); }
 
 uint64_t RoomKeeper::log_left() const {
   return plan_.log_left - std::min(plan_.log_left, log_bytes() - appended_bytes_);
 }
 
 uint64_t RoomKeeper::snapshot_bytes() const {
-  const uint64_t keyspace_bytes = changes_.keyspace().snapshot_limit_bytes();
+  const uint64_t keyspace_bytes = task_.keyspace().snapshot_limit_bytes();
   const storage::Lsn lsn = retention_.newest_lsn();
   // Longer than the last one by as much as the keyspace has grown since; where that is not known,
   // by no more than was written since.
   const bool known = retention_.newest() != nullptr && newest_cut_.lsn == lsn;
   const uint64_t grown = known ? keyspace_bytes - std::min(keyspace_bytes, newest_cut_.bytes)
-                               : log_.wal().bytes_since(lsn);
+                               : task_.log.wal().bytes_since(lsn);
   return std::min(keyspace_bytes, retention_.newest_bytes() + grown);
 }
 
 void RoomKeeper::snapshot_begins(storage::Lsn cut) {
-  next_cut_ = {cut, changes_.keyspace().snapshot_limit_bytes()};
+  next_cut_ = {cut, task_.keyspace().snapshot_limit_bytes()};
 }
 
 uint64_t RoomKeeper::room_for_others() const {
@@ -90,7 +91,7 @@ void RoomKeeper::expect_snapshot(DiskUse& use) const {
 }
 
 uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
-  const int64_t now_us = clock_.monotonic_us();
+  const int64_t now_us = task_.clock.monotonic_us();
   if (stats.found_full != std::exchange(found_full_, stats.found_full)) {
     forbidden_bytes_ = stats.free_when_full;
     found_full_us_ = now_us;
@@ -103,7 +104,7 @@ uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
 void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   looking_ = false;
   changed_ = true;
-  storage::Wal& wal = log_.wal();
+  storage::Wal& wal = task_.log.wal();
   const PublishedSnapshot* last = retention_.newest();
   const storage::WalStats stats = wal.stats();
   DiskUse use;
@@ -121,15 +122,15 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   plan_.log_left -= std::min(plan_.log_left, stats.pending_bytes);
   appended_bytes_ = wal.appended_bytes();
 
-  const uint64_t wanted = options_.segment_size;
+  const uint64_t wanted = task_.options.segment_size;
   const uint64_t least = kMinSegmentSectors * wal.sector_bytes();
   const uint64_t segment_bytes = std::min(wanted, std::max(plan_.segment_bytes, least));
   wal.set_sizes(segment_bytes, growth_of_segments(segment_bytes));
   if (plan_.hold > 0 && !taker_.in_progress()) retention_.hold(plan_.hold);
   if (plan_.excess == 0 || retention_.retiring()) return;
-  const bool looks_for_copies = clock_.monotonic_us() >= next_excess_us_;
+  const bool looks_for_copies = task_.clock.monotonic_us() >= next_excess_us_;
   if (use.history == 0 && !looks_for_copies) return;
-  if (looks_for_copies) next_excess_us_ = clock_.monotonic_us() + kCopiesIntervalUs;
+  if (looks_for_copies) next_excess_us_ = task_.clock.monotonic_us() + kCopiesIntervalUs;
   retention_.retire(plan_.excess);
 }
 

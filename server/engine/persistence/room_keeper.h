@@ -5,9 +5,7 @@
 #include <cstdint>
 
 #include "absl/status/statusor.h"
-#include "server/engine/host/turn_clock.h"
-#include "server/engine/keys/key_changes.h"
-#include "server/engine/options/options.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/disk_room.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/snapshot_taker.h"
@@ -24,15 +22,8 @@ namespace kvorum::server {
 
 class RoomKeeper {
  public:
-  RoomKeeper(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
-             const KeyChanges& changes, Retention& retention, const SnapshotTaker& taker)
-      : host_(host),
-        options_(options),
-        clock_(clock),
-        log_(log),
-        changes_(changes),
-        retention_(retention),
-        taker_(taker) {}
+  RoomKeeper(const TaskContext& task, Retention& retention, const SnapshotTaker& taker)
+      : task_(task), retention_(retention), taker_(taker) {}
 
   // Once per tick. True: there is a new plan.
   bool tick();
@@ -69,11 +60,7 @@ class RoomKeeper {
   void expect_snapshot(DiskUse& use) const;
   void looked(const absl::StatusOr<uint64_t>& free);
 
-  Host& host_;
-  const Options& options_;
-  const TurnClock& clock_;
-  RecordLog& log_;
-  const KeyChanges& changes_;
+  const TaskContext& task_;
   Retention& retention_;
   const SnapshotTaker& taker_;
   DiskPlan plan_{.log_left = UINT64_MAX, .snapshot_at = UINT64_MAX, .snapshot_fits = true};
