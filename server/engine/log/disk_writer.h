@@ -1,6 +1,12 @@
-// Gets what is queued in the WAL onto the disk: runs one write at a time on a background thread,
-// and deals with a full disk, a failed write and a clean stop. Records that the log has to drop
-// (orphans) are saved in a file first. Belongs to the loop.
+// Drives the disk I/O of the write-ahead log (WAL). storage::Wal queues records in memory and packs
+// them into write jobs. This class runs the jobs on a background thread, one at a time, and handles
+// a full disk, a failed write and a clean shutdown.
+//
+// It also saves orphans: uncommitted records that are cut off this node's log because a new leader
+// has different records in their place. They are copied to a file (storage/log/orphan_file.h)
+// before the log on disk loses them.
+//
+// All methods and callbacks run on the event loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -27,46 +33,55 @@ namespace kvorum::server {
 class DiskWriter {
  public:
   struct Events {
-    // A write has succeeded, or has found the disk full. `saved`: the newest hard state on disk.
+    // A write job has succeeded, or has found the disk full (see `result.status`). `saved` is the
+    // last hard state that was written successfully.
     std::function<void(const storage::WriteResult& result, const storage::HardState& saved)>
         written;
-    // What was dropped from the log is in this file (orphan_file.h).
+    // The records given to keep_orphans() are now in the file `path`.
     std::function<void(const std::string& path)> orphans_saved;
-    // The log cannot go on (failed fsync, I/O error): the process has to end.
+    // A write or sync has failed for another reason than a full disk. Nothing more is written, and
+    // the process must exit.
     std::function<void(const absl::Status& reason)> fatal;
   };
 
   DiskWriter(Host& host, Events events);
   ~DiskWriter();
 
-  // Takes over a recovered log.
+  // Takes ownership of the log after recovery. Call it once. `hard_state` is the one found on disk.
   void start(std::unique_ptr<storage::Wal> wal, std::string directory, storage::Identity identity,
              storage::HardState hard_state);
+  // Queues the hard state (what Raft must remember across a restart, such as its term and vote) for
+  // the next write. hard_state_saved() tells when that write is done.
   void save_hard_state(const storage::HardState& state);
-  // Saves the dropped records that begin at `first`. No write begins until they are in their file.
+  // Writes an orphan file in the background. `bytes` are the encoded records, starting at position
+  // `first`. No log write starts until the file is complete.
   void keep_orphans(storage::Position first, std::string bytes);
-  // Whether uncommitted records may be merged if they are cut off. Their file says so.
+  // Sets whether future orphan files are marked as mergeable: their records may be offered to the
+  // new leader (option `divergence merge`).
   void set_tail_mergeable(bool mergeable) { tail_mergeable_ = mergeable; }
-  // The same of the records that were cut off last.
+  // True if the most recent orphans were marked as mergeable.
   bool cut_mergeable() const { return cut_mergeable_; }
 
-  // Starts the next WAL job if none is out and something is queued or due.
+  // Starts a job if the WAL has something to write or sync. Does nothing while a job is running,
+  // the disk is full or orphans are being saved, nor after a fatal error or close_cleanly().
   void start_write();
-  // When the write that is out was started, monotonic; 0: none is out.
+  // The monotonic start time of the running write job; 0 if there is none.
   int64_t write_started_us() const { return job_ == nullptr ? 0 : job_started_us_; }
-  // The same, but a sync that runs beside the writes counts too.
+  // The start time of the running sync job, or else write_started_us(). For detecting a slow disk.
   int64_t busy_since_us() const {
     return syncs_beside_writes() ? sync_started_us_ : write_started_us();
   }
+  // True while a sync job runs on a thread of its own, in parallel with writes (`fsync everysec`).
   bool syncs_beside_writes() const { return sync_job_ != nullptr; }
-  // The last write found no room: no new records may be made until probe() has succeeded.
+  // True if the log has run out of disk space. Do not append records until probe() has succeeded.
   bool full() const { return disk_full_; }
-  // probe() is worth a try.
+  // True if the log or an orphan file lacks disk space. Call probe() from time to time until false.
   bool waits_for_room() const { return disk_full_ || !unsaved_.empty(); }
-  // Queues a small frame, to see whether there is room again.
+  // Tests whether there is disk space again: retries the unsaved orphan files, or else writes the
+  // hard state once more. The result arrives through Events.
   void probe();
-  // Syncs what is left and marks the log as cleanly ended, then calls `done` on the loop. Nothing
-  // may be changed any more. REQUIRES: nothing queued and nothing out.
+  // Syncs the log, writes the marker of a clean shutdown, and calls `done`, with an error if the
+  // disk is full. Accept no more client writes after this call. REQUIRES: quiet().
   void close_cleanly(std::function<void(const absl::Status&)> done);
   bool closing() const { return closed_ != nullptr; }
   bool quiet() const;  // nothing is queued or being written
@@ -78,7 +93,7 @@ class DiskWriter {
   const storage::Identity& identity() const { return identity_; }
 
  private:
-  // Dropped records, from `first` on.
+  // The contents of one orphan file.
   struct Orphans {
     storage::Position first;
     std::shared_ptr<const std::string> bytes;
@@ -98,17 +113,18 @@ class DiskWriter {
   std::unique_ptr<storage::Wal> wal_;
   std::string directory_;
   storage::Identity identity_;
+  // The newest hard state, the one in the running write, and the last one written.
   storage::HardState hard_state_, job_hard_state_, saved_hard_state_;
   bool tail_mergeable_ = false, cut_mergeable_ = false;
-  std::unique_ptr<storage::WriteJob> job_;  // the one that is out
+  std::unique_ptr<storage::WriteJob> job_;  // the running write; null if there is none
   std::unique_ptr<storage::SyncJob> sync_job_;
   int64_t job_started_us_ = 0, sync_started_us_ = 0;
-  int saving_ = 0;                // orphan files that are not written yet: the log waits
-  std::vector<Orphans> unsaved_;  // of these, those that found no room
-  std::function<void(const absl::Status&)> closed_;  // set: closing
-  bool marked_ = false;                              // as cleanly ended, by the last job
+  int saving_ = 0;                // number of unfinished orphan files
+  std::vector<Orphans> unsaved_;  // the ones that failed on a full disk; probe() retries them
+  std::function<void(const absl::Status&)> closed_;  // the callback of close_cleanly()
+  bool marked_ = false;                              // the last job writes the shutdown marker
   bool disk_full_ = false;
-  bool failed_ = false;  // a sync or a write failed for good
+  bool failed_ = false;  // Events::fatal was called
 };
 
 }  // namespace kvorum::server

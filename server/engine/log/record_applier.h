@@ -1,6 +1,12 @@
-// Applies a record that was read from the log to the keyspace, and announces what it does. A
-// follower needs that for keyspace events, client-side caching and forwarded commands. The leader's
-// own commands do not pass through here. Belongs to the loop.
+// Applies log records to the keyspace, and reports their contents through callbacks. A record holds
+// the effects (such as "set this key") of one command, transaction or script.
+//
+// A follower never runs the commands behind the records. It relies on these callbacks to send
+// keyspace notifications, to invalidate client-side caches, and to learn the outcome of commands
+// that it forwarded to the leader. Commands that run at the leader change the keyspace directly,
+// and do not pass through here.
+//
+// All methods and callbacks run on the event loop's thread.
 #pragma once
 
 #include <algorithm>
@@ -14,21 +20,22 @@ namespace kvorum::server {
 class RecordApplier {
  public:
   struct Events {
-    // If tell_records() has asked for it: a record of effects from the log is about to be applied,
-    // perhaps again after an undo.
+    // Called before a record is applied, also if it was undone and is applied again. Enabled by
+    // tell_records().
     std::function<void(const storage::RecordView& record)> applying_record;
-    // At a follower, if tell_effects() has asked for it: the effect is about to be applied.
-    // `record`: its record, if that is not committed yet. `unix_ms`: the time of day when that was
-    // made.
+    // Called before an effect is applied for the first time. Enabled by tell_effects(). `unix_ms`
+    // is when its record was created. `record` is the position that must be committed before
+    // clients may hear of the effect; zero if it is committed already.
     std::function<void(const storage::Effect& effect, uint64_t unix_ms, storage::Position record)>
         applying;
-    // After `applying`: the effect has taken the last element of its key.
+    // Follows `applying` if the effect removed the last element of a collection, and so its key.
     std::function<void(const storage::Effect& effect, storage::Position record)> emptied;
-    // A record from the log is applied that names a forwarded command or has published messages. It
-    // is committed, or this node begins to lead.
+    // Called first for a record that comes from a forwarded command or carries pub/sub messages.
+    // The record is committed, unless this node has just become leader and applies the rest of its
+    // log.
     std::function<void(const storage::RecordView& record)> command_applied;
-    // After `applying`: the record has changed users. Whoever has lost a right must not get the
-    // events of later records.
+    // Follows the last `applying` of a record that changed ACL users, so that a subscriber who lost
+    // a permission gets no notifications from later records.
     std::function<void()> users_changed;
   };
 
@@ -36,11 +43,14 @@ class RecordApplier {
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
   void tell_records(bool tell) { tell_records_ = tell; }
-  // This node has made the records up to `lsn` as leader, and has announced their effects then.
+  // Skips Events::applying for records up to `lsn`: this node has already reported their effects,
+  // as leader.
   void told_until(storage::Lsn lsn) { told_effects_ = lsn; }
+  // The log was truncated after `kept`. Later lsns will belong to new records, which are reported.
   void log_cut(storage::Lsn kept) { told_effects_ = std::min(told_effects_, kept); }
 
-  // REQUIRES: the record is one of effects.
+  // `commit` is the lsn of the last committed record. `inverse` receives what is needed to undo the
+  // record. REQUIRES: the record's kind is RecordKind::kEffects.
   void apply(const storage::RecordView& record, storage::Lsn commit, storage::Keyspace& keyspace,
              storage::Inverse& inverse);
 
