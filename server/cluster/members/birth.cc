@@ -35,8 +35,9 @@ storage::Incarnation draw_incarnation(Host& host) {
   return incarnation;
 }
 
-void seal_founding_record(NodeId founder, const replication::Membership& membership,
-                          peer::Birth& birth) {
+peer::Birth make_founding_record(const storage::Incarnation& incarnation, uint64_t hash_seed,
+                                 NodeId founder, const replication::Membership& membership) {
+  peer::Birth birth{incarnation, hash_seed, {}};
   storage::RecordHeader header;
   header.lsn = storage::Lsn{1};
   header.term = storage::Term{1};
@@ -45,25 +46,19 @@ void seal_founding_record(NodeId founder, const replication::Membership& members
   header.kind = storage::RecordKind::kMembership;
   storage::encode_record(birth.incarnation, header, replication::encode_membership(membership),
                          birth.record);
+  return birth;
 }
 
 }  // namespace
 
 peer::Birth found_cluster(Host& host, NodeId founder, const replication::Membership& membership) {
-  peer::Birth birth;
-  birth.incarnation = draw_incarnation(host);
-  birth.hash_seed = host.random();
-  seal_founding_record(founder, membership, birth);
-  return birth;
+  const storage::Incarnation incarnation = draw_incarnation(host);
+  return make_founding_record(incarnation, host.random(), founder, membership);
 }
 
 peer::Birth found_cluster_with_data(const storage::Identity& identity,
                                     const replication::Membership& membership) {
-  peer::Birth birth;
-  birth.incarnation = identity.incarnation;
-  birth.hash_seed = identity.hash_seed;
-  seal_founding_record(identity.node, membership, birth);
-  return birth;
+  return make_founding_record(identity.incarnation, identity.hash_seed, identity.node, membership);
 }
 
 absl::StatusOr<replication::Membership> founding_membership(const peer::Birth& birth) {
@@ -156,11 +151,9 @@ void Birth::found() {
   if (!restored()) {
     return become(found_cluster(host_, settings_.node, membership), /*as_learner=*/false);
   }
-  peer::Birth birth;
-  birth.incarnation = settings_.incarnation;
-  birth.hash_seed = settings_.hash_seed;
-  seal_founding_record(settings_.node, membership, birth);
-  become(birth, /*as_learner=*/false);
+  become(
+      make_founding_record(settings_.incarnation, settings_.hash_seed, settings_.node, membership),
+      /*as_learner=*/false);
 }
 
 void Birth::become(const peer::Birth& birth, bool as_learner) {

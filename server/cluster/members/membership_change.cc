@@ -101,10 +101,8 @@ absl::Status may_change_membership(const Replica& replica) {
 absl::StatusOr<Membership> add_member(const Replica& replica, Membership changed, NodeId id,
                                       const std::string& address, bool stays_learner) {
   if (absl::Status status = may_change_membership(replica); !status.ok()) return status;
-  for (const Member& member : changed.members) {
-    if (member.id == id) {
-      return refused("node ", id.value(), " is a member already, at ", member.address);
-    }
+  if (const Member* member = changed.find(id)) {
+    return refused("node ", id.value(), " is a member already, at ", member->address);
   }
   if (const Member* other = resident(changed, address)) return is_taken(*other);
   Member added{.id = id, .address = address, .voter = false, .stays_learner = stays_learner};

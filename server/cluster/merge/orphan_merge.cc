@@ -50,10 +50,8 @@ bool OrphanMerge::may_write() const {
          keys_.keyspace().tombstones() != nullptr && !log_.record_open();
 }
 
-bool OrphanMerge::has_room() const { return !obstacles_.out_of_memory(); }
-
 std::optional<OrphanMerge::Judged> OrphanMerge::merge(std::string_view records) {
-  if (!may_write() || !has_room()) return std::nullopt;
+  if (!may_write() || obstacles_.out_of_memory()) return std::nullopt;
   Judged judged;
   while (!records.empty()) {
     const RecordView record = storage::take_record(records);

@@ -33,7 +33,7 @@ class OrphanMerge {
   // Nothing is merged while one of these is true.
   struct Obstacles {
     std::function<bool()> writes_held;
-    std::function<bool()> out_of_memory;
+    std::function<bool()> out_of_memory;  // clients' writes are refused then, too
   };
 
   OrphanMerge(const ClusterView& cluster, const TurnClock& clock, RecordLog& log, KeyAccess& keys,
@@ -72,8 +72,6 @@ class OrphanMerge {
   };
 
   bool may_write() const;
-  // Memory for more data: without it merging waits, as clients' writes are refused.
-  bool has_room() const;
   void judge(const storage::RecordView& record, Judged& judged);
   bool everybody_has_offered_all() const;
 
