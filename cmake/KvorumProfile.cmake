@@ -12,12 +12,14 @@ endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
 unset(CMAKE_CXX_COMPILER_LAUNCHER)
 set(KVORUM_WERROR OFF)
+# In both builds: with LTO, GCC 14 gives some functions another shape before it adds the counters,
+# and then refuses a profile that was recorded without.
+set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
 
 if(KVORUM_PROFILE STREQUAL "generate")
   add_compile_options(-fprofile-generate)
   add_link_options(-fprofile-generate)
 elseif(KVORUM_PROFILE STREQUAL "use")
-  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
   # Code that the training has not reached is optimised as usual, not for size. The correction is
   # for counters that two threads have changed at once.
   set(use_profile -fprofile-use -fprofile-partial-training -fprofile-correction
