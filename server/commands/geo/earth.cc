@@ -16,6 +16,7 @@ constexpr int kFinestGridBits = 26;
 constexpr double kEarthRadiusM = 6372797.560856;
 constexpr double kHalfEquatorM = 20037726.37;
 constexpr double kRadiansPerDegree = std::numbers::pi / 180;
+constexpr double kRoundingDegrees = 1e-7;
 
 // The degrees from -limit to limit, cut into 2^bits parts. `limit` itself lies in one more part
 // behind the last.
@@ -63,12 +64,18 @@ GeoBounds bounds_of_corners(const std::vector<GeoPoint>& corners) {
   return bounds;
 }
 
+// The inverse of even_bits().
+uint64_t spread_bits(int64_t part) {
+  uint64_t bits = static_cast<uint64_t>(part) & ((uint64_t{2} << kFinestGridBits) - 1);
+  bits = (bits | bits << 16) & 0x0000ffff0000ffff;
+  bits = (bits | bits << 8) & 0x00ff00ff00ff00ff;
+  bits = (bits | bits << 4) & 0x0f0f0f0f0f0f0f0f;
+  bits = (bits | bits << 2) & 0x3333333333333333;
+  return (bits | bits << 1) & 0x5555555555555555;
+}
+
 uint64_t grid_cell(int64_t column, int64_t row) {
-  uint64_t cell = 0;
-  for (int bit = kFinestGridBits; bit >= 0; --bit) {
-    cell = cell << 2 | static_cast<uint64_t>((column >> bit & 1) << 1 | (row >> bit & 1));
-  }
-  return cell;
+  return spread_bits(column) << 1 | spread_bits(row);
 }
 
 uint64_t finest_cell(GeoPoint point, double max_latitude) {
@@ -163,7 +170,6 @@ bool polygon_contains(const std::vector<GeoPoint>& corners, GeoPoint point) {
 }
 
 std::set<uint64_t> cells_touching(const GeoBounds& bounds, GridAxis columns, GridAxis rows) {
-  constexpr double kRoundingDegrees = 1e-7;
   const int64_t first_row = rows.part_of(std::max(bounds.south - kRoundingDegrees, -kMaxLatitude));
   const int64_t last_row = rows.part_of(std::min(bounds.north + kRoundingDegrees, kMaxLatitude));
   const int64_t first = columns.part_of(bounds.west - kRoundingDegrees);
@@ -247,6 +253,22 @@ bool GeoShape::contains(GeoPoint point) const {
   const GeoPoint corner = {center.longitude, point.latitude};
   return distance_m(center, corner) <= half_height * unit_m &&
          distance_m(point, corner) <= half_width * unit_m;
+}
+
+ShapeFilter::ShapeFilter(const GeoShape& shape)
+    : shape_(shape),
+      east_(longitude_reach(shape) + kRoundingDegrees),
+      north_(latitude_reach(shape) + kRoundingDegrees) {}
+
+std::optional<double> ShapeFilter::distance_inside_m(GeoPoint point) const {
+  const bool polygon = !shape_.corners.empty(), circle = !polygon && !shape_.box;
+  const double east = std::abs(point.longitude - shape_.center.longitude);
+  const bool far = std::abs(point.latitude - shape_.center.latitude) > north_ ||
+                   std::min(east, 2 * kMaxLongitude - east) > east_;
+  if ((far && !polygon) || (!circle && !shape_.contains(point))) return std::nullopt;
+  const double distance = distance_m(shape_.center, point);
+  if (circle && distance > shape_.half_width * shape_.unit_m) return std::nullopt;
+  return distance;
 }
 
 std::vector<ScoreRange> ranges_covering(const GeoShape& shape) {

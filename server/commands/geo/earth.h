@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,18 @@ struct GeoShape {
 };
 // Its center is the mean of the corners on the sphere, and may lie beyond kMaxLatitude.
 [[nodiscard]] GeoShape polygon_of(std::vector<GeoPoint> corners);
+
+// Tests many points against one shape. Most of those outside cost no trigonometry.
+class ShapeFilter {
+ public:
+  explicit ShapeFilter(const GeoShape& shape);
+  // The distance from the center, or nullopt if the shape does not contain the point.
+  [[nodiscard]] std::optional<double> distance_inside_m(GeoPoint point) const;
+
+ private:
+  const GeoShape& shape_;
+  const double east_, north_;  // a circle or box reaches at most so many degrees from its center
+};
 
 struct ScoreRange {
   double first = 0;

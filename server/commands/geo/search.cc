@@ -29,6 +29,7 @@ using GeoMatches = std::vector<GeoMatch>;
 
 GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query, bool replays) {
   GeoMatches matches;
+  const ShapeFilter filter(query.shape);
   base::LongLoop loop;
   for (const ScoreRange range :
        replays ? ranges_that_redis_searches(query.shape) : ranges_covering(query.shape)) {
@@ -36,10 +37,9 @@ GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query
       const storage::Row row = place.row();
       if (row.score >= range.end) break;
       loop.step(1 + query.shape.corners.size() / 64);
-      const GeoPoint point = point_of_score(row.score);
-      if (!query.shape.contains(point)) continue;
-      matches.push_back(
-          {row.name, row.score, distance_m(query.shape.center, point), matches.size()});
+      const std::optional<double> distance = filter.distance_inside_m(point_of_score(row.score));
+      if (!distance.has_value()) continue;
+      matches.push_back({row.name, row.score, *distance, matches.size()});
       if (query.any && matches.size() == query.count) return matches;
     }
   }

@@ -36,6 +36,7 @@ class GeoCoverTest : public testing::Test {
       for (int j = 0; j < 200; ++j) {
         const auto score = static_cast<double>(score_of_point(near(place, 2 * degrees)));
         const GeoPoint point = point_of_score(score);
+        ASSERT_EQ(ShapeFilter(shape).distance_inside_m(point).has_value(), shape.contains(point));
         if (!shape.contains(point)) continue;
         ++inside;
         const auto holds = [score](ScoreRange each) {
