@@ -296,6 +296,10 @@ void forget_count(std::string& sketch) {
   store_count(sketch, load_little_endian<uint64_t>(&sketch[kCountAt]) | kOldCount);
 }
 
+bool dense_has(std::string_view sketch, Mark mark) {
+  return is_dense(sketch) && dense_register(sketch, mark.index) >= mark.value;
+}
+
 Added add(std::string& sketch, Mark mark, uint64_t max_sparse_bytes) {
   if (is_dense(sketch)) return add_dense(sketch, mark);
   if (mark.value > kMaxSparseValue) return add_as_dense(sketch, mark);

@@ -49,6 +49,9 @@ struct Mark {
 void store_count(std::string& sketch, uint64_t count);
 void forget_count(std::string& sketch);
 
+// True if the sketch is dense, and adding the mark would not change it.
+[[nodiscard]] bool dense_has(std::string_view sketch, Mark mark);
+
 enum class Added : uint8_t { kNothingNew, kRaised, kDamaged };
 // The sketch becomes dense where it would be longer than `max_sparse_bytes`.
 [[nodiscard]] Added add(std::string& sketch, Mark mark, uint64_t max_sparse_bytes);

@@ -129,14 +129,18 @@ void pfadd_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup(key, Lookup::kWrite);
   if (refuse_no_sketch(context, entry)) return;
   const bool created = entry == nullptr;
-  std::string bytes = created ? sketch::make_empty() : std::string(entry->string());
+  // Most elements change nothing in a large sketch, so it is copied only for one that may.
+  std::string bytes = created ? sketch::make_empty() : std::string();
   bool changed = created;
   base::LongLoop loop;
   for (const std::string_view element : context.arguments.subspan(2)) {
-    const auto added = sketch::add(bytes, sketch::mark_of(element), max_sparse_bytes(context));
+    loop.step();
+    const sketch::Mark mark = sketch::mark_of(element);
+    if (bytes.empty() && sketch::dense_has(entry->string(), mark)) continue;
+    if (bytes.empty()) bytes = entry->string();
+    const auto added = sketch::add(bytes, mark, max_sparse_bytes(context));
     if (added == sketch::Added::kDamaged) return reply_damaged_sketch(context);
     changed |= added == sketch::Added::kRaised;
-    loop.step();
   }
   if (context.keys.shared()) {
     share_added_elements(context);
