@@ -147,6 +147,7 @@ TEST_F(ScenarioPositionsTest, PositionOfALostReplyLastsAMinuteAndNoLonger) {
 
 TEST_F(ScenarioPositionsTest, WaitForRareKeysKeepsItsPositionAndEndsWithANewerOne) {
   const std::string position = newest_position();
+  story_.run_ms(62'000);  // until CHANGES NOW no longer keeps the position
   ScenarioClient waiting = consumer();
   ASSERT_EQ(waiting.ask({"CHANGES", position, "BLOCK", "0", "MATCH", "quiet:*"}, 10), "silence");
   write_through_snapshots();
