@@ -70,7 +70,8 @@ struct Membership {
   bool merges() const;
   // Whether a write has the same guarantees under both.
   bool same_write_rules(const Membership& other) const {
-    return write_quorum == other.write_quorum && divergence == other.divergence;
+    return write_quorum == other.write_quorum && divergence == other.divergence &&
+           merges() == other.merges();
   }
   // Whether both have the same values of what CONFIG SET can change.
   bool same_options(const Membership& other) const {

@@ -378,7 +378,7 @@ size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 bool Node::may_write(WriteNeed need) {
   const ClusterStatus& cluster = cluster_status();
   if (!log_.leading() || log_.disk().full() || shut_down_->in_progress() || cluster.being_removed ||
-      cluster.time_unknown || cluster.transferring) {
+      cluster.time_unknown || cluster.transferring || cluster.changes_write_rules) {
     return false;
   }
   const bool paused = migration_status().holds_writes ||

@@ -288,6 +288,24 @@ TEST_F(ScenarioMergeTest, AReplacedWriteIsOfUnknownOutcome) {
   expect_everywhere("key", "cut off");
 }
 
+// The read deletes the expired key, so a record follows the change.
+TEST_F(ScenarioMergeTest, AWriteIsMergedThoughAnUncommittedEndOfMergingAndAnExpiryFollowIt) {
+  begin({{"SET", "brief", "v", "PX", "260"}});
+  ScenarioClient writer = story_.client(old_), reader = story_.client(old_);
+  story_.cut_off(old_);
+  ASSERT_EQ(writer.ask({"SET", "key", "written"}), "OK");
+  ASSERT_EQ(writer.ask({"CONFIG", "SET", "divergence", "save"}, 100), "silence");
+  const server::RecordLog& log = story_.node(old_).node()->log();
+  const storage::Lsn change = cluster_of(*story_.node(old_).node()).replica().membership_lsn();
+  EXPECT_EQ(log.last().lsn, change) << "background tasks wait";
+  reader.ask({"GET", "brief"}, 10);
+  ASSERT_EQ(log.last().lsn, change.next());
+  story_.run_ms(1500);
+  reunite();
+  expect_everywhere("key", "written");
+  story_.expect_recovery();
+}
+
 class ScenarioNoMergeTest : public ScenarioMergeTest {
  protected:
   ScenarioNoMergeTest()

@@ -46,13 +46,14 @@ void OrphanOffer::start() {
 void OrphanOffer::saved(std::string path) {
   if (std::find(files_.begin(), files_.end(), path) != files_.end()) return;
   files_.push_back(std::move(path));
-  // Tells the leader before this node acknowledges anything else: otherwise the leader might delete
-  // tombstones that it still needs to judge these records.
   step();
 }
 
 void OrphanOffer::tell_files_left() {
-  if (cluster_.leads()) return;
+  // At "none" the leader drops the tombstones by which it would judge them. So the number has to be
+  // final, which it is once this log has a record of that leader.
+  if (cluster_.leads() || log_.last().term != cluster_.term() || log_.disk().saves_orphans())
+    return;
   if (told_ == cluster_.leader() && told_term_ == cluster_.term() && told_files_ == files_left()) {
     return;
   }

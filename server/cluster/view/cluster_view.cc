@@ -23,13 +23,12 @@ bool ClusterView::keeps_tombstones() const {
   return merges() || (replica_->committed_membership().merges() && !region_);
 }
 
-// No write follows a change of these rules before it is committed. So if the change is the last
-// record, the uncommitted writes were made under the rules before it.
+// No write follows a change of these rules before it is committed, and such a write brings the news
+// of that commit along, on the wire and on disk. So while a change is not known to be committed,
+// all writes were made under the rules before it. Only expiries, digests and no-ops may follow it.
 bool ClusterView::tail_is_mergeable() const {
   const replication::Membership* earlier = replica_->earlier_membership();
-  const bool is_last =
-      earlier != nullptr && replica_->membership_lsn() == replica_->log().last().lsn;
-  return is_last ? earlier->merges() && !region_ : merges();
+  return earlier != nullptr ? earlier->merges() && !region_ : merges();
 }
 
 std::string ClusterView::leader_address() const {

@@ -56,6 +56,7 @@ class DiskWriter {
   // Writes an orphan file in the background. `bytes` are the encoded records, starting at position
   // `first`. No log write starts until the file is complete.
   void keep_orphans(storage::Position first, std::string bytes);
+  bool saves_orphans() const { return saving_ > 0; }
   // Sets whether future orphan files are marked as mergeable: their records may be offered to the
   // new leader (option `divergence merge`).
   void set_tail_mergeable(bool mergeable) { tail_mergeable_ = mergeable; }

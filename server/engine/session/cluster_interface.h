@@ -40,7 +40,7 @@ struct ClusterStatus {
   bool transferring = false;         // leadership is being handed over
   bool being_removed = false;        // its own removal is in the log, but not committed yet
   bool membership_busy = false;      // no new membership can be appended yet
-  bool changes_write_rules = false;  // a new write-quorum or divergence is not committed yet
+  bool changes_write_rules = false;  // a change of the write quorum or of merging is uncommitted
 
   bool operator==(const ClusterStatus&) const = default;
 };
