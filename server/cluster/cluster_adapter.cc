@@ -183,7 +183,7 @@ int64_t ClusterAdapter::users_sure_until_us() {
   const int64_t current_us = cluster_.only_voter() ? node_.clock().monotonic_us()
                                                    : cluster_.read_index().users_current_us();
   if (current_us == 0 && !cluster_.only_voter()) return INT64_MIN;
-  return current_us + int64_t{2000} * cluster_.membership().heartbeat_ms;
+  return current_us + 2 * cluster_.heartbeat_us();
 }
 
 Placement ClusterAdapter::catch_up(Session& session) {

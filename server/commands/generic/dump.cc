@@ -4,6 +4,7 @@
 #include "server/commands/generic/handlers.h"
 #include "server/commands/logged_events.h"
 #include "server/commands/shared_writes.h"
+#include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
@@ -104,12 +105,7 @@ bool read_payload(CommandContext& context, RdbValue& value) {
 
 // If the restored key has expired already, only deletes the key that is there.
 void restore_expired(CommandContext& context, bool present) {
-  if (!present) return;
-  const std::string_view key = context.arguments[1];
-  context.keys.change(Effect{.kind = EffectKind::kDelete,
-                             .database = static_cast<uint8_t>(context.session.database),
-                             .key = key});
-  context.keys.notify('g', "del", key, context.session.database);
+  if (present) delete_key(context, context.arguments[1]);
 }
 
 // Whether Redis would choose its encoding for larger collections.

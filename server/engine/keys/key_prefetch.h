@@ -23,6 +23,13 @@ class KeyBatch {
     database_ = database;
     count_ += count;
   }
+  // Leaves out a key that it does not accept.
+  void add(int database, std::string_view key) {
+    if (!accepts(database)) return;
+    room().front() = key;
+    added(database, 1);
+  }
+  [[nodiscard]] int database() const { return database_; }
   [[nodiscard]] std::span<const std::string_view> keys() const { return {keys_.data(), count_}; }
   void prefetch(const storage::Keyspace& keyspace) const { keyspace.prefetch(database_, keys()); }
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/keys/key_prefetch.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/regions/conflict.h"
 #include "storage/regions/resolve.h"
@@ -59,9 +60,8 @@ Link* Intake::next_link() {
 // Only the first items of a record count, and those of one database: most records have one item,
 // and neighbours are mostly of one database.
 void Intake::prefetch(RecordQueue& queue) {
-  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
-  size_t count = 0, looks = 0;
-  uint8_t database = 0;
+  KeyBatch batch;
+  size_t looks_left = batch.room().size();
   queue.look_ahead([&](const RegionRecord& record) {
     Item item;
     std::string_view items = record.items;
@@ -69,16 +69,15 @@ void Intake::prefetch(RecordQueue& queue) {
       if (!storage::take_item(items, item)) continue;
       const storage::Effect& effect = item.change.effect;
       const bool has_key = item.kind == ItemKind::kChange || item.kind == ItemKind::kEffect;
-      if (!has_key || effect.database >= storage::kDatabaseCount) continue;
-      if (count == 0) database = effect.database;
-      if (effect.database == database) keys[count++] = effect.key;
-    } while (++looks < keys.size() && !items.empty());
-    return looks < keys.size();
+      if (has_key && effect.database < storage::kDatabaseCount)
+        batch.add(effect.database, effect.key);
+    } while (--looks_left > 0 && !items.empty());
+    return looks_left > 0;
   });
-  if (count < 2) return;
-  if (ledger_.table().is_shared(database))
-    merger_.prefetch_arrivals(database, {keys.data(), count});
-  task_.keyspace().prefetch(database, {keys.data(), count});
+  if (batch.keys().size() < 2) return;
+  const auto database = static_cast<uint8_t>(batch.database());
+  if (ledger_.table().is_shared(database)) merger_.prefetch_arrivals(database, batch.keys());
+  batch.prefetch(task_.keyspace());
 }
 
 bool Intake::fits(const Item& item, const RegionRecord& record) const {

@@ -21,8 +21,7 @@ namespace {
 // It asks the leader once per heartbeat, and asks again after an election timeout.
 bool has_caught_up(Node& node) {
   constexpr int64_t kLeastLimitUs = 2'000'000;
-  const int64_t limit_us =
-      std::max(kLeastLimitUs, int64_t{2000} * cluster_of(node).membership().election_timeout_ms);
+  const int64_t limit_us = std::max(kLeastLimitUs, 2 * cluster_of(node).election_timeout_us());
   const std::optional<int64_t> stale_us = staleness_us(node);
   return stale_us.has_value() && *stale_us < limit_us;
 }
