@@ -12,8 +12,7 @@ using storage::Lsn;
 
 LogScan::Stop LogScan::read(Lsn last, absl::FunctionRef<bool(const storage::RecordView&)> visit) {
   // What was read ahead may not have been committed, and may be gone from the log by now.
-  const uint64_t dropped = log_.undone_records() + log_.orphaned_records();
-  if (std::exchange(dropped_records_, dropped) != dropped) forget_disk();
+  if (std::exchange(cuts_, log_.cuts()) != log_.cuts()) forget_disk();
   bool goes_on = true;
   const auto take = [&](const storage::RecordView& record) {
     position_ = record.header.lsn;
