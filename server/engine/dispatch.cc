@@ -420,7 +420,6 @@ WaiterOutcome Dispatch::run_again(Session& session) {
 
 void Dispatch::take_back_call(Session& session, const Command& command) {
   const auto decrease = [](uint64_t& count) { count -= count > 0 ? 1 : 0; };  // CONFIG RESETSTAT
-  decrease(session.activity.commands_processed);
   if (session.proxy.call_report != nullptr) {
     decrease(node_.statistics().commands_for_other_nodes);
   } else {

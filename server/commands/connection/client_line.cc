@@ -27,12 +27,6 @@ std::string own_fields(const Session& session) {
   return fields;
 }
 
-// A command that waits for keys has been counted, as in the statistics, but has not ended.
-uint64_t ended_commands(const Session& session) {
-  const uint64_t counted = session.activity.commands_processed;
-  return session.waits_for != nullptr && counted > 0 ? counted - 1 : counted;
-}
-
 }  // namespace
 
 std::string client_flags(const Node& node, const Session& session) {
@@ -94,8 +88,8 @@ std::string client_line(const Node& node, const Session& session) {
       " user=", user_name_of(session), " redir=", redirect,
       " resp=", static_cast<int>(session.protocol), " lib-name=", session.library_name,
       " lib-ver=", session.library_version, " tot-net-in=", session.connection.received_bytes,
-      " tot-net-out=", session.connection.sent_bytes, " tot-cmds=", ended_commands(session),
-      own_fields(session));
+      " tot-net-out=", session.connection.sent_bytes,
+      " tot-cmds=", session.activity.commands_processed, own_fields(session));
 }
 
 bool parse_client_type(std::string_view text, ClientType& type) {

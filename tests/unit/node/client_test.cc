@@ -59,6 +59,9 @@ TEST_F(ClientCommands, ACommandThatWaitsCountsWhenItHasEnded) {
   EXPECT_THAT(run({"CLIENT", "LIST", "ID", id}), HasSubstr(" tot-cmds=0\n"));
   run({"LPUSH", "jobs", "a"});
   EXPECT_THAT(run({"CLIENT", "LIST", "ID", id}), HasSubstr(" tot-cmds=1\n"));
+  run(session, {"BLPOP", "jobs", "0"});
+  run({"CLIENT", "UNBLOCK", id});
+  EXPECT_THAT(run({"CLIENT", "LIST", "ID", id}), HasSubstr(" tot-cmds=2\n"));
 }
 
 TEST_F(ClientCommands, FlagsShowSubscriptionTransactionAndMonitor) {
