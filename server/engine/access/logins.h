@@ -29,8 +29,10 @@ class Logins {
   // True if the default user can log in without a password.
   [[nodiscard]] bool default_is_open();
   // Tries the logins that need no AUTH: rescue socket, TLS certificate, default user. Call it for a
-  // new session, on RESET, and again when Session::connection has changed.
+  // new session, on RESET, and again when Session::connection has changed. The *rescue socket*
+  // is the Unix socket with `rescue-access` on: its clients get every right, to end a lockout.
   void begin(Session& session);
+  // True if the user could log in with this credential now. Changes no session.
   [[nodiscard]] bool accepts(std::string_view user, const Credential& credential);
   // Returns false, and leaves the session unchanged, if the login is rejected.
   [[nodiscard]] bool log_in(Session& session, std::string_view user, const Credential& credential);
@@ -49,8 +51,9 @@ class Logins {
   // Ends all sessions that have a subscription, and returns their number.
   size_t drop_subscribers();
 
-  // --- Stale users. A node may treat its users as current for two heartbeats after it was last
-  // known to be up to date, so a revoked right can be used for that long.
+  // --- Stale users. ACL changes travel in the log, so a node that is behind or cut off may lack
+  // some. It may treat its users as current for two heartbeats after it was last known to be up to
+  // date, so a revoked right can be used for that long.
   // Fetches the end of that period from the cluster, and returns it (monotonic).
   int64_t update_sure_until();
   [[nodiscard]] int64_t sure_until_us() const { return sure_until_us_; }
@@ -60,6 +63,7 @@ class Logins {
   }
   // Call it when the node has caught up with the leader since the session logged in.
   static void mark_verified(Session& session) { session.login.unverified_us = 0; }
+  // True if a client has logged in here after sure_until_us(), even if it has left since.
   [[nodiscard]] bool any_unverified() const { return newest_unverified_us_ > sure_until_us_; }
 
  private:

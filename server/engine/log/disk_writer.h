@@ -34,7 +34,8 @@ class DiskWriter {
  public:
   struct Events {
     // A write job has succeeded, or has found the disk full (see `result.status`). `saved` is the
-    // last hard state that was written successfully.
+    // last *hard state* that was written successfully: what Raft must remember across a restart,
+    // such as its term and vote.
     std::function<void(const storage::WriteResult& result, const storage::HardState& saved)>
         written;
     // The records given to keep_orphans() are now in the file `path`.
@@ -50,8 +51,7 @@ class DiskWriter {
   // Takes ownership of the log after recovery. Call it once. `hard_state` is the one found on disk.
   void start(std::unique_ptr<storage::Wal> wal, std::string directory, storage::Identity identity,
              storage::HardState hard_state);
-  // Queues the hard state (what Raft must remember across a restart, such as its term and vote) for
-  // the next write. hard_state_saved() tells when that write is done.
+  // Queues the hard state for the next write. hard_state_saved() tells when that write is done.
   void save_hard_state(const storage::HardState& state);
   // Writes an orphan file in the background. `bytes` are the encoded records, starting at position
   // `first`. No log write starts until the file is complete.

@@ -1,6 +1,7 @@
 // Reads this node's log in order, from memory or from the segments. Other regions, replicas and the
 // change stream all get their records through it. Belongs to the loop; the background thread reads
-// the disk, one slice ahead.
+// the disk, one slice ahead. A scan does not keep the log from being trimmed: its user holds a
+// LogPin (pins.h) for that. Only a region's backlog is kept without one.
 #pragma once
 
 #include <cstdint>

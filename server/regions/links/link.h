@@ -1,6 +1,8 @@
-// An established connection to the leader of another region, the *peer*. Carries records in both
-// directions, and status messages that acknowledge them. A *round* is a numbered request for the
-// peer's status, made for a read quorum or to compare clocks. Belongs to the loop.
+// An established connection to the leader of another region, the *peer*. A *region* is a cluster
+// with its own leader and log. The link carries records in both directions, and status messages
+// that acknowledge them. The peer also relays the records of third regions to which this region has
+// no reliable link. A *round* is a numbered request for the peer's status, made for a read quorum
+// or to compare clocks. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,21 +25,24 @@ class Link {
   [[nodiscard]] storage::RegionId region() const { return region_; }
   RecordSender& sender() { return sender_; }
   RecordQueue& queue() { return queue_; }
-  KeyCheck& key_check() { return key_check_; }
+  KeyCheck& key_check() { return key_check_; }  // finds keys whose values differ at the peer
   [[nodiscard]] const RecordSender& sender() const { return sender_; }
   [[nodiscard]] const RecordQueue& queue() const { return queue_; }
 
   // Asks the peer to send records, except those of the regions in `direct`, which arrive over their
   // own links. A later call restarts the stream if `direct` has changed.
   void ask_for_records(std::vector<storage::RegionId> direct);
-  // The regions whose records this link's queue has awaited for `longest_us` without progress.
-  // `takes`: this region is accepting records; if not, the timer restarts.
+  // A queued record may depend on third regions' records that come over other links. Returns those
+  // regions after `longest_us` without progress, so that the caller can have their records relayed.
+  // `takes`: this region is accepting records now. If not, no link is at fault: the timer restarts.
   [[nodiscard]] std::vector<storage::RegionId> overdue(bool takes, int64_t longest_us);
 
   // If the status answers the round that is being timed, returns when that was sent (monotonic).
   std::optional<int64_t> received(const link::Status& status);
   // Sends this region's status if it has changed, or after a second. `round`: our newest round.
+  // `clocks`: this region's own and agreed time of day, which the peer compares with its own.
   void send_status(uint64_t round, link::Clocks clocks);
+  // True until the peer has answered a round on this connection.
   [[nodiscard]] bool awaits_first_answer() const { return newest_answer_ == 0; }
   // The records that the peer has committed, according to its last status.
   [[nodiscard]] const storage::VersionVector& committed() const { return committed_; }

@@ -1,6 +1,10 @@
-// Merges all regions' changes of shared keys, so that each key has the value that results from
-// applying them in stamp order. To *show* a change is to make it visible to clients. For *dirty*
-// and *fold* see change_history.h, for the *mark* bases.h, and for the whole design
+// Merges the changes of *shared keys*, which all regions (clusters) may write, so that each key has
+// the value that results from applying them in timestamp order. The *history* keeps recent changes
+// in memory, with each key's value before them. A change that arrives out of order can make its key
+// *dirty*: it must be replayed from the history to *show* the change (make it visible to clients).
+// To *fold* a change is to apply it to that earlier value and forget it. A new leader, or a change
+// too old for the history, needs a *rebuild* of the history from the log. That starts at the
+// *mark*, a timestamp up to which all regions have all records. See
 // docs/internals/region-protocol.md, Changes and Long merges. Belongs to the loop.
 #pragma once
 
@@ -30,8 +34,10 @@ class Merger {
  public:
   Merger(TaskContext& task, Ledger& ledger, OwnNote& note, RegionAlarms& alarms);
 
-  // --- This region's changes. See RegionInterface::change_shared and record_ends.
+  // --- This region's changes.
+  // Applies the change and adds it to the open log record. True if it has emptied a collection.
   bool change(storage::SharedChange change);
+  // Adds the open record's changes to the history if it is being sealed, or else drops them.
   void record_ends(bool sealed);
   // See Keyspace::prefetch.
   void prefetch(uint8_t database, std::span<const std::string_view> keys) const {
@@ -47,6 +53,8 @@ class Merger {
   }
   // REQUIRES: takes_arrivals().
   void prefetch_arrivals(uint8_t database, std::span<const std::string_view> keys);
+  // Checks one item of `record` for conflicts. Applies its change, unless that is superseded or has
+  // to wait for a replay or rebuild.
   // REQUIRES: the item is a valid change or conflict.
   void arrive(const storage::RegionRecord& record, const storage::Item& item);
   // Call it after a log record's last arrive(). Raises RegionProgress::shown; the caller saves it.
@@ -56,6 +64,7 @@ class Merger {
   // `behind`: a link has many more records to deliver. True: more work is ready.
   bool work(bool behind, TimeSlice& time);
   void tick() { conflicts_.tick(); }
+  // Tracks expiring counters (rate limiters), so that regions do not extend each other's expiries.
   CounterWindows& windows() { return windows_; }
 
   // True while some received changes may not be visible to clients.
@@ -114,10 +123,11 @@ class Merger {
   bool must_rebuild_;
   std::unique_ptr<Rebuild> rebuild_;
   std::unique_ptr<MarkMover> mover_;
-  uint64_t moves_ = 0;
+  uint64_t moves_ = 0;          // moves of the mark begun; gives each a unique number
   storage::Hlc fold_until_{0};  // fold up to here, even changes that some region still lacks
-  bool replays_are_long_ = false, folds_for_replay_ = false;
-  // Monotonic.
+  bool replays_are_long_ = false;
+  bool folds_for_replay_ = false;  // a dirty key has so many changes that replays wait for a fold
+  // Monotonic. clean_us_: when show_dirty() last left no key dirty.
   const int64_t began_us_;
   int64_t clean_us_, next_fold_us_ = 0, next_move_us_ = 0, next_rebuild_us_ = 0;
 };
