@@ -1,6 +1,7 @@
 #include "server/import/import_source.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/text.h"
@@ -119,9 +120,11 @@ absl::StatusOr<ImportSource> source_at(storage::FileSystem& files, const std::st
 bool lies_in(storage::FileSystem& files, const ImportSource& source, const std::string& directory) {
   const std::vector<std::string_view> parts = base::split(source.paths.front(), "/");
   const size_t depth = source.kind == ImportSource::Kind::kManifest ? 2 : 1;
-  const auto names = files.list(storage::without_slashes(directory));
-  return names.ok() && parts.size() >= depth &&
-         std::ranges::find(*names, parts[parts.size() - depth]) != names->end();
+  if (parts.size() < depth) return false;
+  std::string there(storage::without_slashes(directory));
+  for (const std::string_view part : std::span(parts).last(depth)) there += base::concat("/", part);
+  const auto birthmark = files.birthmark(there);
+  return birthmark.ok() && birthmark == files.birthmark(source.paths.front());
 }
 
 }  // namespace kvorum::server

@@ -51,7 +51,8 @@ struct RedisFiles {
 [[nodiscard]] absl::StatusOr<ImportSource> append_only_source(storage::FileSystem& files,
                                                               const std::string& path);
 
-// True if `directory` has an entry named like the source's file, or like its manifest's folder.
+// True if `directory` has the source's file, or its manifest's folder. Where the file system has no
+// birthmarks, the name decides.
 [[nodiscard]] bool lies_in(storage::FileSystem& files, const ImportSource& source,
                            const std::string& directory);
 

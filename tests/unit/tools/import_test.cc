@@ -216,6 +216,8 @@ TEST_F(ImportTest, TheDirectoryIsNewAFreshVolumeOrRedissOwn) {
   disk_.set_contents("other/holiday.jpg", "x");
   EXPECT_THAT(import(kKeys).ToString(), HasSubstr("exists and is not empty (holiday.jpg)"));
   EXPECT_THAT(*disk_.list("other"), testing::ElementsAre("holiday.jpg"));
+  disk_.set_contents("other/dump.rdb", "of another server");
+  EXPECT_THAT(import(kKeys).ToString(), HasSubstr("exists and is not empty"));
 
   options_.to = "old";
   disk_.set_contents("old/redis.conf", "x");
