@@ -75,8 +75,8 @@ struct Membership {
   }
   // Whether both have the same values of what CONFIG SET can change.
   bool same_options(const Membership& other) const {
-    return same_write_rules(other) && heartbeat_ms == other.heartbeat_ms &&
-           election_timeout_ms == other.election_timeout_ms &&
+    return write_quorum == other.write_quorum && divergence == other.divergence &&
+           heartbeat_ms == other.heartbeat_ms && election_timeout_ms == other.election_timeout_ms &&
            max_clock_drift_ms == other.max_clock_drift_ms;
   }
   const Member* find(storage::NodeId id) const;

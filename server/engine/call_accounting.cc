@@ -73,8 +73,8 @@ void count_own_call(const CommandContext& context, int64_t duration_us, std::str
 void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply) {
   Node& node = context.node;
   Session& session = context.session;
-  session.activity.command_waits = session.waits_for != nullptr;
-  session.activity.commands_processed += !session.activity.command_waits;
+  session.activity.uncounted_command = session.waits_for != nullptr;
+  if (!session.activity.uncounted_command) ++session.activity.commands_processed;
   if (session.proxy.call_report == nullptr) {
     count_own_call(context, duration_us, reply);
   } else {

@@ -378,10 +378,10 @@ size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 bool Node::may_write(WriteNeed need) {
   const ClusterStatus& cluster = cluster_status();
   if (!log_.leading() || log_.disk().full() || shut_down_->in_progress() || cluster.being_removed ||
-      cluster.time_unknown || cluster.transferring || cluster.changes_write_rules) {
+      cluster.time_unknown || cluster.transferring) {
     return false;
   }
-  const bool paused = migration_status().holds_writes ||
+  const bool paused = migration_status().holds_writes || cluster.changes_write_rules ||
                       log_.uncommitted_bytes() > options_.values().max_uncommitted_bytes ||
                       client_pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone;
   if (paused && !need.despite_pause) return false;

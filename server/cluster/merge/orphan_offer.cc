@@ -50,8 +50,8 @@ void OrphanOffer::saved(std::string path) {
 }
 
 void OrphanOffer::tell_files_left() {
-  // At "none" the leader drops the tombstones by which it would judge them. So the number has to be
-  // final, which it is once this log has a record of that leader.
+  // Once told that no files are left, the leader may drop its tombstones. So wait until this log
+  // agrees with the leader's, and the records that were cut are saved.
   if (cluster_.leads() || log_.last().term != cluster_.term() || log_.disk().saves_orphans())
     return;
   if (told_ == cluster_.leader() && told_term_ == cluster_.term() && told_files_ == files_left()) {

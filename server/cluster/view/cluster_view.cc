@@ -23,9 +23,9 @@ bool ClusterView::keeps_tombstones() const {
   return merges() || (replica_->committed_membership().merges() && !region_);
 }
 
-// No write follows a change of these rules before it is committed, and such a write brings the news
-// of that commit along, on the wire and on disk. So while a change is not known to be committed,
-// all writes were made under the rules before it. Only expiries, digests and no-ops may follow it.
+// Clients' writes wait until a change of these rules is committed, and later records travel with
+// that commit, on the wire and on disk. So while a change is not known to be committed, all their
+// writes were made under the rules before it. Other records, such as expiries, may follow it.
 bool ClusterView::tail_is_mergeable() const {
   const replication::Membership* earlier = replica_->earlier_membership();
   return earlier != nullptr ? earlier->merges() && !region_ : merges();

@@ -8,7 +8,8 @@ namespace kvorum::server {
 bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Arguments arguments) {
   // Waiting is of use only where slices are removed, or will be once the backlog is committed.
   const bool backlog = task_.log.uncommitted_bytes() > task_.options.max_uncommitted_bytes;
-  if (!task_.may_write({}) && !(task_.log.leading() && backlog)) return false;
+  const bool awaits_commit = backlog || task_.cluster.status.changes_write_rules;
+  if (!task_.may_write({}) && !(task_.log.leading() && awaits_commit)) return false;
 
   int database = session.database;
   if (!(command.flags & command_flag::kExec)) return meets_pile_in(database, command, arguments);

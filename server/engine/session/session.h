@@ -73,7 +73,7 @@ class Session {
   void postpone() { become(SessionState::kPostponed); }
   // The wait is over: goes on with the next command.
   void go_on() {
-    activity.commands_processed += std::exchange(activity.command_waits, false);
+    if (std::exchange(activity.uncounted_command, false)) ++activity.commands_processed;
     become(SessionState::kOpen);
     make_ready();
   }

@@ -14,8 +14,8 @@ struct SessionActivity {
   const Command* last_command = nullptr;         // not one inside a transaction or a script
   CommandStatistics* last_statistics = nullptr;  // the row of last_command
   uint64_t commands_processed = 0;
-  bool command_waits = false;  // it is counted when its wait ends
-  bool error_counted = false;  // the script's reply is the error of one of its commands
+  bool uncounted_command = false;  // one waits, and is counted when that ends
+  bool error_counted = false;      // the script's reply is the error of one of its commands
 };
 
 }  // namespace kvorum::server
