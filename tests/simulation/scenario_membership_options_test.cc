@@ -28,6 +28,8 @@ class ScenarioMembershipOptionsTest : public testing::Test {
     return story.client(leader).ask(
         {"CONFIG", "SET", "election-timeout-ms", timeout, "heartbeat-ms", heartbeat}, ms);
   }
+  // The clients of expect_recovery() judge their replies by the quorum that the nodes started with.
+  void restore_quorum() { ASSERT_EQ(set(follower, "write-quorum", "majority"), "OK"); }
   std::string quorum_at(Endpoint at) {
     return story.client(at).ask({"CONFIG", "GET", "write-quorum"});
   }
@@ -133,6 +135,7 @@ TEST_F(ScenarioMembershipOptionsTest, WritesAreMergedOnceThatIsTurnedOn) {
   story.reconnect();
   story.run_ms(3000);
   EXPECT_EQ(story.client(follower).ask({"GET", "k"}), "alone");
+  restore_quorum();
 }
 
 // The longer timeout keeps the old leader taking writes after merging has begun elsewhere.
@@ -148,6 +151,7 @@ TEST_F(ScenarioMembershipOptionsTest, AWriteThatWasMadeWithoutMergingIsNeverMerg
   story.reconnect();
   story.run_ms(5000);
   EXPECT_EQ(story.client(follower).ask({"GET", "k"}), "nil");
+  restore_quorum();
 }
 
 }  // namespace

@@ -290,17 +290,20 @@ TEST_F(ScenarioMergeTest, AReplacedWriteIsOfUnknownOutcome) {
 
 // The read deletes the expired key, so a record follows the change.
 TEST_F(ScenarioMergeTest, AWriteIsMergedThoughAnUncommittedEndOfMergingAndAnExpiryFollowIt) {
-  begin({{"SET", "brief", "v", "PX", "260"}});
+  begin();
   ScenarioClient writer = story_.client(old_), reader = story_.client(old_);
   story_.cut_off(old_);
-  ASSERT_EQ(writer.ask({"SET", "key", "written"}), "OK");
-  ASSERT_EQ(writer.ask({"CONFIG", "SET", "divergence", "save"}, 100), "silence");
+  writer.send({"SET", "key", "written"});
+  writer.send({"SET", "brief", "v", "PX", "20"});
+  writer.send({"CONFIG", "SET", "divergence", "save"});
+  story_.run_ms(50);
   const server::RecordLog& log = story_.node(old_).node()->log();
   const storage::Lsn change = cluster_of(*story_.node(old_).node()).replica().membership_lsn();
   EXPECT_EQ(log.last().lsn, change) << "background tasks wait";
   reader.ask({"GET", "brief"}, 10);
   ASSERT_EQ(log.last().lsn, change.next());
   story_.run_ms(1500);
+  EXPECT_EQ(writer.answer(), "OK");
   reunite();
   expect_everywhere("key", "written");
   story_.expect_recovery();
