@@ -1,10 +1,10 @@
 // Merges the changes of *shared keys*, which all regions (clusters) may write, so that each key has
-// the value that results from applying them in timestamp order. The *history* keeps recent changes
+// the value that results from applying them in stamp order. The *history* keeps recent changes
 // in memory, with each key's value before them. A change that arrives out of order can make its key
 // *dirty*: it must be replayed from the history to *show* the change (make it visible to clients).
 // To *fold* a change is to apply it to that earlier value and forget it. A new leader, or a change
 // too old for the history, needs a *rebuild* of the history from the log. That starts at the
-// *mark*, a timestamp up to which all regions have all records. See
+// *mark*, a stamp up to which all regions have all records. See
 // docs/internals/region-protocol.md, Changes and Long merges. Belongs to the loop.
 #pragma once
 
