@@ -12,7 +12,7 @@ using storage::Lsn;
 
 LogScan::Stop LogScan::read(Lsn last, absl::FunctionRef<bool(const storage::RecordView&)> visit) {
   // What was read ahead may not have been committed, and may be gone from the log by now.
-  if (std::exchange(cuts_, log_.cuts()) != log_.cuts()) forget_disk();
+  if (std::exchange(truncations_, log_.truncations()) != log_.truncations()) forget_disk();
   bool goes_on = true;
   const auto take = [&](const storage::RecordView& record) {
     position_ = record.header.lsn;

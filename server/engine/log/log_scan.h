@@ -52,7 +52,7 @@ class LogScan {
   std::string slice_;
   size_t slice_read_ = 0;  // bytes; the record there is the next one
   std::shared_ptr<SegmentReader> reader_;
-  uint64_t cuts_ = 0;  // of the log, at the last read()
+  uint64_t truncations_ = 0;  // of the log, at the last read()
 };
 
 // The newest record that is committed, and that this node's keyspace has.

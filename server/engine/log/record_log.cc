@@ -265,7 +265,7 @@ void RecordLog::truncate(Position kept) {
   last_hlc_ = hlc_at(kept);
   orphan_above(kept.lsn);
   last_ = kept;
-  ++cuts_;
+  ++truncations_;
   applier_.log_cut(kept.lsn);
   wal_->truncate(kept, last_hlc_);
 }
@@ -287,7 +287,7 @@ void RecordLog::install(storage::Keyspace& keyspace, Position cut, Hlc hlc, bool
     applied_hlc_ = hlc;
   }
   if (!keep_log) {
-    ++cuts_;
+    ++truncations_;
     wal_->restart_at(cut, hlc);
     recent_.reset(cut);
     last_ = cut;
@@ -390,7 +390,7 @@ void RecordLog::lose_tail(Position kept, const absl::Status& reason) {
     recent_.reset(kept);
   }
   last_ = kept;
-  ++cuts_;
+  ++truncations_;
   applier_.log_cut(kept.lsn);
   const bool held = recent_.last() == kept && kept.lsn > recent_.base().lsn;
   last_hlc_ = held                   ? recent_.header_of(kept.lsn).stamp.hlc

@@ -180,7 +180,7 @@ class RecordLog {
   uint64_t generation() const { return generation_; }
   uint64_t generation_of_last_undo() const { return generation_of_last_undo_; }
   // Rises whenever records leave the end of the log, so that others may get their lsns.
-  uint64_t cuts() const { return cuts_; }
+  uint64_t truncations() const { return truncations_; }
   uint64_t undone_records() const { return undone_records_; }
   uint64_t orphaned_records() const { return orphaned_records_; }
 
@@ -233,7 +233,7 @@ class RecordLog {
 
   base::Ring<Uncommitted> uncommitted_;  // leading: oldest first; the open record is the last
   size_t uncommitted_bytes_ = 0, uncommitted_record_bytes_ = 0;
-  uint64_t generation_ = 0, generation_of_last_undo_ = 0, cuts_ = 0;
+  uint64_t generation_ = 0, generation_of_last_undo_ = 0, truncations_ = 0;
   uint64_t undone_records_ = 0, orphaned_records_ = 0;
 };
 
