@@ -7,9 +7,7 @@ namespace kvorum::server {
 
 bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Arguments arguments) {
   // Waiting is of use only where slices are removed, or will be after a commit.
-  const bool backlog = task_.log.uncommitted_bytes() > task_.options.max_uncommitted_bytes;
-  const bool awaits_commit = backlog || task_.cluster.status.changes_write_rules;
-  if (!task_.may_write({}) && !(task_.log.leading() && awaits_commit)) return false;
+  if (!task_.may_write({.after_commit = true})) return false;
 
   int database = session.database;
   if (!(command.flags & command_flag::kExec)) return meets_pile_in(database, command, arguments);

@@ -15,6 +15,7 @@ namespace kvorum::server {
 struct WriteNeed {
   uint64_t bytes = 0;          // that must fit on the disk; if they do not, a snapshot becomes due
   bool despite_pause = false;  // also while clients' writes are paused or held back
+  bool after_commit = false;   // the write can wait until the log is committed
 };
 
 struct TaskContext {

@@ -212,6 +212,23 @@ TEST_F(ClusterPilesTest, AFollowersClientsSeeNoDueFieldAlsoInAFailover) {
   for (Member* member : alive()) EXPECT_EQ(fields_stored_at(*member->node), 2u);
 }
 
+TEST_F(ClusterPilesTest, ACommandWaitsForTheSlicesWhileTheWriteQuorumChanges) {
+  make_pile();
+  Member& leads = *leader();
+  for (Member* member : alive()) member->disk_stuck = member != &leads;
+  connect(leads).send({"CONFIG", "SET", "write-quorum", "all"});
+  ASSERT_TRUE(wait_for([&] { return leads.node->cluster_status().changes_write_rules; }));
+  const uint64_t before = fields_stored_at(*leads.node);
+  ASSERT_GT(before, kPile / 2);
+  TestClient& client = connect(leads);
+  client.send({"HLEN", "h"});
+  run_ms(20);
+  EXPECT_EQ(fields_stored_at(*leads.node), before);
+  EXPECT_EQ(client.unexecuted(), 1u);
+  for (Member* member : alive()) member->disk_stuck = false;
+  EXPECT_TRUE(wait_for([&] { return client.output() == ":1\r\n"; })) << client.output();
+}
+
 TEST_F(ClusterPilesTest, AFollowerThatIsBehindAppliesTheSlicesInSteps) {
   make_pile();
   Member& behind = follower();
