@@ -123,8 +123,8 @@ bool lies_in(storage::FileSystem& files, const ImportSource& source, const std::
   if (parts.size() < depth) return false;
   std::string there(storage::without_slashes(directory));
   for (const std::string_view part : std::span(parts).last(depth)) there += base::concat("/", part);
-  const auto birthmark = files.birthmark(there);
-  return birthmark.ok() && birthmark == files.birthmark(source.paths.front());
+  const auto id = files.id_of(there);
+  return id.ok() && id == files.id_of(source.paths.front());
 }
 
 }  // namespace kvorum::server

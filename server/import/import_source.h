@@ -51,8 +51,7 @@ struct RedisFiles {
 [[nodiscard]] absl::StatusOr<ImportSource> append_only_source(storage::FileSystem& files,
                                                               const std::string& path);
 
-// True if `directory` has the source's file, or its manifest's folder. Where the file system has no
-// birthmarks, the name decides.
+// True if `directory` has the source's file, or its manifest's folder.
 [[nodiscard]] bool lies_in(storage::FileSystem& files, const ImportSource& source,
                            const std::string& directory);
 

@@ -255,9 +255,7 @@ class FailPointFileSystem final : public FileSystem {
     return files_.free_bytes(directory);
   }
   SectorSize sector_size(const std::string& path) override { return files_.sector_size(path); }
-  absl::StatusOr<bool> share_disk(const std::string& one, const std::string& other) override {
-    return files_.share_disk(one, other);
-  }
+  absl::StatusOr<FileId> id_of(const std::string& path) override { return files_.id_of(path); }
   absl::StatusOr<std::unique_ptr<FileLock>> lock(const std::string& path) override {
     return points_.run(kind_of(path), "lock", path, [&] { return files_.lock(path); });
   }

@@ -63,6 +63,13 @@ struct SectorSize {
   std::string source;  // where the number comes from, for the log
 };
 
+// Equal for all paths of one file.
+struct FileId {
+  uint64_t device = 0;  // its files share their free space
+  uint64_t inode = 0;
+  bool operator==(const FileId&) const = default;
+};
+
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
@@ -86,8 +93,8 @@ class FileSystem {
   virtual absl::StatusOr<uint64_t> free_bytes(const std::string& directory) = 0;
   // Of the existing file `path`. A safe guess where the device does not tell.
   virtual SectorSize sector_size(const std::string& path) = 0;
-  // True if both directories are on one file system and share its free space.
-  virtual absl::StatusOr<bool> share_disk(const std::string& one, const std::string& other) = 0;
+  // Of a file or directory, after following links.
+  virtual absl::StatusOr<FileId> id_of(const std::string& path) = 0;
   // Exclusive lock, kUnavailable if another process (or another holder here) has it.
   virtual absl::StatusOr<std::unique_ptr<FileLock>> lock(const std::string& path) = 0;
 };

@@ -359,12 +359,10 @@ class PosixFileSystem final : public FileSystem {
     return choose_sector_size(facts);
   }
 
-  absl::StatusOr<bool> share_disk(const std::string& one, const std::string& other) override {
-    struct stat first {};
-    struct stat second {};
-    if (::stat(one.c_str(), &first) != 0) return error_status(errno, "stat", one);
-    if (::stat(other.c_str(), &second) != 0) return error_status(errno, "stat", other);
-    return first.st_dev == second.st_dev;
+  absl::StatusOr<FileId> id_of(const std::string& path) override {
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0) return error_status(errno, "stat", path);
+    return FileId{status.st_dev, status.st_ino};
   }
 
   absl::StatusOr<std::unique_ptr<FileLock>> lock(const std::string& path) override {

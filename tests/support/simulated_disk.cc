@@ -346,11 +346,17 @@ std::shared_ptr<SimulatedDisk::Inode> SimulatedDisk::make_inode() {
   return inode;
 }
 
-absl::StatusOr<std::string> SimulatedDisk::birthmark(const std::string& path) {
+absl::StatusOr<FileId> SimulatedDisk::id_of(const std::string& path) {
   const std::lock_guard<std::mutex> guard(mutex_);
   const auto found = names_.find(path);
   if (found == names_.end()) return absl::NotFoundError(base::concat(path, ": not found"));
-  return std::to_string(found->second->number);
+  return FileId{.inode = found->second->number};
+}
+
+absl::StatusOr<std::string> SimulatedDisk::birthmark(const std::string& path) {
+  const auto id = id_of(path);
+  if (!id.ok()) return id.status();
+  return std::to_string(id->inode);
 }
 
 std::string SimulatedDisk::change_time(const std::string& path) {

@@ -59,10 +59,7 @@ class SimulatedDisk final : public FileSystem {
   SectorSize sector_size(const std::string& /*path*/) override {
     return {physical_sector_bytes_, "as the device says"};
   }
-  absl::StatusOr<bool> share_disk(const std::string& /*one*/,
-                                  const std::string& /*other*/) override {
-    return true;
-  }
+  absl::StatusOr<FileId> id_of(const std::string& path) override;  // of files only
   absl::StatusOr<std::unique_ptr<FileLock>> lock(const std::string& path) override;
 
   // The process dies, the machine lives: locks are free, files opened before fail every call.

@@ -16,7 +16,8 @@ absl::Status check_room(storage::FileSystem& files, const std::string& directory
                         const Backup::Room& room) {
   const auto free = files.free_bytes(directory);
   if (!free.ok()) return absl::OkStatus();  // not known: try it
-  const bool beside_log = files.share_disk(directory, room.log_directory).value_or(true);
+  const auto target = files.id_of(directory), log = files.id_of(room.log_directory);
+  const bool beside_log = !target.ok() || !log.ok() || target->device == log->device;
   const uint64_t left = beside_log ? std::min(*free, room.log_can_spare) : *free;
   if (room.needed <= left) return absl::OkStatus();
   return absl::ResourceExhaustedError(

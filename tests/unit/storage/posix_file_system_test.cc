@@ -48,6 +48,17 @@ class PosixFileSystemTest : public ::testing::Test {
   std::string directory_;
 };
 
+TEST_F(PosixFileSystemTest, AFileHasOneIdUnderAllItsPaths) {
+  create("f");
+  create("g");
+  std::filesystem::create_directory_symlink(directory_, path("link"));
+  const FileId id = files_->id_of(path("f")).value();
+  EXPECT_EQ(files_->id_of(path("link/f")).value(), id);
+  EXPECT_NE(files_->id_of(path("g")).value(), id);
+  EXPECT_EQ(files_->id_of(directory_).value().device, id.device);
+  EXPECT_TRUE(absl::IsNotFound(files_->id_of(path("none")).status()));
+}
+
 TEST_F(PosixFileSystemTest, PiecesAreWrittenInOrder) {
   const auto file = create("f");
   const std::vector<std::string_view> pieces = {"ab", "", "cde", "f"};
