@@ -107,6 +107,7 @@ TEST_F(UsersAtOneNode, AWaiterWhoHasLostItsRightTakesNothing) {
   EXPECT_EQ(say("LPUSH jobs a"), ":1\r\n");
   EXPECT_EQ(take(bob), "-NOPERM No permissions to access a key\r\n");
   EXPECT_EQ(say("LLEN jobs"), ":1\r\n");
+  EXPECT_THAT(say(bob, "CLIENT INFO"), testing::HasSubstr(" tot-cmds=2\n")) << "AUTH and BLPOP";
 }
 
 TEST_F(UsersAtOneNode, NamesAndRulesHaveLimits) {
