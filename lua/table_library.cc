@@ -61,8 +61,8 @@ int compare_and_count(lua_State* state) {
   return 1;
 }
 
-// Sorts without a call into Lua for each comparison. False: the table is unchanged, as it is too
-// long, or has an element whose place would depend on the algorithm.
+// Sorts without a call into Lua for each comparison. Returns false and leaves the table unchanged
+// if it is too long, or holds a non-number, NaN or -0, whose place would depend on the algorithm.
 bool sort_numbers(lua_State* state, int length) {
   constexpr int kLongest = 1 << 15;  // takes 256 KiB, and a few ms in which no limit is checked
   if (length > kLongest) return false;

@@ -25,8 +25,8 @@ namespace kvorum::storage {
 }
 
 void MemberSieve::filter(const Elements& other, bool keeps_found) {
-  if (reading_is_quicker(other)) {
-    find_by_reading(other);
+  if (scan_is_faster(other)) {
+    find_by_scan(other);
   } else {
     for (size_t i = 0; i < count_; ++i) {
       found_[i] = !other.find(members_[i].name()).at_end();
@@ -41,16 +41,16 @@ void MemberSieve::filter(const Elements& other, bool keeps_found) {
   count_ = kept;
 }
 
-bool MemberSieve::reading_is_quicker(const Elements& other) const {
+bool MemberSieve::scan_is_faster(const Elements& other) const {
   constexpr size_t kFewestMembers = 32;
-  constexpr double kRowsReadPerSearch = 6;  // in the same time
+  constexpr double kRowsReadPerSearch = 6;  // one search takes as long as scanning these
   if (count_ < kFewestMembers) return false;
   const double share = static_cast<double>(highest_hash_ - lowest_hash_) / 0x1p64;
   return share * static_cast<double>(other.size()) <
          kRowsReadPerSearch * static_cast<double>(count_);
 }
 
-void MemberSieve::find_by_reading(const Elements& other) {
+void MemberSieve::find_by_scan(const Elements& other) {
   CHECK(other.seed() == seed_);
   // Open addressing. A slot has a member's index plus 1.
   constexpr size_t kSlots = 16 * kBatch;

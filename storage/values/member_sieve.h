@@ -42,8 +42,8 @@ class MemberSieve {
   static constexpr size_t kBatch = 512;  // with its table it fits into the first-level cache
 
   void filter(const Elements& other, bool keeps_found);
-  [[nodiscard]] bool reading_is_quicker(const Elements& other) const;
-  void find_by_reading(const Elements& other);
+  [[nodiscard]] bool scan_is_faster(const Elements& other) const;
+  void find_by_scan(const Elements& other);
 
   Elements::Place next_;
   const uint64_t seed_;

@@ -24,7 +24,7 @@ struct HashedRow {
   uint32_t size;
 };
 
-// Empty: they are too many.
+// Returns nothing if the rows exceed kMostRowsToSort or 4 GiB.
 [[gnu::flatten]] std::vector<HashedRow> hash_names(std::string_view rows, const Tree& tree) {
   if (rows.size() > UINT32_MAX) return {};
   std::vector<HashedRow> hashed;
@@ -40,8 +40,8 @@ struct HashedRow {
   return hashed;
 }
 
-// Hashes are spread evenly, so their first bits put each within a few places of its own. Empty: two
-// are equal, or they are not spread evenly.
+// A bucket sort by the top bits, which is quick because hashes are spread evenly. Returns nothing
+// if two hashes are equal, or too many share a bucket.
 std::vector<HashedRow> sorted_by_hash(const std::vector<HashedRow>& rows) {
   constexpr size_t kFarthestMove = 64;
   const auto bits = std::bit_width(rows.size());

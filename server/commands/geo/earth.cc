@@ -261,11 +261,13 @@ ShapeFilter::ShapeFilter(const GeoShape& shape)
       north_(latitude_reach(shape) + kRoundingDegrees) {}
 
 std::optional<double> ShapeFilter::distance_inside_m(GeoPoint point) const {
-  const bool polygon = !shape_.corners.empty(), circle = !polygon && !shape_.box;
-  const double east = std::abs(point.longitude - shape_.center.longitude);
-  const bool far = std::abs(point.latitude - shape_.center.latitude) > north_ ||
-                   std::min(east, 2 * kMaxLongitude - east) > east_;
-  if ((far && !polygon) || (!circle && !shape_.contains(point))) return std::nullopt;
+  if (shape_.corners.empty()) {
+    const double east = std::abs(point.longitude - shape_.center.longitude);
+    if (std::min(east, 2 * kMaxLongitude - east) > east_) return std::nullopt;
+    if (std::abs(point.latitude - shape_.center.latitude) > north_) return std::nullopt;
+  }
+  const bool circle = shape_.corners.empty() && !shape_.box;
+  if (!circle && !shape_.contains(point)) return std::nullopt;
   const double distance = distance_m(shape_.center, point);
   if (circle && distance > shape_.half_width * shape_.unit_m) return std::nullopt;
   return distance;
