@@ -1,4 +1,4 @@
-"""The main table of docs/concepts/performance.md and the README's plot, from the kept results."""
+"""The main table of docs/concepts/performance.md and benchmarks.svg, from the kept results."""
 
 from typing import Any, Sequence
 
