@@ -234,6 +234,15 @@ class Orders(SourceTest):
         reconfigure(self.connect(node), "127.0.0.1", heir.port)
         return heir, node
 
+    def test_a_new_master_gets_no_ack_of_the_earlier_ones_offset(self):
+        heir, node = self.promote_early("PUBLISH", "channel", "x" * 100_000)
+        heir.ask("SET", "newer", 1)
+        wait_for(lambda: node.ask("GET", "newer") == b"1", "it has the new copy")
+        self.assertEqual(heir.ask_all(["INCR", "newer"], ["WAIT", 1, 0]), [2, 1])
+        info = replication(heir)
+        replica = dict(field.split("=") for field in info["slave0"].split(","))
+        self.assertLessEqual(int(replica["offset"]), int(info["master_repl_offset"]))
+
     def test_a_new_master_that_lacks_only_messages_is_followed(self):
         heir, node = self.promote_early("PUBLISH", "channel", "hello")
         self.check_follows(node, heir)

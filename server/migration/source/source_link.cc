@@ -92,6 +92,11 @@ void SourceLink::received(std::string_view bytes) {
     first_offset_ = wire.offset();
     copies_ = wire.copies();
     copy_bytes_ = wire.copy_bytes();
+    // Offsets of the earlier source may be higher than this one's, and Redis keeps the highest ACK.
+    if (copies_) {
+      uncommitted_.clear();
+      committed_offset_ = 0;
+    }
   }
   if (connection_->streams()) {
     begun_ = true;
@@ -234,8 +239,6 @@ bool SourceLink::load_copy() {
     state_ = {.address = state_.address, .id_address = state_.id_address};
     save_source_state(node_, state_);
     node_.keys().changes().seal();
-    uncommitted_.clear();
-    committed_offset_ = 0;
     loader_.emplace(node_.tasks(), copy_->path());
   }
   if (loader_->load_some()) {
