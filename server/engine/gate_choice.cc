@@ -87,6 +87,14 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
   return gate;
 }
 
+std::optional<Gate> late_write_gate(Node& node, Session& session, Position record) {
+  session.last_write = record;
+  session.reads.see(record);
+  std::optional<Gate> gate = retry_gate(node, session, record);
+  if (node.region_status().active) node.regions().extend_gate(session, /*writes=*/true, gate);
+  return gate;
+}
+
 std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error) {
   if (command == nullptr || (command->flags & command_flag::kFromPeers)) return std::nullopt;
   if (error.starts_with("TRYAGAIN") || error.starts_with("BUSY")) return std::nullopt;

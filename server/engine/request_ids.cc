@@ -156,6 +156,8 @@ void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
   run();
   Session& session = context_.session;
   if (session.waits_for != nullptr) {
+    // MIGRATE. No record can show whether its target has the keys, so the id is not stored.
+    if (session.waits_for->keys.empty()) return;
     // An earlier attempt may still wait, on a connection that the client has given up. Whichever
     // is served first wakes the other, which gets the same reply.
     WaitingSessions& waits = context_.node.waits();

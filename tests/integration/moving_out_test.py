@@ -224,11 +224,11 @@ class Migrate(MigrationTest):
         self.assertEqual((values, items), ([b"1", b"ours"], [b"x", b"y"]))
         self.assertGreater(lifetime, 800)
 
-    def begin_migrate(self, node):
+    def begin_migrate(self, node, prefix=b""):
         """Returns the client's connection and the target's, which has been sent the key."""
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         client = self.enterContext(contextlib.closing(node.endpoint.connect()))
-        client.send_raw(b"MIGRATE 127.0.0.1 %d k 0 60000\r\n" % listener.getsockname()[1])
+        client.send_raw(prefix + b"MIGRATE 127.0.0.1 %d k 0 60000\r\n" % listener.getsockname()[1])
         target = self.enterContext(listener.accept()[0])
         self.assertIn(b"SELECT", target.recv(1000))
         target.sendall(b"+OK\r\n")
@@ -256,6 +256,24 @@ class Migrate(MigrationTest):
                 node.kill()
         with self.assertRaisesRegex(Refused, "^TIMEOUT .* at both servers"):
             value_of(client.read())
+
+    def test_a_follower_does_not_repeat_it_at_the_next_leader(self):
+        for prefix in (b"", b"ONCE id "):
+            cluster = self.cluster(3)
+            leader = cluster.leader()
+            node = next(node for node in cluster.nodes if node is not leader)
+            node.ask("SET", "k", "v")
+            client, _ = self.begin_migrate(node, prefix)
+            leader.kill()
+            with self.assertRaisesRegex(Refused, "^TIMEOUT The leader was lost"):
+                value_of(client.read())
+
+    def test_a_request_id_can_be_used_again(self):
+        node, target = self.node(), self.peer()
+        node.ask("SET", "k", "v")
+        migrate = ["ONCE", "id", "MIGRATE", "127.0.0.1", target.port, "k", 0, 5000]
+        self.assertEqual([node.ask(*migrate), node.ask(*migrate)], [b"OK", b"NOKEY"])
+        self.assertEqual((node.ask("DBSIZE"), target.ask("GET", "k")), (0, b"v"))
 
     def test_a_target_that_reads_nothing_for_a_while_has_the_whole_timeout(self):
         node = self.node()

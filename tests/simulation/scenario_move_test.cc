@@ -166,6 +166,38 @@ TEST(ScenarioMoveTest, MigrateLosesNoKey) {
   EXPECT_EQ(outcomes.size(), 2u) << "the faults come too early or too late";
 }
 
+TEST(ScenarioMoveTest, MigrateWaitsForTheWriteQuorum) {
+  for (const bool forwarded : {false, true}) {
+    MoveStory story;
+    ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+    const Endpoint follower = story.leader() % 3 + 1, slow = follower % 3 + 1;
+    ScenarioClient mover = story.client(forwarded ? follower : story.leader());
+    ASSERT_EQ(mover.ask({"CLIENT", "QUORUM", "ALL"}), "OK");
+    story.node(slow).pause(250'000);
+    EXPECT_EQ(mover.ask({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000"}, 150),
+              "silence");
+    EXPECT_EQ(story.redis.keys["k"], "v");
+    EXPECT_EQ(mover.answer(), "OK");
+  }
+}
+
+TEST(ScenarioMoveTest, MigrateDeletesNothingWhileWritesArePaused) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+  ScenarioClient mover = story.client(story.leader()), admin = story.client(story.leader());
+  server::Node& leader = *story.node(story.leader()).node();
+  mover.send({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000"});
+  for (int step = 0; step < 1000 && !leader.migration_status().holds_writes; ++step)
+    story.simulation().run_for(10);
+  ASSERT_EQ(admin.ask({"CLIENT", "PAUSE", "60000", "WRITE"}), "OK");
+  story.run_ms(2000);
+  EXPECT_EQ(story.redis.keys["k"], "v");
+  EXPECT_EQ(admin.ask({"GET", "k"}), "v");
+  ASSERT_EQ(admin.ask({"CLIENT", "UNPAUSE"}), "OK");
+  EXPECT_EQ(mover.answer(), "OK");
+  EXPECT_EQ(admin.ask({"GET", "k"}), "nil");
+}
+
 TEST(ScenarioMoveTest, MigrateToAnUnknownAddressKeepsTheKey) {
   MoveStory story;
   ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");

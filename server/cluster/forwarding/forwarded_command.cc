@@ -96,7 +96,9 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
   }
   if (session.multi.open && may_split(session)) forwarded.more().kept = split_transaction(session);
   const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
-  forwarded.repeat = repeat_of(session, command, node.cluster_status().version);
+  forwarded.repeat = inner.command.flags & kSendsKeys
+                         ? Repeat::kNever
+                         : repeat_of(session, command, node.cluster_status().version);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
   forwarded.sets_users = has_flag(session, command, kSetsUsers);

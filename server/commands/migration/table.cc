@@ -19,8 +19,8 @@ constexpr Command kMigrationCommands[] = {
      "grace<integer>=GRACE? index<integer>=DB? reader(SERVER)=FOR?",
      "The committed changes after a position", "nondeterministic_output",
      "keyspace read dangerous"},
-    {"migrate", -6, kWrite | kMovableKeys | kSharable, keys_at(3, 3, 1, "RW access delete"),
-     migrate_command, "generic", "2.6.0",
+    {"migrate", -6, kWrite | kMovableKeys | kSharable | kSendsKeys,
+     keys_at(3, 3, 1, "RW access delete"), migrate_command, "generic", "2.6.0",
      "host port<integer> key destination-db<integer> timeout<integer> COPY? REPLACE? "
      "password=AUTH? login{username password}=AUTH2? keys<key>=KEYS?*",
      "Move keys to another server", "nondeterministic_output", "keyspace dangerous"},

@@ -144,7 +144,7 @@ void WaitingSessions::check() {
       blocked_.remove(*session);
       if (over->elsewhere.empty()) {
         session->apply_reply_mode();
-        gates_.seal_now(*session);
+        gates_.seal(*session, over->gate, over->gate ? OutputKind::kWrite : OutputKind::kRead);
       } else {
         elsewhere_(*session, std::move(*over), session->must_drop_reply());
       }

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/session/output_queue.h"
 #include "storage/values/stream_id.h"
 #include "storage/values/value_type.h"
 
@@ -28,6 +29,8 @@ struct Blocked {
   std::function<bool(Session&)> try_finish;
   // The command's arguments, set if it has to be forwarded to a new leader.
   std::vector<std::string> elsewhere;
+  // Set by try_finish if its reply is that of a write, and has to wait further.
+  std::optional<Gate> gate;
   // Writes the reply of a wait that timed out.
   std::function<void(Session&)> on_timeout;
 

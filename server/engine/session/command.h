@@ -84,6 +84,7 @@ inline constexpr uint64_t kOfRegions = 1ul << 48;      // REGION: needs version 
 inline constexpr uint64_t kSharable = 1ul << 49;       // may write a shared database
 inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;    // shows keys that it does not name
 inline constexpr uint64_t kCopiesAllData = 1ul << 51;  // to a file, a replica or a consumer
+inline constexpr uint64_t kSendsKeys = 1ul << 52;      // to another server
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

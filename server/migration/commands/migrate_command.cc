@@ -7,6 +7,7 @@
 
 #include "resp/request.h"
 #include "server/engine/arguments.h"
+#include "server/engine/gate_choice.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/migration/commands/handlers.h"
@@ -104,22 +105,23 @@ void migrate_command(CommandContext& context) {
   order.database = context.session.database;
   order.keeps_keys = options.copy;
 
+  Node& node = context.node;
+  const auto transfer = migration_of(node).begin_transfer(std::move(order));
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
-  blocked->try_finish =
-      [transfer = migration_of(context.node).begin_transfer(std::move(order))](Session& session) {
-        const std::optional<std::string>& error = transfer->outcome();
-        if (!error.has_value()) return false;
-        if (!error->empty()) {
-          session.writer().error(*error);
-          return true;
-        }
-        session.last_write = transfer->record();
-        session.reads.see(transfer->record());
-        session.writer().ok();
-        return true;
-      };
-  context.node.waits().block(context.session, std::move(blocked));
+  blocked->try_finish = [&node, transfer](Session& session) {
+    const std::optional<std::string>& error = transfer->outcome();
+    if (!error.has_value()) return false;
+    if (const auto deletion = transfer->deletion())
+      session.waits_for->gate = late_write_gate(node, session, *deletion);
+    if (error->empty()) {
+      session.writer().ok();
+    } else {
+      session.writer().error(*error);
+    }
+    return true;
+  };
+  node.waits().block(context.session, std::move(blocked));
 }
 
 }  // namespace kvorum::server

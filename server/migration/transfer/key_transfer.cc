@@ -108,11 +108,14 @@ void KeyTransfer::work() {
   }
   if (step_ == Step::kDeleting && (order_.keeps_keys || taken_.empty()))
     return release(Step::kEnded);
-  if (step_ == Step::kDeleting && task_.may_write({.despite_pause = true})) {
+  if (step_ == Step::kDeleting && task_.may_write({.of_migrate = true})) {
     delete_taken();
     release(Step::kCommitting);
   }
-  if (step_ == Step::kCommitting && log.commit() >= record_) release(Step::kEnded);
+  if (step_ == Step::kCommitting && log.commit() >= record_) {
+    deletion_ = record_;
+    release(Step::kEnded);
+  }
 }
 
 }  // namespace kvorum::server

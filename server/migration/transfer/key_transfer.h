@@ -46,8 +46,8 @@ class KeyTransfer final : public ChannelListener {
 
   // nullopt while the transfer runs. Then the error, or empty if all keys are at the target.
   [[nodiscard]] const std::optional<std::string>& outcome() const { return outcome_; }
-  // The record that has deleted the keys.
-  [[nodiscard]] storage::Position record() const { return record_; }
+  // The record that has deleted keys, once it is committed.
+  [[nodiscard]] std::optional<storage::Position> deletion() const { return deletion_; }
 
  private:
   enum class Step : uint8_t {
@@ -72,7 +72,8 @@ class KeyTransfer final : public ChannelListener {
   Channel channel_;
   Order order_;
   const LogFence fence_;
-  storage::Position record_;
+  storage::Position record_;  // whose commit is waited for
+  std::optional<storage::Position> deletion_;
   Step step_ = Step::kSettling;
   int64_t heard_us_;  // TurnClock::patience_us()
   size_t answered_ = 0;
