@@ -33,9 +33,9 @@ void wait_for_voters(Node& node, const Session& session, Gate& gate) {
   if (gate.may_open_before_commit()) node.gates().early_write(gate.lsn);
 }
 
-// The reply to a retry waits for the commit of `record`, and for the write quorum of the retry's
-// connection if that is more than half of the voters.
-std::optional<Gate> retry_gate(Node& node, const Session& session, Position record) {
+// For a reply that is made later than its record, such as that of a retry. It waits for the commit,
+// and for the session's write quorum if that is more than half of the voters.
+std::optional<Gate> committed_write_gate(Node& node, const Session& session, Position record) {
   Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node.gates().deadline_us()};
   const size_t voters = node.cluster_status().voters;
   if (write_quorum_of(node.cluster_status(), session).needed(voters) > voters / 2)
@@ -73,7 +73,7 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
   if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
     session.last_write = std::max(session.last_write, written);
     session.reads.see(written);
-    gate = retry_gate(node, session, written);
+    gate = committed_write_gate(node, session, written);
   } else if (written.lsn != Lsn{0}) {
     session.last_write = written;
     session.reads.see(written);
@@ -87,10 +87,13 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
   return gate;
 }
 
-std::optional<Gate> late_write_gate(Node& node, Session& session, Position record) {
-  session.last_write = record;
-  session.reads.see(record);
-  std::optional<Gate> gate = retry_gate(node, session, record);
+std::optional<Gate> late_write_gate(Node& node, Session& session, std::optional<Position> record) {
+  std::optional<Gate> gate;
+  if (record.has_value()) {
+    session.last_write = *record;
+    session.reads.see(*record);
+    gate = committed_write_gate(node, session, *record);
+  }
   if (node.region_status().active) node.regions().extend_gate(session, /*writes=*/true, gate);
   return gate;
 }

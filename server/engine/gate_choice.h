@@ -25,8 +25,9 @@ replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Ses
 std::optional<Gate> choose_gate(Node& node, Session& session, const Command& command,
                                 storage::Position written, bool recorded, int64_t begin_us);
 
-// For a command that has waited, and whose record is committed by now. Also updates the session.
-std::optional<Gate> late_write_gate(Node& node, Session& session, storage::Position record);
+// For a write that ends after a wait, with its record if it has made one. Also updates the session.
+std::optional<Gate> late_write_gate(Node& node, Session& session,
+                                    std::optional<storage::Position> record);
 
 // The gate of an error reply: -NOPERM, -OOM and others may reveal uncommitted rights, limits or
 // keys. -TRYAGAIN and -BUSY never wait. `command` is null for an unknown command.

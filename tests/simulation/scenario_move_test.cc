@@ -198,6 +198,19 @@ TEST(ScenarioMoveTest, MigrateDeletesNothingWhileWritesArePaused) {
   EXPECT_EQ(admin.ask({"GET", "k"}), "nil");
 }
 
+TEST(ScenarioMoveTest, MigrateSendsNothingWhileAnotherNodeMayLead) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+  ScenarioClient mover = story.client(story.leader());
+  server::Node& leader = *story.node(story.leader()).node();
+  story.cut_off(story.leader());
+  while (leader.cluster_interface().quorum().lease_covers(leader.clock().monotonic_us()))
+    story.run_ms(1);
+  EXPECT_EQ(mover.ask({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000", "COPY"}),
+            "-TRYAGAIN This node can no longer write these keys. None was sent.");
+  EXPECT_TRUE(story.redis.keys.empty());
+}
+
 TEST(ScenarioMoveTest, MigrateToAnUnknownAddressKeepsTheKey) {
   MoveStory story;
   ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");

@@ -15,8 +15,8 @@ namespace kvorum::server {
 struct WriteNeed {
   uint64_t bytes = 0;          // that must fit on the disk; if they do not, a snapshot becomes due
   bool despite_pause = false;  // also while clients' writes are paused or held back
-  bool after_commit = false;   // the write can wait until the log is committed
-  bool of_migrate = false;     // which holds all other writes back
+  bool after_commit = false;   // asks whether it could write once the log is committed
+  bool of_migrate = false;     // MIGRATE's own deletion, which its hold must not block
 };
 
 struct TaskContext {

@@ -112,8 +112,8 @@ void migrate_command(CommandContext& context) {
   blocked->try_finish = [&node, transfer](Session& session) {
     const std::optional<std::string>& error = transfer->outcome();
     if (!error.has_value()) return false;
-    if (const auto deletion = transfer->deletion())
-      session.waits_for->gate = late_write_gate(node, session, *deletion);
+    if (error->empty() || transfer->deletion().has_value())
+      session.waits_for->gate = late_write_gate(node, session, transfer->deletion());
     if (error->empty()) {
       session.writer().ok();
     } else {

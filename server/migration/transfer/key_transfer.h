@@ -51,7 +51,7 @@ class KeyTransfer final : public ChannelListener {
 
  private:
   enum class Step : uint8_t {
-    kSettling,  // the values to send are not committed yet
+    kSettling,  // the values to send are not yet known to be committed and current
     kDialling,
     kPreparing,
     kRestoring,
@@ -75,7 +75,8 @@ class KeyTransfer final : public ChannelListener {
   storage::Position record_;  // whose commit is waited for
   std::optional<storage::Position> deletion_;
   Step step_ = Step::kSettling;
-  int64_t heard_us_;  // TurnClock::patience_us()
+  int64_t heard_us_;             // TurnClock::patience_us()
+  int64_t read_us_ = INT64_MIN;  // as Gate::read_us
   size_t answered_ = 0;
   std::vector<size_t> taken_;
   std::string error_;  // the first one
