@@ -1,6 +1,7 @@
 """Moving out to a real Redis or Valkey: replicas, files and MIGRATE. See migration_fixture.py."""
 
 import contextlib
+import itertools
 import os
 import signal
 import socket
@@ -104,6 +105,45 @@ class Replicas(MigrationTest):
         self.check_follows(replica, node)
         self.assertIn("resumes without a full copy", node.log())
         self.assertEqual(node.log().count("gets a full copy"), 1)
+
+    def psync(self, node, known_id=b"?", offset=-2):
+        """Returns the words of the answer, and the stream of commands after any copy."""
+        link = self.enterContext(socket.create_connection(("127.0.0.1", node.port), 60))
+        stream = self.enterContext(link.makefile("rb"))
+        link.sendall(b"PSYNC %s %d\r\n" % (known_id, offset + 1))
+        lines = (line for line in stream if line != b"\n")
+        answer = next(lines).split()
+        if answer[0] == b"+FULLRESYNC":
+            stream.read(int(next(lines)[1:]))
+        return answer, stream
+
+    def read_to_end(self, node, stream):
+        node.ask("SET", "k", "end")
+        return b"".join(itertools.takewhile(lambda line: line != b"end\r\n", stream)) + b"end\r\n"
+
+    def test_a_replica_that_missed_the_answer_to_its_psync_can_ask_again(self):
+        node = self.node()
+        (_, first_id, _), stream = self.psync(node)
+        offset = len(self.read_to_end(node, stream))
+        for _ in range(3):
+            answer, stream = self.psync(node, first_id, offset)
+            self.assertEqual(answer[0], b"+CONTINUE")
+        offset += len(self.read_to_end(node, stream))
+        self.assertEqual(self.psync(node, first_id, offset)[0][0], b"+FULLRESYNC")
+
+    def test_a_replica_resumes_at_the_right_byte_after_its_database_became_shared(self):
+        node = self.node()
+        node.ask("RPUSH", "list", *"abc")
+        (_, first_id, _), stream = self.psync(node)
+        node.ask_all(*[["RPUSH", "list", "x"], ["RPOP", "list"]] * 3)
+        offset = len(self.read_to_end(node, stream))
+        node.ask("CONFIG", "SET", "region-name", "eu", "region-secret", "ab" * 32)
+        node.ask("REGION", "CREATE")
+        node.ask("REGION", "SHARE", 0)
+        answer, stream = self.psync(node, first_id, offset)
+        self.assertEqual(answer[0], b"+CONTINUE")
+        self.assertEqual(self.read_to_end(node, stream).replace(b"*1\r\n$4\r\nPING\r\n", b""),
+                         b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nend\r\n")
 
     def test_a_copy_that_finds_no_room_is_an_error_after_a_pause(self):
         node, full = self.node_with_quota()

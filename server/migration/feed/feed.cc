@@ -18,6 +18,7 @@ Feed::Feed(TaskContext& task, std::string id, storage::Lsn after, int64_t offset
       offset_(offset),
       acknowledged_(offset),
       resumed_(offset),
+      shared_(task.regions().shared),
       pin_(task.log.pins().add(after)) {
   scan_.emplace(task.host, task.log, after);
   add_mark();
@@ -29,7 +30,7 @@ void Feed::add_mark() {
   constexpr size_t kMostMarks = size_t{1} << 16;
   if (marks_.size() == kMostMarks) marks_.pop_front();
   if (!marks_.empty() && marks_.back().offset == offset_) marks_.pop_back();
-  marks_.push_back({offset_, scan_->position(), database_});
+  marks_.push_back({offset_, scan_->position(), database_, shared_});
   release_log(marks_.front().lsn);
 }
 
@@ -55,7 +56,15 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
   const storage::Lsn last = newest_settled(task_.log).position.lsn;
   if (scan_->position() >= last || !failure_.empty()) return false;
   const size_t enough = out.size() + bytes;
-  storage::EffectCommands commands(*this, task_.regions().shared);
+  // The bytes that the replica has already must come out as they did the first time.
+  const auto sharing_changed = [this] {
+    return shared_ != task_.regions().shared && offset_ >= resumed_;
+  };
+  if (sharing_changed()) {
+    shared_ = task_.regions().shared;
+    add_mark();
+  }
+  storage::EffectCommands commands(*this, shared_);
   out_ = &out;
   const LogScan::Stop stop = scan_->read(last, [&](const storage::RecordView& record) {
     const size_t begin = record_begin_ = out.size();
@@ -70,7 +79,8 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
     offset_ += static_cast<int64_t>(out.size() - begin);
     out.erase(begin, static_cast<size_t>(had));
     if (offset_ - marks_.back().offset >= kBytesBetweenMarks) add_mark();
-    return failure_.empty() && out.size() < enough && !time.over(1 + record.bytes.size() / 256);
+    return failure_.empty() && out.size() < enough && !sharing_changed() &&
+           !time.over(1 + record.bytes.size() / 256);
   });
   if (stop == LogScan::Stop::kFailed) failure_ = std::string(scan_->status().message());
   return stop == LogScan::Stop::kEnough;
@@ -86,6 +96,7 @@ void Feed::say(std::initializer_list<std::string_view> words, std::string& out) 
 
 void Feed::acknowledged(int64_t offset) {
   acknowledged_ = offset;
+  earlier_id_.reset();
   if (offset == offset_) add_mark();
   while (marks_.size() > 1 && marks_[1].offset <= offset) marks_.pop_front();
   release_log(marks_.front().lsn);
@@ -95,7 +106,7 @@ storage::Lsn Feed::acknowledged_lsn() const {
   return acknowledged_ == offset_ ? scan_->position() : marks_.front().lsn;
 }
 
-bool Feed::resume(int64_t offset, std::string new_id) {
+bool Feed::resume(std::string_view id, int64_t offset, std::string new_id) {
   if (!failure_.empty() || offset < marks_.front().offset || offset > std::max(offset_, resumed_)) {
     return false;
   }
@@ -104,10 +115,12 @@ bool Feed::resume(int64_t offset, std::string new_id) {
   if (mark.lsn.next() < task_.log.wal().oldest_lsn()) return false;
   // The PINGs after the mark are forgotten, so whoever else has this id would count other bytes.
   id_ = std::move(new_id);
+  earlier_id_ = id;
   *pin_ = marks_.front().lsn;
   scan_.emplace(task_.host, task_.log, mark.lsn);
   offset_ = mark.offset;
   database_ = mark.database;
+  shared_ = mark.shared;
   acknowledged_ = resumed_ = offset;
   return true;
 }

@@ -35,8 +35,13 @@ class Feed final : private storage::ChangeSink {
   void acknowledged(int64_t offset);
   // The newest record that the replica has acknowledged.
   [[nodiscard]] storage::Lsn acknowledged_lsn() const;
+  // True if a replica's PSYNC means this stream.
+  [[nodiscard]] bool matches(std::string_view id, int64_t offset) const {
+    return id == id_ || (id == earlier_id_ && offset == resumed_);
+  }
   // Continues the stream after `offset`, under `new_id`. False: a partial resync is impossible.
-  [[nodiscard]] bool resume(int64_t offset, std::string new_id);
+  // REQUIRES: matches(id, offset).
+  [[nodiscard]] bool resume(std::string_view id, int64_t offset, std::string new_id);
   // The feed keeps the log that resume() needs. This releases it, up to and including `lsn`.
   void release_log(storage::Lsn lsn = storage::Lsn::max()) { *pin_ = std::max(*pin_, lsn); }
 
@@ -46,6 +51,7 @@ class Feed final : private storage::ChangeSink {
     int64_t offset = 0;
     storage::Lsn lsn{0};
     std::optional<uint8_t> database = {};  // that the replica has selected
+    uint32_t shared = 0;  // RegionStatus::shared, on which the commands for a record depend
   };
 
   void add(const storage::Change& change) override;
@@ -55,10 +61,13 @@ class Feed final : private storage::ChangeSink {
 
   TaskContext& task_;
   std::string id_;
+  // From resume() until the next ACK, as the answer with the new id may get lost.
+  std::optional<std::string> earlier_id_;
   std::optional<LogScan> scan_;
   int64_t offset_, acknowledged_;
   int64_t resumed_;  // the replica has the bytes up to here already
   std::optional<uint8_t> database_;
+  uint32_t shared_;
   std::deque<Mark> marks_;  // never empty, by rising offset
   const LogPin pin_;        // at the first mark, or after it by release_log()
   std::string failure_;

@@ -18,11 +18,13 @@ OutsideReplica* OutsideReplicas::find(const Session& session) {
 
 std::shared_ptr<Feed> OutsideReplicas::take_feed(std::string_view id, int64_t offset) {
   std::shared_ptr<Feed> feed;
-  const auto connected = std::find_if(replicas_.begin(), replicas_.end(), [id](const auto& each) {
-    return each.second.resumable_feed() != nullptr && each.second.resumable_feed()->id() == id;
+  const auto connected = std::find_if(replicas_.begin(), replicas_.end(), [&](const auto& each) {
+    return each.second.resumable_feed() != nullptr &&
+           each.second.resumable_feed()->matches(id, offset);
   });
-  const auto left = std::find_if(left_.begin(), left_.end(),
-                                 [id](const LeftFeed& each) { return each.feed->id() == id; });
+  const auto left = std::find_if(left_.begin(), left_.end(), [&](const LeftFeed& each) {
+    return each.feed->matches(id, offset);
+  });
   if (connected != replicas_.end()) {
     feed = connected->second.resumable_feed();
     connected->second.drop("it has connected anew");
@@ -31,7 +33,7 @@ std::shared_ptr<Feed> OutsideReplicas::take_feed(std::string_view id, int64_t of
     feed = std::move(left->feed);
     left_.erase(left);
   }
-  return feed != nullptr && feed->resume(offset, new_feed_id(node_)) ? feed : nullptr;
+  return feed != nullptr && feed->resume(id, offset, new_feed_id(node_)) ? feed : nullptr;
 }
 
 void OutsideReplicas::session_closed(const Session& session) {
