@@ -16,9 +16,8 @@ class LogScanTest : public ThreeNodes {
     isolate(*leads);
     send(*leads, {{"SET", "k", "dropped"}});
     run_ms(10);
-    kill(*leads);  // so that the early records are only on disk
-    open(*leads);
-    ASSERT_TRUE(wait_for([&] { return leads->node->loaded(); }));
+    ASSERT_TRUE(wait_for([&] { return !log().leading(); }));
+    log().recent().trim(0, kept_.lsn);  // so that the scan needs the disk
     ASSERT_EQ(log().last().lsn, kept_.lsn.next());
     scan_.emplace(leads->host, log(), storage::Lsn{0});
     ASSERT_EQ(read(kept_.lsn), LogScan::Stop::kWaits);
