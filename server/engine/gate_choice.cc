@@ -94,7 +94,7 @@ std::optional<Gate> late_write_gate(Node& node, Session& session, std::optional<
     session.reads.see(*record);
     gate = committed_write_gate(node, session, *record);
   }
-  if (node.region_status().active) node.regions().extend_gate(session, /*writes=*/true, gate);
+  if (node.region_status().active) node.regions().extend_gate(session, /*wrote=*/true, gate);
   return gate;
 }
 
