@@ -308,7 +308,23 @@ class Migrate(MigrationTest):
             with self.assertRaisesRegex(Refused, "^TIMEOUT The leader was lost"):
                 value_of(client.read())
 
-    def test_a_request_id_can_be_used_again(self):
+    def test_its_reply_waits_for_the_write_quorum_of_regions(self):
+        secret = "ab" * 32
+        node = self.node("--write-timeout-ms", "2000")
+        node.ask("CONFIG", "SET", "region-name", "eu", "region-secret", secret)
+        node.ask("REGION", "CREATE")
+        node.ask("REGION", "SHARE", 0)
+        other = self.node("--region-name", "us", "--region-secret", secret,
+                          "--region-join", f"127.0.0.1:{node.port}")
+        wait_for(lambda: node.ask_all(["CLIENT", "REGIONS", 1, 2], ["SET", "k", "v"]), "a quorum")
+        client, target = self.begin_migrate(node, b"CLIENT REGIONS 1 2\r\n")
+        self.assertEqual(value_of(client.read()), b"OK")
+        other.kill()
+        target.sendall(b"+OK\r\n")
+        with self.assertRaisesRegex(Refused, "^TIMEOUT The write quorum"):
+            value_of(client.read())
+
+    def test_a_repeated_request_id_runs_it_again_without_a_crash(self):
         node, target = self.node(), self.peer()
         node.ask("SET", "k", "v")
         migrate = ["ONCE", "id", "MIGRATE", "127.0.0.1", target.port, "k", 0, 5000]

@@ -27,10 +27,11 @@ bool acts_outside_log(const Command& command) {
          ((command.flags & kAdmin) || belongs_to_own_node(command));
 }
 
-// `version`: the cluster's.
-Repeat repeat_of(const Session& session, const Command& command, uint32_t version) {
+// `inner`: the command without ONCE. `version`: the cluster's.
+Repeat repeat_of(const Session& session, const Command& command, const Command& inner,
+                 uint32_t version) {
   const auto acts = [](const QueuedCommand& each) { return acts_outside_log(*each.command); };
-  if (acts_outside_log(command) ||
+  if (acts_outside_log(command) || (inner.flags & kSendsKeys) ||
       std::any_of(session.multi.queued.begin(), session.multi.queued.end(), acts)) {
     return Repeat::kNever;
   }
@@ -96,9 +97,7 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
   }
   if (session.multi.open && may_split(session)) forwarded.more().kept = split_transaction(session);
   const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
-  forwarded.repeat = inner.command.flags & kSendsKeys
-                         ? Repeat::kNever
-                         : repeat_of(session, command, node.cluster_status().version);
+  forwarded.repeat = repeat_of(session, command, inner.command, node.cluster_status().version);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
   forwarded.sets_users = has_flag(session, command, kSetsUsers);
