@@ -34,14 +34,21 @@ void wait_for_voters(Node& node, const Session& session, Gate& gate) {
 }
 
 // For a reply that is made later than its record, such as that of a retry. It waits for the commit,
-// and for the session's write quorum if that is more than half of the voters.
-std::optional<Gate> committed_write_gate(Node& node, const Session& session, Position record) {
+// and for the session's write quorum if that is more than half of the voters. Updates the session.
+std::optional<Gate> committed_write_gate(Node& node, Session& session, Position record) {
+  session.last_write = std::max(session.last_write, record);
+  session.reads.see(record);
   Gate gate{.lsn = record.lsn, .term = record.term, .deadline_us = node.gates().deadline_us()};
   const size_t voters = node.cluster_status().voters;
   if (write_quorum_of(node.cluster_status(), session).needed(voters) > voters / 2)
     wait_for_voters(node, session, gate);
   if (node.cluster_interface().quorum().gate_view().opens(gate)) return std::nullopt;
   return gate;
+}
+
+bool may_be_deposed(Node& node, int64_t at_us) {
+  return !node.cluster_status().only_voter &&
+         !node.cluster_interface().quorum().lease_covers(at_us);
 }
 
 // What a read's reply waits for at the leader: that the records it shows are committed, and that
@@ -54,7 +61,7 @@ std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_
   // With consistency `prefix` a read may be old, so nothing has to be confirmed. A write that has
   // changed nothing, such as SETNX of a key that exists, must not have decided by old data.
   constexpr uint64_t kMayWrite = command_flag::kWrite | command_flag::kExec;
-  if (basis.reads && !node.cluster_status().only_voter && !cluster.lease_covers(begin_us) &&
+  if (basis.reads && may_be_deposed(node, begin_us) &&
       (node.consistency_of(session) != Consistency::kPrefix ||
        (session.activity.last_command->flags & kMayWrite))) {
     gate.read_us = cluster.confirm_leadership(begin_us);
@@ -71,8 +78,6 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
   const ReplyBasis& basis = node.keys().basis();
   std::optional<Gate> gate;
   if (written.lsn != Lsn{0} && !recorded && basis.answers_retry) {
-    session.last_write = std::max(session.last_write, written);
-    session.reads.see(written);
     gate = committed_write_gate(node, session, written);
   } else if (written.lsn != Lsn{0}) {
     session.last_write = written;
@@ -89,11 +94,7 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
 
 std::optional<Gate> late_write_gate(Node& node, Session& session, std::optional<Position> record) {
   std::optional<Gate> gate;
-  if (record.has_value()) {
-    session.last_write = *record;
-    session.reads.see(*record);
-    gate = committed_write_gate(node, session, *record);
-  }
+  if (record.has_value()) gate = committed_write_gate(node, session, *record);
   if (node.region_status().active) node.regions().extend_gate(session, /*wrote=*/true, gate);
   return gate;
 }
@@ -111,6 +112,13 @@ std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string
 
 Gate last_record_gate(Node& node) {
   return {.lsn = node.log().last().lsn, .deadline_us = node.gates().deadline_us()};
+}
+
+Gate current_data_gate(Node& node) {
+  Gate gate = last_record_gate(node);
+  if (const int64_t now_us = node.clock().monotonic_us(); may_be_deposed(node, now_us))
+    gate.read_us = node.cluster_interface().quorum().confirm_leadership(now_us);
+  return gate;
 }
 
 Position position_shown(Node& node) {

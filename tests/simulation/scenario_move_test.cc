@@ -181,6 +181,23 @@ TEST(ScenarioMoveTest, MigrateWaitsForTheWriteQuorum) {
   }
 }
 
+TEST(ScenarioMoveTest, MigrateThatFailsInPartWaitsForTheWriteQuorum) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"MSET", "moved", "v", "refused", "v"}), "OK");
+  story.redis.keys["refused"] = "theirs";
+  ScenarioClient mover = story.client(story.leader());
+  ASSERT_EQ(mover.ask({"CLIENT", "QUORUM", "ALL"}), "OK");
+  story.node(story.leader() % 3 + 1).pause(250'000);
+  EXPECT_EQ(mover.ask({"MIGRATE", SimulatedRedis::kHost, "7000", "", "0", "1000", "KEYS", "refused",
+                       "moved"},
+                      150),
+            "silence");
+  EXPECT_EQ(mover.answer(), "-ERR Target instance replied with error: BUSYKEY It exists");
+  EXPECT_EQ(story.redis.keys["moved"], "v");
+  EXPECT_EQ(story.ask({"GET", "moved"}), "nil");
+  EXPECT_EQ(story.ask({"GET", "refused"}), "v");
+}
+
 TEST(ScenarioMoveTest, MigrateDeletesNothingWhileWritesArePaused) {
   MoveStory story;
   ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
@@ -209,6 +226,23 @@ TEST(ScenarioMoveTest, MigrateSendsNothingWhileAnotherNodeMayLead) {
   EXPECT_EQ(mover.ask({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000", "COPY"}),
             "-TRYAGAIN This node can no longer write these keys. None was sent.");
   EXPECT_TRUE(story.redis.keys.empty());
+}
+
+TEST(ScenarioMoveTest, MigrateGoesOnWhenTheLeaderIsConfirmed) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+  ScenarioClient mover = story.client(story.leader());
+  server::Node& leader = *story.node(story.leader()).node();
+  story.cut_off(story.leader());
+  while (leader.cluster_interface().quorum().lease_covers(leader.clock().monotonic_us()))
+    story.run_ms(1);
+  mover.send({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000"});
+  story.run_ms(3);
+  ASSERT_TRUE(leader.migration_status().holds_writes);
+  EXPECT_TRUE(story.redis.keys.empty());
+  story.reconnect();
+  EXPECT_EQ(mover.answer(), "OK");
+  EXPECT_EQ(story.redis.keys["k"], "v");
 }
 
 TEST(ScenarioMoveTest, MigrateToAnUnknownAddressKeepsTheKey) {

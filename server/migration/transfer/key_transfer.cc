@@ -25,11 +25,6 @@ KeyTransfer::KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order)
       heard_us_(task.clock.patience_us()) {
   CHECK(task.log.leading() && !task.changes.migration().holds_writes);
   task.changes.migration().holds_writes = true;
-  // Without a lease, a newer leader may have changed the keys.
-  ClusterQuorum& quorum = task.cluster->quorum();
-  const int64_t now_us = task.clock.monotonic_us();
-  if (!task.cluster.status.only_voter && !quorum.lease_covers(now_us))
-    read_us_ = quorum.confirm_leadership(now_us);
 }
 
 void KeyTransfer::connected() {
@@ -102,9 +97,7 @@ void KeyTransfer::work() {
                  : "TRYAGAIN This node can no longer write these keys. None was sent.";
     return release(Step::kEnded);
   }
-  const bool committed = log.commit() >= record_;
-  if (step_ == Step::kSettling && committed &&
-      task_.cluster->quorum().gate_view().reads_until_us >= read_us_) {
+  if (step_ == Step::kSettling && task_.cluster->quorum().gate_view().opens(order_.gate)) {
     step_ = Step::kDialling;
     sent();
     channel_.dial(order_.address, {.max_depth = 1, .max_elements = 16, .max_bulk_bytes = 4096});

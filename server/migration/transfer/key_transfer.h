@@ -11,6 +11,7 @@
 #include "server/engine/host/channel.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/log/log_fence.h"
+#include "server/engine/session/output_queue.h"
 
 namespace kvorum::server {
 
@@ -23,6 +24,7 @@ inline constexpr std::string_view kTargetUnreachable =
 class KeyTransfer final : public ChannelListener {
  public:
   struct Order {
+    Gate gate;  // nothing is sent before it opens
     std::string address;
     int64_t timeout_ms = 0;  // the longest time without progress
     // AUTH and SELECT. The keys follow only if all of these have succeeded.
@@ -75,8 +77,7 @@ class KeyTransfer final : public ChannelListener {
   storage::Position record_;  // whose commit is waited for
   std::optional<storage::Position> deletion_;
   Step step_ = Step::kSettling;
-  int64_t heard_us_;             // TurnClock::patience_us()
-  int64_t read_us_ = INT64_MIN;  // as Gate::read_us
+  int64_t heard_us_;  // TurnClock::patience_us()
   size_t answered_ = 0;
   std::vector<size_t> taken_;
   std::string error_;  // the first one
