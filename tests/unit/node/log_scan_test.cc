@@ -54,5 +54,11 @@ TEST_F(LogScanTest, ItForgetsWhatASnapshotReplaced) {
   EXPECT_EQ(seen_, "");
 }
 
+TEST_F(LogScanTest, ItForgetsATailThatTheDiskLost) {
+  log().lose_tail(kept_, absl::ResourceExhaustedError("the disk is full"));
+  EXPECT_EQ(read(kept_.lsn.next()), LogScan::Stop::kWaits);
+  EXPECT_EQ(seen_, "");
+}
+
 }  // namespace
 }  // namespace kvorum::server
