@@ -34,6 +34,9 @@ inline constexpr size_t kValueChunkBytes = 4096;
   return XXH3_64bits_withSeed(key.data(), key.size(), hash_seed);
 }
 
+// The same hash, and faster for long input: it uses the processor's widest vectors.
+[[nodiscard]] uint64_t hash_long(std::string_view bytes, uint64_t seed);
+
 // Hash of the chunks of a long value that begin at or after `begin` and before `end`, so that a
 // change rehashes only the chunks it touches: the value's hash is the sum over all of them.
 // REQUIRES: begin is a multiple of kValueChunkBytes.
@@ -60,7 +63,10 @@ struct EntryTraits {
 // An entry whose value is inline: key and value are one run of bytes.
 [[nodiscard]] inline uint64_t hash_small_entry(const EntryTraits& traits,
                                                std::string_view key_value, uint64_t hash_seed) {
-  return XXH3_64bits_withSeed(key_value.data(), key_value.size(), hash_traits(traits, hash_seed));
+  constexpr size_t kMaxWithoutVectors = 240;  // in XXH3
+  const uint64_t seed = hash_traits(traits, hash_seed);
+  if (key_value.size() > kMaxWithoutVectors) return hash_long(key_value, seed);
+  return XXH3_64bits_withSeed(key_value.data(), key_value.size(), seed);
 }
 
 // An entry whose value is a LargeString: `value_hash` is the sum over its chunks.

@@ -20,6 +20,7 @@ TEST(ChunkHashTest, IsThatOfThePortableFunction) {
   for (std::string chunk = "x"; chunk.size() <= kValueChunkBytes;
        chunk += static_cast<char>(chunk.size() * 31)) {
     ASSERT_EQ(hash_chunks(chunk, 0, chunk.size()), hash_key(chunk, 1)) << chunk.size();
+    ASSERT_EQ(hash_small_entry({}, chunk, 7), hash_key(chunk, hash_traits({}, 7))) << chunk.size();
   }
 }
 
