@@ -1,6 +1,7 @@
 // Subscribers are counted over all nodes, through faults that close no connection.
 #include <gtest/gtest.h>
 
+#include "server/cluster/pubsub/subscriber_reports.h"
 #include "tests/simulation/scenario.h"
 
 namespace kvorum::simulation {

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/key_usage.h"
@@ -74,8 +75,9 @@ Cluster::Cluster(Node& node)
                     {.writes_held = [&node] { return !node.tasks().may_write({}); },
                      .out_of_memory = [&node] { return node.eviction().out_of_memory(); }}),
       orphan_offer_(*this, node.host(), clock_, log_, orphan_merge_),
-      subscriber_reports_(*this, node.host(), clock_, node.pubsub()),
-      message_sender_(*this, subscriber_reports_, node.host(), node.options().values(), clock_,
+      subscriber_reports_(
+          std::make_unique<SubscriberReports>(*this, node.host(), clock_, node.pubsub())),
+      message_sender_(*this, *subscriber_reports_, node.host(), node.options().values(), clock_,
                       log_, node.waits(), node.statistics(), [&node] { node.open_gates(); }),
       message_receiver_(*this, read_index_, clock_, log_, node.pubsub(), node.publications(),
                         node.tracking(), node.access()),
@@ -243,7 +245,7 @@ void Cluster::tick() {
   if (leads()) tick_as_leader();
   snapshots_.tick();
   read_index_.tick();
-  subscriber_reports_.tick();
+  subscriber_reports_->tick();
   message_sender_.tick();
   orphan_offer_.step();
   file_edits_.tick();
@@ -272,7 +274,7 @@ void Cluster::end_turn() {
   if (!started()) return;
   driver_.propose_sealed();
   driver_.do_ready();
-  subscriber_reports_.end_turn();  // before records take all room on the links
+  subscriber_reports_->end_turn();  // before records take all room on the links
   if (leads()) {
     driver_.ship();
     driver_.do_ready();
@@ -375,7 +377,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   versions_.link_ready(peer);
   standings_.link_ready(peer);
   orphan_offer_.link_ready(peer);
-  subscriber_reports_.link_ready(peer);
+  subscriber_reports_->link_ready(peer);
   message_sender_.link_ready(peer);
   message_receiver_.link_ready(peer);
   listener_->link_ready(peer);
@@ -385,7 +387,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
 void Cluster::link_lost(NodeId peer) {
   requests_.link_lost(peer);
   busy_nodes_.connection_lost(peer);
-  subscriber_reports_.link_lost(peer);
+  subscriber_reports_->link_lost(peer);
   message_sender_.link_lost(peer);
   if (birth_ != nullptr) birth_->link_lost(peer);
   if (!started()) return;
@@ -448,7 +450,7 @@ void Cluster::session_closed(Session& session) {
   requests_.peer_session_closed(session);
   busy_nodes_.connection_lost(session.peer);
   orphan_merge_.peer_session_closed(session);
-  subscriber_reports_.peer_session_closed(session);
+  subscriber_reports_->peer_session_closed(session);
   message_receiver_.peer_session_closed(session);
 }
 
@@ -500,7 +502,7 @@ void Cluster::dispatch(Session& session, peer::Message& message) {
         if (started()) read_index_.receive(session.peer, ack);
       },
       [&](const peer::Published& published) { message_receiver_.receive(published); },
-      [&](const peer::Subscribers& report) { subscriber_reports_.receive(session, report); },
+      [&](const peer::Subscribers& report) { subscriber_reports_->receive(session, report); },
       [&](const peer::Used& used) {
         if (started()) node_.eviction().usage().note_reported(node_.keyspace(), used.keys);
       },

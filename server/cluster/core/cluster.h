@@ -27,7 +27,6 @@
 #include "server/cluster/merge/orphan_offer.h"
 #include "server/cluster/pubsub/message_receiver.h"
 #include "server/cluster/pubsub/message_sender.h"
-#include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/cluster/requests/busy_nodes.h"
 #include "server/cluster/requests/cluster_pause.h"
 #include "server/cluster/requests/node_requests.h"
@@ -40,6 +39,7 @@
 namespace kvorum::server {
 
 class Node;
+class SubscriberReports;
 
 class Cluster final : public ClusterView, private ReplicaDriver::Listener {
  public:
@@ -167,7 +167,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   SnapshotTransfer snapshots_;
   OrphanMerge orphan_merge_;
   OrphanOffer orphan_offer_;
-  SubscriberReports subscriber_reports_;
+  const std::unique_ptr<SubscriberReports> subscriber_reports_;
   MessageSender message_sender_;
   MessageReceiver message_receiver_;
   BusyNodes busy_nodes_;

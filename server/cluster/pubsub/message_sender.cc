@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {

@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "server/cluster/links/peer_link.h"
-#include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_messages.h"
 #include "server/engine/host/host.h"
@@ -23,6 +22,8 @@
 #include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
+
+class SubscriberReports;
 
 class WaitingSessions;
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/keys/task_context.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

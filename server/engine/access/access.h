@@ -7,9 +7,10 @@
 #include "server/engine/access/denial_log.h"
 #include "server/engine/access/logins.h"
 #include "server/engine/access/users.h"
-#include "server/engine/keys/task_context.h"
 
 namespace kvorum::server {
+
+struct TaskContext;
 
 class Access {
  public:

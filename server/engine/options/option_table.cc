@@ -15,6 +15,7 @@
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/options/option_row.h"
 #include "server/engine/options/options.h"
+#include "server/engine/options/version.h"
 
 namespace kvorum::server {
 

@@ -15,10 +15,13 @@
 
 #include "absl/status/status.h"
 #include "server/engine/options/command_names.h"
-#include "server/engine/options/version.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
+
+// The version of Redis that kvorum behaves like; clients choose by it what they may send. The
+// option redis-version announces another.
+inline constexpr std::string_view kRedisVersion = "7.4.0";
 
 // A user as a configuration file gives it.
 struct UserLine {

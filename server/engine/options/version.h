@@ -1,4 +1,4 @@
-// Versions that HELLO, INFO, LOLWUT and --version show.
+// kvorum's version, which INFO, LOLWUT and --version show.
 #pragma once
 
 #include <optional>
@@ -7,9 +7,6 @@
 namespace kvorum::server {
 
 inline constexpr std::string_view kVersion = "0.4.0";
-// The version of Redis that kvorum behaves like; clients choose by it what they may send. The
-// option redis-version announces another.
-inline constexpr std::string_view kRedisVersion = "7.4.0";
 
 // 0x070400 for "7.4.0"; nullopt unless the text is three numbers from 0 to 255.
 [[nodiscard]] std::optional<int> version_number(std::string_view text);

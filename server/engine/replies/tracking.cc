@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "server/engine/log/record_applier.h"
+#include "server/engine/replies/recent_changes.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
@@ -76,6 +77,8 @@ Tracking::Tracking(const Options& options, const TurnClock& clock, const Session
       waits_(waits),
       cluster_(cluster),
       table_([this](uint64_t id) { return !clients_.contains(id); }) {}
+
+Tracking::~Tracking() = default;
 
 // --- Clients.
 
@@ -169,7 +172,7 @@ std::unique_ptr<ForwardedRead> Tracking::command_forwarded(const Session& sessio
     ++client->awaited[key].readers;
     if (!client->settings.broadcast) table_.add(key, session.id);
   }
-  if (read.runs_scripts && !recent_.has_value()) recent_.emplace();
+  if (read.runs_scripts && recent_ == nullptr) recent_ = std::make_unique<RecentChanges>();
   if (!again) command_ended(*client, command);
   if (read.keys.empty() && !read.runs_scripts) return nullptr;
   return std::make_unique<ForwardedRead>(std::move(read));
@@ -201,7 +204,7 @@ void Tracking::track_keys_of_scripts(Client& client, const ForwardedRead& read) 
   const uint64_t last_flush = client.last_flush;
   const bool told = read.keys_of_scripts.has_value();
   const bool has_read = client.last_read > read.messages_before;
-  if ((!told && !read.leader_is_older) || !recent_.has_value()) {
+  if ((!told && !read.leader_is_older) || recent_ == nullptr) {
     if (has_read) send(client, {});
     client.last_flush = last_flush;  // later replies were not overtaken by it: it is for this one
     return;
@@ -277,7 +280,7 @@ void Tracking::changing(const Effect& effect, const storage::Keyspace& keyspace,
 void Tracking::key_changing(std::string_view key, Lsn lsn, uint64_t author) {
   // Need not wait for the commit: the client's next read does, and is tracked anew.
   invalidate(key, author);
-  if (recent_.has_value()) recent_->note(key, ++messages_, author);
+  if (recent_ != nullptr) recent_->note(key, ++messages_, author);
   if (!prefixes_.empty()) changes_.push_back({lsn, author, base::copy_of_long(key)});
 }
 

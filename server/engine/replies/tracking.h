@@ -20,7 +20,6 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
-#include "server/engine/replies/recent_changes.h"
 #include "server/engine/replies/tracked_keys.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
@@ -31,6 +30,7 @@
 
 namespace kvorum::server {
 
+class RecentChanges;
 class ReplyGates;
 class WaitingSessions;
 
@@ -61,6 +61,7 @@ class Tracking {
 
   Tracking(const Options& options, const TurnClock& clock, const Sessions& sessions, RecordLog& log,
            ReplyGates& gates, const WaitingSessions& waits, const ClusterHandle& cluster);
+  ~Tracking();
 
   // --- Clients.
   // Replaces the session's settings, but keeps its prefixes.
@@ -153,7 +154,7 @@ class Tracking {
   std::map<uint64_t, Client> clients_;  // by session id
   TrackedKeys table_;
   std::map<std::string, std::set<uint64_t>> prefixes_;  // and their clients
-  std::optional<RecentChanges> recent_;                 // from the first forwarded script on
+  std::unique_ptr<RecentChanges> recent_;               // from the first forwarded script on
   std::deque<Change> changes_;
   uint64_t messages_ = 0;   // numbers invalidations, and what has to be ordered with them
   int64_t flushed_us_ = 0;  // all caches were empty at this time

@@ -1,5 +1,6 @@
 // PUBSUB and PUBLISH count the subscribers of all nodes that can be reached.
 #include "base/long_work.h"
+#include "server/cluster/pubsub/subscriber_reports.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
