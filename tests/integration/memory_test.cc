@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdint>
 #include <fstream>
 #include <memory>
@@ -42,6 +43,20 @@ TEST_F(MemoryTest, FlushedMemoryIsReturnedToTheSystemWhileTheServerIsIdle) {
   EXPECT_EQ(client->ask({"FLUSHALL"}), "OK");
   EXPECT_TRUE(eventually([&] { return resident_bytes() < empty_bytes + 20 * kMegabyte; }))
       << resident_bytes() / kMegabyte << " MB, " << empty_bytes / kMegabyte << " when empty";
+}
+
+TEST_F(MemoryTest, ALoadedCollectionIsInMemoryOnce) {
+  ASSERT_TRUE(server_.start()) << server_.error();
+  const std::unique_ptr<Client> client = server_.connect();
+  const std::string value(kMegabyte, 'x');
+  for (int i = 1; i <= 60; ++i) ASSERT_EQ(client->ask({"RPUSH", "list", value}), std::to_string(i));
+  ASSERT_EQ(client->ask({"SAVE"}), "OK");
+  server_.stop(SIGTERM);
+  ASSERT_TRUE(server_.start()) << server_.error();
+  EXPECT_EQ(server_.ask({"LLEN", "list"}), "60");
+  const std::string info = server_.ask({"INFO", "memory"});
+  constexpr std::string_view kName = "used_memory:";
+  EXPECT_LT(std::stoull(info.substr(info.find(kName) + kName.size())), 100 * kMegabyte);
 }
 
 TEST_F(MemoryTest, ALargeDataSetMovesIntoHugePagesAndTakesNoMoreMemory) {

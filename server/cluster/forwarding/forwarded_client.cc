@@ -173,7 +173,7 @@ void ForwardedClient::close_stream() {
   lost_ = false;
   trace_ = StreamTrace();
   session.forwarding.held_output_bytes -= std::exchange(reply_part_, {}).size();
-  calls_part_ = std::string();
+  std::string().swap(calls_part_);
 }
 
 ForwardedClient::Next ForwardedClient::send_some() {

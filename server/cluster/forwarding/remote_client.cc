@@ -296,7 +296,7 @@ void RemoteClient::relay() {
   calls_sent_ += replies.calls.size();
   if (calls_sent_ == calls_.size()) {
     calls_sent_ = 0;
-    calls_ = std::string();
+    std::string().swap(calls_);
   }
   replies.sequence = answered_;
   replies.reflects = reflected();

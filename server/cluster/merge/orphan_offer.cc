@@ -214,7 +214,7 @@ void OrphanOffer::file_done() {
 void OrphanOffer::next_file() {
   files_.pop_front();
   loaded_ = false;
-  records_ = {};
+  std::string().swap(records_);
   step();
 }
 

@@ -47,7 +47,7 @@ class ToldExpired {
   void undone() { next_ = 0; }
   void committed(storage::Lsn commit) {
     if (keys_.empty() || next_ < keys_.size() || commit < deleted_by_) return;
-    keys_ = {};
+    std::vector<Key>().swap(keys_);
     fields_.clear();
     next_ = 0;
   }

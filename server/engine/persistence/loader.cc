@@ -308,7 +308,7 @@ void Loader::finish(const absl::Status& status) {
     snapshot_loader_ = nullptr;
     snapshot_ = nullptr;
     log_ = nullptr;
-    for (Slot& slot : slots_) slot = {};
+    for (Slot& slot : slots_) std::exchange(slot, {});  // assigning would keep a string's memory
   }
   done_(status, std::move(result_));
 }
