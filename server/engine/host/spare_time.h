@@ -17,10 +17,10 @@ class SpareTime {
   static constexpr int64_t kSliceUs = 120;
   // While commands come, slices begin so far apart on average: in between the loop sleeps when it
   // has nothing to do, and leaves the processor to the threads that write the log.
-  static constexpr int64_t kIntervalUs = 800;
+  static constexpr int64_t kIntervalUs = 400;
   // Slices that were missed in this time may be made up for, one after the other: on a shared
   // machine the loop sleeps longer than it meant to.
-  static constexpr int64_t kMadeUpUs = 4000;
+  static constexpr int64_t kMadeUpUs = 2000;
   // A slice that is due waits until the sockets have nothing to execute, but no longer than until
   // this time has passed since the last one.
   static constexpr int64_t kMaxIntervalUs = 2000;
