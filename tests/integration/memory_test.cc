@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "tests/integration/cluster_process.h"
 #include "tests/integration/server_process.h"
 
 namespace kvorum::integration {
@@ -55,8 +56,7 @@ TEST_F(MemoryTest, ALoadedCollectionIsInMemoryOnce) {
   ASSERT_TRUE(server_.start()) << server_.error();
   EXPECT_EQ(server_.ask({"LLEN", "list"}), "60");
   const std::string info = server_.ask({"INFO", "memory"});
-  constexpr std::string_view kName = "used_memory:";
-  EXPECT_LT(std::stoull(info.substr(info.find(kName) + kName.size())), 100 * kMegabyte);
+  EXPECT_LT(std::stoull(info_field(info, "used_memory")), 100 * kMegabyte);
 }
 
 TEST_F(MemoryTest, ALargeDataSetMovesIntoHugePagesAndTakesNoMoreMemory) {

@@ -48,6 +48,12 @@ struct MoveStory : Scenario {
         return simulation().world().network.break_between(victim, SimulatedRedis::kEndpoint);
     }
   }
+  server::Node& cut_off_leader_until_its_lease_ends() {
+    server::Node& leads = *node(leader()).node();
+    cut_off(leader());
+    while (leads.cluster_interface().quorum().lease_covers(leads.clock().monotonic_us())) run_ms(1);
+    return leads;
+  }
   void mend() {
     run_ms(random.between(0, 1500));
     reconnect();
@@ -219,10 +225,7 @@ TEST(ScenarioMoveTest, MigrateSendsNothingWhileAnotherNodeMayLead) {
   MoveStory story;
   ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
   ScenarioClient mover = story.client(story.leader());
-  server::Node& leader = *story.node(story.leader()).node();
-  story.cut_off(story.leader());
-  while (leader.cluster_interface().quorum().lease_covers(leader.clock().monotonic_us()))
-    story.run_ms(1);
+  story.cut_off_leader_until_its_lease_ends();
   EXPECT_EQ(mover.ask({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000", "COPY"}),
             "-TRYAGAIN This node can no longer write these keys. None was sent.");
   EXPECT_TRUE(story.redis.keys.empty());
@@ -232,10 +235,7 @@ TEST(ScenarioMoveTest, MigrateGoesOnWhenTheLeaderIsConfirmed) {
   MoveStory story;
   ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
   ScenarioClient mover = story.client(story.leader());
-  server::Node& leader = *story.node(story.leader()).node();
-  story.cut_off(story.leader());
-  while (leader.cluster_interface().quorum().lease_covers(leader.clock().monotonic_us()))
-    story.run_ms(1);
+  server::Node& leader = story.cut_off_leader_until_its_lease_ends();
   mover.send({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000"});
   story.run_ms(3);
   ASSERT_TRUE(leader.migration_status().holds_writes);
