@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "resp/inline_arguments.h"
 #include "resp/usual_command.h"
@@ -118,7 +119,7 @@ void Parser::release_memory() {
   if (buffer_.size() > 0) return;
   buffer_.release();
   ahead_ = {};
-  std::vector<std::string_view>().swap(arguments_);
+  base::clear_and_free(arguments_);
 }
 
 void Parser::discard_input() {
@@ -134,8 +135,7 @@ inline void Parser::drop_command() {
   position_ = 0;
   command_ = {};
   if (arguments_.empty()) return;
-  arguments_.clear();
-  if (arguments_.capacity() > kKeptArguments) std::vector<std::string_view>().swap(arguments_);
+  base::clear_for_reuse(arguments_, kKeptArguments);
 }
 
 size_t Parser::look_ahead(std::span<std::string_view> keys) {

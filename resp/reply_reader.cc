@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cstring>
 
+#include "base/buffers.h"
+
 namespace kvorum::resp {
 namespace {
 
@@ -77,9 +79,8 @@ Reply::Type aggregate_type(char type) {
 
 void ReplyReader::feed(std::string_view bytes) {
   if (consumed_ == input_.size()) {
-    input_.clear();
+    base::clear_for_reuse(input_, kKeptInputBytes);
     consumed_ = 0;
-    if (input_.capacity() > kKeptInputBytes) input_.shrink_to_fit();
   } else if (consumed_ > input_.size() / 2) {
     input_.erase(0, consumed_);
     consumed_ = 0;

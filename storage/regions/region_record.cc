@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/long_work.h"
 
 namespace kvorum::storage {
@@ -36,11 +37,6 @@ bool expand_item(std::string_view& note, std::string_view payload, std::string& 
   append_head(static_cast<uint8_t>(tag - kReferenceFlag), seen_expiry_ms, out);
   base::append_long(out, from.substr(0, from.size() - rest.size()));
   return true;
-}
-
-void clear_for_reuse(std::string& text) {
-  text.clear();
-  if (text.capacity() > kKeptNoteBytes) text.shrink_to_fit();
 }
 
 }  // namespace
@@ -137,8 +133,8 @@ bool NoteReader::read_own(const RecordView& record, std::string_view note,
                    .items = {},
                    .bytes = {}};
   if (!fields.ok()) return false;
-  clear_for_reuse(items_);
-  clear_for_reuse(bytes_);
+  base::clear_for_reuse(items_, kKeptNoteBytes);
+  base::clear_for_reuse(bytes_, kKeptNoteBytes);
   base::LongLoop loop;
   for (note = fields.rest(); !note.empty(); loop.step()) {
     if (!expand_item(note, record.payload, items_)) return false;

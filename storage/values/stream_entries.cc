@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "absl/container/fixed_array.h"
+#include "base/buffers.h"
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
 
@@ -219,7 +220,7 @@ uint8_t StreamEntries::acquire_layout(const StreamEntry& entry) {
 
 void StreamEntries::release_layout(uint8_t number) {
   if (number == 0 || --layouts_[number - 1].entries != 0) return;
-  std::string().swap(layouts_[number - 1].fields);
+  base::clear_and_free(layouts_[number - 1].fields);
   while (!layouts_.empty() && layouts_.back().entries == 0) layouts_.pop_back();
   if (layouts_.empty()) layouts_.shrink_to_fit();
   count_layout_bytes();

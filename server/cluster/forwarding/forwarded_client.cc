@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/long_work.h"
 #include "server/cluster/forwarding/last_write.h"
 #include "server/cluster/forwarding/reply_span.h"
@@ -173,7 +174,7 @@ void ForwardedClient::close_stream() {
   lost_ = false;
   trace_ = StreamTrace();
   session.forwarding.held_output_bytes -= std::exchange(reply_part_, {}).size();
-  std::string().swap(calls_part_);
+  base::clear_and_free(calls_part_);
 }
 
 ForwardedClient::Next ForwardedClient::send_some() {

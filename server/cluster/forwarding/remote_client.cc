@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "base/long_work.h"
 #include "server/cluster/forwarding/reply_span.h"
@@ -21,6 +22,8 @@ namespace {
 
 // Bytes of commands that one client may execute before the next client's turn.
 constexpr size_t kExecutedBytes = 8 * 1024;
+// Each client keeps this much memory for its next report of calls.
+constexpr size_t kKeptReportBytes = 1024;
 
 // Null if this build does not have it.
 const Command* queueable_command(Node& node, resp::Arguments arguments) {
@@ -296,7 +299,7 @@ void RemoteClient::relay() {
   calls_sent_ += replies.calls.size();
   if (calls_sent_ == calls_.size()) {
     calls_sent_ = 0;
-    std::string().swap(calls_);
+    base::clear_for_reuse(calls_, kKeptReportBytes);
   }
   replies.sequence = answered_;
   replies.reflects = reflected();

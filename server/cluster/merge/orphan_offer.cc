@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "storage/keyspace/orphan_record.h"
@@ -214,7 +215,7 @@ void OrphanOffer::file_done() {
 void OrphanOffer::next_file() {
   files_.pop_front();
   loaded_ = false;
-  std::string().swap(records_);
+  base::clear_and_free(records_);
   step();
 }
 

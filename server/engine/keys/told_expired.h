@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/buffers.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -47,7 +48,7 @@ class ToldExpired {
   void undone() { next_ = 0; }
   void committed(storage::Lsn commit) {
     if (keys_.empty() || next_ < keys_.size() || commit < deleted_by_) return;
-    std::vector<Key>().swap(keys_);
+    base::clear_and_free(keys_);
     fields_.clear();
     next_ = 0;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
 #include "server/engine/log/segment_reader.h"
 #include "storage/log/wal.h"
 
@@ -38,7 +39,7 @@ LogScan::Stop LogScan::read(Lsn last, absl::FunctionRef<bool(const storage::Reco
 
 void LogScan::forget_disk() {
   reader_ = nullptr;
-  std::string().swap(slice_);
+  base::clear_and_free(slice_);
   slice_read_ = 0;
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/buffers.h"
 #include "storage/disk/hlc.h"
 #include "storage/log/record.h"
 
@@ -43,8 +44,7 @@ class RecordBuilder {
   }
   void clear() {
     constexpr size_t kKeptBytes = size_t{1} << 20;
-    bytes_.clear();
-    if (bytes_.capacity() > kKeptBytes) bytes_.shrink_to_fit();
+    base::clear_for_reuse(bytes_, kKeptBytes);
   }
   std::string& bytes() { return bytes_; }
   size_t size() const { return bytes_.size(); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/text.h"
 #include "server/engine/persistence/earlier_terms.h"
 #include "server/engine/persistence/region_fsync.h"
@@ -308,7 +309,7 @@ void Loader::finish(const absl::Status& status) {
     snapshot_loader_ = nullptr;
     snapshot_ = nullptr;
     log_ = nullptr;
-    for (Slot& slot : slots_) std::exchange(slot, {});  // assigning would keep a string's memory
+    for (Slot& slot : slots_) base::clear_and_free(slot);
   }
   done_(status, std::move(result_));
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 
 namespace kvorum::server {
@@ -150,8 +151,7 @@ void OutputQueue::sent(size_t bytes) {
   if (sent_ == buffer_.size()) {
     sent_ = open_ = sealed_ = 0;
     for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end = 0;  // empty ones
-    buffer_.clear();
-    if (buffer_.capacity() > kKeptBytes) buffer_.shrink_to_fit();
+    base::clear_for_reuse(buffer_, kKeptBytes);
     return;
   }
   if (sent_ < kCompactBytes || sent_ < buffer_.size() / 2) return;

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/key_prefetch.h"
@@ -171,7 +172,7 @@ bool Intake::step(TimeSlice& time) {
   merger_.end_arrivals();
   ledger_.save_progress();
   log.change({.kind = EffectKind::kRegionNote, .value = note_}, task_.clock.now_ms());
-  if (note_.capacity() > 2 * kBatchBytes) std::string().swap(note_);
+  base::clear_for_reuse(note_, 2 * kBatchBytes);
   if (std::exchange(changed_users_, false)) access_.refresh();
   task_.changes.seal();
   if (changed_table) links_.follow_table();

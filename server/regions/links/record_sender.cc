@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
+
 namespace kvorum::server {
 
 using storage::Hlc;
@@ -119,8 +121,7 @@ void RecordSender::flush(bool behind) {
   if (std::exchange(said_behind_, behind) == behind && entries_.empty()) return;
   channel_.send(link::encode(link::Records{start_.epoch, newest_, behind, entries_}));
   sent_bytes_ += entries_.size();
-  entries_.clear();
-  if (entries_.capacity() > kKeptBytes) entries_.shrink_to_fit();
+  base::clear_for_reuse(entries_, kKeptBytes);
 }
 
 }  // namespace kvorum::server

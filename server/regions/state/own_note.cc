@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 
 namespace kvorum::server {
@@ -58,8 +59,8 @@ void OwnNote::record_ends(bool sealed) {
   }
   constexpr size_t kKeptBytes = size_t{1} << 20;
   if (items_.capacity() > kKeptBytes) {
-    std::string().swap(items_);
-    std::string().swap(note_);
+    base::clear_and_free(items_);
+    base::clear_and_free(note_);
   }
   items_.clear();
   referenced_bytes_ = 0;

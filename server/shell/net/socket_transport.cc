@@ -14,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "server/shell/net/dead_peer.h"
 
@@ -248,7 +249,7 @@ void SocketTransport::finish_write(int error) {
   if (closing_) return;
   events_.write_finished(error == 0);
   // A long reply uses the same memory for all of its parts.
-  if (!write_under_way_) std::string().swap(writing_);
+  if (!write_under_way_) base::clear_and_free(writing_);
 }
 
 void SocketTransport::wait_for_room() {

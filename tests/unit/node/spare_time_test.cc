@@ -80,6 +80,19 @@ TEST_F(SpareTimeTest, WorkGetsAShareOfTheLoopUnderFullLoad) {
   EXPECT_LE(worked_us, 75'000);
 }
 
+// A command every 100 µs, and the loop finds nothing to execute in between.
+TEST_F(SpareTimeTest, WorkGetsAboutAThirdOfTheLoopUnderLightLoad) {
+  int64_t worked_us = 0;
+  const int64_t begin_us = now_us_;
+  for (; now_us_ < begin_us + 1'000'000; now_us_ += 100) {
+    begin_tick(true);
+    begin_tick(false);
+    worked_us += work();
+  }
+  EXPECT_GE(worked_us, 300'000);
+  EXPECT_LE(worked_us, 375'000);
+}
+
 TEST_F(SpareTimeTest, WithoutCommandsSlicesFollowEachOther) {
   now_us_ += SpareTime::kQuietUs;
   for (int i = 0; i < 10; ++i) {

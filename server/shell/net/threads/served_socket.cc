@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "resp/commands_ahead.h"
 #include "server/shell/net/threads/io_thread.h"
@@ -123,7 +124,7 @@ void ServedSocket::count_sent(size_t bytes) {
 
 void ServedSocket::fail_writing() {
   write_failed_ = true;
-  std::string().swap(unwritten_);
+  base::clear_and_free(unwritten_);
   report(Report::Kind::kWriteFailed);
 }
 

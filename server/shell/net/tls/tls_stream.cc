@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "server/shell/net/tls/certificate_facts.h"
 
@@ -77,7 +78,7 @@ bool TlsStream::has_input() const {
 void TlsStream::keep_input() {
   if (input_.empty() || input_ended()) {
     input_ = {};
-    if (!kept_.empty()) std::string().swap(kept_);
+    if (!kept_.empty()) base::clear_and_free(kept_);
   } else if (kept_.empty()) {
     kept_ = input_;
     input_ = kept_;

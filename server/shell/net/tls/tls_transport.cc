@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "server/shell/net/socket_transport.h"
@@ -290,7 +291,7 @@ Transfer TlsTransport::send_unsent() {
   if (!sent.done()) return sent;
   unsent_.erase(0, sent.bytes);
   if (!unsent_.empty()) return {Transfer::Outcome::kNotNow, 0, ""};
-  std::string().swap(unsent_);
+  base::clear_and_free(unsent_);
   return sent;
 }
 
@@ -302,7 +303,7 @@ void TlsTransport::send_own_records() {
 
 bool TlsTransport::give_unsent_to_socket() {
   socket_writes_ = socket_.write_later(unsent_);
-  std::string().swap(unsent_);
+  base::clear_and_free(unsent_);
   return socket_writes_;
 }
 
