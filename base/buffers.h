@@ -1,5 +1,4 @@
-// Empties strings and vectors so that their memory is freed. Neither clear() nor assigning an empty
-// string does that. Any thread.
+// Empties strings and vectors and frees their memory, which clear() and "= {}" do not. Any thread.
 #pragma once
 
 #include <cstddef>

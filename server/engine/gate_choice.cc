@@ -114,7 +114,7 @@ Gate last_record_gate(Node& node) {
   return {.lsn = node.log().last().lsn, .deadline_us = node.gates().deadline_us()};
 }
 
-Gate current_data_gate(Node& node) {
+Gate confirmed_leader_gate(Node& node) {
   Gate gate = last_record_gate(node);
   if (const int64_t now_us = node.clock().monotonic_us(); may_be_deposed(node, now_us))
     gate.read_us = node.cluster_interface().quorum().confirm_leadership(now_us);

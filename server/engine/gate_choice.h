@@ -35,8 +35,8 @@ std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string
 
 // Opens when all that the log has now is committed.
 Gate last_record_gate(Node& node);
-// The same, and it also waits for proof that no other node leads now. REQUIRES: this node leads.
-Gate current_data_gate(Node& node);
+// Opens when the whole log is committed and this node is confirmed as leader. REQUIRES: it leads.
+Gate confirmed_leader_gate(Node& node);
 
 // The earliest log position that includes all data in the last command's reply.
 storage::Position position_shown(Node& node);

@@ -384,7 +384,7 @@ bool Node::may_write(WriteNeed need) {
   const bool awaits_commit = cluster.changes_write_rules ||
                              log_.uncommitted_bytes() > options_.values().max_uncommitted_bytes;
   const bool paused = (migration_status().holds_writes && !need.of_migrate) ||
-                      (awaits_commit && !need.after_commit) ||
+                      (awaits_commit && !need.despite_uncommitted) ||
                       client_pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone;
   if (paused && !need.despite_pause) return false;
   return need.bytes == 0 || !persistence_->must_wait_for_room(need.bytes);

@@ -2,7 +2,6 @@
 
 #include <cmath>
 #include <tuple>
-#include <utility>
 #include <vector>
 
 #include "base/long_work.h"

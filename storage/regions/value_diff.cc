@@ -1,7 +1,6 @@
 #include "storage/regions/value_diff.h"
 
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/buffers.h"
 #include "base/check.h"
 #include "storage/keyspace/tombstones.h"
 #include "storage/regions/region_state.h"
@@ -151,7 +152,7 @@ void SnapshotWriter::finish() {
 // Releases the tables of the cut, so that those flushed since then can be freed.
 void SnapshotWriter::let_go() {
   for (auto& table : tables_) table.reset();
-  open_ = {};
+  base::clear_and_free(open_);
   open_bytes_ = 0;
   if (abandoned_) take_blocks();
 }

@@ -34,7 +34,7 @@ inline constexpr size_t kValueChunkBytes = 4096;
   return XXH3_64bits_withSeed(key.data(), key.size(), hash_seed);
 }
 
-// The same hash, and faster for long input: it uses the processor's widest vectors.
+// Gives hash_key()'s result, but faster for long input: it uses the processor's widest vectors.
 [[nodiscard]] uint64_t hash_long(std::string_view bytes, uint64_t seed);
 
 // Hash of the chunks of a long value that begin at or after `begin` and before `end`, so that a

@@ -324,7 +324,7 @@ class Migrate(MigrationTest):
         with self.assertRaisesRegex(Refused, "^TIMEOUT The write quorum"):
             value_of(client.read())
 
-    def test_a_repeated_request_id_runs_it_again_without_a_crash(self):
+    def test_a_request_id_does_not_stop_a_second_migrate(self):
         node, target = self.node(), self.peer()
         node.ask("SET", "k", "v")
         migrate = ["ONCE", "id", "MIGRATE", "127.0.0.1", target.port, "k", 0, 5000]

@@ -9,8 +9,6 @@
 
 namespace kvorum::server {
 
-using storage::NodeId;
-
 // A wrong clock does no harm as long as most clocks are right. This tells the operator in time.
 void MemberWatch::log_wrong_clocks() {
   constexpr int64_t kIntervalUs = 60'000'000;

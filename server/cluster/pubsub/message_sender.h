@@ -24,7 +24,6 @@
 namespace kvorum::server {
 
 class SubscriberReports;
-
 class WaitingSessions;
 
 class MessageSender {

@@ -1,8 +1,6 @@
 // Reads users from the file that aclfile names, or from `user` directives. Blocks on the disk.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>

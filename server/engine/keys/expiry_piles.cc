@@ -7,7 +7,7 @@ namespace kvorum::server {
 
 bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Arguments arguments) {
   // Waiting is of use only where slices are removed, or will be after a commit.
-  if (!task_.may_write({.after_commit = true})) return false;
+  if (!task_.may_write({.despite_uncommitted = true})) return false;
 
   int database = session.database;
   if (!(command.flags & command_flag::kExec)) return meets_pile_in(database, command, arguments);

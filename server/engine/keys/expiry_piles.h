@@ -3,8 +3,6 @@
 // pile is removed in slices while other clients are served. Belongs to the loop.
 #pragma once
 
-#include <utility>
-
 #include "resp/parser.h"
 #include "server/engine/keys/expiry.h"
 #include "server/engine/keys/task_context.h"

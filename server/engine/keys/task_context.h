@@ -13,10 +13,10 @@
 namespace kvorum::server {
 
 struct WriteNeed {
-  uint64_t bytes = 0;          // that must fit on the disk; if they do not, a snapshot becomes due
-  bool despite_pause = false;  // also while clients' writes are paused or held back
-  bool after_commit = false;   // asks whether it could write once the log is committed
-  bool of_migrate = false;     // MIGRATE's own deletion, which its hold must not block
+  uint64_t bytes = 0;                // must fit on the disk; if not, a snapshot becomes due
+  bool despite_pause = false;        // also while clients' writes are paused or held back
+  bool despite_uncommitted = false;  // ignores only the pauses that end with a commit
+  bool of_migrate = false;           // MIGRATE's own deletion, which its hold must not block
 };
 
 struct TaskContext {

@@ -5,7 +5,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "server/engine/host/background_parts.h"
 #include "server/engine/persistence/persistence.h"

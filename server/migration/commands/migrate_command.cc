@@ -106,7 +106,7 @@ void migrate_command(CommandContext& context) {
   order.keeps_keys = options.copy;
 
   Node& node = context.node;
-  order.gate = current_data_gate(node);
+  order.gate = confirmed_leader_gate(node);
   const auto transfer = migration_of(node).begin_transfer(std::move(order));
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;

@@ -61,7 +61,7 @@ class Feed final : private storage::ChangeSink {
 
   TaskContext& task_;
   std::string id_;
-  // From resume() until the next ACK, as the answer with the new id may get lost.
+  // The id before resume(). Accepted until the next ACK, as the replica may miss the new one.
   std::optional<std::string> earlier_id_;
   std::optional<LogScan> scan_;
   int64_t offset_, acknowledged_;

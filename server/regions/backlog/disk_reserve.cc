@@ -4,7 +4,6 @@
 #include <array>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"

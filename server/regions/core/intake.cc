@@ -1,6 +1,5 @@
 #include "server/regions/core/intake.h"
 
-#include <array>
 #include <utility>
 
 #include "base/buffers.h"

@@ -16,6 +16,7 @@
 #include "server/engine/session/script_interface.h"
 #include "server/regions/core/shared_prefetch.h"
 #include "server/regions/state/stored_state.h"
+#include "server/regions/transport/proven_channel.h"
 #include "server/regions/writes/shared_effects.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/disk/cluster_version.h"
@@ -60,7 +61,8 @@ bool overwrites_blindly(const Command& command, resp::Arguments arguments) {
 Regions::Regions(Node& node)
     : node_(node),
       alarms_(node.host(), node.clock()),
-      connections_(RegionConnections::make(node, connection_events())) {}
+      connections_(RegionConnections::make(
+          {node.host(), node.options().values(), node.clock(), connection_events()})) {}
 
 Regions::~Regions() = default;
 

@@ -6,7 +6,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/merge/conflict_list.h"

@@ -5,7 +5,6 @@
 
 #include "absl/container/btree_map.h"
 #include "server/cluster/links/secrets.h"
-#include "server/engine/node.h"
 #include "server/regions/transport/dialled_address.h"
 #include "server/regions/transport/link_acceptor.h"
 #include "server/regions/transport/proven_channel.h"
@@ -16,8 +15,8 @@ namespace {
 
 class BothWayConnections final : public RegionConnections {
  public:
-  BothWayConnections(Node& node, RegionConnections::Events events)
-      : setting_{node.host(), node.options().values(), node.clock(), std::move(events)},
+  explicit BothWayConnections(LinkSetting setting)
+      : setting_(std::move(setting)),
         acceptor_(setting_),
         secret_(setting_.options.region_secret),
         previous_secret_(setting_.options.region_previous_secret) {}
@@ -112,8 +111,8 @@ class BothWayConnections final : public RegionConnections {
 
 }  // namespace
 
-std::unique_ptr<RegionConnections> RegionConnections::make(Node& node, Events events) {
-  return std::make_unique<BothWayConnections>(node, std::move(events));
+std::unique_ptr<RegionConnections> RegionConnections::make(LinkSetting setting) {
+  return std::make_unique<BothWayConnections>(std::move(setting));
 }
 
 }  // namespace kvorum::server

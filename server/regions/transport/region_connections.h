@@ -17,6 +17,7 @@ namespace kvorum::server {
 
 class Node;
 class Session;
+struct LinkSetting;
 
 inline constexpr size_t kMaxRegionMessageBytes = storage::kMaxTravellingBytes + (size_t{4} << 20);
 
@@ -56,7 +57,7 @@ class RegionConnections {
     std::string reason;
   };
 
-  static std::unique_ptr<RegionConnections> make(Node& node, Events events);
+  static std::unique_ptr<RegionConnections> make(LinkSetting setting);
   virtual ~RegionConnections() = default;
 
   // Call it each tick, at every node. `name`: this region's name; empty: not a region. While

@@ -1,9 +1,7 @@
 #include "server/shell/loop/input_queue.h"
 
 #include <algorithm>
-#include <span>
 #include <string_view>
-#include <utility>
 
 #include "server/engine/keys/key_prefetch.h"
 #include "server/shell/loop/connection.h"

@@ -1,4 +1,4 @@
-// A lone node whose disk a test can fill.
+// A standalone node whose disk a test can fill.
 #pragma once
 
 #include <cstdint>

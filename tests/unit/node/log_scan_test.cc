@@ -37,7 +37,7 @@ class LogScanTest : public ThreeNodes {
   std::string seen_;
 };
 
-TEST_F(LogScanTest, ItGoesOnWithTheRecordsOfTheNewLeader) {
+TEST_F(LogScanTest, ContinuesWithTheNewLeadersRecords) {
   ASSERT_EQ(say(*asked, {"SET", "k", "newer"}), kOk);
   const storage::Lsn last = leader()->node->log().last().lsn;
   heal();
@@ -47,14 +47,14 @@ TEST_F(LogScanTest, ItGoesOnWithTheRecordsOfTheNewLeader) {
   EXPECT_THAT(seen_, testing::Not(testing::HasSubstr("dropped")));
 }
 
-TEST_F(LogScanTest, ItForgetsWhatASnapshotReplaced) {
+TEST_F(LogScanTest, DropsRecordsThatASnapshotReplaced) {
   const storage::Position cut{kept_.term.next(), kept_.lsn.next()};
   log().install(leads->node->keyspace(), cut, log().last_hlc(), /*keep_log=*/false);
   EXPECT_EQ(read(cut.lsn), LogScan::Stop::kWaits);
   EXPECT_EQ(seen_, "");
 }
 
-TEST_F(LogScanTest, ItForgetsATailThatTheDiskLost) {
+TEST_F(LogScanTest, DropsRecordsThatTheDiskLost) {
   log().lose_tail(kept_, absl::ResourceExhaustedError("the disk is full"));
   EXPECT_EQ(read(kept_.lsn.next()), LogScan::Stop::kWaits);
   EXPECT_EQ(seen_, "");

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/commands/whole_node.h"
+#include "server/regions/transport/proven_channel.h"
 
 namespace kvorum::server {
 namespace {
@@ -18,14 +19,17 @@ class OnlyTransport final : public RegionInterface {
   explicit OnlyTransport(Node& node) : owner_(link_node_of(node)) {
     LinkNode* owner = &owner_;
     transport_ = RegionConnections::make(
-        node, {.opened = [=](auto channel) { owner->opened.push_back(std::move(channel)); },
-               .received =
-                   [=](RegionChannel& channel, std::string message) {
-                     owner->received.push_back(std::move(message));
-                     owner->on_message(channel);
-                   },
-               .closed = [=](RegionChannel&, auto reason) { owner->closed.emplace_back(reason); },
-               .wanted = [=](std::string_view name) { return !owner->unwanted.contains(name); }});
+        {node.host(),
+         node.options().values(),
+         node.clock(),
+         {.opened = [=](auto channel) { owner->opened.push_back(std::move(channel)); },
+          .received =
+              [=](RegionChannel& channel, std::string message) {
+                owner->received.push_back(std::move(message));
+                owner->on_message(channel);
+              },
+          .closed = [=](RegionChannel&, auto reason) { owner->closed.emplace_back(reason); },
+          .wanted = [=](std::string_view name) { return !owner->unwanted.contains(name); }}});
     owner_.transport = transport_.get();
   }
 
