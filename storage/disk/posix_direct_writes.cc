@@ -54,14 +54,12 @@ DirectWrites::Result DirectWrites::write_at(uint64_t offset,
   const bool knows_head = std::exchange(known_end_, std::nullopt) == offset;
   uint64_t end = offset;
   for (const std::string_view piece : pieces) end += piece.size();
-  const uint64_t end_of_page = (end + kPageBytes - 1) / kPageBytes * kPageBytes;
-  // The size matters only near the end of the file, and truncating it resets known_end_.
-  if (!knows_head || static_cast<uint64_t>(file_bytes_) < end_of_page)
-    file_bytes_ = ::lseek(descriptor_, 0, SEEK_END);
-  if (end == offset || end - offset > kMaxBytes || file_bytes_ < 0 || !set_direct(true)) return {};
+  const off_t file_bytes = ::lseek(descriptor_, 0, SEEK_END);
+  if (end == offset || end - offset > kMaxBytes || file_bytes < 0 || !set_direct(true)) return {};
 
   const uint64_t begin = offset - offset % kPageBytes;
-  const size_t bytes = std::clamp(static_cast<uint64_t>(file_bytes_), end, end_of_page) - begin;
+  const uint64_t end_of_page = (end + kPageBytes - 1) / kPageBytes * kPageBytes;
+  const size_t bytes = std::clamp(static_cast<uint64_t>(file_bytes), end, end_of_page) - begin;
   reserve(bytes);
   if (!knows_head && !read_head(begin, offset - begin)) return {};
   char* const buffer = buffer_.get();

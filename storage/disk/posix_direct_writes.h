@@ -53,7 +53,6 @@ class DirectWrites {
   // Where the last write has ended. The buffer begins with the file's bytes from the last page
   // boundary up to there.
   std::optional<uint64_t> known_end_;
-  int64_t file_bytes_ = 0;  // a lower bound; valid while known_end_ is set
 };
 
 }  // namespace kvorum::storage
