@@ -334,7 +334,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   const Position written = recorded && writing ? record : basis.made_record;
   std::optional<Gate> gate = choose_gate(node_, session, command, written, recorded, begin_us);
   if (node_.region_status().active) [[unlikely]]
-    node_.regions().extend_gate(session, writing || written.lsn != Lsn{0}, gate);
+    wait_for_regions(node_, session, writing, written, gate);
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
   OutputKind read_kind = OutputKind::kRead;
   if (node_.publications().any()) {

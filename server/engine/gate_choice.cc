@@ -92,10 +92,19 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
   return gate;
 }
 
+void wait_for_regions(Node& node, const Session& session, bool writing, Position written,
+                      std::optional<Gate>& gate) {
+  node.regions().extend_gate(session, writing || written.lsn != Lsn{0}, gate);
+  // The write has happened: undoing a later record must not turn its reply into "not executed".
+  if (gate.has_value() && written.lsn != Lsn{0})
+    gate->lsn = std::min(gate->lsn, std::max(written.lsn, node.log().commit().lsn));
+}
+
 std::optional<Gate> late_write_gate(Node& node, Session& session, std::optional<Position> record) {
   std::optional<Gate> gate;
   if (record.has_value()) gate = committed_write_gate(node, session, *record);
-  if (node.region_status().active) node.regions().extend_gate(session, /*wrote=*/true, gate);
+  if (node.region_status().active)
+    wait_for_regions(node, session, /*writing=*/true, node.log().commit(), gate);
   return gate;
 }
 

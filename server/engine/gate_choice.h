@@ -25,7 +25,11 @@ replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Ses
 std::optional<Gate> choose_gate(Node& node, Session& session, const Command& command,
                                 storage::Position written, bool recorded, int64_t begin_us);
 
-// For a write that ends after a wait, with its record if it has made one. Also updates the session.
+// Adds the session's quorum of regions to the gate. REQUIRES: RegionStatus::active.
+void wait_for_regions(Node& node, const Session& session, bool writing, storage::Position written,
+                      std::optional<Gate>& gate);
+
+// For a write that ends after a wait, with its committed record, if any. Also updates the session.
 std::optional<Gate> late_write_gate(Node& node, Session& session,
                                     std::optional<storage::Position> record);
 

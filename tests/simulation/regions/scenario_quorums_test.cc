@@ -202,6 +202,24 @@ TEST(RegionTurnoverTest, ARetryThatChangesNothingWaitsForTheWriteQuorum) {
   }
 }
 
+TEST(RegionTurnoverTest, ARetryIsNotRefusedBecauseAFullDiskUndoesAnotherWrite) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    use_majorities(plan);
+    plan.read_quorum.word = "1";
+  });
+  story.form();
+  RegionClient retrying = story.client(kA), other = story.client(kA);
+  ASSERT_EQ(retrying.ask("ONCE id INCR n"), "1");
+  story.run_ms(500);
+  const server::RecordLog& log = story.node(kA).node()->log();
+  story.node(kA).stick_disk(story.federation().world().now_us() + 50'000);
+  other.send({"SET", "long", std::string(2 << 20, 'x')});
+  ASSERT_TRUE(story.eventually([&] { return log.uncommitted_bytes() > (1 << 20); }));
+  story.node(kA).fill_disk(0);
+  EXPECT_EQ(retrying.ask("ONCE id INCR n"), "1");
+  EXPECT_THAT(other.answer(), StartsWith("-MISCONF"));
+}
+
 TEST(RegionTurnoverTest, TheRoundOfARefusedCommandDoesNotServeTheNextOne) {
   RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
     use_majorities(plan);
