@@ -151,7 +151,9 @@ class ClusterAdapter final : public ClusterOwner {
     cluster_.session_closed(session);
     forwarding_.session_closed(session);
   }
-  bool may_stop(bool patient) override { return clean_stop_.may_stop(patient); }
+  bool may_stop(bool patient) override {
+    return !(patient && node_.migration_status().delays_leaving) && clean_stop_.may_stop(patient);
+  }
 
  private:
   std::string redirection(const Session& session, const Command& command,

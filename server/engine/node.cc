@@ -377,10 +377,12 @@ size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 
 bool Node::may_write(WriteNeed need) {
   const ClusterStatus& cluster = cluster_status();
-  if (!log_.leading() || log_.disk().full() || shut_down_->in_progress() || cluster.being_removed ||
-      cluster.time_unknown || cluster.transferring) {
+  if (!log_.leading() || log_.disk().full() || log_.disk().closing() || cluster.being_removed ||
+      cluster.time_unknown) {
     return false;
   }
+  const bool leaving = shut_down_->in_progress() || cluster.transferring;
+  if (leaving && !(need.of_migrate && migration_status().delays_leaving)) return false;
   const bool awaits_commit = cluster.changes_write_rules ||
                              log_.uncommitted_bytes() > options_.values().max_uncommitted_bytes;
   const bool paused = (migration_status().holds_writes && !need.of_migrate) ||

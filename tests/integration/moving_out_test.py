@@ -297,6 +297,29 @@ class Migrate(MigrationTest):
         with self.assertRaisesRegex(Refused, "^TIMEOUT .* at both servers"):
             value_of(client.read())
 
+    def begin_migrate_and_stop(self, node):
+        node.ask("SET", "k", "v")
+        client, target = self.begin_migrate(node)
+        node.process.terminate()
+        self.wait_for_line(node, "stopping")
+        return client, target
+
+    def test_a_stop_waits_until_the_key_is_deleted(self):
+        node = self.node()
+        client, target = self.begin_migrate_and_stop(node)
+        target.sendall(b"+OK\r\n")
+        self.assertEqual(value_of(client.read()), b"OK")
+        self.assertEqual(node.process.wait(30), 0)
+        node.start()
+        self.assertEqual(node.ask("DBSIZE"), 0)
+
+    def test_a_silent_target_does_not_prevent_a_stop(self):
+        node = self.node()
+        self.begin_migrate_and_stop(node)
+        self.assertEqual(node.process.wait(30), 0)
+        node.start()
+        self.assertEqual(node.ask("GET", "k"), b"v")
+
     def test_a_follower_does_not_repeat_it_at_the_next_leader(self):
         for prefix in (b"", b"ONCE id "):
             cluster = self.cluster(3)

@@ -221,6 +221,52 @@ TEST(ScenarioMoveTest, MigrateDeletesNothingWhileWritesArePaused) {
   EXPECT_EQ(admin.ask({"GET", "k"}), "nil");
 }
 
+// The leader is told to leave at every moment of a MIGRATE that takes some 10 ms.
+TEST(ScenarioMoveTest, MigrateEndsBeforeAFailoverOrAStop) {
+  for (int round = 0; round < 48; ++round) {
+    SCOPED_TRACE(testing::Message() << "round " << round);
+    const bool stops = round & 1, forwarded = round & 2;
+    MoveStory story;
+    ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+    const Endpoint old = story.leader();
+    ScenarioClient mover = story.client(forwarded ? story.follower() : old);
+    ScenarioClient admin = story.client(old);
+    story.simulation().world().network.slow_down(SimulatedRedis::kEndpoint, 2000);
+    mover.send({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000"});
+    server::Node& leader = *story.node(old).node();
+    for (int step = 0; step < 1000 && !leader.migration_status().holds_writes; ++step)
+      story.simulation().run_for(10);
+    story.run_ms(round / 4);
+    if (stops) {
+      story.node(old).stop_cleanly();
+    } else {
+      admin.send({"FAILOVER"});
+    }
+    EXPECT_EQ(mover.answer(), "OK");
+    story.run_ms(100);
+    EXPECT_NE(story.leader(), old);
+    EXPECT_NE(story.leader(), 0u) << "leadership was not handed over";
+    EXPECT_EQ(story.ask({"GET", "k"}), "nil");
+    EXPECT_EQ(story.redis.keys["k"], "v");
+    story.expect_well();
+  }
+}
+
+TEST(ScenarioMoveTest, MigrateThatWaitsForAPauseDoesNotDelayAFailover) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");
+  const Endpoint old = story.leader();
+  ScenarioClient mover = story.client(old), admin = story.client(old);
+  story.simulation().world().network.slow_down(SimulatedRedis::kEndpoint, 2000);
+  mover.send({"MIGRATE", SimulatedRedis::kHost, "7000", "k", "0", "1000"});
+  story.run_ms(1);
+  ASSERT_EQ(admin.ask({"CLIENT", "PAUSE", "60000", "WRITE"}), "OK");
+  ASSERT_EQ(admin.ask({"FAILOVER"}), "OK");
+  EXPECT_EQ(mover.answer(100).substr(0, 8), "-TIMEOUT");
+  EXPECT_EQ(story.ask({"GET", "k"}), "v");
+  EXPECT_NE(story.leader(), old);
+}
+
 TEST(ScenarioMoveTest, MigrateSendsNothingWhileAnotherNodeMayLead) {
   MoveStory story;
   ASSERT_EQ(story.ask({"SET", "k", "v"}), "OK");

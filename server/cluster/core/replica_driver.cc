@@ -100,7 +100,8 @@ void ReplicaDriver::propose_sealed() {
     replica_->propose(proposed_);
   }
   // The next leader's messages would overtake those that are still on their way from here.
-  replica_->hold_transfer(message_sender_.confirmed() != UINT64_MAX);
+  const bool sends_messages = message_sender_.confirmed() != UINT64_MAX;
+  replica_->hold_transfer(sends_messages || node_.migration_status().delays_leaving);
 }
 
 void ReplicaDriver::receive(const Session& from, Message& message) {

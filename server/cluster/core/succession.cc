@@ -44,6 +44,7 @@ absl::Status Succession::hand_over(const HandOver::Request& request) {
   driver_.advance_time();  // the lease that ends now has to cover all reads up to now
   if (!cluster_.leads())
     return absl::UnavailableError("FAILOVER is not valid when server is a replica.");
+  driver_.propose_sealed();  // also learns whether a MIGRATE has to end first
   absl::Status begun =
       hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
   if (begun.ok()) {

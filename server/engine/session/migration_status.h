@@ -17,6 +17,8 @@ struct MigrationStatus {
 
   SourcePhase source = SourcePhase::kNone;
   bool holds_writes = false;  // MIGRATE is under way, and its keys must not change
+  // Stopping or handing leadership over would now leave MIGRATE's keys at both servers.
+  bool delays_leaving = false;
 };
 
 }  // namespace kvorum::server

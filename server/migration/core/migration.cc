@@ -32,6 +32,8 @@ void Migration::end_turn() {
   source_.finish_switch();
   for (const auto& transfer : transfers_) transfer->work();
   std::erase_if(transfers_, [](const auto& each) { return each->outcome().has_value(); });
+  node_.migration_status().delays_leaving =
+      std::ranges::any_of(transfers_, [](const auto& each) { return each->delays_leaving(); });
   if (waiting) node_.waits().check();
 }
 

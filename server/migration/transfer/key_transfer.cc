@@ -21,10 +21,9 @@ KeyTransfer::KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order)
       channel_(task.host, LinkKind::kMigration, kTransferSlot, *this),
       order_(std::move(order)),
       fence_(task.log),
-      record_(task.log.last()),
       heard_us_(task.clock.patience_us()) {
   CHECK(task.log.leading() && !task.changes.migration().holds_writes);
-  task.changes.migration().holds_writes = true;
+  task.changes.migration().holds_writes = task.changes.migration().delays_leaving = true;
 }
 
 void KeyTransfer::connected() {
@@ -82,16 +81,16 @@ void KeyTransfer::delete_taken() {
     task_.changes.apply({.kind = storage::EffectKind::kDelete, .database = database, .key = key});
     task_.publications.notify('g', "del", key, database);
   }
-  if (task_.log.record_open()) record_ = task_.log.next();
+  if (task_.log.record_open()) deletion_ = task_.log.next();
   task_.changes.seal();
 }
 
 void KeyTransfer::work() {
   if (step_ == Step::kEnded) return;
-  const RecordLog& log = task_.log;
   if (!fence_.holds() || (!released() && task_.changes.is_foreign(order_.database))) {
     const bool sent_keys = step_ >= Step::kRestoring;
     channel_.hang_up();
+    deletion_.reset();
     error_ = sent_keys
                  ? "TIMEOUT This node can no longer write these keys. They may be at both servers."
                  : "TRYAGAIN This node can no longer write these keys. None was sent.";
@@ -111,10 +110,8 @@ void KeyTransfer::work() {
     delete_taken();
     release(Step::kCommitting);
   }
-  if (step_ == Step::kCommitting && log.commit() >= record_) {
-    deletion_ = record_;
+  if (step_ == Step::kCommitting && task_.log.commit() >= deletion_.value_or(storage::Position()))
     release(Step::kEnded);
-  }
 }
 
 }  // namespace kvorum::server

@@ -46,9 +46,11 @@ class KeyTransfer final : public ChannelListener {
   // REQUIRES: no record is open.
   void work();
 
+  // False once it has ended, and while its deletion waits for a pause to end or for disk space.
+  [[nodiscard]] bool delays_leaving() const { return step_ != Step::kDeleting && !outcome_; }
   // nullopt while the transfer runs. Then the error, or empty if all keys are at the target.
   [[nodiscard]] const std::optional<std::string>& outcome() const { return outcome_; }
-  // The record that has deleted keys, once it is committed.
+  // The committed record that has deleted keys, if any. REQUIRES: there is an outcome.
   [[nodiscard]] std::optional<storage::Position> deletion() const { return deletion_; }
 
  private:
@@ -74,7 +76,6 @@ class KeyTransfer final : public ChannelListener {
   Channel channel_;
   Order order_;
   const LogFence fence_;
-  storage::Position record_;  // whose commit is waited for
   std::optional<storage::Position> deletion_;
   Step step_ = Step::kSettling;
   int64_t heard_us_;  // TurnClock::patience_us()
