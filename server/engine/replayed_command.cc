@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "server/engine/node.h"
 #include "server/engine/session/script_interface.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/source_key.h"
 
 namespace kvorum::server {

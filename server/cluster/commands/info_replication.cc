@@ -72,21 +72,6 @@ void write_recent(Node& node, InfoLines& lines) {
             kept ? recent.last().lsn.value() - recent.base().lsn.value() : 0);
 }
 
-std::string_view role_text(const Cluster& cluster) {
-  if (cluster.removed()) return "removed";
-  if (!cluster.replica().is_voter()) return "learner";
-  switch (cluster.replica().role()) {
-    case replication::Role::kLeader:
-      return "leader";
-    case replication::Role::kCandidate:
-    case replication::Role::kPreCandidate:
-      return "candidate";
-    case replication::Role::kFollower:
-      break;
-  }
-  return "follower";
-}
-
 std::string digest_text(storage::Digest digest) { return absl::StrFormat("%016x", digest); }
 
 void write_followers(Node& node, InfoLines& lines) {
@@ -126,7 +111,7 @@ void write_membership(Node& node, InfoLines& lines) {
   const Cluster& cluster = cluster_of(node);
   const replication::WriteQuorum quorum = cluster.membership().write_quorum;
   const size_t needed = quorum.needed(cluster.voters());
-  lines.add("node_role", role_text(cluster));  // "role" is Redis' word above
+  lines.add("node_role", cluster.role_text());  // "role" is Redis' word above
   lines.add("leader_id", cluster.leader().value());
   lines.add("term", cluster.term().value());
   if (cluster.removed()) return;  // the membership that it knows is out of date

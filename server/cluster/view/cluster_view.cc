@@ -19,6 +19,14 @@ ClusterStatus ClusterView::status() const {
               leads() && !membership().same_write_rules(replica_->committed_membership())};
 }
 
+std::string_view ClusterView::role_text() const {
+  if (!started()) return "starting";
+  if (removed_) return "removed";
+  if (replica_->leading()) return "leader";
+  if (!replica_->is_voter()) return "learner";
+  return replica_->role() == replication::Role::kFollower ? "follower" : "candidate";
+}
+
 bool ClusterView::keeps_tombstones() const {
   return merges() || (replica_->committed_membership().merges() && !region_);
 }

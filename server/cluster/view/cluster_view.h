@@ -42,6 +42,7 @@ class ClusterView {
   // There has been no leader to ask for longer than an election takes. Commands that need one are
   // refused at once, until there is.
   bool outage() const { return outage_; }
+  std::string_view role_text() const;  // as INFO and the metrics show it
   size_t voters() const { return voters_; }
   // According to this node's log, which may have lost a newer membership: see leads_alone().
   bool only_voter() const { return voters_ == 1 && replica_->is_voter(); }

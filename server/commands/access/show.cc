@@ -7,7 +7,6 @@
 #include "server/commands/access/handlers.h"
 #include "server/commands/access/user_lines.h"
 #include "server/commands/command_docs.h"
-#include "server/commands/command_help.h"
 #include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
 #include "server/engine/replies/map_fields.h"

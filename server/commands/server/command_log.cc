@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 
-#include "server/commands/command_help.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"

@@ -15,6 +15,7 @@
 #include "server/engine/session/session_kind.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
+#include "server/migration/feed/feed_id.h"
 #include "server/regions/core/regions.h"
 #include "storage/log/wal.h"
 

@@ -13,7 +13,6 @@
 
 #include "server/engine/keys/task_context.h"
 #include "server/engine/log/log_scan.h"
-#include "server/migration/feed/feed_id.h"
 #include "storage/changes/change.h"
 
 namespace kvorum::server {

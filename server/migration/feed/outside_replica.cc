@@ -6,6 +6,7 @@
 #include "server/engine/host/random_hex.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/shown_text.h"
+#include "server/migration/feed/feed_id.h"
 
 namespace kvorum::server {
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/engine/replayed_command.h"
 #include "server/engine/shown_text.h"
 #include "server/regions/joining/entry_effects.h"
 #include "storage/keyspace/source_key.h"

@@ -13,7 +13,6 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/stats/info_lines.h"
 #include "server/migration/source/source_history.h"
-#include "server/regions/state/stored_state.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/log/segment.h"
 

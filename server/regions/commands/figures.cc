@@ -4,7 +4,6 @@
 #include "server/regions/core/regions.h"
 #include "server/regions/merge/conflict_list.h"
 #include "server/regions/state/stored_state.h"
-#include "storage/regions/table_change.h"
 
 namespace kvorum::server {
 

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "base/long_work.h"
-
 namespace kvorum::server::link {
 
 using storage::append_sized;

@@ -25,14 +25,6 @@ double from_us(Integer us) {
   return static_cast<double>(us) / 1e6;
 }
 
-std::string_view sampled_role(const Cluster& cluster) {
-  if (!cluster.started()) return "starting";
-  if (cluster.removed()) return "removed";
-  if (cluster.replica().leading()) return "leader";
-  if (!cluster.replica().is_voter()) return "learner";
-  return cluster.replica().role() == replication::Role::kFollower ? "follower" : "candidate";
-}
-
 std::vector<MemberSample> sampled_members(Node& node) {
   const Cluster& cluster = cluster_of(node);
   std::vector<MemberSample> members;
@@ -308,7 +300,7 @@ Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findi
   out.version = kVersion;
   out.commit = process.commit;
   out.metrics_port = node.options().values().metrics_port;
-  out.role = sampled_role(cluster_of(node));
+  out.role = cluster_of(node).role_text();
   out.not_ready = why_not_ready(node, found);
   out.commits = watch.commits();
   out.fsyncs = watch.fsyncs();
