@@ -304,20 +304,23 @@ class Migrate(MigrationTest):
         self.wait_for_line(node, "stopping")
         return client, target
 
+    def restart_when_stopped(self, node):
+        self.assertEqual(node.process.wait(30), 0)
+        node.start()
+        wait_for(lambda: node.ask("DBSIZE") >= 0, "it serves")
+
     def test_a_stop_waits_until_the_key_is_deleted(self):
         node = self.node()
         client, target = self.begin_migrate_and_stop(node)
         target.sendall(b"+OK\r\n")
         self.assertEqual(value_of(client.read()), b"OK")
-        self.assertEqual(node.process.wait(30), 0)
-        node.start()
+        self.restart_when_stopped(node)
         self.assertEqual(node.ask("DBSIZE"), 0)
 
     def test_a_silent_target_does_not_prevent_a_stop(self):
         node = self.node()
         self.begin_migrate_and_stop(node)
-        self.assertEqual(node.process.wait(30), 0)
-        node.start()
+        self.restart_when_stopped(node)
         self.assertEqual(node.ask("GET", "k"), b"v")
 
     def test_a_follower_does_not_repeat_it_at_the_next_leader(self):

@@ -13,7 +13,6 @@
 #include "server/engine/persistence/rdb_copy.h"
 #include "server/engine/persistence/snapshot_parts.h"
 #include "server/migration/feed/feed.h"
-#include "server/migration/feed/feed_id.h"
 
 namespace kvorum::server {
 

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "server/migration/feed/feed_id.h"
 #include "server/migration/source/room_search.h"
 #include "server/migration/source/source_link.h"
 #include "server/migration/source/switch_check.h"
