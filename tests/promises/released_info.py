@@ -27,6 +27,8 @@ def fields_of_section(node: Node, section: str) -> Iterator[str]:
             continue
         if name.startswith("errorstat_") and name != "errorstat_ERR":
             continue
+        if name == "source_switch_obstacle":  # shown only while there is one
+            continue
         name = re.sub(r"^follower\d+$", "followerN", name)
         yield f"{section} {name}"
         for part in re.findall(r"(?:^|,)([\w.]+)=", value):
@@ -82,6 +84,8 @@ def fields_of_linked_nodes(build: Build, work: Path) -> Iterator[Tuple[str, str]
         moving.do("REPLICAOF", "127.0.0.1", source.port)
         wait_until(lambda: moving.info("replication").get("master_link_status") == "up"
                    and "slave0" in source.info("replication"), "it follows its source")
+        wait_until(lambda: "source_clock_behind_ms" in moving.info("replication"),
+                   "it has read its source's clock")
         for role, node in ("source", source), ("moving", moving):
             yield from ((field, role) for field in fields_of_section(node, "Replication"))
 

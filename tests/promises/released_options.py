@@ -44,6 +44,8 @@ SAFE_VALUES = {
     "metrics-port": ["0"],
     "rescue-access": ["no"],
     "region-tls": ["no"],
+    "source-tls": ["auto", "no"],
+    "syslog-enabled": ["no"],
 }
 # The default of io-threads follows the cores. The lists are those of a machine with two.
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
@@ -84,7 +86,7 @@ def documented(source: Path) -> Iterator[Row]:
         elif line.startswith("| `"):
             cells = line.split("|")[1:5]
             names, aliases, default, listed = (re.findall(r"`([^`]+)`", cell) for cell in cells)
-            bounds = re.findall(r"-?\d+(?:[kmg]b)?\b(?!%)", cells[3])
+            bounds = re.findall(r"-?\b\d+(?:[kmg]b)?\b(?!%)", cells[3])
             booleans = ["yes", "no"] if "true" in listed else []
             values = [*default, *listed, *bounds, *booleans, *MORE_VALUES.get(names[0], [])]
             values = SAFE_VALUES.get(names[0], [value for value in values if value != "maxmemory"])

@@ -46,7 +46,8 @@ WAL_ARGUMENTS = [
 ]
 ACCEPTED = [
     *(f"kvorum-server {flag}" for flag in ("--help", "-h", "--version", "-v")),
-    *(f"kvorum-wal {flag}" for flag in ("--help", "-h", "--version", "help", "dump --help")),
+    *(f"kvorum-wal {flag}" for flag in ("--help", "-h", "--version", "help")),
+    *(f"kvorum-wal {command} --help" for command in {words.split()[0] for words in WAL_ARGUMENTS}),
     *(f"kvorum-wal {json}{words}" for words in WAL_ARGUMENTS for json in ("", "--json ")),
     "kvorum-wal verify --json node-1",
     "kvorum-wal verify node-1 --json",

@@ -21,6 +21,9 @@ from nodes import Broken, Node, clock_at, running, settle, text, wait_until  # n
 
 RUNS = ("snapshot", "log")
 MANY = " ".join(f"{number:060}" for number in range(300))
+# From this version on, the log notes that a node has restarted with other flags.
+EDITS_SINCE = 13
+EDIT = ["--maxmemory-samples", "9"]
 
 
 def workload(version: int, run: str, tags: Set[str]) -> Iterator[str]:
@@ -67,6 +70,8 @@ def write(nodes: Sequence[Node], version: int, kind: str, backup: Path) -> None:
         for node in nodes:
             node.do("SAVE")
         if kind == "cluster":
+            for node in nodes:
+                node.command_line += EDIT if version >= EDITS_SINCE else []
             merge_an_orphan(nodes)
         store(nodes, workload(version, "log", {kind}))
         leader = settle(nodes)
