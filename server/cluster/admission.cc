@@ -69,6 +69,10 @@ void Admission::born(const peer::Birth& birth, bool learner) {
   CHECK(founding.ok());
   absl::Status status = save_birth(files, directory_->path, birth);
   if (status.ok() && !storage::is_member(directory_->identity)) {
+    // An earlier process has drawn this instance. It may have joined and acknowledged records, and
+    // these files may be a copy from before that: nothing in them would show it.
+    directory_->identity.copied |=
+        directory_->identity.boot > 1 && !cluster_.heard_all_uninitialised();
     status = storage::join_cluster(files, *directory_, birth.incarnation, birth.hash_seed,
                                    founding->version);
   }

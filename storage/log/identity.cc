@@ -274,7 +274,7 @@ bool is_member(const Identity& identity) { return identity.incarnation != Incarn
 
 absl::Status join_cluster(FileSystem& files, DataDirectory& directory,
                           const Incarnation& incarnation, uint64_t hash_seed, uint32_t version) {
-  CHECK(!is_member(directory.identity) && !directory.identity.has_log);
+  CHECK(!is_member(directory.identity));
   CHECK(incarnation != Incarnation{});
   Identity identity = directory.identity;
   identity.incarnation = incarnation;

@@ -32,8 +32,8 @@ struct Identity {
   // first start draws the instance. So two nodes started on copies of one backup are two instances,
   // and neither is trusted to know what the other has voted or acknowledged.
   bool restored = false;
-  // The directory is a copy that was not made by a backup (cp, a disk image), and the log does not
-  // say so yet. What the node acknowledged after the copy was made may be missing.
+  // The directory is, or may be, a copy that was not made by a backup (cp, a disk image), and the
+  // log does not say so yet. What the node acknowledged after the copy was made may be missing.
   bool copied = false;
   // FileSystem::birthmark of the identity file, from version 2 on. If the file has another one, the
   // directory was copied. Empty: not known. Filled in when the file is written.
@@ -82,7 +82,7 @@ struct DataDirectory {
 // have the change. After an error the disk may have it or not; end the process. They block; any
 // thread.
 
-// Makes it a member of the cluster, which has this version. REQUIRES: !is_member, no log,
+// Makes it a member of the cluster, which has this version. REQUIRES: !is_member,
 // `incarnation` not zeros.
 [[nodiscard]] absl::Status join_cluster(FileSystem& files, DataDirectory& directory,
                                         const Incarnation& incarnation, uint64_t hash_seed,

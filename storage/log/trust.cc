@@ -15,6 +15,8 @@ constexpr bool kOriginal = false, kCopied = true;
 constexpr std::nullopt_t kEither = std::nullopt;
 constexpr std::string_view kNoMark =
     "lacks the file end-* of its last run, so nothing proves that the log is whole";
+constexpr std::string_view kNoLogYet =
+    "is from an earlier start that had not joined yet, and may be a copy from that time";
 
 constexpr std::array<TrustRow, 15> kTrustRows = {{
     {kStandalone, Lack::kEverything, kEither, kEither, Trust::kRefused,
@@ -129,8 +131,9 @@ TrustVerdict judge_directory(const Findings& findings) {
   evidence.kept = find_kept(findings);
   const TrustRow& row = decide_trust(evidence);
   if (row.trust == Trust::kWhole) return {row.trust, evidence.copied, ""};
+  const bool before_log = evidence.copied && !findings.identity.has_log;
   return {row.trust, evidence.copied,
-          base::concat(findings.directory, " ", row.reason, detail,
+          base::concat(findings.directory, " ", before_log ? kNoLogYet : row.reason, detail,
                        row.member ? "; this node votes again when it has caught up" : "")};
 }
 

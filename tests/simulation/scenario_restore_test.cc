@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tests/simulation/data_loss.h"
+#include "tests/simulation/scenario_damage.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {
@@ -129,6 +130,76 @@ TEST(ScenarioRestoreTest, AnOldCopyOfADirectoryVotesForNobodyBeforeItHasCaughtUp
   story.start(leader);
   story.wait_for_leader();
   EXPECT_EQ(story.client(copied).ask({"GET", "key"}), "value");
+  story.expect_recovery();
+}
+
+// Only the leader and `copied` have a write. Both die, and `copied` starts on `copy`. The third
+// node has just started, so it does not know what `copied` was before.
+void expect_no_vote_from(Scenario& story, Endpoint copied, const Files& copy, bool in_place) {
+  ASSERT_TRUE(becomes_voter(story, copied));
+  story.run_ms(500);
+  if (story.leader() == copied) story.hand_over();
+  const Endpoint leader = story.leader(), behind = other_than(leader, copied);
+  story.crash(behind);
+  EXPECT_EQ(story.client(leader).ask({"SET", "key", "value"}), "OK");
+  story.crash(leader);
+  story.crash(copied);
+  if (in_place) {
+    for (const auto& [name, text] : copy) story.node(copied).disk().overwrite("data/" + name, text);
+    note_damage(story, story.node(copied));
+  } else {
+    restore(story, copied, copy);
+  }
+  story.start(copied);
+  story.start(behind);
+  story.run_ms(5000);
+  if (!in_place) {
+    EXPECT_EQ(story.leader(), 0u) << "elected without an acknowledged record";
+  }
+  story.start(leader);
+  story.wait_for_leader();
+  EXPECT_EQ(story.client(copied).ask({"GET", "key"}), "value");
+  story.expect_recovery();
+}
+
+TEST(ScenarioRestoreTest, ACopyFromBeforeTheFoundingDoesNotVote) {
+  for (const bool in_place : {false, true}) {
+    Scenario story(3);
+    story.start(2);
+    story.run_ms(500);
+    const Files copy = copy_directory(story.node(2));
+    story.elect();
+    expect_no_vote_from(story, 2, copy, in_place);
+  }
+}
+
+TEST(ScenarioRestoreTest, ACopyFromBeforeAReadmissionDoesNotVote) {
+  for (const bool from_backup : {false, true}) {
+    Scenario story(3);
+    story.elect();
+    const Endpoint copied = story.follower();
+    restore(story, copied, from_backup ? take_backup(story, story.leader()) : Files());
+    story.start(copied);
+    const Files copy = copy_directory(story.node(copied));
+    expect_no_vote_from(story, copied, copy, /*in_place=*/false);
+  }
+}
+
+TEST(ScenarioRestoreTest, NodesThatRestartBeforeTheFoundingHaveNoDoubt) {
+  Scenario story(3);
+  for (const Endpoint id : {2, 3}) {
+    story.start(id);
+    story.run_ms(100);
+    story.crash(id);
+    story.start(id);
+  }
+  story.run_ms(500);
+  story.start(1);
+  const auto all_loaded = [&] {
+    return story.node(1).loaded() && story.node(2).loaded() && story.node(3).loaded();
+  };
+  ASSERT_TRUE(step_until(story, all_loaded, 5 * kSecondUs));
+  for (const Endpoint id : {1, 2, 3}) EXPECT_FALSE(replica_of(story, id).doubtful());
   story.expect_recovery();
 }
 

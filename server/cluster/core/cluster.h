@@ -53,6 +53,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void form(const storage::Identity& identity, replication::Membership seed,
             std::function<void(const peer::Birth&, bool learner)> born);
   void birth_durable() { birth_->durable(); }
+  bool heard_all_uninitialised() const { return birth_->heard_all_uninitialised(); }
   // Call it when the log is loaded and node.log() has started, as a follower.
   void start(ClusterStart start);
   bool forming() const { return birth_ != nullptr && !birth_->member(); }

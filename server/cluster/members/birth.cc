@@ -138,6 +138,12 @@ bool Birth::may_found() const {
   return true;
 }
 
+bool Birth::heard_all_uninitialised() const {
+  return std::ranges::all_of(peers_, [](const auto& entry) {
+    return entry.second.hello.has_value() && !entry.second.member_instance.has_value();
+  });
+}
+
 void Birth::found() {
   replication::Membership membership = settings_.seed;
   for (replication::Member& member : membership.members) {

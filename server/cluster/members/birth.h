@@ -106,6 +106,9 @@ class Birth {
 
   // durable() was called, or the node was a member from the start.
   bool member() const { return state_ == State::kMember; }
+  // This process has heard every configured peer before that one was a member. So the cluster is
+  // younger than the process, and no earlier one can have acknowledged anything in it.
+  bool heard_all_uninitialised() const;
   // REQUIRES: member().
   const peer::Birth& birth() const { return *birth_; }
   // For logs and INFO: "peers 2 3 to be up". Empty for a member.

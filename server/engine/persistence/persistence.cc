@@ -144,7 +144,11 @@ void Persistence::loaded(const absl::Status& status, LoadedLog result) {
 
 // Decides whether this node still has all that it acknowledged, and acts on that.
 absl::Status Persistence::judge_directory(LoadedLog& result) {
-  if (directory_.identity.restored) return absl::OkStatus();  // it has acknowledged nothing
+  if (directory_.identity.restored) {
+    // It has acknowledged nothing, unless it is a copy that was made during an earlier start.
+    result.log.claim_unknown = cluster().has_peers() && directory_.identity.boot > 1;
+    return absl::OkStatus();
+  }
   storage::FileSystem& files = task_.host.file_system();
   const auto mark = storage::read_end_mark(files, directory_.path, directory_.identity.instance,
                                            task_.host.kernel_boot());
