@@ -11,6 +11,7 @@
 #include "storage/keyspace/keyspace.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/log/identity.h"
+#include "storage/log/restored_membership.h"
 #include "storage/log/segment.h"
 #include "storage/log/trust.h"
 #include "storage/log/users_mark.h"
@@ -76,6 +77,7 @@ class Restore {
   absl::Status check_end(const storage::RecoveredLog& log) const;
   absl::Status write_snapshot();
   absl::Status copy_birth();
+  absl::Status keep_membership_options();
 
   storage::FileSystem& files_;
   const RestoreOptions& options_;
@@ -162,6 +164,7 @@ absl::Status Restore::build() {
   if (options_.rejoin) {
     if (absl::Status status = copy_birth(); !status.ok()) return status;
   } else {
+    if (absl::Status status = keep_membership_options(); !status.ok()) return status;
     identity_.incarnation = options_.incarnation;
   }
   return finish_restored_directory(files_, options_.to, identity_);
@@ -423,6 +426,16 @@ absl::Status Restore::write_snapshot() {
   report_.keys = output->keys;
   report_.bytes = output->bytes;
   return absl::OkStatus();
+}
+
+// In older versions no command can change them, and a restore is the way to those of the files.
+absl::Status Restore::keep_membership_options() {
+  if (identity_.version < storage::kMembershipOptionsVersion) return absl::OkStatus();
+  absl::StatusOr<std::string> membership = alone_ ? std::string() : membership_;
+  // The input may itself be restored, and have no membership of its own yet.
+  if (membership->empty()) membership = storage::load_restored_membership(files_, options_.from);
+  if (!membership.ok() || membership->empty()) return membership.status();
+  return storage::save_restored_membership(files_, options_.to, *membership);
 }
 
 // `birth` is the same on every node of the cluster.

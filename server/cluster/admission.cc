@@ -12,6 +12,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/loader.h"
+#include "storage/log/restored_membership.h"
 
 namespace kvorum::server {
 
@@ -53,13 +54,31 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
     host_.log(LogLevel::kInfo, "not a member of a cluster yet: waiting for its other nodes");
   }
   forms_ = true;
-  replication::Membership seed = configured_membership(options_);
-  // Restored data keeps its version, so the same old builds can read it as before.
-  seed.version =
-      directory_->identity.restored ? directory_->identity.version : host_.newest_version();
-  cluster_.form(directory_->identity, std::move(seed),
+  absl::StatusOr<replication::Membership> seed = first_membership();
+  if (!seed.ok()) return seed.status();
+  cluster_.form(directory_->identity, *std::move(seed),
                 [this](const peer::Birth& birth, bool learner) { born(birth, learner); });
   return absl::OkStatus();
+}
+
+// What this node would found a cluster with. Restored data keeps its options, and its version, so
+// that the same old builds can read it as before.
+absl::StatusOr<replication::Membership> Admission::first_membership() const {
+  replication::Membership first = configured_membership(options_);
+  first.version = host_.newest_version();
+  if (!directory_->identity.restored) return first;
+  const auto stored = storage::load_restored_membership(host_.file_system(), directory_->path);
+  if (!stored.ok()) return stored.status();
+  if (replication::Membership kept; replication::decode_membership(*stored, kept)) {
+    kept.members = std::move(first.members);
+    first = std::move(kept);
+  }
+  first.version = directory_->identity.version;
+  // The new cluster may have fewer nodes than the quorum.
+  if (first.write_quorum.needed(first.members.size()) > first.members.size()) {
+    first.write_quorum = replication::WriteQuorum(replication::WriteQuorum::kAll);
+  }
+  return first;
 }
 
 // The order of these steps is that of birth.h: after a crash at any point the next start can go on.

@@ -35,6 +35,7 @@ class Admission final : public ClusterStorage {
   Supplement backup_supplement() const override;
 
  private:
+  absl::StatusOr<replication::Membership> first_membership() const;
   void born(const peer::Birth& birth, bool learner);
   absl::Status check_grown() const;
   absl::Status grown(const peer::Birth& birth);

@@ -28,6 +28,7 @@
 // |    | the write quorum, divergence and the timing can change |
 // |    | snapshots say where earlier terms ended |
 // |    | nodes report edits of their files; the log notes which were applied |
+// | 14 | a restored directory keeps the options of the membership |
 #pragma once
 
 #include <cstdint>

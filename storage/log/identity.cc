@@ -14,6 +14,7 @@
 #include "storage/disk/crc32c.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
+#include "storage/log/restored_membership.h"
 #include "storage/log/segment.h"
 #include "storage/log/spare_segment.h"
 
@@ -287,8 +288,13 @@ absl::Status note_log(FileSystem& files, DataDirectory& directory) {
   if (directory.identity.has_log && !directory.identity.copied) return absl::OkStatus();
   Identity identity = directory.identity;
   identity.has_log = true;
-  identity.restored = identity.copied = false;
-  return rewrite(files, directory, identity);
+  identity.copied = false;
+  const bool was_restored = std::exchange(identity.restored, false);
+  absl::Status status = rewrite(files, directory, identity);
+  if (status.ok() && was_restored) {
+    files.remove(join_path(directory.path, kRestoredMembershipName)).IgnoreError();
+  }
+  return status;
 }
 
 absl::Status note_version(FileSystem& files, const std::string& path, Identity identity,

@@ -100,7 +100,8 @@ foreach(test IN ITEMS ${operating_tests}
                       migration.Following migration.Obstacles migration.Switch migration.Moves
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
-                      lost_records.Members dump.Standalone dump.Members edited_files.Users
+                      lost_records.Members lost_records.WholeCluster
+                      dump.Standalone dump.Members edited_files.Users
                       edited_files.Options live_changes.UnderLoad live_changes.ByRestarts
                       live_changes.BadCertificate ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})

@@ -160,5 +160,33 @@ class Members(Servers):
         self.assertEqual(self.restored_keys(self.leader), 51)
 
 
+class WholeCluster(Servers):
+    def cluster(self, name, nodes):
+        return Region(name, [self.node(f"{name}{number}") for number in range(nodes)])
+
+    def restore(self, source, target):
+        result = wal_tool("restore", "--from", self.root / source, "--to", self.root / target)
+        self.assertEqual(result.returncode, 0, result.stdout)
+
+    def test_a_restore_keeps_the_write_quorum_and_the_timing(self):
+        old = self.cluster("old", 3)
+        old.start()
+        self.write(old.leader())
+        old.ask("CONFIG", "SET", "write-quorum", 3, "election-timeout-ms", 400)
+        old.ask("BACKUP", str(self.root / "backup"))
+        for node in old.nodes:
+            node.kill()
+        self.restore("backup", "same0")
+        self.restore("same0", "fewer0")
+        for name, nodes, quorum in (("same", 3, b"3"), ("fewer", 2, b"all")):
+            new = self.cluster(name, nodes)
+            new.start()
+            for node in new.nodes:
+                self.assertEqual(self.keys(node), 50)
+                self.assertEqual(node.ask("CONFIG", "GET", "write-quorum")[1], quorum)
+                self.assertEqual(node.ask("CONFIG", "GET", "election-timeout-ms")[1], b"400")
+            wait_for(lambda: new.ask("SET", "more", 1), "it takes writes")
+
+
 if __name__ == "__main__":
     unittest.main()
