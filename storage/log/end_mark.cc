@@ -110,10 +110,12 @@ absl::StatusOr<std::optional<EndMark>> read_end_mark(FileSystem& files,
       std::pair(contents->boot, contents->segment) <=> std::pair(mark.name.boot, mark.name.segment);
   // A copy made of hard links keeps the old name, and shares the later contents.
   mark.replaced |= std::is_gt(order);
-  if (std::is_neq(order)) return mark;
-  mark.progress = {contents->written, contents->required, contents->synced_bytes,
-                   HardState{Term{contents->term}, NodeId{static_cast<uint16_t>(contents->vote)}},
-                   Lsn{contents->membership}};
+  if (std::is_gt(order) || contents->boot != mark.name.boot) return mark;
+  if (std::is_eq(order)) {
+    mark.progress = {contents->written, contents->required, contents->synced_bytes,
+                     HardState{Term{contents->term}, NodeId{static_cast<uint16_t>(contents->vote)}},
+                     Lsn{contents->membership}};
+  }
   mark.cache_kept = contents->cache_hash != 0 &&
                     contents->cache_hash == hash_of_cache(files, directory, kernel_boot);
   mark.replaced |= known_to_differ(contents->birthmark_hash, hash_of_birthmark(files, path));

@@ -47,11 +47,19 @@ struct EndMark {
   };
 
   Name name;
-  std::optional<Progress> progress;  // none: the contents are old or unreadable
+  std::optional<Progress> progress;  // none: unreadable, or not of the named segment
   // No reboot, new mount or failed write can have dropped what the writer had not synced.
   bool cache_kept = false;
   // True if the files were overwritten with a copy since the writer left them.
   bool replaced = false;
+
+  // True if the run `boot` cannot have acknowledged anything that follows `last` in this segment.
+  // With the cache kept, the contents are the last that were written, and each batch is
+  // acknowledged only after them.
+  [[nodiscard]] bool proves_end(uint64_t boot, uint64_t segment, Position last) const {
+    return cache_kept && !replaced && name.boot == boot && name.segment == segment &&
+           (!progress.has_value() || progress->written <= last);
+  }
 };
 
 [[nodiscard]] bool is_end_mark_file(std::string_view name);

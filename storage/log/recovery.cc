@@ -397,17 +397,22 @@ void RecoveryReader::Implementation::note_tail(const TailScan& scan, const Recov
     result_.torn_segment = segment().number;
     result_.torn_begin = position_;
     result_.torn_end = scan.torn_end;
-    result_.claim = std::max(result_.claim, scan.claim);
-    // A vote that can be read in the torn tail counts: it does no harm if it was never sent. If one
-    // may be lost, nothing tells which: the claim is unknown.
+    // A vote that can be read in the torn tail counts: it does no harm if it was never sent.
     result_.hard_state = std::max(result_.hard_state, scan.hard_state);
-    result_.claim_unknown |= scan.claim_unknown || scan.missed;
-    message = base::concat(segment().path, ": torn tail at offset ", position_, ": ", row.reason,
-                           "; the log ends with lsn ", result_.last.lsn.value(), "; ",
-                           scan.torn_end - position_,
-                           options_.read_only ? " bytes do not count" : " bytes are put aside in ",
-                           options_.read_only ? "" : torn_file_name(segment().number, position_),
-                           "; ", kMayHaveBeenSynced);
+    const bool unacknowledged =
+        options_.mark.has_value() &&
+        options_.mark->proves_end(segment().header.boot, segment().number, result_.last);
+    if (!unacknowledged) {
+      result_.claim = std::max(result_.claim, scan.claim);
+      // If a vote may be lost, nothing tells which.
+      result_.claim_unknown |= scan.claim_unknown || scan.missed;
+    }
+    message = base::concat(
+        segment().path, ": torn tail at offset ", position_, ": ", row.reason,
+        "; the log ends with lsn ", result_.last.lsn.value(), "; ", scan.torn_end - position_,
+        options_.read_only ? " bytes do not count" : " bytes are put aside in ",
+        options_.read_only ? "" : torn_file_name(segment().number, position_), "; ",
+        unacknowledged ? "none of it was acknowledged" : kMayHaveBeenSynced);
   } else if (bytes_left > 0 && scan.at != AtEnd::kZeros && !result_.clean_stop) {
     // Zeros are a file that has grown ahead, and nothing is written after a clean stop.
     message = base::concat(segment().path, ": the log ends at offset ", position_, ", before ",

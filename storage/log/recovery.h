@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "storage/log/end_mark.h"
 #include "storage/log/identity.h"
 #include "storage/log/record.h"
 
@@ -31,6 +33,7 @@ struct RecoveryOptions {
   bool member = false;
   uint64_t sector_bytes = 512;  // of the disk; the log may have been written for another size
   bool read_only = false;       // a tool's: the identity's boot may be the one that wrote the log
+  std::optional<EndMark> mark;  // may prove that a torn tail was never acknowledged
   // Receives what an operator should know: a torn tail, leftovers that were passed over. May be
   // null.
   std::function<void(std::string_view)> log;

@@ -104,6 +104,22 @@ TEST_F(ScenarioLossTest, ACrashAloneCausesNoDoubtUnderAnyPolicy) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioLossTest, ALeaderThatIsKilledInsideAWriteServesAgain) {
+  write();
+  story_.run_ms(1500);
+  cut_off(story_, leader_, victim_);
+  story_.node(leader_).die_inside_write();
+  story_.client(leader_).send({"SET", "long", std::string(20'000, 'x')});
+  ASSERT_TRUE(step_until(
+      story_, [&] { return !story_.node(leader_).loaded(); }, kSecondUs));
+  story_.power_cut(victim_);  // the record is no longer on its way
+  story_.reconnect();
+  story_.start(victim_);
+  story_.wait_for_leader();
+  EXPECT_EQ(story_.client(leader_).ask({"MGET", "n", "long"}), "[5 nil]");
+  story_.expect_recovery();
+}
+
 // Takes the place of the checkers, which end a run as soon as a committed record is lost.
 class NoCheckers final : public Observer {
   void process_started(SimulatedNode&) override {}

@@ -56,7 +56,7 @@ void SimulatedHost::start_job(server::Lane lane) {
 void SimulatedHost::perform(server::Lane lane) {
   lanes_[static_cast<size_t>(lane)].jobs.front().work();
   // The machine may have lost its power in this job, and this host with it.
-  if (machine_.lose_power_if_due()) return;
+  if (machine_.die_if_due()) return;
   const bool sync = lane == server::Lane::kSync;
   machine_.after(machine_.disk_delay_us(/*wal=*/sync) / (sync ? 1 : 4),
                  [this, lane] { machine_.post([this, lane] { finish(lane); }); });

@@ -46,8 +46,8 @@ void SimulatedNode::new_disk() {
   disk_->on_rewritten_sector([this](const std::string& path, uint64_t offset) {
     world_.fail("node ", id_, " writes to a sector with synced bytes: ", path, " at ", offset);
   });
-  disk_->set_fault([this](storage::DiskOperation operation, const std::string&) {
-    return disk_fault(operation);
+  disk_->set_fault([this](storage::DiskOperation operation, const std::string& path) {
+    return disk_fault(operation, path);
   });
 }
 
@@ -99,7 +99,7 @@ void SimulatedNode::start() {
       std::make_unique<server::Node>(process_->options, process_->host, server::whole_node());
   const uint64_t writes = disk_->calls(storage::DiskOperation::kWrite);
   const absl::Status status = node()->start();
-  if (lose_power_if_due()) return;
+  if (die_if_due()) return;
   if (!status.ok()) {
     return start_refused(status, disk_->calls(storage::DiskOperation::kWrite) > writes);
   }
@@ -226,9 +226,11 @@ void SimulatedNode::set_option(std::string_view name, std::string_view value) {
 
 // --- The disk.
 
-absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation) {
+absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation, const std::string& path) {
   using enum storage::DiskOperation;
   if (power_lost_) return absl::InternalError("the power is gone");
+  killed_ |= kill_due_ && operation == kWrite && path.starts_with("data/segment-");
+  if (killed_) return absl::InternalError("the process is killed");
   const bool changes =
       operation != kRead && operation != kList && operation != kSize && operation != kOpen;
   if (!changes) return absl::OkStatus();
@@ -246,9 +248,10 @@ absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation) {
   return absl::OkStatus();
 }
 
-bool SimulatedNode::lose_power_if_due() {
-  if (!power_lost_) return false;
-  power_cut();
+bool SimulatedNode::die_if_due() {
+  if (!power_lost_ && !killed_) return false;
+  if (std::exchange(killed_, false)) kill_due_ = false;
+  power_lost_ ? power_cut() : crash();
   restart_after(world_.random.between(10'000, 2'000'000));
   return true;
 }
@@ -300,7 +303,7 @@ std::string SimulatedNode::files() {
 void SimulatedNode::heal_disk() {
   free_disk();
   calls_to_power_loss_ = -1;
-  fail_sync_ = false;
+  fail_sync_ = kill_due_ = false;
   disk_slow_until_us_ = disk_stuck_until_us_ = 0;
 }
 
@@ -337,7 +340,7 @@ void SimulatedNode::turn() {
   }
   if (!process_->host.has_stopped()) end_turn();
   if (process_->host.has_stopped() && process_->host.exit_code == 0) close_clients();
-  if (lose_power_if_due()) return;
+  if (die_if_due()) return;
   world_.observer->turn_ended(*this);
   if (process_->host.has_stopped()) {
     process_stopped();

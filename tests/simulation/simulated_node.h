@@ -66,6 +66,8 @@ class SimulatedNode {
 
   // --- Faults of the disk.
   void lose_power_after(uint64_t calls) { calls_to_power_loss_ = static_cast<int64_t>(calls); }
+  // The process is killed in the middle of its next write to a segment.
+  void die_inside_write() { kill_due_ = true; }
   void fail_next_sync() { fail_sync_ = true; }
   void slow_disk(int64_t factor, int64_t until_us);
   void stick_disk(int64_t until_us) { disk_stuck_until_us_ = until_us; }
@@ -90,8 +92,9 @@ class SimulatedNode {
   // After virtual time, unless the process has ended.
   void after(int64_t delay_us, std::function<void()> action);
   int64_t disk_delay_us(bool wal);
-  // Returns true if the power was cut, and this process ended.
-  bool lose_power_if_due();
+  // Returns true if the power was cut or the process killed inside a call of the disk, and this
+  // process ended.
+  bool die_if_due();
   void forget_ready(server::Session& session);
 
  private:
@@ -106,7 +109,7 @@ class SimulatedNode {
 
   void set_options(server::OptionTable& options) const;
   void new_disk();
-  absl::Status disk_fault(storage::DiskOperation operation);
+  absl::Status disk_fault(storage::DiskOperation operation, const std::string& path);
   void end_process();
   void give_sign();
   void schedule_turn();
@@ -138,6 +141,7 @@ class SimulatedNode {
   int64_t paused_until_us_ = 0;
 
   int64_t calls_to_power_loss_ = -1;  // -1: none is due
+  bool kill_due_ = false, killed_ = false;
   bool power_lost_ = false, fail_sync_ = false, sync_failed_ = false, disk_filled_ = false;
   int64_t disk_factor_ = 1, disk_slow_until_us_ = 0, disk_stuck_until_us_ = 0;
 };

@@ -184,7 +184,11 @@ void Loader::begin_restored_log() {
 }
 
 absl::Status Loader::open_log() {
+  const auto mark = storage::read_end_mark(host_.file_system(), settings_.directory,
+                                           settings_.identity.instance, settings_.kernel_boot);
+  if (!mark.ok()) return mark.status();
   storage::RecoveryOptions options;
+  options.mark = result_.mark = *mark;
   options.directory = settings_.directory;
   options.identity = settings_.identity;
   options.member = settings_.member;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,7 @@ namespace kvorum::server {
 
 struct LoadedLog {
   storage::RecoveredLog log;
+  std::optional<storage::EndMark> mark;
   std::vector<PublishedSnapshot> snapshots;  // oldest first; the last one was loaded
   storage::SpareSnapshot spare;              // room for the next one
   storage::Position applied;                 // what the keyspace shows
@@ -55,6 +57,7 @@ class Loader {
     std::string directory;
     bool member = false;
     uint64_t sector_bytes = 0;
+    storage::KernelBoot kernel_boot{};
     std::function<storage::Keyspace&()> reset;
   };
   Loader(Host& host, storage::Keyspace& keyspace, Settings settings, Done done);

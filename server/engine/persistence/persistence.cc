@@ -123,6 +123,7 @@ void Persistence::load() {
   settings.directory = directory_.path;
   settings.member = cluster().has_peers();
   settings.sector_bytes = sector_bytes_;
+  settings.kernel_boot = task_.host.kernel_boot();
   settings.reset = [this]() -> storage::Keyspace& {
     task_.changes.reset(directory_.identity.hash_seed);
     return task_.keyspace();
@@ -149,11 +150,7 @@ absl::Status Persistence::judge_directory(LoadedLog& result) {
     result.log.claim_unknown = cluster().has_peers() && directory_.identity.boot > 1;
     return absl::OkStatus();
   }
-  storage::FileSystem& files = task_.host.file_system();
-  const auto mark = storage::read_end_mark(files, directory_.path, directory_.identity.instance,
-                                           task_.host.kernel_boot());
-  if (!mark.ok()) return mark.status();
-  storage::Findings found{directory_.path, directory_.identity, result.log, *mark};
+  storage::Findings found{directory_.path, directory_.identity, result.log, result.mark};
   found.first_start_unfinished = directory_.first_start_unfinished;
   found.has_snapshot = !result.snapshots.empty();
   // The log shows a member even if its founding record is lost.
@@ -171,9 +168,9 @@ absl::Status Persistence::judge_directory(LoadedLog& result) {
     task_.host.log(LogLevel::kWarning, base::concat("the data directory ", verdict.reason));
   }
   directory_.identity.copied = verdict.copied;
-  storage::apply_trust(verdict.trust, *mark, result.log);
+  storage::apply_trust(verdict.trust, result.mark, result.log);
   if (verdict.trust != storage::Trust::kNewInstance) return absl::OkStatus();
-  return storage::renew_instance(files, directory_, random_id(task_.host));
+  return storage::renew_instance(task_.host.file_system(), directory_, random_id(task_.host));
 }
 
 // What has to be done and noted after loading, before the log is written to.

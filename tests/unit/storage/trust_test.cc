@@ -71,18 +71,33 @@ class TrustTest : public testing::Test {
     recovery.member = member;
     recovery.read_only = true;
     const auto mark = read_end_mark(disk_, "data", recovery.identity.instance, boot_);
+    recovery.mark = *mark;
     const RecoveredRecords found = recover_log(disk_, recovery);
     EXPECT_TRUE(found.status.ok()) << found.status;
+    has_claim_ = found.log.claim_unknown || found.log.claim != Position();
     return judge_directory({recovery.directory, recovery.identity, found.log, *mark, false, member})
         .trust;
   }
   Trust standalone() { return judge(false); }
   Trust member() { return judge(true); }
+  bool member_votes() { return member() == Trust::kWhole && !has_claim_; }
+  // The process is killed when half of a long record is written.
+  void die_inside_write() {
+    disk_.set_fault([dead = false](DiskOperation operation, const std::string& path) mutable {
+      dead |= operation == DiskOperation::kWrite && path.starts_with("data/segment-");
+      return dead ? absl::InternalError("killed") : absl::OkStatus();
+    });
+    log_.append(std::string(5000, 'x'));
+    ASSERT_FALSE(log_.flush().ok());
+    disk_.set_fault(nullptr);
+    disk_.crash();
+  }
 
   SimulatedDisk disk_;
   LogDriver log_{disk_, options()};
   KernelBoot boot_{1};
   uint32_t version_ = kEndMarkVersion;
+  bool has_claim_ = false;
 };
 
 TEST_F(TrustTest, TheMarkHasTheDocumentedBytes) {
@@ -109,6 +124,35 @@ TEST_F(TrustTest, AShortenedSegmentIsNoticed) {
   keep_frames(0);
   EXPECT_EQ(standalone(), Trust::kRefused);
   EXPECT_EQ(member(), Trust::kNewInstance);
+}
+
+TEST_F(TrustTest, AWriteThatAKillHasTornCausesNoDoubtInTheSameBoot) {
+  write(2);
+  die_inside_write();
+  EXPECT_TRUE(member_votes());
+  boot_ = {2};
+  EXPECT_FALSE(member_votes()) << "the mark may be old";
+}
+
+TEST_F(TrustTest, DamageToTheLastBatchAfterAKillStillCausesDoubt) {
+  write(3);
+  disk_.flip_bit(kSegment, 3 * kFrameUnitBytes + 100, 0);
+  EXPECT_FALSE(member_votes());
+}
+
+TEST_F(TrustTest, AKillBeforeTheFirstBatchOfASegmentIsMarkedCausesNoDoubt) {
+  log_.wal().set_fsync(FsyncPolicy::kNever);
+  write(2);
+  const std::string contents = disk_.contents("data/end-a0a1a2a3-1-1-unsynced");
+  log_.truncate(Lsn{1});
+  write(1);
+  disk_.overwrite("data/end-a0a1a2a3-1-2-unsynced", contents);
+  EXPECT_TRUE(member_votes());
+  boot_ = {2};
+  EXPECT_FALSE(member_votes());
+  boot_ = {1};
+  disk_.overwrite("data/lock", "");
+  EXPECT_FALSE(member_votes()) << "a copy from that moment";
 }
 
 TEST_F(TrustTest, AfterACleanStopTheLastBatchIsRequiredToo) {
