@@ -250,6 +250,10 @@ class FailPointFileSystem final : public FileSystem {
     return files_.birthmark(path);
   }
   std::string change_time(const std::string& path) override { return files_.change_time(path); }
+  void watch_for_overwrite(const std::string& path) override { files_.watch_for_overwrite(path); }
+  bool surely_not_overwritten(const std::string& path) override {
+    return files_.surely_not_overwritten(path);
+  }
   std::string mount_id(const std::string& path) override { return files_.mount_id(path); }
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override {
     return files_.free_bytes(directory);

@@ -86,6 +86,10 @@ class FileSystem {
   virtual absl::StatusOr<std::string> birthmark(const std::string& path) = 0;
   // Differs after the file's contents, owner or times were changed. Empty: not known.
   virtual std::string change_time(const std::string& path) = 0;
+  // Prepares an empty file for surely_not_overwritten(), if the file system can do that.
+  virtual void watch_for_overwrite(const std::string& path) = 0;
+  // True if no copy has been put over the file since then. A new owner, mode or time is no copy.
+  virtual bool surely_not_overwritten(const std::string& path) = 0;
   // Differs after the file system of `path` was unmounted and mounted again, as far as the kernel
   // tells. A new container or bind mount keeps it.
   virtual std::string mount_id(const std::string& path) = 0;

@@ -17,6 +17,7 @@
 #include <cstring>
 #include <string>
 #include <system_error>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -334,6 +335,27 @@ class PosixFileSystem final : public FileSystem {
     return base::concat(status.st_ctim.tv_sec, ".", status.st_ctim.tv_nsec);
   }
 
+  // cp -a puts back everything that a program can read, except blocks that are reserved beyond the
+  // end of a file: it truncates the file first, which frees them.
+  void watch_for_overwrite(const std::string& path) override {
+    const auto file = open_descriptor(path, O_RDWR, "open");
+    if (!file.ok()) return;
+    const auto reserve = [&file] {
+      std::ignore = ::fallocate(file->get(), FALLOC_FL_KEEP_SIZE, 0, kWatchBytes);
+    };
+    // Blocks that outlive a truncation would hide every copy. Where they do, the file gets a byte,
+    // and is never trusted.
+    reserve();
+    if (::ftruncate(file->get(), 0) == 0 && !surely_not_overwritten(path)) return reserve();
+    std::ignore = ::ftruncate(file->get(), 1);
+  }
+
+  bool surely_not_overwritten(const std::string& path) override {
+    struct stat status {};
+    return ::stat(path.c_str(), &status) == 0 && status.st_size == 0 &&
+           status.st_blocks * S_BLKSIZE >= kWatchBytes;
+  }
+
   std::string mount_id(const std::string& path) override { return mount_id_of(path, "/sys"); }
 
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override {
@@ -375,6 +397,9 @@ class PosixFileSystem final : public FileSystem {
   }
 
  private:
+  // More than the one block that extended attributes may take.
+  static constexpr off_t kWatchBytes = 8192;
+
   static bool is_directory(const std::string& path) {
     struct stat status {};
     return ::stat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode);

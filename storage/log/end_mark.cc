@@ -66,7 +66,7 @@ uint64_t hash_of_birthmark(FileSystem& files, const std::string& path) {
   return crc32c(files.birthmark(path).value_or(""));
 }
 
-// Changes if a copy has overwritten the files in place, as cp does. No server changes the lock.
+// Changes if a copy has overwritten the files in place, as cp does, but also with chown.
 uint64_t hash_of_lock(FileSystem& files, const std::string& directory) {
   return crc32c(files.change_time(join_path(directory, kLockName)));
 }
@@ -119,9 +119,9 @@ absl::StatusOr<std::optional<EndMark>> read_end_mark(FileSystem& files,
   mark.cache_kept = contents->cache_hash != 0 &&
                     contents->cache_hash == hash_of_cache(files, directory, kernel_boot);
   mark.replaced |= known_to_differ(contents->birthmark_hash, hash_of_birthmark(files, path));
-  // Skip the lock after a clean stop: chown changes it too, and the mark's name already reveals an
-  // older copy.
-  if (mark.name.state != EndMark::State::kStopped) {
+  // After a clean stop the mark's name reveals an older copy.
+  if (mark.name.state != EndMark::State::kStopped &&
+      !files.surely_not_overwritten(join_path(directory, kLockName))) {
     mark.replaced |= known_to_differ(contents->lock_hash, hash_of_lock(files, directory));
   }
   return mark;
@@ -153,6 +153,8 @@ absl::Status EndMarkWriter::take_over(const std::string& new_path) {
   file_ = *std::move(file);
   cache_hash_ = hash_of_cache(files_, directory_, kernel_boot_);
   birthmark_hash_ = hash_of_birthmark(files_, path_);
+  // This erases the trace of a copy, so it comes after the new segment has recorded any doubt.
+  files_.watch_for_overwrite(join_path(directory_, kLockName));
   lock_hash_ = hash_of_lock(files_, directory_);
   return absl::OkStatus();
 }

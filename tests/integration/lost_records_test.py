@@ -138,6 +138,14 @@ class Members(Servers):
         self.leader.start()
         self.assertEqual(self.keys(self.victim), 51)
 
+    def test_chown_chmod_and_touch_after_a_crash_are_no_copy(self):
+        for command in (["chown", "-R", f"{os.getuid()}:{os.getgid()}"], ["chmod", "-R", "g+rw"],
+                        ["touch", self.directory / "lock"]):
+            subprocess.run([*command, self.directory], check=True)
+        self.victim.start()
+        self.absent.start()
+        self.assertEqual(self.keys(self.absent), 51)
+
     def test_after_an_unnoticed_rollback_the_last_copy_is_kept(self):
         for path in [*self.copy.glob("segment-*"), *self.copy.glob("end-*")]:
             (self.directory / path.name).write_bytes(path.read_bytes())

@@ -363,7 +363,23 @@ std::string SimulatedDisk::change_time(const std::string& path) {
   const std::lock_guard<std::mutex> guard(mutex_);
   const auto found = names_.find(path);
   if (found == names_.end()) return {};
-  return base::concat(found->second->number, ".", found->second->overwrites);
+  return base::concat(found->second->number, ".", found->second->changes);
+}
+
+void SimulatedDisk::watch_for_overwrite(const std::string& path) {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  if (const auto found = names_.find(path); found != names_.end()) found->second->watched = true;
+}
+
+bool SimulatedDisk::surely_not_overwritten(const std::string& path) {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  const auto found = names_.find(path);
+  return found != names_.end() && found->second->watched;
+}
+
+void SimulatedDisk::change_owner() {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  for (const auto& [path, inode] : names_) ++inode->changes;
 }
 
 absl::Status SimulatedDisk::rename(const std::string& from, const std::string& to) {
@@ -426,7 +442,7 @@ void SimulatedDisk::crash() {
 void SimulatedDisk::drop_unsynced(const std::string& path) {
   const std::lock_guard<std::mutex> guard(mutex_);
   Inode& inode = *names_.at(path);
-  inode = {inode.number, inode.overwrites, inode.durable, inode.durable, {}, {}};
+  inode = {inode.number, inode.changes, inode.durable, inode.durable, {}, {}, inode.watched};
 }
 
 void SimulatedDisk::mount_again() {
@@ -489,7 +505,7 @@ void SimulatedDisk::overwrite(const std::string& path, std::string contents) {
   if (!exists(path)) return set_contents(path, std::move(contents));
   const std::lock_guard<std::mutex> guard(mutex_);
   Inode& inode = *names_.at(path);
-  inode = {inode.number, inode.overwrites + 1, contents, contents, {}, {}};
+  inode = {inode.number, inode.changes + 1, contents, contents, {}, {}};
 }
 
 void SimulatedDisk::flip_bit(const std::string& path, uint64_t offset, int bit) {

@@ -54,6 +54,8 @@ class SimulatedDisk final : public FileSystem {
   absl::Status sync_directory(const std::string& path) override;
   absl::StatusOr<std::string> birthmark(const std::string& path) override;
   std::string change_time(const std::string& path) override;
+  void watch_for_overwrite(const std::string& path) override;
+  bool surely_not_overwritten(const std::string& path) override;
   std::string mount_id(const std::string& /*path*/) override { return std::to_string(mounts_); }
   absl::StatusOr<uint64_t> free_bytes(const std::string& directory) override;
   SectorSize sector_size(const std::string& /*path*/) override {
@@ -97,6 +99,8 @@ class SimulatedDisk final : public FileSystem {
   void set_contents(const std::string& path, std::string contents);
   // The same, but a file that exists keeps its birthmark, as with cp.
   void overwrite(const std::string& path, std::string contents);
+  // As chown -R: every file gets a new change time.
+  void change_owner();
   void flip_bit(const std::string& path, uint64_t offset, int bit);
   // REQUIRES: the file exists.
   std::string contents(const std::string& path) const;
@@ -107,12 +111,13 @@ class SimulatedDisk final : public FileSystem {
   friend class SimulatedLock;
 
   struct Inode {
-    uint64_t number = 0;  // never used twice
-    uint64_t overwrites = 0;
-    std::string data;     // as readers see it
-    std::string durable;  // as the medium has it
+    uint64_t number = 0;   // never used twice
+    uint64_t changes = 0;  // by overwrite() and change_owner()
+    std::string data;      // as readers see it
+    std::string durable;   // as the medium has it
     std::set<size_t> dirty_sectors;
     std::set<size_t> lost_sectors;  // a sync of them failed: no other one tries again
+    bool watched = false;
     bool dirty() const { return !dirty_sectors.empty() || data.size() != durable.size(); }
   };
   // One change to a directory that no sync has covered. Create has no `from`, remove no `to`.

@@ -260,6 +260,15 @@ TEST_F(TrustTest, AChangedLockCountsAsACopyOnlyAfterACrash) {
   EXPECT_THAT(*disk_.list("data"), testing::Contains(testing::StartsWith("end-")).Times(1));
 }
 
+TEST_F(TrustTest, ANewOwnerIsNoCopyAndHidesNone) {
+  write(1);
+  disk_.change_owner();
+  EXPECT_EQ(member(), Trust::kWhole);
+  disk_.overwrite("data/lock", "");
+  disk_.change_owner();
+  EXPECT_EQ(member(), Trust::kDoubtful);
+}
+
 TEST_F(TrustTest, AMarkThatIsDeletedUnderTheServerComesBack) {
   write(1);
   ASSERT_TRUE(disk_.remove(kMark).ok());
