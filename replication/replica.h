@@ -208,11 +208,14 @@ class Replica {
 
   // --- Leadership transfer.
   // Sends TimeoutNow to `to` once it has the whole log. False if this node is not leading, or `to`
-  // is no other voter. Given up after an election timeout.
+  // is no other voter. The target has an election timeout to catch up, and one more to campaign.
   bool transfer(storage::NodeId to);
+  // A transfer to this node, by any leader, has not made it the leader. True for a time that
+  // doubles with each failure.
+  bool transfer_failed_lately(storage::NodeId to) const;
   Readiness readiness(storage::NodeId follower) const;
-  // Of the voters that are ready and not in `except`, the best by priority, then by log. The one to
-  // which the last transfer failed is taken only if there is no other. 0: nobody.
+  // Of the voters that are ready and not in `except`, the best by priority, then by log. Those to
+  // which a transfer has failed lately come last, and take turns. 0: nobody.
   storage::NodeId successor(const std::set<storage::NodeId>& except = {}) const;
   bool transferring() const { return transfer_to_ != storage::NodeId{0}; }
   // TimeoutNow has been sent in the current transfer.
@@ -346,6 +349,11 @@ class Replica {
     int64_t number = 0;
     bool operator==(const Attempt&) const = default;
   };
+  // Transfers to one node since it last led.
+  struct Transfers {
+    int64_t last_us = 0;
+    int doublings = 0;
+  };
   static constexpr int64_t kLongAgo = std::numeric_limits<int64_t>::min() / 2;
 
   // --- replica.cc: what all roles share.
@@ -438,6 +446,7 @@ class Replica {
   int64_t majority_acked_us() const { return newest_of_majority(&Progress::acked_sent_us); }
   bool has_lease() const { return lease_based_reads_ && !timeout_now_sent_; }
   int64_t lease_us() const;
+  void note_transfer(storage::NodeId to);
   void continue_transfer();
   void announce_transfer();
   void send_timeout_now(storage::NodeId to);
@@ -451,6 +460,7 @@ class Replica {
   bool lease_based_reads_;
   bool may_campaign_ = true;
   std::map<storage::NodeId, uint32_t> priorities_;
+  std::map<storage::NodeId, Transfers> transfers_;
   bool has_last_copy_ = false;
   uint64_t random_;
 
@@ -505,7 +515,6 @@ class Replica {
   bool commit_news_wanted_ = false;
   int64_t commit_news_since_us_ = 0;
   storage::NodeId transfer_to_{0};
-  storage::NodeId transfer_failed_{0};  // target of the last transfer that failed
   int64_t transfer_since_us_ = 0, transfer_until_us_ = 0;
   bool transfer_held_ = false;
   bool timeout_now_due_ = false;   // not sent yet in this transfer

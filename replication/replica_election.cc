@@ -190,6 +190,7 @@ void Replica::request_votes(bool pre_vote, bool transfer, bool everyone) {
 }
 
 void Replica::step_vote_request(const Message& message) {
+  if (message.transfer && message.term > term()) note_transfer(message.from);
   // A leader that asks for votes is no longer the leader: nothing protects it.
   const bool of_leader = message.from == leader_ && !leading();
   if (!message.transfer && !of_leader && sticks_to_leader()) return;

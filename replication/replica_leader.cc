@@ -49,7 +49,6 @@ void Replica::become_leader() {
   timeout_now_sent_ = false;
   last_lease_us_ = kLongAgo;
   timeout_changed_at_ = Lsn{0};
-  transfer_failed_ = NodeId{0};
   heartbeat_wanted_ = true;
 }
 
@@ -74,9 +73,7 @@ void Replica::tick_leader() {
   // 6.2: without a majority it steps down. A new leader has an election timeout to hear from them.
   if (!quorum_heard()) return step_down();
   if (may_step_down_after_removal()) return step_down_after_removal();
-  if (transferring() && now_us_ >= transfer_until_us_) {
-    transfer_failed_ = std::exchange(transfer_to_, NodeId{0});
-  }
+  if (now_us_ >= transfer_until_us_) abort_transfer();
   if (now_us_ - heartbeat_sent_us_ >= heartbeat_us()) send_heartbeats();
 }
 

@@ -93,7 +93,9 @@ int64_t Replica::preference(NodeId member) const {
 
 NodeId Replica::successor(const std::set<NodeId>& except) const {
   const auto rank = [this](const auto& row) {
-    return std::tuple(row.first != transfer_failed_, preference(row.first), row.second.match);
+    const bool failed = transfer_failed_lately(row.first);
+    const int64_t failed_us = failed ? transfers_.at(row.first).last_us : kLongAgo;
+    return std::tuple(-failed_us, preference(row.first), row.second.match);
   };
   const std::pair<const NodeId, Progress>* best = nullptr;
   for (const auto& row : progress_) {
@@ -103,9 +105,28 @@ NodeId Replica::successor(const std::set<NodeId>& except) const {
   return best == nullptr ? NodeId{0} : best->first;
 }
 
+bool Replica::transfer_failed_lately(NodeId to) const {
+  constexpr int64_t kLeastPauseUs = 10'000'000;
+  const auto found = transfers_.find(to);
+  if (found == transfers_.end()) return false;
+  const int64_t pause_us = std::max(kLeastPauseUs, 8 * election_timeout_us());
+  return now_us_ - found->second.last_us < pause_us << found->second.doublings;
+}
+
+// A transfer counts as failed until its target is heard as a leader. A failure often costs an
+// election, so the other voters note it too: one of them may lead next.
+void Replica::note_transfer(NodeId to) {
+  constexpr int kMaxDoublings = 6;
+  const bool again = transfers_.contains(to) && !transfer_failed_lately(to);
+  Transfers& transfers = transfers_[to];
+  if (again) transfers.doublings = std::min(transfers.doublings + 1, kMaxDoublings);
+  transfers.last_us = now_us_;
+}
+
 bool Replica::transfer(NodeId to) {
   const Progress* target = leading() ? progress_of(to) : nullptr;
   if (target == nullptr || !target->counts) return false;
+  note_transfer(to);
   transfer_to_ = to;
   transfer_since_us_ = now_us_;
   transfer_until_us_ = now_us_ + election_timeout_us();
@@ -137,6 +158,8 @@ void Replica::hurry_transfer() {
 
 void Replica::announce_transfer() {
   timeout_now_due_ = false;
+  // A write before the target has synced its new term would make it lose the election.
+  transfer_until_us_ = now_us_ + election_timeout_us();
   send_timeout_now(transfer_to_);
 }
 

@@ -57,6 +57,14 @@ TEST_F(ScenarioDiskTest, WhereAllDisksAreSlowTheLeaderStays) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioDiskTest, APreferredNodeWithASlowDiskCausesFewElections) {
+  const Endpoint slow = story_.follower(1);
+  story_.node(slow).set_option("replica-priority", "1");
+  make_slow(slow, 1200);
+  EXPECT_LE(write_for_ms(60'000), 4u);
+  story_.expect_recovery();
+}
+
 // Nothing can be committed without its disk, whichever node leads.
 TEST_F(ScenarioDiskTest, ALeaderNeededForAMajorityStays) {
   const Endpoint leader = story_.leader();

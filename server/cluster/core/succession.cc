@@ -45,15 +45,14 @@ absl::Status Succession::hand_over(const HandOver::Request& request) {
   if (!cluster_.leads())
     return absl::UnavailableError("FAILOVER is not valid when server is a replica.");
   driver_.propose_sealed();  // also learns whether a MIGRATE has to end first
+  // A voter with priority 0 that nobody has named is only a stopgap.
+  const Replica& replica = cluster_.replica();
+  const bool chosen =
+      request.to != NodeId{0} || replica.priority(replica.successor(snapshots_.receivers())) != 0;
   absl::Status begun =
       hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
   if (begun.ok()) {
-    // A voter with priority 0 that nobody has named is only a stopgap.
-    const Replica& replica = cluster_.replica();
-    if (request.to != NodeId{0} ||
-        replica.priority(replica.successor(snapshots_.receivers())) != 0) {
-      standings_.choose_next_leader();
-    }
+    if (chosen) standings_.choose_next_leader();
     host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
   }
   driver_.do_ready();
@@ -80,6 +79,14 @@ void Succession::tick() {
             "leadership could not be handed over in time: this node goes on leading");
 }
 
+HandOver::Excluded Succession::excluded_targets() const {
+  HandOver::Excluded voters = snapshots_.receivers();
+  for (const auto& [id, progress] : cluster_.replica().progress()) {
+    if (cluster_.replica().transfer_failed_lately(id)) voters.insert(id);
+  }
+  return voters;
+}
+
 void Succession::hand_over_if_disk_is_bad() {
   const int64_t now_us = clock_.monotonic_us();
   if (cluster_.voters() < 2 || handing_over() || cluster_.replica().transferring()) return;
@@ -92,7 +99,10 @@ void Succession::hand_over_if_disk_is_bad() {
        .last = log_.last().lsn,
        .elsewhere = durable_elsewhere(driver_.replica(), cluster_.voters() / 2 + 1)});
   if (!slow && !log_.disk().full()) return;
-  if (!hand_over_.begin(driver_.replica(), {}, snapshots_.receivers(), now_us).ok()) return;
+  // With a full disk no write succeeds until some voter has taken over.
+  const HandOver::Excluded excluded =
+      log_.disk().full() ? snapshots_.receivers() : excluded_targets();
+  if (!hand_over_.begin(driver_.replica(), {}, excluded, now_us).ok()) return;
   standings_.choose_next_leader();
   if (slow) disk_watch_.handed_over(now_us);
   host_.log(LogLevel::kWarning,
@@ -117,9 +127,7 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
   std::erase(others, cluster_.identity().node);
   for (size_t i = 0; i < others.size(); ++i) {
     const NodeId to = others[(tries_for_backlog_ + i) % others.size()];
-    if (!hand_over_.begin(driver_.replica(), {.to = to}, snapshots_.receivers(), now_us).ok()) {
-      continue;
-    }
+    if (!hand_over_.begin(driver_.replica(), {.to = to}, excluded_targets(), now_us).ok()) continue;
     standings_.choose_next_leader();
     next_try_for_backlog_us_ =
         now_us + (kFirstIntervalUs << std::min(tries_for_backlog_++, kMaxDoublings));
@@ -139,20 +147,19 @@ void Succession::hand_over_if_another_is_preferred() {
       handing_over() || replica.transferring() || hand_over_.pausing(now_us)) {
     return;
   }
-  const int64_t interval_us = 2 * cluster_.election_timeout_us();
-  preferred_.next_look_us = now_us + interval_us;
+  preferred_.next_look_us = now_us + 2 * cluster_.election_timeout_us();
   const Lsn needed = std::exchange(preferred_.commit, log_.commit().lsn);
+  const HandOver::Excluded excluded = excluded_targets();
   NodeId best = replica.id();
   for (const auto& [id, progress] : replica.progress()) {
-    const bool keeps_up =
-        replica.readiness(id) == replication::Readiness::kReady && progress.match.lsn >= needed;
+    const bool keeps_up = !excluded.contains(id) &&
+                          replica.readiness(id) == replication::Readiness::kReady &&
+                          progress.match.lsn >= needed;
     if (keeps_up && replica.preference(id) > replica.preference(best)) best = id;
   }
   if (std::exchange(preferred_.node, best) != best || best == replica.id()) return;
   driver_.propose_sealed();
-  if (!hand_over_.begin(replica, {.to = best}, snapshots_.receivers(), now_us).ok()) return;
-  // Writes wait during an attempt, so those that fail become rare.
-  preferred_.next_look_us += interval_us << std::min(++preferred_.tries, 10);
+  if (!hand_over_.begin(replica, {.to = best}, excluded, now_us).ok()) return;
   host_.log(LogLevel::kInfo, base::concat("handing leadership over to node ", best.value(),
                                           " for its replica-priority"));
 }

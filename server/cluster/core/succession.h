@@ -55,6 +55,9 @@ class Succession {
   void hand_over_if_another_is_preferred();
 
  private:
+  // For a hand-over that can wait: also the voters to which one has failed lately.
+  HandOver::Excluded excluded_targets() const;
+
   const ClusterView& cluster_;
   ReplicaDriver& driver_;
   Standings& standings_;
@@ -71,7 +74,6 @@ class Succession {
     storage::NodeId node{0};  // the preferred voter at the last check
     storage::Lsn commit{0};   // the commit lsn at the last check
     int64_t next_look_us = 0;
-    int tries = 0;
   } preferred_;
 };
 

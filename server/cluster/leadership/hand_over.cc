@@ -11,8 +11,8 @@ using storage::NodeId;
 namespace {
 
 // A voter that cannot catch up within moments would only keep writes waiting.
-absl::Status check(const Replica& replica, NodeId to, const HandOver::Repaired& repaired) {
-  const Readiness readiness = repaired.contains(to) ? Readiness::kAway : replica.readiness(to);
+absl::Status check(const Replica& replica, NodeId to, const HandOver::Excluded& excluded) {
+  const Readiness readiness = excluded.contains(to) ? Readiness::kAway : replica.readiness(to);
   if (readiness == Readiness::kReady) return absl::OkStatus();
   return absl::UnavailableError(readiness == Readiness::kAway
                                     ? "FAILOVER target replica is not online."
@@ -21,50 +21,60 @@ absl::Status check(const Replica& replica, NodeId to, const HandOver::Repaired& 
 
 }  // namespace
 
-absl::Status HandOver::begin(Replica& replica, const Request& request, const Repaired& repaired,
+absl::Status HandOver::begin(Replica& replica, const Request& request, const Excluded& excluded,
                              int64_t now_us) {
   CHECK(!in_progress_ && replica.leading());
   if (request.to != NodeId{0}) {
-    if (absl::Status status = check(replica, request.to, repaired); !status.ok()) return status;
+    if (absl::Status status = check(replica, request.to, excluded); !status.ok()) return status;
   }
   request_ = request;
-  if (!attempt(replica, repaired, now_us)) {
+  const bool waits = pausing(now_us) && term_ == replica.term() && !request.force;
+  const bool has_target = request.to != NodeId{0} || replica.successor(excluded) != NodeId{0};
+  if (!has_target || (!waits && !attempt(replica, excluded, now_us))) {
     return absl::UnavailableError("FAILOVER requires a replica that is online and has caught up.");
   }
   term_ = replica.term();
-  deadline_us_ =
-      now_us + (request.timeout_us == 0 ? replica.election_timeout_us() : request.timeout_us);
+  deadline_us_ = (waits ? next_us_ : now_us) +
+                 (request.timeout_us == 0 ? replica.election_timeout_us() : request.timeout_us);
   in_progress_ = true;
   hurried_ = false;
   return absl::OkStatus();
 }
 
-bool HandOver::attempt(Replica& replica, const Repaired& repaired, int64_t now_us) {
-  const NodeId to = request_.to != NodeId{0} ? request_.to : replica.successor(repaired);
+bool HandOver::attempt(Replica& replica, const Excluded& excluded, int64_t now_us) {
+  const NodeId to = request_.to != NodeId{0} ? request_.to : replica.successor(excluded);
   if (!replica.transfer(to)) return false;
   next_us_ = now_us + 2 * replica.election_timeout_us();
   return true;
 }
 
 void HandOver::abort(Replica& replica) {
+  give_up(replica);
+  next_us_ = 0;  // nothing has failed
+}
+
+void HandOver::give_up(Replica& replica) {
   CHECK(in_progress_);
   in_progress_ = false;
   replica.abort_transfer();
 }
 
-void HandOver::tick(Replica& replica, const Repaired& repaired, int64_t now_us) {
+void HandOver::tick(Replica& replica, const Excluded& excluded, int64_t now_us) {
   if (!in_progress_) return;
   if (!replica.leading() || replica.term() != term_) {
     in_progress_ = false;
-  } else if (request_.to != NodeId{0} && !check(replica, request_.to, repaired).ok()) {
-    abort(replica);
+  } else if (request_.to != NodeId{0} && !check(replica, request_.to, excluded).ok()) {
+    give_up(replica);
+  } else if (replica.transfer_announced()) {
+    // The target is campaigning, whatever the deadline says.
+    next_us_ = now_us + replica.election_timeout_us();
   } else if (now_us < deadline_us_) {
-    if (!replica.transferring() && !pausing(now_us)) attempt(replica, repaired, now_us);
+    if (!replica.transferring() && !pausing(now_us)) attempt(replica, excluded, now_us);
   } else if (!request_.force) {
-    abort(replica);
+    give_up(replica);
   } else if (!hurried_) {
     hurried_ = true;
-    if (!replica.transferring()) attempt(replica, repaired, now_us);
+    if (!replica.transferring()) attempt(replica, excluded, now_us);
     replica.hurry_transfer();
   } else if (!replica.transferring()) {
     in_progress_ = false;

@@ -1,8 +1,7 @@
 // Hands leadership to another voter: because an operator has asked for it (FAILOVER), or because
 // this node's disk is full or slow. During an attempt the leader executes no new commands, so that
-// the other voter can catch up (Raft dissertation, section 3.10). An attempt lasts for an election
-// timeout at most. If there is time for several, the leader executes commands for as long between
-// two of them. Pure; belongs to the loop.
+// the other voter can catch up (Raft dissertation, section 3.10). After one that has failed,
+// the leader executes commands for an election timeout before the next. Pure; belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,19 +22,20 @@ class HandOver {
     // has everything that is committed. Otherwise this node goes on leading.
     bool force = false;
   };
-  // Followers that are being sent a snapshot: they do not campaign.
-  using Repaired = std::set<storage::NodeId>;
+  // Followers that are no target now, such as those that are being sent a snapshot.
+  using Excluded = std::set<storage::NodeId>;
 
   // kUnavailable: nobody, or not that node, can take over within moments. The message is for the
-  // operator. REQUIRES: leading, !in_progress().
+  // operator. While pausing(), the first attempt waits, unless it is forced. REQUIRES: leading,
+  // !in_progress().
   [[nodiscard]] absl::Status begin(replication::Replica& replica, const Request& request,
-                                   const Repaired& repaired, int64_t now_us);
+                                   const Excluded& excluded, int64_t now_us);
   // Stops trying. A voter that was already told to campaign does so all the same. REQUIRES:
   // in_progress().
   void abort(replication::Replica& replica);
   // Tries again after a failed attempt, while the other voter is ready. Ends the hand-over when it
   // has succeeded or its time is over.
-  void tick(replication::Replica& replica, const Repaired& repaired, int64_t now_us);
+  void tick(replication::Replica& replica, const Excluded& excluded, int64_t now_us);
 
   bool in_progress() const { return in_progress_; }
   // Commands have had to wait for a failed attempt, so the next one does not begin yet.
@@ -44,7 +44,8 @@ class HandOver {
   std::string_view state(const replication::Replica& replica) const;
 
  private:
-  bool attempt(replication::Replica& replica, const Repaired& repaired, int64_t now_us);
+  void give_up(replication::Replica& replica);
+  bool attempt(replication::Replica& replica, const Excluded& excluded, int64_t now_us);
 
   Request request_;
   storage::Term term_{0};

@@ -83,17 +83,17 @@ class HandOverTest : public ::testing::Test {
     take();
   }
   absl::Status begin(const HandOver::Request& request) {
-    return hand_over_.begin(replica_, request, repaired_, now_us_);
+    return hand_over_.begin(replica_, request, excluded_, now_us_);
   }
   void tick() {
-    hand_over_.tick(replica_, repaired_, now_us_);
+    hand_over_.tick(replica_, excluded_, now_us_);
     take();
   }
 
   int64_t now_us_ = 0, attempt_us_ = 0;
   Replica replica_;
   HandOver hand_over_;
-  HandOver::Repaired repaired_;
+  HandOver::Excluded excluded_;
   int told_ = 0;
 };
 
@@ -141,6 +141,35 @@ TEST_F(HandOverTest, WithATimeoutItIsTriedAgainAfterAPauseUntilItIsAborted) {
   EXPECT_FALSE(hand_over_.in_progress());
   EXPECT_FALSE(replica_.transferring());
   EXPECT_EQ(told_, 0);
+}
+
+TEST_F(HandOverTest, ATargetThatWasToldLateHasAWholeTimeoutToCampaign) {
+  ASSERT_TRUE(begin({.to = NodeId{2}}).ok());
+  pass(250);
+  acknowledge(2, Lsn{1});
+  ASSERT_EQ(told_, 1);
+  for (int i = 0; i < 6; ++i) {
+    EXPECT_TRUE(replica_.transferring()) << i;
+    pass(50);
+    acknowledge(2, Lsn{1});
+    tick();
+  }
+  EXPECT_FALSE(hand_over_.in_progress());
+  EXPECT_TRUE(hand_over_.pausing(now_us_ + 200 * kMillisecondUs));
+}
+
+TEST_F(HandOverTest, AFailoverThatIsRepeatedAtOnceLetsCommandsThroughFirst) {
+  std::string attempts;
+  for (int i = 0; i < 24; ++i) {
+    if (!hand_over_.in_progress()) {
+      ASSERT_TRUE(begin({.to = NodeId{2}}).ok());
+    }
+    attempts += replica_.transferring() ? 'x' : '.';
+    pass(50);
+    acknowledge(2, Lsn{0});
+    tick();
+  }
+  EXPECT_EQ(attempts, "xxxxxx......xxxxxx......");
 }
 
 TEST_F(HandOverTest, EndsWhenTheTargetIsSilent) {
@@ -196,12 +225,12 @@ TEST_F(HandOverTest, ASilentVoterIsNoTarget) {
 }
 
 TEST_F(HandOverTest, AVoterThatReceivesASnapshotIsNoTarget) {
-  repaired_ = {NodeId{2}};
+  excluded_ = {NodeId{2}};
   EXPECT_EQ(begin({.to = NodeId{2}}).message(), "FAILOVER target replica is not online.");
-  repaired_ = {};
+  excluded_ = {};
   replica_.need_snapshot(NodeId{2});
   EXPECT_EQ(begin({.to = NodeId{2}}).message(), "FAILOVER target replica is not online.");
-  repaired_ = {NodeId{3}};
+  excluded_ = {NodeId{3}};
   EXPECT_EQ(begin({}).message(), "FAILOVER requires a replica that is online and has caught up.");
   EXPECT_FALSE(hand_over_.in_progress());
 }

@@ -23,6 +23,27 @@ TEST(ReplicaSuccessorTest, AVoterThatDidNotTakeOverIsNotChosenNext) {
   EXPECT_EQ(leader->successor({NodeId{3}}), NodeId{2}) << "rather than nobody";
 }
 
+TEST(ReplicaSuccessorTest, AVoterRemembersAFailedTransferUntilItsTargetLeads) {
+  LoneReplica voter(start_of(3));
+  const auto campaigns = [&](uint64_t term) {
+    Message request = LoneReplica::vote_request(term, at(0, 0));
+    request.transfer = true;
+    voter.step(2, request);
+    voter.step(3, LoneReplica::append(term + 1, at(0, 0)));
+  };
+  uint64_t term = 0;
+  for (const int64_t pause_ms : {10'000, 20'000, 40'000}) {
+    campaigns(term += 2);
+    voter.pass(pause_ms - 1);
+    EXPECT_TRUE(voter->transfer_failed_lately(NodeId{2}));
+    voter.pass(1);
+    EXPECT_FALSE(voter->transfer_failed_lately(NodeId{2}));
+  }
+  campaigns(term += 2);
+  voter.step(2, LoneReplica::append(term + 2, at(0, 0)));
+  EXPECT_FALSE(voter->transfer_failed_lately(NodeId{2}));
+}
+
 TEST(ReplicaSuccessorTest, ReadsWithoutALeaseAreConfirmedBeforeTheNextAttempt) {
   LoneReplica leader = leader_of(3);
   const auto acknowledge = [&](uint16_t id, int64_t sent_us) {
