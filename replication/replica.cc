@@ -175,6 +175,11 @@ void Replica::installed(Position cut, const Membership& membership, Lsn membersh
   review_doubt();
 }
 
+void Replica::note_committed(const Membership& membership, Lsn lsn) {
+  if (lsn > noted_.lsn) noted_ = {lsn, membership};
+  if (election_timeout_us() != adopted_timeout_us_) adopt_election_timeout();
+}
+
 void Replica::compacted(Lsn base) {
   const Lsn first = std::min(base, commit_.lsn);
   if (first <= log_.base().lsn) return;

@@ -184,6 +184,9 @@ class Replica {
   // contains the cut (`log_kept`).
   void installed(storage::Position cut, const Membership& membership, storage::Lsn membership_lsn,
                  bool log_kept);
+  // A peer says that this membership is committed. Its options hold here until the log has caught
+  // up: by older ones, this node might take a leader's usual silence for its death.
+  void note_committed(const Membership& membership, storage::Lsn lsn);
   // See TermIndex::remember.
   void remember_terms(std::span<const storage::Position> ends) { log_.remember(ends); }
   // The log's records up to `base` were deleted: their terms are no longer needed. Not beyond
@@ -264,8 +267,13 @@ class Replica {
   const TermIndex& log() const { return log_; }
   storage::Position durable() const { return durable_; }  // on this node
   const Membership& membership() const { return memberships_.back().membership; }
-  int64_t heartbeat_us() const { return int64_t{membership().heartbeat_ms} * 1000; }
-  int64_t election_timeout_us() const { return int64_t{membership().election_timeout_ms} * 1000; }
+  // Like membership() and committed_membership(), but a newer one of note_committed() counts too.
+  const Membership& newest_membership() const { return newer_of(memberships_.back()); }
+  const Membership& newest_committed_membership() const { return newer_of(memberships_.front()); }
+  int64_t heartbeat_us() const { return int64_t{newest_membership().heartbeat_ms} * 1000; }
+  int64_t election_timeout_us() const {
+    return int64_t{newest_membership().election_timeout_ms} * 1000;
+  }
   // The version that a leader may write: that of the newest membership known to be committed.
   uint32_t version() const {
     const auto& newest = membership_committed() ? memberships_.back() : memberships_.front();
@@ -358,6 +366,11 @@ class Replica {
 
   // --- replica.cc: what all roles share.
   size_t majority() const { return membership().voters().size() / 2 + 1; }
+  const Membership& newer_of(const MembershipVersion& own) const {
+    // A deposed leader must not stretch its lease by a later leader's timeout.
+    const bool behind = !leading() && noted_.lsn > own.lsn && noted_.lsn > commit_.lsn;
+    return behind ? noted_.membership : own.membership;
+  }
   bool only_voter() const;
   // The membership has `id` as a voter, bound to this instance or to none yet.
   bool is_bound(storage::NodeId id, const storage::InstanceId& instance) const {
@@ -486,6 +499,7 @@ class Replica {
   storage::Position durable_;
   storage::Position commit_;
   std::vector<MembershipVersion> memberships_;  // the newest committed one, and those after it
+  MembershipVersion noted_;                     // see note_committed()
   storage::Position claim_;
   bool claim_unknown_;
   bool cut_by_damage_;

@@ -45,6 +45,24 @@ class ScenarioMembershipOptionsTest : public testing::Test {
   Endpoint leader = 0, follower = 0, other = 0;
 };
 
+TEST_F(ScenarioMembershipOptionsTest, ANodeThatHasNotCaughtUpGoesByThePresentTiming) {
+  story.wipe(other);
+  ASSERT_EQ(set_timing("10000", "2000"), "OK");
+  story.start(other);
+  ASSERT_TRUE(step_until(
+      story, [&] { return story.node(other).loaded(); }, 5 * kSecondUs));
+  stick_disk(other, 8000);
+  story.simulation().world().network.slow_down(other, 100'000);
+  const auto follows = [&] { return replica_of(story, other).leader().value() == leader; };
+  ASSERT_TRUE(step_until(story, follows, 5 * kSecondUs));
+  story.simulation().world().network.slow_down(other, 0);
+  story.run_ms(20);
+  EXPECT_EQ(replica_of(story, other).election_timeout_us(), 10 * kSecondUs);
+  EXPECT_FALSE(step_until(
+      story, [&] { return !follows(); }, 5 * kSecondUs));
+  ASSERT_EQ(set_timing("300", "50"), "OK");
+}
+
 TEST_F(ScenarioMembershipOptionsTest, AllIsLoweredAtAFollowerWhileANodeIsDown) {
   ASSERT_EQ(set(leader, "write-quorum", "all"), "OK");
   story.node(other).crash();

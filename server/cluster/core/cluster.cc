@@ -233,6 +233,9 @@ void Cluster::tick() {
   if (log_.disk().full() && !leads() && leads_alone()) {
     log_.commit_to(log_.last());
   }
+  if (const auto& told = member_links_.newest_members()) {
+    driver_.replica().note_committed(told->membership, told->lsn);
+  }
   driver_.advance_time();
   keyspace_check_.find_own_binding();
   standings_.tick();

@@ -213,7 +213,7 @@ void ReplicaDriver::update_status() {
   node_.keyspace().keep_tombstones(cluster_.keeps_tombstones(), log_.applied_hlc());
   // As with keys, only a leader shows what is not committed, and its replies wait for the commit.
   const replication::Membership& shown =
-      log_.leading() ? replica_->membership() : replica_->committed_membership();
+      log_.leading() ? replica_->membership() : replica_->newest_committed_membership();
   if (in_options_.has_value() && in_options_->same_options(shown)) return;
   if (!node_.cluster_interface().storage().has_peers()) return;
   in_options_ = shown;

@@ -69,6 +69,19 @@ TEST(ReplicaSuccessorTest, ReadsWithoutALeaseAreConfirmedBeforeTheNextAttempt) {
   EXPECT_EQ(leader.sent(MessageKind::kTimeoutNow).size(), 1u);
 }
 
+TEST(ReplicaSuccessorTest, ALaterLeadersTimeoutDoesNotProlongTheLease) {
+  LoneReplica leader = leader_of(3);
+  leader.step(2, LoneReplica::ack(1, at(1, 1), leader.now_us()));
+  const int64_t until_us = leader->reads_until_us();
+  Membership later = leader->membership();
+  later.election_timeout_ms = 10'000;
+  leader->note_committed(later, storage::Lsn{5});
+  EXPECT_EQ(leader->reads_until_us(), until_us);
+  leader.pass(300);
+  EXPECT_FALSE(leader->leading());
+  EXPECT_EQ(leader->election_timeout_us(), 10'000'000);
+}
+
 TEST(ReplicaSuccessorTest, AVoterThatIsFarBehindIsNoSuccessor) {
   LoneReplica leader = leader_of(3);
   for (const uint16_t id : {2, 3}) leader.step(id, LoneReplica::ack(1, at(1, 1)));
