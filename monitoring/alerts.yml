@@ -32,7 +32,8 @@ groups:
 
       - alert: KvorumAlarm
         expr: >-
-          kvorum_alarm{alarm=~"no_write_quorum|keyspace_differs|disk_full|out_of_memory"} == 1
+          kvorum_alarm{alarm=~"cannot_elect|no_write_quorum|keyspace_differs|disk_full|out_of_memory"}
+          == 1
         for: 30s
         labels: {severity: critical}
         annotations:

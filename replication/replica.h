@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "replication/cluster_time.h"
+#include "replication/deadlock.h"
 #include "replication/membership.h"
 #include "replication/message.h"
 #include "replication/term_index.h"
@@ -300,6 +301,9 @@ class Replica {
   // only voter: nobody else has them. And not if it may have taken a membership: then this node
   // does not know who all the voters are.
   bool may_waive_doubt() const;
+  VoterState voter_state() const;
+  // See find_deadlock(). `others`: of the nodes that have no leader either.
+  std::optional<Deadlock> deadlock(VoterStates others) const;
   // Leader only. Ordered by id, without this node.
   const std::map<storage::NodeId, Progress>& progress() const { return progress_; }
   // The newest position that at least `voters` voters have on disk, this node included. Zeros if it

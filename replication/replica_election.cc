@@ -64,6 +64,26 @@ bool Replica::knows_voters(const Message& request) const {
   return known_membership_ != Lsn{0} && request.membership_lsn >= known_membership_;
 }
 
+VoterState Replica::voter_state() const {
+  const bool peers_know_voters = known_membership_ != Lsn{0} && noted_.lsn >= known_membership_;
+  return {.instance = instance_,
+          .voter = is_bound(newest_membership(), id_, instance_),
+          .last = log_.last(),
+          .claim = claim_,
+          .claim_unknown = claim_unknown_,
+          .waives_doubt = may_waive_doubt() || (peers_know_voters && !only_voter())};
+}
+
+std::optional<Deadlock> Replica::deadlock(VoterStates others) const {
+  // The log may have lost the memberships that added other voters, who can still elect.
+  const bool lost_membership = known_membership_ == Lsn{0} || membership_lsn() < known_membership_;
+  if (cut_by_damage_ && lost_membership && newest_membership().voters().size() == 1)
+    return std::nullopt;
+  others[id_] = voter_state();
+  const Membership* earlier = noted_.lsn >= membership_lsn() ? nullptr : earlier_membership();
+  return find_deadlock(newest_membership(), earlier, others);
+}
+
 // By its own log this node is a learner. But the record that made it a voter may be lost, or not
 // have arrived yet, so a newer committed membership of the candidate counts as well.
 bool Replica::is_voter_for(const Message& request) const {

@@ -269,6 +269,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kRedirect:
       return {Kind::kRefused, redirection(session, command, arguments)};
     case Route::kUnreadable:
+      if (!cluster_.deadlock().empty()) break;
       return {Kind::kRefused,
               "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
               "known"};
@@ -278,7 +279,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kLeaderless:
       break;
   }
-  return {Kind::kRefused, std::string(why_not_sent(cluster_))};
+  return {Kind::kRefused, why_not_sent(cluster_)};
 }
 
 std::string ClusterAdapter::redirection(const Session& session, const Command& command,

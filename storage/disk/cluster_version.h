@@ -29,6 +29,7 @@
 // |    | snapshots say where earlier terms ended |
 // |    | nodes report edits of their files; the log notes which were applied |
 // | 14 | a restored directory keeps the options of the membership |
+// |    | nodes without a leader tell each other whether they can vote |
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // Nodes that come back with a backup or an old copy of their data: they have forgotten what they
 // acknowledged since.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -217,6 +218,36 @@ TEST(ScenarioRestoreTest, AClusterOfCopiedDirectoriesServesWhenAllNodesAreUp) {
   story.start(3);
   story.wait_for_leader();
   EXPECT_EQ(story.client(story.leader()).ask({"GET", "key"}), "value");
+  story.expect_recovery();
+}
+
+TEST(ScenarioRestoreTest, CopiesBesideAnEmptyNodeSayThatTheyCanNeverElect) {
+  Scenario story(3);
+  story.elect();
+  EXPECT_EQ(story.client(story.leader()).ask({"SET", "key", "value"}), "OK");
+  for (const Endpoint id : {1, 2, 3}) story.crash(id);
+  const Files third = copy_directory(story.node(3));
+  for (const Endpoint id : {1, 2}) restore(story, id, copy_directory(story.node(id)));
+  story.start(1);
+  story.start(2);
+  story.run_ms(6000);
+  EXPECT_EQ(story.client(1).ask({"SET", "key", "new"}), "-CLUSTERDOWN The cluster has no leader");
+  story.wipe(3);
+  story.start(3);
+  story.run_ms(7000);
+  for (const Endpoint id : {1, 2, 3}) {
+    for (const char* command : {"INCR", "GET"}) {
+      EXPECT_THAT(
+          story.client(id).ask({command, "key"}),
+          testing::HasSubstr("no leader, and can never elect one: node 3 has a new data "
+                             "directory; nodes 1 2 may have lost acknowledged writes; put"));
+    }
+  }
+  restore(story, 3, third);
+  story.start(3);
+  story.wait_for_leader();
+  EXPECT_EQ(story.client(1).ask({"GET", "key"}), "value");
+  EXPECT_EQ(cluster_of(*story.node(1).node()).deadlock(), "");
   story.expect_recovery();
 }
 

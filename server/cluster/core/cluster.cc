@@ -245,6 +245,7 @@ void Cluster::tick() {
   versions_.tick();
   leader_watch_.log_missing_leader();
   update_outage();
+  leader_watch_.look_for_deadlock();
   if (leads()) tick_as_leader();
   snapshots_.tick();
   read_index_.tick();
@@ -466,8 +467,9 @@ void Cluster::receive(Session& session, resp::Arguments arguments) {
 void Cluster::handle_message(Session& session, resp::Arguments arguments) {
   absl::StatusOr<peer::Message> message = peer::decode(identity_.incarnation, arguments);
   if (!message.ok()) return handshake_.refuse_malformed(session, message.status());
-  // Reports of subscribers come all the time, so they are no sign that an election is under way.
-  if (!std::holds_alternative<peer::Subscribers>(*message)) {
+  // These reports come all the time, so they are no sign that an election is under way.
+  if (!std::holds_alternative<peer::Subscribers>(*message) &&
+      !std::holds_alternative<peer::Leaderless>(*message)) {
     sessions_.heard(session.peer, clock_.monotonic_us());
   }
   dispatch(session, *message);
@@ -496,6 +498,7 @@ void Cluster::dispatch(Session& session, peer::Message& message) {
         if (started()) driver_.sync_for_leader(sync.through);
       },
       [&](const peer::Standing& standing) { standings_.receive(session.peer, standing); },
+      [&](const peer::Leaderless& report) { leader_watch_.receive(session.peer, report); },
       [&](const peer::Edits& edits) { file_edits_.receive(session.peer, edits); },
       [&](const peer::Edited& answer) { file_edits_.receive(answer); },
       [&](const peer::Messages& messages) { message_receiver_.receive(session, messages); },

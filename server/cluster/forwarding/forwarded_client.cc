@@ -5,6 +5,7 @@
 
 #include "base/buffers.h"
 #include "base/long_work.h"
+#include "base/text.h"
 #include "server/cluster/forwarding/last_write.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/access.h"
@@ -42,9 +43,13 @@ constexpr std::string_view kLostWhileBusy =
 
 }  // namespace
 
-std::string_view why_not_sent(const ClusterView& cluster) {
+std::string why_not_sent(const ClusterView& cluster) {
   const NodeId leader = cluster.leader();
-  if (leader == NodeId{0}) return "CLUSTERDOWN The cluster has no leader";
+  if (leader == NodeId{0}) {
+    return base::concat(
+        "CLUSTERDOWN The cluster has no leader",
+        cluster.deadlock().empty() ? "" : ", and can never elect one: ", cluster.deadlock());
+  }
   return cluster.ready_link(leader) == nullptr
              ? "CLUSTERDOWN The leader cannot be reached from this node"
              : "CLUSTERDOWN The leader takes no more commands from this node";

@@ -27,7 +27,7 @@
 namespace kvorum::server {
 
 // The error for a command that was not sent to any leader: it was certainly not executed.
-std::string_view why_not_sent(const ClusterView& cluster);
+std::string why_not_sent(const ClusterView& cluster);
 
 class ForwardedClient {
  public:

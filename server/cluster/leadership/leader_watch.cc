@@ -1,6 +1,7 @@
 #include "server/cluster/leadership/leader_watch.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,26 @@ namespace {
 
 // So long without a leader is logged as an alarm: a normal election takes much less.
 constexpr int64_t kLeaderlessUs = 5'000'000;
+constexpr int64_t kReportIntervalUs = 500'000;
+constexpr int64_t kReportLifeUs = 4 * kReportIntervalUs;
+
+// "node 3 has …; ", or nothing.
+std::string clause_about(const std::vector<NodeId>& nodes, std::string_view of_one,
+                         std::string_view of_several) {
+  if (nodes.empty()) return {};
+  std::string text = nodes.size() == 1 ? "node" : "nodes";
+  for (const NodeId node : nodes) text += base::concat(" ", node.value());
+  return base::concat(text, " ", nodes.size() == 1 ? of_one : of_several, "; ");
+}
+
+std::string deadlock_text(const replication::Deadlock& found) {
+  constexpr std::string_view kDoubt = "may have lost acknowledged writes";
+  return base::concat(
+      clause_about(found.replaced, "has a new data directory", "have new data directories"),
+      clause_about(found.doubtful, kDoubt, kDoubt),
+      "put the original directories back, or restore the whole cluster with kvorum-wal restore "
+      "(docs/operate/troubleshooting.md, A majority is lost for good)");
+}
 
 }  // namespace
 
@@ -77,6 +98,31 @@ void LeaderWatch::log_missing_leader() {
   leaderless_us_ = leader_lost_us_;
   host_.log(LogLevel::kError, base::concat("ALARM: no leader heard of for ", limit_us / 1'000'000,
                                            " s; silent voters: ", silent_voters()));
+}
+
+void LeaderWatch::look_for_deadlock() {
+  if (leader_lost_us_ == 0 || cluster_.removed()) {
+    reports_.clear();
+    return cluster_.set_deadlock({});
+  }
+  const int64_t now_us = clock_.monotonic_us();
+  if (now_us - std::max(reported_us_, leader_lost_us_) >= kReportIntervalUs) {
+    reported_us_ = now_us;
+    const peer::Leaderless report{cluster_.replica().voter_state()};
+    for (const auto& [id, link] : cluster_.links()) {
+      cluster_.send_to(id, report, peer::Leaderless::kSince);
+    }
+  }
+  replication::VoterStates others;
+  for (const auto& [id, report] : reports_) {
+    if (now_us - report.arrived_us < kReportLifeUs) others.emplace(id, report.state);
+  }
+  const auto found = cluster_.replica().deadlock(std::move(others));
+  std::string why = found.has_value() && cluster_.outage() ? deadlock_text(*found) : "";
+  if (!why.empty() && why != cluster_.deadlock()) {
+    host_.log(LogLevel::kError, base::concat("ALARM: no leader can ever be elected: ", why));
+  }
+  cluster_.set_deadlock(std::move(why));
 }
 
 bool LeaderWatch::update_outage() {

@@ -1,9 +1,11 @@
 // Logs elections and periods without a leader, and decides when such a period becomes an outage, in
-// which commands that need a leader are refused at once. Belongs to the loop.
+// which commands that need a leader are refused at once. Finds out whether it can ever end. Belongs
+// to the loop.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "server/cluster/leadership/outage_watch.h"
@@ -29,6 +31,12 @@ class LeaderWatch {
   // Logs an alarm, once, when there has been no leader for too long, and a line when there is one
   // again.
   void log_missing_leader();
+  // Tells the peers about this node's vote while there is no leader, and recomputes
+  // ClusterView::deadlock() from what they have told.
+  void look_for_deadlock();
+  void receive(storage::NodeId from, const peer::Leaderless& report) {
+    reports_[from] = {report.state, clock_.monotonic_us()};
+  }
   // Recomputes ClusterView::outage(), and returns true if it has changed.
   [[nodiscard]] bool update_outage();
 
@@ -40,6 +48,11 @@ class LeaderWatch {
   int64_t leader_lost_us() const { return leader_lost_us_; }
 
  private:
+  struct Report {
+    replication::VoterState state;
+    int64_t arrived_us = 0;
+  };
+
   void log_election();
   size_t voters_heard_since(int64_t since_us) const;
   std::string silent_voters() const;
@@ -55,6 +68,8 @@ class LeaderWatch {
   int64_t leader_lost_us_ = 0;
   int64_t leaderless_us_ = 0;  // since when there is no leader, if that was logged
   bool has_had_leader_ = false;
+  std::map<storage::NodeId, Report> reports_;
+  int64_t reported_us_ = 0;
 };
 
 }  // namespace kvorum::server

@@ -42,6 +42,8 @@ class ClusterView {
   // There has been no leader to ask for longer than an election takes. Commands that need one are
   // refused at once, until there is.
   bool outage() const { return outage_; }
+  // Why this outage cannot end without an operator, and what helps. Empty: it may end.
+  const std::string& deadlock() const { return deadlock_; }
   std::string_view role_text() const;  // as INFO and the metrics show it
   size_t voters() const { return voters_; }
   // According to this node's log, which may have lost a newer membership: see leads_alone().
@@ -102,6 +104,7 @@ class ClusterView {
   void set_replica(replication::Replica& replica) { replica_ = &replica; }  // ReplicaDriver
   void set_removed(bool removed) { removed_ = removed; }                    // OwnMembership
   void set_outage(bool outage) { outage_ = outage; }                        // LeaderWatch
+  void set_deadlock(std::string why) { deadlock_ = std::move(why); }        // LeaderWatch
 
  protected:
   ClusterView(Host& host, const TurnClock& clock, RecordLog& log, PeerLinks::Events events)
@@ -119,6 +122,7 @@ class ClusterView {
   replication::Replica* replica_ = nullptr;
   bool removed_ = false;
   bool outage_ = false;
+  std::string deadlock_;
 };
 
 }  // namespace kvorum::server

@@ -126,6 +126,17 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
   return standing;
 }
 
+Message decode_leaderless(FieldReader& fields, const storage::Incarnation&) {
+  replication::VoterState state;
+  state.instance = fields.id("instance");
+  state.voter = fields.flag("voter");
+  state.last = fields.position("last");
+  state.claim = fields.position("claim");
+  state.claim_unknown = fields.flag("claim unknown");
+  state.waives_doubt = fields.flag("waives doubt");
+  return Leaderless{state};
+}
+
 Message decode_edits(FieldReader& fields, const storage::Incarnation&) {
   Edits edits;
   edits.of_users = fields.flag("of users");
@@ -506,6 +517,7 @@ constexpr Word kWords[] = {
     {kSnapshotWanted, decode_snapshot_wanted},
     {kSync, decode_sync},
     {kStanding, decode_standing},
+    {kLeaderless, decode_leaderless},
     {kEdits, decode_edits},
     {kEdited, decode_edited},
     {kDigest, decode_digest},

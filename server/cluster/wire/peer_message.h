@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "replication/deadlock.h"
 #include "replication/membership.h"
 #include "replication/message.h"
 #include "resp/parser.h"
@@ -100,6 +101,12 @@ struct Standing {
   std::vector<storage::NodeId> silent = {};  // from a leader: connected, but not answering
   bool announced = true;                     // the sender's replica-announced
   bool operator==(const Standing&) const = default;
+};
+
+// Repeated to all peers while the sender has no leader (leader_watch.h).
+struct Leaderless {
+  static constexpr uint32_t kSince = 14;
+  replication::VoterState state;
 };
 
 // A node's files have changed since it last read them (file_edits.h).
@@ -339,7 +346,7 @@ using Message =
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
                  Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
                  DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
-                 Standing, Edits, Edited, Part>;
+                 Standing, Leaderless, Edits, Edited, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

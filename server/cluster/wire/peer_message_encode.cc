@@ -175,6 +175,11 @@ struct Encode {
     for (const storage::NodeId id : standing.silent) out.number(id.value());
     return out.flag(standing.announced).take();
   }
+  std::string operator()(const Leaderless& report) const {
+    const replication::VoterState& state = report.state;
+    return encode_fields(kLeaderless, hex(state.instance), state.voter, state.last, state.claim,
+                         state.claim_unknown, state.waives_doubt);
+  }
   std::string operator()(const Edits& edits) const {
     return encode_fields(kEdits, edits.of_users, edits.serial, edits.digests_before, edits.values,
                          edits.only_note);
