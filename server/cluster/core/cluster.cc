@@ -83,6 +83,7 @@ Cluster::Cluster(Node& node)
                         node.tracking(), node.access()),
       busy_nodes_(*this, node.host(), read_index_),
       requests_(node, *this, busy_nodes_, handshake_.start_number()),
+      secret_check_(*this, sessions_, requests_, node.host(), node.options().values(), clock_),
       pause_(*this, requests_, node.options().values(), clock_, node.client_pause(), node.waits()),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
       standings_(*this, driver_, node.options().values(), clock_),
@@ -180,20 +181,8 @@ void Cluster::region_changed() {
   node_.persistence().options_changed();
 }
 
-void Cluster::review_secrets() {
-  const Secrets before = std::exchange(secrets_, cluster_secrets(node_.options().values()));
-  if (secrets_ != before && secrets_.size() > 1) {
-    node_.host().log(LogLevel::kWarning,
-                     "the previous cluster secret is still valid: clear cluster-previous-secret "
-                     "when all nodes have the new one");
-  }
-  if (!any_withdrawn(before, secrets_)) return;
-  sessions_.close_where([](NodeId) { return true; });
-  links_.renew_hello();
-}
-
 void Cluster::options_changed() {
-  options_changed_ = true;
+  secret_check_.options_changed();
   if (!started()) return;
   update_keep_recent();
   driver_.replica().set_lease_based_reads(node_.options().values().lease_based_reads);
@@ -213,7 +202,7 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
 }
 
 void Cluster::tick() {
-  if (std::exchange(options_changed_, false)) review_secrets();
+  secret_check_.tick();
   links_.tick(clock_.monotonic_us());
   if (birth_ != nullptr) birth_->tick();
   if (!started()) return;

@@ -30,6 +30,7 @@
 #include "server/cluster/requests/busy_nodes.h"
 #include "server/cluster/requests/cluster_pause.h"
 #include "server/cluster/requests/node_requests.h"
+#include "server/cluster/requests/secret_check.h"
 #include "server/cluster/settings/file_edits.h"
 #include "server/cluster/shipping/shipper.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
@@ -121,7 +122,6 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void make_birth(replication::Membership seed, std::optional<peer::Birth> birth,
                   std::function<void(const peer::Birth&, bool learner)> born);
   void update_keep_recent();
-  void review_secrets();
   void region_changed();
   void tick_as_leader();
 
@@ -154,8 +154,6 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   std::unique_ptr<Birth> birth_;  // null: a standalone node, or one that is loading
   ClusterStart::SaveBirth save_birth_;
   bool keeps_recent_ = false;
-  bool options_changed_ = true;  // since the last tick
-  Secrets secrets_;              // that open connections may have proven
   // Each part may use those before it.
   PeerSessions sessions_;
   VersionKeeper versions_;
@@ -173,6 +171,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   MessageReceiver message_receiver_;
   BusyNodes busy_nodes_;
   NodeRequests requests_;
+  SecretCheck secret_check_;
   ClusterPause pause_;
   ReplicaDriver driver_;
   Standings standings_;

@@ -20,6 +20,7 @@ constexpr size_t kNonceDigits = 32, kMacDigits = 2 * SHA256_DIGEST_SIZE;
 constexpr std::string_view kDiallerLabel = "kvorum dialler";
 constexpr std::string_view kAnswerLabel = "kvorum answer";
 constexpr std::string_view kRefusalLabel = "kvorum refusal";
+constexpr std::string_view kRepeatedLabel = "kvorum again";
 
 const uint8_t* bytes_of(std::string_view text) {
   return reinterpret_cast<const uint8_t*>(text.data());
@@ -60,6 +61,12 @@ bool knows_challenges(resp::Arguments hello) {
 
 std::string_view secret_field(resp::Arguments hello) {
   return hello.size() > kSecretAt ? hello[kSecretAt] : std::string_view();
+}
+
+std::string repeated_proof(std::string_view secret, std::string_view nonce, storage::NodeId prover,
+                           storage::NodeId asker) {
+  return mac(secret, {kRepeatedLabel, nonce, std::to_string(prover.value()),
+                      std::to_string(asker.value())});
 }
 
 Proof::Proof(std::string_view secret, storage::NodeId dialled, std::string_view challenge,

@@ -30,6 +30,12 @@ namespace kvorum::server::peer {
 // The reply to a HELLO without a proof is a simple string: this prefix, then a nonce.
 inline constexpr std::string_view kChallenge = "CHALLENGE ";
 
+// Between admitted peers: a REQUEST of this word and a nonce. The answer is a simple string with a
+// repeated_proof() for each secret that is valid at the node that answers.
+inline constexpr std::string_view kProveAgain = "PROVE";
+[[nodiscard]] std::string repeated_proof(std::string_view secret, std::string_view nonce,
+                                         storage::NodeId prover, storage::NodeId asker);
+
 // Handshake state, held at both ends once the dialler (the connecting node) has made its proof. The
 // dialled node's proofs cover the dialler's, and so both nonces and the dialler's whole HELLO.
 class Proof {

@@ -75,6 +75,10 @@ class PeerLink final : public ChannelListener {
   void set_hello(const peer::Hello& hello);
   // The same, but what has changed can wait for the next connection.
   void set_next_hello(const peer::Hello& hello) { identity_.hello = hello; }
+  // Hangs up and logs why, unless the link is down. It is then dialled again as after any loss.
+  void reconnect(std::string_view reason) {
+    if (state_ != State::kDown) fail(reason);
+  }
   // The peer has dialled us, and peer::check_hello has accepted it. An error says what this link
   // knows against it: its boot counter has fallen, or the link leads to another instance. Else the
   // peer is up, so the next tick dials it, whatever the backoff. kAborted: two processes run on

@@ -39,7 +39,8 @@ class SecretChoice {
   size_t refusals_ = 0;
 };
 
-// True if a secret is no longer valid. All connections must then authenticate again.
+// True if a secret is no longer valid. The other end of each connection must then prove a valid
+// one.
 inline bool any_withdrawn(const Secrets& before, const Secrets& now) {
   return std::ranges::any_of(before, [&](const std::string& each) {
     return !each.empty() && std::ranges::count(now, each) == 0;

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/cluster/links/challenge.h"
+#include "server/cluster/links/secrets.h"
 #include "server/cluster/wire/peer_words.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
@@ -111,6 +113,9 @@ void NodeRequests::serve(const Session& from, const peer::Request& request, bool
   uint64_t& served = served_[from.id];
   if (request.number <= served) return;
   served = request.number;
+  if (request.words.size() == 2 && request.words[0] == peer::kProveAgain) {
+    return answer(from.peer, request.number, prove_secrets(from.peer, request.words[1]));
+  }
   SessionOwner& owner = *this;
   auto guest = std::make_unique<Guest>(owner, from.peer, request.number);
   Session& session = guest->session;
@@ -121,6 +126,15 @@ void NodeRequests::serve(const Session& from, const peer::Request& request, bool
   // The script is killed. Said before the answer, so that the client's next command is not refused.
   if (busy && node_.keys().refused()) busy_nodes_.script_ended();
   answer(from.peer, request.number, std::string(session.output.unsealed()));
+}
+
+// The other node has withdrawn a secret (secret_check.h).
+std::string NodeRequests::prove_secrets(NodeId asker, std::string_view nonce) const {
+  std::string proofs;
+  for (const std::string& secret : cluster_secrets(node_.options().values())) {
+    proofs += peer::repeated_proof(secret, nonce, cluster_.identity().node, asker);
+  }
+  return base::concat("+", proofs, "\r\n");
 }
 
 void NodeRequests::execute(Session& session, resp::Arguments arguments, bool busy) {

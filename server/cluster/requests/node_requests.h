@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/cluster/requests/busy_nodes.h"
@@ -80,6 +81,7 @@ class NodeRequests final : private SessionOwner {
   };
 
   void serve(const Session& from, const peer::Request& request, bool busy);
+  std::string prove_secrets(storage::NodeId asker, std::string_view nonce) const;
   void execute(Session& session, resp::Arguments arguments, bool busy);
   void session_ready(Session& session) override;
 

@@ -1,0 +1,67 @@
+// The cluster's secret is changed while the nodes run.
+#include "tests/unit/node/three_nodes.h"
+
+namespace kvorum::server {
+namespace {
+
+class SecretChangeTest : public ThreeNodes {
+ protected:
+  void SetUp() override { start_three({{"write-timeout-ms", "1500"}}); }
+
+  void add_new_secret(Member& member) {
+    set(member, "cluster-secret", "new");
+    set(member, "cluster-previous-secret", "secret");
+    run_ms(20);
+  }
+  void withdraw_old_secret(Member& member) {
+    set(member, "cluster-previous-secret", "");
+    run_ms(20);
+  }
+  // In either direction.
+  bool connected(Member& one, Member& other) {
+    return cluster_of(*one.node).ready_link(other.id) != nullptr ||
+           cluster_of(*other.node).ready_link(one.id) != nullptr;
+  }
+  std::map<Way, uint64_t> session_ids() const {
+    std::map<Way, uint64_t> ids;
+    for (const auto& [way, connection] : connections) ids[way] = connection.session->id;
+    return ids;
+  }
+};
+
+TEST_F(SecretChangeTest, APlannedChangeEndsNoConnection) {
+  TestClient& client = connect(*asked);
+  ASSERT_EQ(ask(client, {"WATCH", "k"}), "+OK\r\n");
+  const std::map<Way, uint64_t> before = session_ids();
+  for (Member* member : everyone()) add_new_secret(*member);
+  for (Member* member : everyone()) withdraw_old_secret(*member);
+  run_ms(2000);
+  EXPECT_TRUE(session_ids() == before);
+  ask(client, {"MULTI"});
+  ask(client, {"INCR", "k"});
+  EXPECT_EQ(ask(client, {"EXEC"}), "*1\r\n:1\r\n");
+}
+
+TEST_F(SecretChangeTest, APeerWithOnlyTheWithdrawnSecretIsShutOut) {
+  for (Member* member : {leads, asked}) add_new_secret(*member);
+  for (Member* member : {leads, asked}) {
+    withdraw_old_secret(*member);
+    EXPECT_FALSE(connected(*member, *third));
+  }
+  run_ms(3000);
+  EXPECT_FALSE(connected(*leads, *third) || connected(*asked, *third));
+  EXPECT_EQ(say(*asked, {"SET", "k", "v"}), "+OK\r\n");
+  add_new_secret(*third);
+  EXPECT_TRUE(wait_for([&] { return settled(); }));
+}
+
+TEST_F(SecretChangeTest, APeerThatDoesNotAnswerIsShutOut) {
+  for (Member* member : {leads, asked}) add_new_secret(*member);
+  held = {{third->id, asked->id}};
+  withdraw_old_secret(*asked);
+  run_ms(1600);
+  EXPECT_FALSE(connected(*asked, *third));
+}
+
+}  // namespace
+}  // namespace kvorum::server
