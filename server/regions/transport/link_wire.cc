@@ -13,6 +13,7 @@ namespace {
 // Neither proof can be sent back as the other, nor be used between nodes that have the same secret.
 constexpr std::string_view kDiallerLabel = "kvorum region dialler";
 constexpr std::string_view kAcceptorLabel = "kvorum region acceptor";
+constexpr std::string_view kOpenLinkLabel = "kvorum region again";
 
 resp::ReplyWriter begin_unit(End from, size_t fields, std::string& out) {
   resp::ReplyWriter writer(out, resp::Protocol::kResp2);
@@ -46,6 +47,11 @@ std::string proof_of_dialler(std::string_view secret, std::string_view challenge
 std::string proof_of_acceptor(std::string_view secret, std::string_view diallers,
                               std::string_view role, std::string_view name) {
   return peer::mac(secret, {kAcceptorLabel, diallers, role, name});
+}
+
+std::string proof_on_open_link(std::string_view secret, End prover, std::string_view nonce) {
+  const std::string_view end = prover == End::kDialler ? kDiallerLabel : kAcceptorLabel;
+  return peer::mac(secret, {kOpenLinkLabel, end, nonce});
 }
 
 int64_t step_timeout_us(const Options& options) {

@@ -6,6 +6,8 @@
 //   dialler:  PROOF nonce name proof
 //   acceptor: LEADER|FOLLOWER|NONE name proof     the connection stays only after LEADER
 //   both:     DATA timeout-ms bytes               see message_stream.h; no bytes: a heartbeat
+//   either:   PROVE nonce                         it has withdrawn a secret; older builds hang up
+//   other:    PROVEN proofs                       one for each of its secrets, concatenated
 //
 // In place of any answer before the proof, the acceptor may say REFUSED reason.
 #pragma once
@@ -23,7 +25,8 @@ namespace kvorum::server::link_wire {
 inline constexpr std::string_view kVersion = "1";
 inline constexpr std::string_view kHello = "HELLO", kChallenge = "CHALLENGE", kProof = "PROOF",
                                   kLeader = "LEADER", kFollower = "FOLLOWER", kNone = "NONE",
-                                  kRefused = "REFUSED", kData = "DATA";
+                                  kRefused = "REFUSED", kData = "DATA", kProve = "PROVE",
+                                  kProven = "PROVEN";
 
 inline constexpr size_t kMaxUnitBytes = 64 << 10;
 inline constexpr size_t kMaxDataBytes = kMaxUnitBytes - 128;
@@ -40,6 +43,9 @@ void append_data_head(End from, int64_t timeout_ms, size_t bytes, std::string& o
 // Covers the dialler's proof. `role`: kLeader, kFollower or kNone.
 [[nodiscard]] std::string proof_of_acceptor(std::string_view secret, std::string_view diallers,
                                             std::string_view role, std::string_view name);
+// Answers PROVE. It names the end that makes it, so a PROVE that is sent back yields no proof.
+[[nodiscard]] std::string proof_on_open_link(std::string_view secret, End prover,
+                                             std::string_view nonce);
 
 // How long either end waits for each step before the proof.
 [[nodiscard]] int64_t step_timeout_us(const Options& options);

@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/cluster/links/challenge.h"
+#include "server/cluster/links/secrets.h"
 
 namespace kvorum::server {
 
@@ -53,8 +55,43 @@ void ProvenChannel::finish() {
   socket_.end(pause_us_);
 }
 
+void ProvenChannel::ask_for_proof() {
+  if (state_ != State::kOpen || !nonce_.empty()) return;
+  nonce_ = peer::draw_nonce(setting_.host);
+  asked_us_ = setting_.clock.patience_us();
+  write_unit(link_wire::kProve, nonce_);
+}
+
+void ProvenChannel::prove(std::string_view nonce) {
+  std::string proofs;
+  for (const std::string& secret : region_secrets(setting_.options)) {
+    proofs += link_wire::proof_on_open_link(secret, end_, nonce);
+  }
+  write_unit(link_wire::kProven, proofs);
+}
+
+void ProvenChannel::check_proofs(std::string_view proofs) {
+  const std::string nonce = std::exchange(nonce_, {});
+  const link_wire::End other = dialled() ? link_wire::End::kAcceptor : link_wire::End::kDialler;
+  for (const std::string& secret : region_secrets(setting_.options)) {
+    const std::string proof = link_wire::proof_on_open_link(secret, other, nonce);
+    if (!secret.empty() && proofs.find(proof) != std::string_view::npos) return;
+  }
+  fail(kRegionSecretChanged);
+}
+
+void ProvenChannel::write_unit(std::string_view word, std::string_view field) {
+  std::string unit;
+  link_wire::append_unit(end_, {word, field}, unit);
+  socket_.write(std::move(unit));
+}
+
 void ProvenChannel::receive(resp::Arguments unit) {
   const auto alive = shared_from_this();
+  if (unit.size() == 2 && unit[0] == link_wire::kProve) return prove(unit[1]);
+  if (unit.size() == 2 && unit[0] == link_wire::kProven && !nonce_.empty()) {
+    return check_proofs(unit[1]);
+  }
   const bool is_data = unit.size() == 3 && unit[0] == link_wire::kData;
   const int32_t timeout_ms = is_data ? base::parse_integer<int32_t>(unit[1]).value_or(0) : 0;
   if (timeout_ms <= 0) return fail("it sends something other than data");
@@ -83,6 +120,7 @@ void ProvenChannel::tick() {
   if (now_us - heard_us_ >= 1000 * timeout_ms) {
     return fail(base::concat("it has been silent for ", timeout_ms, " ms"));
   }
+  if (!nonce_.empty() && now_us - asked_us_ >= 1000 * timeout_ms) return fail(kRegionSecretChanged);
   const int64_t shorter_ms =
       other_timeout_ms_ == 0 ? timeout_ms : std::min(timeout_ms, other_timeout_ms_);
   if (now_us - wrote_us_ >= 1000 * shorter_ms / kHeartbeatsPerTimeout &&

@@ -30,6 +30,8 @@ struct LinkSetting {
   bool leads = false;
 };
 
+inline constexpr std::string_view kRegionSecretChanged = "region-secret has changed";
+
 class ProvenChannel final : public RegionChannel,
                             public std::enable_shared_from_this<ProvenChannel> {
  public:
@@ -55,12 +57,18 @@ class ProvenChannel final : public RegionChannel,
   void tick();
   // Fills the socket's buffer up to a limit, and completes a pending close().
   void flush();
+  // A secret was withdrawn. The channel fails unless the other end proves a valid one within
+  // region-timeout-ms.
+  void ask_for_proof();
   // Ends the channel, and calls Events::closed unless close() was called before.
   void fail(std::string_view reason);
 
  private:
   enum class State : uint8_t { kOpen, kClosing, kEnded };
 
+  void prove(std::string_view nonce);
+  void check_proofs(std::string_view proofs);
+  void write_unit(std::string_view word, std::string_view field);
   void write_units(size_t bytes);
   void finish();
 
@@ -73,6 +81,8 @@ class ProvenChannel final : public RegionChannel,
   int64_t heard_us_, wrote_us_;  // TurnClock::patience_us()
   // Each end has its own region-timeout-ms, and tells the other. 0: not yet.
   int64_t own_timeout_ms_ = 0, other_timeout_ms_ = 0;
+  std::string nonce_;     // of ask_for_proof(); empty: no proof is awaited
+  int64_t asked_us_ = 0;  // TurnClock::patience_us()
   State state_ = State::kOpen;
   int64_t pause_us_ = 0;  // of close()
 };

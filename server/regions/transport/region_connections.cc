@@ -74,13 +74,14 @@ class BothWayConnections final : public RegionConnections {
 
   // Whoever has only a withdrawn secret must not keep a link.
   void secret_changed() {
-    constexpr std::string_view kReason = "region-secret has changed";
     const Secrets before = valid_secrets(secret_, previous_secret_);
     secret_ = setting_.options.region_secret;
     previous_secret_ = setting_.options.region_previous_secret;
     if (!before.front().empty() && !any_withdrawn(before, region_secrets(setting_.options))) return;
-    for (const auto& channel : channels()) channel->fail(kReason);
-    for (const auto& [slot, dialled] : dialled_) dialled->give_up(kReason);
+    for (const auto& channel : channels()) channel->ask_for_proof();
+    for (const auto& [slot, dialled] : dialled_) {
+      if (dialled->channel() == nullptr) dialled->give_up(kRegionSecretChanged);
+    }
   }
 
   void follow(const std::vector<std::string>& addresses) {

@@ -159,6 +159,30 @@ TEST_F(RegionLinkTest, ANewSecretEndsTheLinksOfTheOldOne) {
   EXPECT_EQ(us.opened.size(), 2u);
 }
 
+TEST_F(RegionLinkTest, APlannedChangeOfTheSecretEndsNoLink) {
+  link();
+  for (LinkNode* each : {&us, &eu}) {
+    each->set("region-previous-secret", "the secret");
+    each->set("region-secret", "new");
+    pass_ms(50);
+  }
+  for (LinkNode* each : {&us, &eu}) {
+    each->set("region-previous-secret", "");
+    pass_ms(50);
+  }
+  pass_ms(2 * us.options.values().region_timeout_ms);
+  EXPECT_THAT(us.closed, IsEmpty());
+  EXPECT_THAT(eu.closed, IsEmpty());
+}
+
+TEST_F(RegionLinkTest, TheDiallerEndsALinkOfAWithdrawnSecretToo) {
+  link();
+  us.set("region-secret", "new");
+  pass_ms(200);
+  EXPECT_THAT(us.closed, ElementsAre("region-secret has changed"));
+  EXPECT_EQ(us.opened.size(), 1u);
+}
+
 TEST_F(RegionLinkTest, ARecordedProofIsOfNoUseAtEitherEnd) {
   link();
   Session& session = eu.node->connect();
