@@ -52,7 +52,7 @@ std::optional<replication::Membership> MemberWatch::next_membership() const {
       member.voter = false;
       return changed;
     }
-    const std::string& address = links_.find(member.id)->address();
+    const std::string& address = links_.find(member.id)->best_address();
     if (member.address != address) {
       member.address = address;
       return changed;

@@ -40,8 +40,8 @@ class MemberWatch {
   // not the one that the membership knows (it is new, wiped or restored) becomes a learner, bound
   // to the new directory. A learner becomes a voter when it has caught up, unless it is to stay a
   // learner. Each is a record that changes one voter (Raft dissertation, section 4.2.2). A member
-  // that answers at another address than the membership has gets that address there. The cluster's
-  // version rises to what all members have noted (version_keeper.h).
+  // that answers only at another address than the membership has gets that address there. The
+  // cluster's version rises to what all members have noted (version_keeper.h).
   //
   // REQUIRES: the replica is settled, and does not transfer its leadership.
   void propose_membership();

@@ -59,6 +59,7 @@ void PeerLink::set_addresses(std::vector<std::string> addresses) {
   const auto same = std::find(addresses.begin(), addresses.end(), address());
   const bool moved = same == addresses.end();
   if (moved && state_ != State::kDown) fail("its address has changed");
+  if (moved || addresses.front() != identity_.addresses.front()) retried_first_ = false;
   address_ = moved ? 0 : static_cast<size_t>(same - addresses.begin());
   identity_.addresses = std::move(addresses);
   logged_.assign(identity_.addresses.size(), {});
@@ -116,8 +117,20 @@ void PeerLink::answer(const resp::Reply& reply) {
   if (const absl::Status status = check(reply, theirs); !status.ok()) {
     return fail(base::view(status.message()));
   }
+  // The first address may have failed only because the peer was still down.
+  if (address_ != 0 && !std::exchange(retried_first_, true)) {
+    address_ = 0;
+    return dial_again_now();
+  }
   secret_ = {};
   come_up(theirs);
+}
+
+// REQUIRES: the link has not come up.
+void PeerLink::dial_again_now() {
+  channel_.hang_up();
+  state_ = State::kDown;
+  dial_at_us_ = 0;
 }
 
 void PeerLink::prove(std::string_view challenge) {
@@ -136,10 +149,7 @@ void PeerLink::refused(std::string_view error) {
       return wait_for_older_build();
     }
     if (error.ends_with(peer::kWrongSecret) && secret_.try_next(secrets())) {
-      channel_.hang_up();
-      state_ = State::kDown;
-      dial_at_us_ = 0;
-      return;
+      return dial_again_now();
     }
     const auto proven = step_ == Step::kProved ? proof_->proven_refusal(error) : std::nullopt;
     error = proven.value_or(error);
@@ -222,7 +232,12 @@ void PeerLink::log_once(std::string_view reason, LogLevel level) {
 void PeerLink::go_down(std::string_view reason) {
   channel_.hang_up();
   const bool was_ready = ready();
-  if (!was_ready) address_ = (address_ + 1) % identity_.addresses.size();
+  if (!was_ready) {
+    address_ = (address_ + 1) % identity_.addresses.size();
+  } else if (!retried_first_) {
+    address_ = 0;
+  }
+  if (address_ == 0) retried_first_ = false;
   const int64_t now_us = host_.monotonic_us();
   if (was_ready && now_us - ready_at_us_ >= kProvenAfterUs) backoff_.reset();
   const bool unreached =

@@ -58,7 +58,7 @@ class PeerLink final : public ChannelListener {
   struct Identity {     // ours, and what we expect
     peer::Hello hello;  // with the secret
     storage::NodeId peer{0};
-    std::vector<std::string> addresses;  // tried in turn until one leads to it; at least one
+    std::vector<std::string> addresses;  // tried in turn, the best first; at least one
   };
 
   PeerLink(Host& host, Identity identity, Events events);
@@ -108,6 +108,11 @@ class PeerLink final : public ChannelListener {
 
   // Its address, or the one that was tried last.
   const std::string& address() const { return identity_.addresses[address_]; }
+  // Where others should look for the peer: at its first address, unless that has failed while it
+  // answered at another. An open connection may be older than the first address. REQUIRES: ready().
+  const std::string& best_address() const {
+    return identity_.addresses[retried_first_ ? address_ : 0];
+  }
 
   // For INFO and logs.
   std::string_view state_text() const;  // connecting, handshake, up, down
@@ -140,6 +145,7 @@ class PeerLink final : public ChannelListener {
   Secrets secrets() const {
     return events_.secrets ? events_.secrets() : Secrets{identity_.hello.secret};
   }
+  void dial_again_now();
   void prove(std::string_view challenge);
   void refused(std::string_view error);
   void wait_for_older_build();
@@ -159,6 +165,8 @@ class PeerLink final : public ChannelListener {
   Channel channel_;
   Identity identity_;
   size_t address_ = 0;  // index of the one in use
+  // The first address was dialled again because the peer had answered at a later one.
+  bool retried_first_ = false;
   Events events_;
   State state_ = State::kDown;
   Step step_ = Step::kAskedForChallenge;

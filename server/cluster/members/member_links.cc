@@ -81,13 +81,17 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
 }
 
 void MemberLinks::review() {
-  const std::map<NodeId, std::vector<std::string>> known = known_addresses();
+  std::map<NodeId, std::vector<std::string>> known = known_addresses();
   for (const auto& [peer, link] : links_.all()) {
     if (!known.contains(peer)) closing_links_.try_emplace(peer, 0);
   }
-  for (const auto& [peer, addresses] : known) {
-    closing_links_.erase(peer);
+  for (auto& [peer, addresses] : known) {
+    const bool added_again = closing_links_.erase(peer) != 0;
     if (PeerLink* link = links_.find(peer)) {
+      // A working connection outlasts MEMBER MOVE: closing it would disturb clients.
+      if (link->ready() && !added_again && std::ranges::count(addresses, link->address()) == 0) {
+        addresses.push_back(link->address());
+      }
       link->set_addresses(addresses);
     } else {
       links_.open(peer, addresses);

@@ -42,7 +42,7 @@ bool ClusterView::tail_is_mergeable() const {
 std::string ClusterView::leader_address() const {
   if (!started()) return {};
   // If the leader has moved, the link knows its new address before the membership does.
-  if (const PeerLink* link = ready_link(leader())) return link->address();
+  if (const PeerLink* link = ready_link(leader())) return link->best_address();
   const replication::Member* member = membership().find(leader());
   return member == nullptr ? std::string() : member->address;
 }

@@ -42,6 +42,48 @@ TEST_F(AddressesTest, AMemberThatHasMovedIsFoundWhenOneCommandSaysWhere) {
   EXPECT_EQ(recorded(id), new_address(id));
 }
 
+TEST_F(AddressesTest, AMoveHoldsWhileTheOldAddressStillWorks) {
+  start_three();
+  moved_to.clear();  // every address leads to the node
+  Member& member = follower();
+  const auto id = static_cast<uint16_t>(member.id.value());
+  const Way way{leader()->id, member.id};
+  // The second move leaves an address that no configuration names.
+  for (const std::string& address : {new_address(9), new_address(id)}) {
+    cut(way.first, way.second);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    const uint64_t before = connections.at(way).session->id;
+    EXPECT_EQ(ask(connect(*leader()), {"MEMBER", "MOVE", std::to_string(id), address}), "+OK\r\n");
+    run_ms(1000);
+    EXPECT_EQ(recorded(id), address);
+    EXPECT_EQ(connections.at(way).session->id, before);
+  }
+  // While the member is down, the leader dials its addresses in turn.
+  for (int64_t down_ms = 100; down_ms <= 1000; down_ms += 100) {
+    kill(member);
+    run_ms(down_ms);
+    open(member);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    run_ms(100);
+    EXPECT_EQ(recorded(id), new_address(id)) << down_ms;
+  }
+}
+
+TEST_F(AddressesTest, AMoveOfTheLeaderIsToldToClientsAndOutlastsItsTerm) {
+  start_three();
+  moved_to.clear();
+  Member& moved = *leader();
+  const auto id = static_cast<uint16_t>(moved.id.value());
+  EXPECT_EQ(ask(connect(moved), {"MEMBER", "MOVE", std::to_string(id), new_address(id)}),
+            "+OK\r\n");
+  run_ms(100);
+  EXPECT_EQ(cluster_of(*follower().node).leader_address(), new_address(id));
+  ASSERT_TRUE(cluster_of(*moved.node).transfer(follower().id));
+  ASSERT_TRUE(wait_for([&] { return settled() && leader() != &moved; }));
+  run_ms(1000);
+  EXPECT_EQ(recorded(id), new_address(id));
+}
+
 TEST_F(AddressesTest, MembersThatHaveAllMovedFindEachOtherByTheirConfiguration) {
   start_three();
   std::string peers;
