@@ -30,6 +30,7 @@
 // |    | nodes report edits of their files; the log notes which were applied |
 // | 14 | a restored directory keeps the options of the membership |
 // |    | nodes without a leader tell each other whether they can vote |
+// |    | peers prove a secret on an open connection, and ask each other to dial again |
 #pragma once
 
 #include <cstdint>

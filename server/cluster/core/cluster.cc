@@ -84,6 +84,7 @@ Cluster::Cluster(Node& node)
       busy_nodes_(*this, node.host(), read_index_),
       requests_(node, *this, busy_nodes_, handshake_.start_number()),
       secret_check_(*this, sessions_, requests_, node.host(), node.options().values(), clock_),
+      silence_watch_(*this, requests_, clock_),
       pause_(*this, requests_, node.options().values(), clock_, node.client_pause(), node.waits()),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
       standings_(*this, driver_, node.options().values(), clock_),
@@ -203,6 +204,7 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
 
 void Cluster::tick() {
   secret_check_.tick();
+  silence_watch_.tick();
   links_.tick(clock_.monotonic_us());
   if (birth_ != nullptr) birth_->tick();
   if (!started()) return;
@@ -364,6 +366,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   versions_.met(hello);
   own_membership_.link_ready(peer);
   pause_.link_ready(peer);
+  silence_watch_.link_ready(peer);
   if (birth_ != nullptr) birth_->linked(hello);
   if (!started()) return;
   member_links_.tell_members(peer);
@@ -450,15 +453,20 @@ void Cluster::session_closed(Session& session) {
 void Cluster::receive(Session& session, resp::Arguments arguments) {
   if (session.peer != NodeId{0}) return handle_message(session, arguments);
   const auto hello = handshake_.receive(session, arguments, birth_ != nullptr);
-  if (hello.has_value() && birth_ != nullptr) birth_->heard(*hello);
+  if (!hello.has_value()) return;
+  silence_watch_.heard(hello->node);
+  if (birth_ != nullptr) birth_->heard(*hello);
 }
 
 void Cluster::handle_message(Session& session, resp::Arguments arguments) {
   absl::StatusOr<peer::Message> message = peer::decode(identity_.incarnation, arguments);
   if (!message.ok()) return handshake_.refuse_malformed(session, message.status());
-  // These reports come all the time, so they are no sign that an election is under way.
+  silence_watch_.heard(session.peer);
+  // These come all the time, so they are no sign that an election is under way.
   if (!std::holds_alternative<peer::Subscribers>(*message) &&
-      !std::holds_alternative<peer::Leaderless>(*message)) {
+      !std::holds_alternative<peer::Leaderless>(*message) &&
+      !std::holds_alternative<peer::Request>(*message) &&
+      !std::holds_alternative<peer::Answer>(*message)) {
     sessions_.heard(session.peer, clock_.monotonic_us());
   }
   dispatch(session, *message);
@@ -507,7 +515,10 @@ void Cluster::dispatch(Session& session, peer::Message& message) {
       [&](const peer::OrphansAck& ack) {
         if (started()) orphan_offer_.receive(session.peer, ack);
       },
-      [&](const peer::Request& request) { requests_.receive(session, request); },
+      [&](const peer::Request& request) {
+        silence_watch_.receive(session.peer, request);
+        requests_.receive(session, request);
+      },
       [&](const peer::Answer& answer) { requests_.receive(session, answer); },
       [&](const peer::Pause& pause) { pause_.receive(session, pause); },
       [&](const peer::Busy& busy) { busy_nodes_.receive(session, busy); },

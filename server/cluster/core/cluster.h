@@ -31,6 +31,7 @@
 #include "server/cluster/requests/cluster_pause.h"
 #include "server/cluster/requests/node_requests.h"
 #include "server/cluster/requests/secret_check.h"
+#include "server/cluster/requests/silence_watch.h"
 #include "server/cluster/settings/file_edits.h"
 #include "server/cluster/shipping/shipper.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
@@ -172,6 +173,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   BusyNodes busy_nodes_;
   NodeRequests requests_;
   SecretCheck secret_check_;
+  SilenceWatch silence_watch_;
   ClusterPause pause_;
   ReplicaDriver driver_;
   Standings standings_;

@@ -110,6 +110,7 @@ class ClusterFixture : public testing::Test {
   struct Connection {
     Session* session = nullptr;
     std::unique_ptr<resp::Parser> parser = std::make_unique<resp::Parser>();
+    bool swallowed = false;  // as by a broken proxy: the dialler's bytes vanish, and it sees no end
   };
   using Way = std::pair<NodeId, NodeId>;  // from, to
 
@@ -248,7 +249,9 @@ class ClusterFixture : public testing::Test {
     for (Member* other : alive()) {
       const auto row = connections.find({member.id, other->id});
       if (row == connections.end()) continue;
-      if (!is_in(held, member.id, other->id)) {
+      if (row->second.swallowed) {
+        member.host.unsent[other->id].clear();
+      } else if (!is_in(held, member.id, other->id)) {
         moved |= feed(member, *other, row->second);
       } else if (row->second.session->state() == SessionState::kClosed) {
         cut(member.id, other->id);
