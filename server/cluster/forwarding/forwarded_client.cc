@@ -207,6 +207,7 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
       fate_of(cluster_.replica(), last_write_of(session)) == Fate::kOpen) {
     return false;
   }
+  if (!queue[index].prepare_arguments()) return false;
   if (version < peer::Commands::kSince) {
     return queue.sent() < peer::Forward::kMaxUnderWay && !queue[index].inherits_database;
   }

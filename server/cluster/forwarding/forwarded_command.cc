@@ -138,6 +138,7 @@ void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, B
     extras.timeout = TimeoutForm::kMilliseconds;
     extras.timeout_index = arguments.size() - 1;
   }
+  extras.before_forwarding = std::move(wait.before_forwarding);
   extras.waits_since_us = wait.since_us;
   forwarded.taken_us = extras.came_us = wait.came_us;
 }
@@ -209,6 +210,15 @@ void ForwardedCommand::set_timeout(std::string_view text) {
   peer::Words commands = peer::unpack_words(words);
   commands.front()[extras->timeout_index] = text;
   words = peer::pack_words(commands);
+}
+
+bool ForwardedCommand::prepare_arguments() {
+  if (extras == nullptr || !extras->before_forwarding) return true;
+  peer::Words commands = peer::unpack_words(words);
+  if (!extras->before_forwarding(commands.front())) return false;
+  extras->before_forwarding = nullptr;
+  words = peer::pack_words(commands);
+  return true;
 }
 
 }  // namespace kvorum::server

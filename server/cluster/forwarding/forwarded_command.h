@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -56,6 +57,8 @@ struct ForwardedCommand {
     size_t timeout_index = 0;    // which argument says how long
     int64_t waits_since_us = 0;  // the timeout in `words` counts from then
     int64_t came_us = 0;         // when the commands before it were done
+    // See Blocked.
+    std::function<bool(std::vector<std::string>&)> before_forwarding;
   };
 
   // --- The command.
@@ -110,6 +113,8 @@ struct ForwardedCommand {
   // Subtracts the time that it has already waited from its timeout argument.
   void shorten_wait(int64_t now_us);
   void set_timeout(std::string_view text);
+  // Lets Extras::before_forwarding correct the words, once. False: they cannot be sent yet.
+  bool prepare_arguments();
 };
 
 // These three initialise `forwarded`. REQUIRES: all its fields have their defaults.

@@ -1,13 +1,18 @@
 #include "server/commands/stream/read_request.h"
 
+#include <algorithm>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "base/text.h"
 #include "server/commands/blocking.h"
+#include "server/engine/gate_choice.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
 
@@ -110,6 +115,32 @@ bool read_id_to_follow(CommandContext& context, bool grouped, std::string_view t
                                 text, " ID would just return an empty result set."));
 }
 
+// What the `$` of one XREAD stood for when it began.
+struct FixedLastIds {
+  StreamId last_id_now(const std::vector<std::string>& arguments, size_t at) const {
+    return last_id_of(stream_of(node->keyspace().find(database, arguments[at - ids.size()])));
+  }
+  // The records after `kept` were undone here, but the next leader may commit some of them. Their
+  // entries came before the XREAD, which must not return them. False: that is not decided yet.
+  bool skip_surviving_entries(storage::Lsn kept, std::vector<std::string>& arguments) const {
+    if (std::min(node->log().commit(), node->log().applied()) < shown) return false;
+    const std::optional<storage::Term> next =
+        node->cluster_interface().quorum().term_at(kept.next());
+    if (next.has_value() && *next > shown.term) return true;  // none has survived
+    for (const size_t at : fixed) {
+      arguments[at] = stream_id_text(std::min(ids[at - first_id], last_id_now(arguments, at)));
+    }
+    return true;
+  }
+
+  Node* node = nullptr;
+  int database = 0;
+  size_t first_id = 0;        // among the arguments
+  std::vector<size_t> fixed;  // the arguments that were `$`
+  std::vector<StreamId> ids;  // one for each key
+  storage::Position shown;    // the IDs come from the log up to here
+};
+
 // Replaces each `$` by the ID that it stands for now, so that no entry is skipped wherever the
 // command runs again. At the leader that ID may come from a record that is undone later; the
 // entries that follow then may have lower IDs, so it is read anew from what is left.
@@ -122,16 +153,23 @@ void fix_last_ids(CommandContext& context, const StreamReadRequest& request, Blo
     fixed.push_back(first_id + i);
   }
   if (fixed.empty()) return;
-  wait.on_undo = [&node = context.node, database = context.session.database, first_id,
-                  keys = request.keys.size(), fixed = std::move(fixed),
+  FixedLastIds began{.node = &context.node,
+                     .database = context.session.database,
+                     .first_id = first_id,
+                     .fixed = std::move(fixed),
+                     .ids = std::vector<StreamId>(request.after.begin(), request.after.end()),
+                     .shown = position_shown(context.node)};
+  wait.on_undo = [last = std::move(began),
                   seen = context.keys.basis().dependency](Blocked& undone) mutable {
-    if (node.log().applied().lsn >= seen) return;
-    seen = node.log().applied().lsn;
-    for (const size_t at : fixed) {
-      const Stream* stream = stream_of(node.keyspace().find(database, undone.arguments[at - keys]));
-      undone.after[at - first_id] = last_id_of(stream);
-      undone.arguments[at] = stream_id_text(last_id_of(stream));
+    if (last.node->log().applied().lsn >= seen) return;
+    seen = last.node->log().applied().lsn;
+    for (const size_t at : last.fixed) {
+      undone.after[at - last.first_id] = last.last_id_now(undone.arguments, at);
+      undone.arguments[at] = stream_id_text(undone.after[at - last.first_id]);
     }
+    undone.before_forwarding = [last, seen](std::vector<std::string>& arguments) {
+      return last.skip_surviving_entries(seen, arguments);
+    };
   };
 }
 

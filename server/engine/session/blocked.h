@@ -46,6 +46,8 @@ struct Blocked {
   std::vector<storage::StreamId> after;
   // If set: called after records were undone, to correct arguments that came from them.
   std::function<void(Blocked&)> on_undo;
+  // If set: corrects the arguments before they go to the next leader. False: it cannot yet.
+  std::function<bool(std::vector<std::string>&)> before_forwarding;
   const Command* command = nullptr;
   std::vector<std::string> arguments;
 };

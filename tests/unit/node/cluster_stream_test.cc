@@ -99,6 +99,37 @@ TEST_F(ClusterStreams, TheLastIdOfAnUndoneEntryHidesNothing) {
   EXPECT_EQ(answer(reader), only_entry("2"));
 }
 
+TEST_F(ClusterStreams, AnUndoneEntryThatCommitsLaterIsNotNew) {
+  Member& old = *leader();
+  for (Member* member : alive()) held.push_back({member->id, old.id});
+  TestClient& client = waiter(old, {"XADD", "s", "2", "f", "v"});
+  client.send(read_new_);
+  run_ms(20);
+  cluster_of(*old.node).step_down();
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(100);
+  EXPECT_EQ(client.take(), "$3\r\n2-0\r\n");
+  add(*leader(), "3");
+  EXPECT_EQ(answer(client), only_entry("3"));
+}
+
+TEST_F(ClusterStreams, AReaderGoesOnAfterTheLastUndoneEntryThatSurvives) {
+  Member& old = *leader();
+  for (Member* member : alive()) held.push_back({member->id, old.id});
+  waiter(old, {"XADD", "s", "2", "f", "v"});
+  isolate(old);
+  waiter(old, {"XADD", "s", "9", "f", "v"});
+  TestClient& reader = waiter(old, read_new_);
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != &old; }));
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(200);
+  EXPECT_EQ(reader.take(), "");
+  add(*leader(), "3");
+  EXPECT_EQ(answer(reader), only_entry("3"));
+}
+
 TEST_F(ClusterStreams, AFollowerAnnouncesEventsAndShowsWhatIsPending) {
   set(follower(), "notify-keyspace-events", "Kt");
   TestClient& listener = connect(follower());
