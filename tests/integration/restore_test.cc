@@ -159,6 +159,31 @@ TEST_F(RestoreTest, ABackupIsWholeThoughWritesGoOn) {
   EXPECT_GE(base::parse_integer<uint64_t>(one).value_or(0), answered);
 }
 
+TEST_F(RestoreTest, ABackupCopiedOverALaterSnapshotIsRefused) {
+  using std::filesystem::copy_options;
+  ASSERT_TRUE(server_.start()) << server_.error();
+  write_keys(server_, 0, kKeys);
+  const std::string backup = server_.root() + "/backup";
+  ASSERT_EQ(server_.ask({"BACKUP", backup}), "OK");
+  delete_half(server_);
+  ASSERT_EQ(server_.ask({"SAVE"}), "OK");
+  ASSERT_EQ(server_.stop(SIGTERM), (Exit{0, 0}));
+  std::filesystem::copy(backup, server_.data_directory(),
+                        copy_options::recursive | copy_options::overwrite_existing);
+  const auto before = contents(server_.data_directory());
+  ASSERT_FALSE(server_.start());
+  EXPECT_THAT(server_.error() + server_.log(), HasSubstr("a backup was copied over other data"));
+  for (const auto& [name, bytes] : before) {
+    if (!name.ends_with(".wal") && !name.ends_with(".kvs")) continue;
+    EXPECT_TRUE(read_file(server_.data_directory() + "/" + name) == bytes) << name;
+  }
+
+  std::filesystem::rename(server_.data_directory(), server_.root() + "/old");
+  std::filesystem::copy(backup, server_.data_directory());
+  ASSERT_TRUE(server_.start()) << server_.error() << server_.log();
+  expect_all_keys(server_);
+}
+
 TEST_F(RestoreTest, AnUnfinishedBackupIsRefused) {
   ASSERT_TRUE(server_.start()) << server_.error();
   write_keys(server_, 0, 10);

@@ -121,9 +121,20 @@ absl::Status Loader::open_snapshot() {
 }
 
 absl::Status Loader::check_restored() const {
-  if (!settings_.identity.restored || snapshot_ != nullptr) return absl::OkStatus();
-  return absl::DataLossError(
-      base::concat(settings_.directory, ": a restored directory, and its snapshot is missing"));
+  if (!settings_.identity.restored) return absl::OkStatus();
+  if (snapshot_ == nullptr) {
+    return absl::DataLossError(
+        base::concat(settings_.directory, ": a restored directory, and its snapshot is missing"));
+  }
+  // The newest snapshot is loaded. That of a standalone node's backup, or of a restore, names no
+  // members. A later one was here before it: with that, this node would not be a member.
+  const auto own = std::ranges::find(result_.snapshots, false, &PublishedSnapshot::names_members);
+  if (own == result_.snapshots.end() || own->lsn == result_.snapshots.back().lsn) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(base::concat(
+      "a backup was copied over other data: it is not clear whether ", own->path, " or ",
+      snapshot_->path(), " is meant. Move all files away, and copy the backup again"));
 }
 
 absl::Status Loader::check_snapshot() const {
