@@ -14,19 +14,51 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/rights.h"
+#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 
 namespace {
 
-// SLAVEOF, CONFIG REWRITE, and CLIENT KILL for each type of client.
-bool is_sentinels_transaction(std::span<const QueuedCommand> queued) {
-  return queued.size() >= 3 &&
-         (queued[0].command->name == "slaveof" || queued[0].command->name == "replicaof") &&
-         queued[1].command->name == "config|rewrite" &&
-         std::ranges::all_of(queued.subspan(2), [](const QueuedCommand& each) {
-           return each.command->name == "client|kill";
+// REPLICAOF NO ONE at the client's own node.
+bool promotes(const Session& session, const QueuedCommand& each) {
+  return changes_roles(*each.command) && each.arguments.size() == 3 &&
+         each.command->name != "failover" && is_word(each.arguments[1], "no") &&
+         is_word(each.arguments[2], "one") && session.proxy.client == nullptr;
+}
+
+bool may_run(CommandContext& context, std::span<const QueuedCommand> queued) {
+  // Valkey's Sentinels also disconnect clients in a transaction that names no role.
+  if (is_named_as_sentinel(context.session)) {
+    return std::ranges::none_of(queued, [](const QueuedCommand& each) {
+      return changes_roles(*each.command) || accompanies_role_change(*each.command);
+    });
+  }
+  if (!is_reconfiguration(queued)) return true;
+  // Only one change of roles succeeds in a transaction: promoting the node that leads already.
+  const Cluster& cluster = cluster_of(context.node);
+  return (cluster.leads() || cluster.only_voter()) &&
+         !context.node.migration_status().follows_source() &&
+         std::ranges::all_of(queued, [&](const QueuedCommand& each) {
+           return changes_roles(*each.command) ? promotes(context.session, each)
+                                               : each.command->name != "client|kill";
          });
+}
+
+// The REPLICAOF of a transaction whose other commands only tidy up around it; otherwise null.
+const QueuedCommand* find_replicaof(std::span<const QueuedCommand> queued) {
+  const QueuedCommand* order = nullptr;
+  for (const QueuedCommand& each : queued) {
+    const Command& command = *each.command;
+    if (command.name == "failover") {
+      if (each.arguments.size() != 2 || !is_word(each.arguments[1], "abort")) return nullptr;
+    } else if (changes_roles(command) && order == nullptr) {
+      order = &each;
+    } else if (!accompanies_role_change(command) || command.name == "client|pause") {
+      return nullptr;
+    }
+  }
+  return order;
 }
 
 // A Sentinel accepts as master only the replica that it has chosen, which is seldom the one that
@@ -49,23 +81,29 @@ bool ask_for_leadership(Node& node) {
 
 }  // namespace
 
+bool is_named_as_sentinel(const Session& session) {
+  return session.name.starts_with("sentinel-") && session.name.ends_with("-cmd");
+}
+
 bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand> queued,
-                          bool (*first)(CommandContext&, std::span<const QueuedCommand>)) {
-  if (!is_sentinels_transaction(queued)) return false;
-  // The right may have been withdrawn since the command was queued.
-  const std::vector<std::string_view> words(queued[0].arguments.begin(), queued[0].arguments.end());
-  const std::string denial = check_rights(context.node, context.session, *queued[0].command, words);
-  if (!denial.empty()) {
-    context.reply.error(base::concat("EXECABORT Transaction discarded because of: ", denial));
-    return true;
+                          ReplicaofHandler first) {
+  if (may_run(context, queued)) return false;
+  constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
+  bool asked = false;
+  if (const QueuedCommand* const order = find_replicaof(queued)) {
+    // The right may have been withdrawn since the command was queued.
+    const std::vector<std::string_view> words(order->arguments.begin(), order->arguments.end());
+    const std::string denial = check_rights(context.node, context.session, *order->command, words);
+    if (!denial.empty()) {
+      context.reply.error(base::concat(kDiscarded, denial));
+      return true;
+    }
+    if (first(context, queued, *order)) return true;
+    asked = promotes(context.session, *order) && ask_for_leadership(context.node);
   }
-  if (first(context, queued)) return true;
-  const bool promotes = is_word(words[1], "no") && is_word(words[2], "one") &&
-                        context.session.proxy.client == nullptr;
-  const bool asked = promotes && ask_for_leadership(context.node);
   context.reply.error(base::concat(
-      "EXECABORT Transaction discarded because of: kvorum's nodes elect their leader, and are not "
-      "reconfigured by Sentinels",
+      kDiscarded,
+      "kvorum's nodes elect their leader, and are not reconfigured by Sentinels or transactions",
       asked ? "; the leader was asked to hand over to this node" : ""));
   return true;
 }

@@ -21,13 +21,16 @@ void sentinel_replicas_command(CommandContext& context);
 void sentinel_sentinels_command(CommandContext& context);
 
 // real_sentinels.cc
-// For EXEC. Replies and returns true if `queued` is the transaction with which a Redis Sentinel
-// reconfigures a server. Running it would rewrite the configuration file and disconnect all clients
-// repeatedly, as no node ever follows the server that the Sentinel names. If the ACL check passes,
-// `first` gets a chance to reply instead, and returns true if it did.
+// A Sentinel names its connections "sentinel-ID-cmd".
+[[nodiscard]] bool is_named_as_sentinel(const Session& session);
+// Gets a Sentinel's transaction and the REPLICAOF in it. True: it has replied.
+using ReplicaofHandler = bool (*)(CommandContext& context, std::span<const QueuedCommand> queued,
+                                  const QueuedCommand& order);
+// For EXEC. Replies and returns true if `queued` reconfigures a server, as Sentinels do. The change
+// of roles would fail, and the rest would pause or disconnect all clients for nothing. If it only
+// names a new master, and the ACL check passes, `first` gets a chance to reply instead.
 [[nodiscard]] bool answer_real_sentinel(CommandContext& context,
                                         std::span<const QueuedCommand> queued,
-                                        bool (*first)(CommandContext&,
-                                                      std::span<const QueuedCommand>));
+                                        ReplicaofHandler first);
 
 }  // namespace kvorum::server

@@ -34,6 +34,7 @@ bool may_split(const Session& session) {
             (each.arguments.size() > 2 && each.arguments[1] != kDefaultUser));
   };
   if (std::ranges::any_of(session.multi.queued, changes_rights)) return false;
+  if (is_reconfiguration(session.multi.queued)) return false;
   return !session.settings.rolls_back && !any_queued_has(session, kGivesRequestId) &&
          std::none_of(session.multi.queued.begin(), session.multi.queued.end(),
                       [](const QueuedCommand& each) {

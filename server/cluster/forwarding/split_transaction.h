@@ -19,7 +19,7 @@ bool needs_own_connection(const Command& command);
 // True if the commands that belong to this node can be taken out of the session's transaction. Not
 // with a request id or CLIENT ROLLBACK ON, where all commands stand or fall together, nor with
 // HELLO, which changes how the later ones answer. Nor with SUBSCRIBE, which would miss messages
-// that the transaction causes.
+// that the transaction causes, nor for a reconfiguration, which the leader refuses as a whole.
 bool may_split(const Session& session);
 // The command that keeps the session's transaction from being forwarded; null: there is none.
 const Command* obstacle_to_forwarding(const Session& session);

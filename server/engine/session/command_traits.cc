@@ -38,6 +38,24 @@ bool writes_only_options(const Session& session, const Command& command) {
          any_queued_has(session, kWrite);
 }
 
+bool changes_roles(const Command& command) {
+  return (command.flags & kAdmin) &&
+         (command.name == "failover" || command.name == "replicaof" || command.name == "slaveof");
+}
+
+bool accompanies_role_change(const Command& command) {
+  return command.name == "client|pause" || command.name == "client|unpause" ||
+         command.name == "client|kill" || command.name == "config|rewrite";
+}
+
+bool is_reconfiguration(std::span<const QueuedCommand> queued) {
+  const auto has = [&](bool (*is)(const Command&)) {
+    return std::ranges::any_of(queued,
+                               [&](const QueuedCommand& each) { return is(*each.command); });
+  };
+  return has(changes_roles) && has(accompanies_role_change);
+}
+
 uint32_t needed_version(const Session& session, const Command& command) {
   if ((command.flags & kOfRegions) && (command.flags & kWrite)) return storage::kRegionsVersion;
   if (has_flag(session, command, kSetsUsers)) return storage::kUsersVersion;

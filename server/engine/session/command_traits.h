@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "base/text.h"
@@ -40,6 +41,13 @@ bool writes_only_options(const Session& session, const Command& command);
 inline bool of_scripts_or_options(const Session& session, const Command& command) {
   return (command.flags & command_flag::kOfScripts) || writes_only_options(session, command);
 }
+// FAILOVER, REPLICAOF and SLAVEOF.
+bool changes_roles(const Command& command);
+// The commands that prepare or complete a change of roles: they pause, release or disconnect
+// clients, or save the configuration.
+bool accompanies_role_change(const Command& command);
+// True if a transaction has commands of both kinds, so that it must not be done in part.
+bool is_reconfiguration(std::span<const QueuedCommand> queued);
 // The oldest version of the cluster in which the command can run.
 uint32_t needed_version(const Session& session, const Command& command);
 inline constexpr uint32_t kNewestNeededVersion = 11;  // by any command

@@ -17,11 +17,6 @@ namespace kvorum::server {
 
 namespace {
 
-// A Sentinel names its connections so.
-bool is_named_as_sentinel(const Session& session) {
-  return session.name.starts_with("sentinel-") && session.name.ends_with("-cmd");
-}
-
 // Sentinels use numeric addresses, also for members that are known by name.
 bool may_be_member(Node& node, const HostAndPort& named) {
   const auto& members = cluster_of(node).membership().members;
@@ -43,12 +38,12 @@ bool is_order_from_outside(Node& node, const std::string& address) {
 
 }  // namespace
 
-bool answer_sentinel_of_source(CommandContext& context, std::span<const QueuedCommand> queued) {
+bool answer_sentinel_of_source(CommandContext& context, std::span<const QueuedCommand> queued,
+                               const QueuedCommand& order) {
   Node& node = context.node;
   VisitingSentinels& sentinels = migration_of(node).source().visitors();
   const bool follows = node.migration_status().follows_source();
-  const std::optional<std::string> address =
-      join_address(queued[0].arguments[1], queued[0].arguments[2]);
+  const std::optional<std::string> address = join_address(order.arguments[1], order.arguments[2]);
   if (!address.has_value()) {
     if (!follows && sentinels.order_of(context.session) == nullptr) return false;
     context.reply.error(
@@ -61,9 +56,9 @@ bool answer_sentinel_of_source(CommandContext& context, std::span<const QueuedCo
   if (!follows) return false;
   // The address goes into the log and not into a file, and no client has to reconnect.
   context.reply.array(queued.size());
-  context.reply.ok();
-  context.reply.ok();
-  for (size_t i = 2; i < queued.size(); ++i) context.reply.integer(0);
+  for (const QueuedCommand& each : queued) {
+    each.command->name == "client|kill" ? context.reply.integer(0) : context.reply.ok();
+  }
   return true;
 }
 

@@ -46,6 +46,9 @@ class SentinelOfThree : public ThreeNodes {
   // The name is the cluster's id.
   const Words kWhere = {"SENTINEL", "GET-MASTER-ADDR-BY-NAME", "test"};
   const Words kFailover = {"SENTINEL", "FAILOVER", "test"};
+  const Words kPause = {"CLIENT", "PAUSE", "180000", "WRITE"};
+  const Words kRewrite = {"CONFIG", "REWRITE"};
+  const Words kKill = {"CLIENT", "KILL", "TYPE", "normal"};
 
   static std::string port_of(const Member& member) {
     return std::to_string(7000 + member.id.value());
@@ -80,15 +83,29 @@ class SentinelOfThree : public ThreeNodes {
     EXPECT_THAT(say(member, {"SENTINEL", "REPLICAS", "test"}), StartsWith(std::string(error)));
     EXPECT_THAT(say(member, kFailover), StartsWith(std::string(error)));
   }
-  std::string reconfigure(Member& at, const std::string& host, const std::string& port) {
-    std::string replies = all_replies(send(at, {{"MULTI"},
-                                                {"SLAVEOF", host, port},
-                                                {"CONFIG", "REWRITE"},
-                                                {"CLIENT", "KILL", "TYPE", "normal"},
-                                                {"CLIENT", "KILL", "TYPE", "pubsub"},
-                                                {"EXEC"}}));
+  std::string transact(Member& at, std::vector<Words> commands, const std::string& name = "user") {
+    commands.insert(commands.begin(), Words{"MULTI"});
+    commands.insert(commands.begin(), Words{"CLIENT", "SETNAME", name});
+    commands.push_back(Words{"EXEC"});
+    std::string replies = all_replies(send(at, commands));
     run_ms(200);
     return replies;
+  }
+  std::string reconfigure(Member& at, const std::string& host, const std::string& port) {
+    return transact(
+        at, {{"SLAVEOF", host, port}, kRewrite, kKill, {"CLIENT", "KILL", "TYPE", "pubsub"}});
+  }
+  void expect_refused_everywhere(const std::vector<Words>& commands,
+                                 const std::string& name = "user") {
+    for (Member* member : alive()) {
+      TestClient& client = connect(*member);
+      ASSERT_THAT(transact(*member, commands, name), HasSubstr("-EXECABORT"));
+      ASSERT_FALSE(client.closed());
+      EXPECT_THAT(ask(client, {"INFO", "clients"}), HasSubstr("paused_actions:none"));
+      EXPECT_EQ(ask(client, {"SET", "free", "1"}), "+OK\r\n");
+      EXPECT_EQ(ask(client, {"EXISTS", "k"}), ":0\r\n");
+      EXPECT_EQ(leader(), leads);
+    }
   }
 };
 
@@ -288,6 +305,44 @@ TEST_F(SentinelOfThree, ARealSentinelClosesNoConnectionAndDemotesNobody) {
     EXPECT_FALSE(client.closed() || listening.closed());
   }
   EXPECT_EQ(leader(), leads);
+}
+
+TEST_F(SentinelOfThree, ACoordinatedFailoverIsRefusedAsAWhole) {
+  start_three();
+  const Words failover = {"FAILOVER", "TO", "127.0.0.1", port_of(*third), "TIMEOUT", "180000"};
+  expect_refused_everywhere({kPause, failover}, "sentinel-1a2b3c4d-cmd");
+  expect_refused_everywhere({kRewrite, kKill, {"CLIENT", "UNPAUSE"}}, "sentinel-1a2b3c4d-cmd");
+}
+
+TEST_F(SentinelOfThree, AReconfigurationIsRefusedAsAWholeWhateverItsShape) {
+  start_three();
+  const Words failover = {"FAILOVER"}, abort = {"FAILOVER", "ABORT"}, write = {"SET", "k", "v"};
+  const Words demote = {"REPLICAOF", "127.0.0.1", port_of(*third)};
+  expect_refused_everywhere({kPause, failover});
+  expect_refused_everywhere({failover, kPause});
+  expect_refused_everywhere({abort, demote, kRewrite, kKill});
+  expect_refused_everywhere({kKill, demote});
+  expect_refused_everywhere({demote, kRewrite});
+  // A follower forwards these.
+  expect_refused_everywhere({write, kPause, failover});
+  expect_refused_everywhere({write, {"SLAVEOF", "NO", "ONE"}, kKill});
+}
+
+TEST_F(SentinelOfThree, ATransactionThatCanBeDoneAsAWholeRuns) {
+  start_three();
+  const Words unpause = {"CLIENT", "UNPAUSE"};
+  EXPECT_THAT(transact(*leads, {{"REPLICAOF", "NO", "ONE"}, unpause}),
+              EndsWith("*2\r\n+OK\r\n+OK\r\n"));
+  TestClient& client = connect(*leads);
+  EXPECT_THAT(transact(*leads, {kKill, unpause}), Not(HasSubstr("EXECABORT")));
+  EXPECT_TRUE(client.closed());
+}
+
+TEST_F(SentinelOfThree, ARealSentinelPromotesAlsoAfterFailoverAbortAndWithoutRewrite) {
+  start_three();
+  EXPECT_THAT(transact(*asked, {{"FAILOVER", "ABORT"}, {"SLAVEOF", "NO", "ONE"}, kKill}),
+              HasSubstr("asked to hand over"));
+  EXPECT_EQ(leader(), asked);
 }
 
 TEST_F(SentinelOfThree, ARealSentinelThatHasLostItsRightPromotesNobody) {
