@@ -43,6 +43,8 @@ enum class Fault : uint8_t {
   kFaultsInARow,
   kBackup,
   kFsyncPolicy,
+  kKillInsideWrite,
+  kPriority,
   // Not drawn: consequences of the drawn faults, and upgrades.
   kElection,
   kEarlyCampaign,              // after the leader's connection has ended
@@ -88,6 +90,8 @@ enum class Fault : uint8_t {
   kBackupChecked,
   kListingAtFollower,  // KEYS or SCAN, checked by the model
   kScriptReadAtFollower,
+  kMajorityServed,  // while the other nodes stayed down
+  kSlowPreferredNode,
   kFirstLoss,  // one for each DataLoss::Kind, in that order
   kCount = kFirstLoss + 10,
 };
@@ -128,6 +132,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "faults in a row",
     "backup",
     "fsync policy changed",
+    "kill inside a write",
+    "priority changed",
     "election",
     "early campaign",
     "early campaign beside a leader",
@@ -172,6 +178,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "backup checked",
     "keys listed at a follower",
     "reading script at a follower",
+    "majority served",
+    "preferred node with a slow disk",
     "old copy in a new directory",
     "old copy over the directory",
     "old copy of the changed files",

@@ -53,6 +53,12 @@ bool MemberChanger::change_option() {
   return true;
 }
 
+void MemberChanger::lengthen_timing() {
+  if (!idle()) return;
+  say({"CONFIG", "SET", "election-timeout-ms", "3300", "heartbeat-ms", "1050"},
+      {Fault::kTimingChanged});
+}
+
 bool MemberChanger::add() {
   std::vector<SimulatedNode*> others;
   for (const auto& machine : nodes_) {

@@ -24,6 +24,8 @@ class MemberChanger {
   bool upgrade();
   // Sets an option of the membership. False: a change is in progress.
   bool change_option();
+  // Also after stop(). Does nothing while a change is in progress.
+  void lengthen_timing();
   // REQUIRES: idle().
   void remove(Endpoint id);
   // No change is in progress: it was answered, or nobody answers any more.

@@ -117,11 +117,17 @@ void Nemesis::strike(Fault fault) {
     struck = back_up();
   } else if (fault == Fault::kFsyncPolicy) {
     struck = relax_fsync();
+  } else if (fault == Fault::kKillInsideWrite) {
+    leader_or_any().die_inside_write();
+  } else if (fault == Fault::kPriority) {
+    constexpr std::array<int64_t, 4> kPriorities = {0, 1, 10, 100};
+    any_node().set_priority(random_.pick(kPriorities));
   } else {
     struck = !repairs_are_due() && changer_.begin();
   }
   // These count later, when they have an effect.
   const bool later = fault == Fault::kPowerCutInsideWrite || fault == Fault::kFailedSync ||
+                     fault == Fault::kKillInsideWrite ||
                      (fault >= Fault::kMessageDrop && fault <= Fault::kMessageReorder);
   if (struck && !later) world_.faults.count(fault);
 }

@@ -31,6 +31,8 @@ class Nemesis {
   void elected(const SimulatedNode& leader);
   // Heals network, disks and clocks, starts all nodes, and injects no more faults.
   void heal();
+  // Asks for heartbeats that are rarer than the election timeout of any world.
+  void lengthen_timing() { changer_.lengthen_timing(); }
   // No change of members that it has asked for is in progress.
   bool changes_no_members() const { return changer_.idle(); }
 

@@ -103,6 +103,16 @@ void draw_losses_and_backups(Parameters& p) {
   if (random.one_in(2)) p.weight(Fault::kFsyncPolicy) = 20;
 }
 
+void draw_everyday_events(Parameters& p) {
+  Random random(p.seed ^ 0x6576657279646179u);
+  p.changes_owner = random.one_in(2);
+  // Builds without an end mark cannot tell what a kill has torn.
+  if (p.first_build >= storage::kEndMarkVersion && random.one_in(2)) {
+    p.weight(Fault::kKillInsideWrite) = 8;
+  }
+  if (p.nodes > 1 && random.one_in(3)) p.weight(Fault::kPriority) = 15;
+}
+
 }  // namespace
 
 void Parameters::draw_sectors() {
@@ -177,6 +187,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_outages(p, random);
   draw_further_clients(p, random);
   draw_losses_and_backups(p);
+  draw_everyday_events(p);
   p.draw_sectors();
   return p;
 }

@@ -55,6 +55,7 @@ struct Parameters {
   int64_t sync_us = 200;
   uint64_t sector_bytes = 512;       // physical
   uint64_t disk_bytes = UINT64_MAX;  // that each machine has
+  bool changes_owner = false;        // of all files before each start, as Kubernetes does
 
   // The clients.
   int clients = 4;

@@ -57,9 +57,9 @@ void SimulatedClient::connect() {
 
 void SimulatedClient::connected() {
   ++answered_;
-  if (world_.parameters.own_quorums && pinned_ == 0 && random_.one_in(2)) {
+  if (asks_for_majority_ || (world_.parameters.own_quorums && pinned_ == 0 && random_.one_in(2))) {
     constexpr const char* kQuorums[] = {"1", "majority", "all"};
-    asked_quorum_ = random_.pick(kQuorums);
+    asked_quorum_ = asks_for_majority_ ? "majority" : random_.pick(kQuorums);
     send({"CLIENT", "QUORUM", asked_quorum_});
     expect(Step::kQuorum);
   }

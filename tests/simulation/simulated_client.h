@@ -29,6 +29,8 @@ class SimulatedClient {
   SimulatedClient(World& world, ClientRecords& records, const LogChecker& logs, int number,
                   Endpoint pinned = 0);
 
+  // Whatever the cluster's write quorum is. Call it before start().
+  void ask_for_majority() { asks_for_majority_ = true; }
   void start();
   // Finishes what it has begun and begins nothing new.
   void stop() { stopping_ = true; }
@@ -109,7 +111,7 @@ class SimulatedClient {
   const LogChecker& logs_;
   const Endpoint endpoint_, pinned_;
   Random random_;
-  bool stopping_ = false;
+  bool stopping_ = false, asks_for_majority_ = false;
 
   SimulatedNetwork::ConnectionId connection_ = 0;
   Endpoint node_ = 0;

@@ -8,6 +8,7 @@
 #include "server/commands/whole_node.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/pubsub.h"
+#include "storage/log/identity.h"
 
 namespace kvorum::simulation {
 
@@ -66,6 +67,7 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   options.slowlog_log_slower_than_us = -1;
   // From the start: a node that is cut off cannot know of the very first change of users.
   if (parameters.users) options.user_lines.push_back({{"founder", "off"}, "simulation"});
+  options.replica_priority = priority_.value_or(options.replica_priority);
   if (configure) configure(options);
   if (parameters.nodes == 1) return;
   options.cluster_id = "simulation";
@@ -87,7 +89,11 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
 // --- Starting and ending.
 
 void SimulatedNode::start() {
-  if (process_ != nullptr) return;
+  if (process_ != nullptr || kept_down) return;
+  if (world_.parameters.changes_owner) disk_->change_owner();
+  // The directory has an instance and no log yet.
+  may_doubt |= disk_->exists("data/identity") &&
+               !storage::read_identity(*disk_, "data").value_or(storage::Identity()).has_log;
   clock_.resume(world_.now_us());
   world_.print("node ", id_, " starts");
   world_.trace.add(id_);
@@ -124,6 +130,10 @@ void SimulatedNode::start_refused(const absl::Status& why, bool wrote) {
   restart_after(500'000);
 }
 
+bool SimulatedNode::has_file(const std::function<bool(const std::string& name)>& matches) {
+  return std::ranges::any_of(disk_->list("data").value_or(std::vector<std::string>()), matches);
+}
+
 void SimulatedNode::end_process() {
   inbox_.clear();
   serving_.clear();
@@ -150,6 +160,10 @@ void SimulatedNode::power_cut() {
   if (process_ != nullptr) end_process();
   power_lost_ = false;
   calls_to_power_loss_ = -1;
+  may_doubt |= has_file([this](const std::string& name) {
+    return name.ends_with("-unsynced") ||
+           (name.starts_with("segment-") && disk_->has_unsynced("data/" + name));
+  });
   disk_->power_cut(disk_random_);
   ++kernel_boots_;
   clock_.reboot(world_.now_us(), world_.random.between(1'000'000, 30'000'000));
@@ -224,6 +238,11 @@ void SimulatedNode::set_option(std::string_view name, std::string_view value) {
   });
 }
 
+void SimulatedNode::set_priority(int64_t priority) {
+  priority_ = priority;
+  if (process_ != nullptr) set_option("replica-priority", std::to_string(priority));
+}
+
 // --- The disk.
 
 absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation, const std::string& path) {
@@ -241,7 +260,7 @@ absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation, const s
   }
   if (fail_sync_ && operation == kSync) {
     fail_sync_ = false;
-    sync_failed_ = true;
+    sync_failed_ = may_doubt = true;
     world_.faults.count(Fault::kFailedSync);
     return absl::InternalError("simulated I/O error");
   }
@@ -250,7 +269,10 @@ absl::Status SimulatedNode::disk_fault(storage::DiskOperation operation, const s
 
 bool SimulatedNode::die_if_due() {
   if (!power_lost_ && !killed_) return false;
-  if (std::exchange(killed_, false)) kill_due_ = false;
+  if (std::exchange(killed_, false)) {
+    kill_due_ = false;
+    world_.faults.count(Fault::kKillInsideWrite);
+  }
   power_lost_ ? power_cut() : crash();
   restart_after(world_.random.between(10'000, 2'000'000));
   return true;

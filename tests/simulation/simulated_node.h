@@ -64,6 +64,9 @@ class SimulatedNode {
   // As CONFIG SET does it for an option of one node: until the process ends.
   void set_option(std::string_view name, std::string_view value);
 
+  // Sets replica-priority, also for later processes.
+  void set_priority(int64_t priority);
+
   // --- Faults of the disk.
   void lose_power_after(uint64_t calls) { calls_to_power_loss_ = static_cast<int64_t>(calls); }
   // The process is killed in the middle of its next write to a segment.
@@ -81,6 +84,9 @@ class SimulatedNode {
 
   // The other nodes have to replace data that was lost on this disk: it was wiped or damaged.
   bool needs_repair = false;
+  // Something has happened after which the node cannot know that it has all that it acknowledged.
+  bool may_doubt = false;
+  bool kept_down = false;  // start() does nothing
   // What a scenario has put into the configuration of a standalone node, or of a spare beside it.
   std::function<void(server::Options&)> configure;
   // In a world of several clusters, node n of this machine's cluster has the endpoint offset + n.
@@ -110,6 +116,7 @@ class SimulatedNode {
   void set_options(server::OptionTable& options) const;
   void new_disk();
   absl::Status disk_fault(storage::DiskOperation operation, const std::string& path);
+  bool has_file(const std::function<bool(const std::string& name)>& matches);
   void end_process();
   void give_sign();
   void schedule_turn();
@@ -134,6 +141,7 @@ class SimulatedNode {
   uint64_t kernel_boots_ = 1;
   uint64_t generation_ = 0;
   uint32_t build_;
+  std::optional<int64_t> priority_;
   std::unique_ptr<Process> process_;
   std::vector<std::function<void()>> inbox_;
   std::vector<server::Session*> serving_;

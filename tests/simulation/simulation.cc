@@ -80,6 +80,15 @@ void Simulation::start_clients() {
   }
 }
 
+SimulatedClient& Simulation::add_majority_client(Endpoint node) {
+  const int number = static_cast<int>(clients_.size());
+  clients_.push_back(
+      std::make_unique<SimulatedClient>(world_, records_, observer_.logs(), number, node));
+  clients_.back()->ask_for_majority();
+  clients_.back()->start();
+  return *clients_.back();
+}
+
 bool Simulation::run_until(const std::function<bool()>& condition, int64_t us) {
   const int64_t end_us = world_.now_us() + us;
   int64_t poll_us = world_.now_us();
@@ -126,6 +135,7 @@ void Simulation::turn_ended(SimulatedNode& machine) {
   const uint64_t elections = world_.faults.of(Fault::kElection);
   observer_.turn_ended(machine);
   versions_.turn_ended(machine);
+  if (progress_.has_value()) progress_->judge_doubt(machine);
   if (world_.parameters.judges_expiry()) {
     records_.collections.made_before(logs().committed(),
                                      world_.unix_ms() + kExpiryToleranceUs / 1000);
@@ -431,6 +441,7 @@ Result Simulation::judge() {
 }
 
 Result Simulation::run() {
+  progress_.emplace(*this);
   start_nodes();
   start_clients();
   if (!world_.parameters.planned_changes.empty()) {
@@ -441,7 +452,7 @@ Result Simulation::run() {
   world_.queue.after(world_.random.between(0, 2'000'000), [this] { nemesis_.start(); });
   run_for(world_.parameters.duration_us);
   if (!world_.verdict.failed()) {
-    nemesis_.heal();
+    world_.parameters.nodes == 1 ? nemesis_.heal() : progress_->run();
     demand_progress();
     if (world_.parameters.begins_old()) demand_upgrade();
     demand_changes();

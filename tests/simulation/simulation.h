@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "tests/simulation/nemesis.h"
 #include "tests/simulation/node_observer.h"
 #include "tests/simulation/planned_changes.h"
+#include "tests/simulation/progress_checker.h"
 #include "tests/simulation/request_client.h"
 #include "tests/simulation/request_subscriber.h"
 #include "tests/simulation/simulated_client.h"
@@ -64,6 +66,10 @@ class Simulation final : public Observer {
   // Demands that the consumers of the change stream get all that is committed by now.
   void demand_changes();
   Result judge();
+  // A running client that stays at this node, and asks for no more than a majority.
+  SimulatedClient& add_majority_client(Endpoint node);
+  // The state of each node, for a failure.
+  std::string what_is_missing();
 
   World& world() { return world_; }
   SimulatedNode& node(Endpoint id) { return *nodes_[id - 1]; }
@@ -93,7 +99,6 @@ class Simulation final : public Observer {
   void watch_for_storms();
   bool all_serve();
   bool all_agree();
-  std::string what_is_missing();
   void judge_tokens();
   bool all_members(const std::function<bool(SimulatedNode&)>& condition);
   bool offered_all(server::Node& node) const;
@@ -120,6 +125,8 @@ class Simulation final : public Observer {
   DeliveryClients delivery_clients_{world_};
   UserClients user_clients_{world_, nodes_};
   PlannedChanges planned_changes_{*this};
+  // Only for a whole seed: a scenario damages files without telling the machine.
+  std::optional<ProgressChecker> progress_;
   std::vector<LeavingReply> leaving_;
   std::set<std::pair<Endpoint, std::string>> judged_files_;
   int64_t second_ = 0;

@@ -377,6 +377,11 @@ bool SimulatedDisk::surely_not_overwritten(const std::string& path) {
   return found != names_.end() && found->second->watched;
 }
 
+bool SimulatedDisk::has_unsynced(const std::string& path) const {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  return names_.at(path)->dirty() || !names_.at(path)->lost_sectors.empty();
+}
+
 void SimulatedDisk::change_owner() {
   const std::lock_guard<std::mutex> guard(mutex_);
   for (const auto& [path, inode] : names_) ++inode->changes;

@@ -104,6 +104,8 @@ class SimulatedDisk final : public FileSystem {
   void flip_bit(const std::string& path, uint64_t offset, int bit);
   // REQUIRES: the file exists.
   std::string contents(const std::string& path) const;
+  bool has_unsynced(const std::string& path) const;
+
   bool exists(const std::string& path) const;
 
  private:
