@@ -2,71 +2,109 @@
 
 #include <array>
 #include <filesystem>
-#include <functional>
 #include <utility>
 
-#include "base/check.h"
+#include "absl/functional/function_ref.h"
+#include "base/long_work.h"
 #include "base/text.h"
 #include "storage/keyspace/source_key.h"
 
 namespace kvorum::tools {
 namespace {
 
-using storage::RdbWriter;
+// Gives out the entries of a keyspace as a snapshot has them. A long one passes through the file
+// `scratch`, because a copy in memory could be as large as all the data.
+class ExportedEntries {
+ public:
+  using Take = absl::FunctionRef<absl::Status(uint8_t database, const storage::EntryRanges&)>;
 
-// Adds the entries that `wanted` chooses, and calls `added` after each.
-void export_entries(const storage::Keyspace& keyspace, RdbWriter& writer,
-                    const std::function<bool(const storage::Entry&)>& wanted,
-                    const std::function<void()>& added) {
-  std::string bytes;
-  for (uint8_t database = 0; database <= storage::kSystemDatabase; ++database) {
-    keyspace.for_each(database, [&](const storage::Entry& entry) {
-      if (!wanted(entry)) return;
-      bytes.clear();
-      CHECK(storage::encode_entry(entry, /*reference_from=*/SIZE_MAX, bytes) == nullptr);
-      std::string_view rest = bytes;
-      storage::EncodedEntry encoded;
-      CHECK(storage::take_entry(rest, encoded));
-      writer.add(database, keyspace.size(database), encoded);
-      added();
-    });
+  ExportedEntries(const storage::Keyspace& keyspace, storage::File& scratch)
+      : keyspace_(keyspace), scratch_(scratch) {}
+
+  // Ends with the first error.
+  absl::Status for_each(absl::FunctionRef<bool(const storage::Entry&)> wanted, Take take) {
+    absl::Status status;
+    for (uint8_t database = 0; database <= storage::kSystemDatabase; ++database) {
+      keyspace_.for_each(database, [&](const storage::Entry& entry) {
+        if (status.ok() && wanted(entry)) status = give(database, entry, take);
+      });
+    }
+    return status;
   }
-}
+
+ private:
+  absl::Status give(uint8_t database, const storage::Entry& entry, Take take) {
+    constexpr size_t kLongBytes = size_t{1} << 20;
+    bytes_.clear();
+    const auto value = storage::encode_entry(entry, kLongBytes, bytes_);
+    absl::Status status;
+    uint64_t written = 0;
+    const auto write = [&] {
+      if (status.ok()) status = scratch_.write_at(written, std::array<std::string_view, 1>{bytes_});
+      written += bytes_.size();
+      bytes_.clear();
+    };
+    if (value != nullptr) {
+      value->visit_encoded([&](std::string_view piece) {
+        base::in_stretches(piece, [&](std::string_view stretch) {
+          bytes_ += stretch;
+          if (bytes_.size() >= kLongBytes) write();
+        });
+      });
+      write();
+    }
+    if (!status.ok()) return status;
+    auto source = value != nullptr ? storage::ByteSource(scratch_) : storage::ByteSource(bytes_);
+    storage::ByteRange all(source, 0, written + bytes_.size());
+    storage::EntryRanges ranges;
+    if (storage::take_entry(all, ranges)) status = take(database, ranges);
+    return status.ok() ? source.status() : status;
+  }
+
+  const storage::Keyspace& keyspace_;
+  storage::File& scratch_;
+  std::string bytes_;
+};
 
 absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderKind reader,
-                          storage::File& file, RestoreReport& report, base::Progress& progress) {
-  constexpr size_t kWrittenTogetherBytes = size_t{1} << 20;
+                          storage::File& file, storage::File& scratch, RestoreReport& report,
+                          base::Progress& progress) {
   if (storage::loads_source(keyspace)) {
     return absl::FailedPreconditionError(
         "at that point the data is only a part of a source's copy");
   }
-  RdbWriter survey(reader), writer(reader);
-  export_entries(
-      keyspace, survey,
+  ExportedEntries entries(keyspace, scratch);
+  storage::RdbWriter writer(reader);
+  absl::Status status = entries.for_each(
       [](const storage::Entry& entry) {
         return entry.type() == storage::ValueType::kHash ||
                entry.type() == storage::ValueType::kStream;
       },
-      [&survey] { std::ignore = survey.take(); });
-  absl::Status status;
+      [&writer](uint8_t database, const storage::EntryRanges& entry) {
+        writer.note_version(database, entry);
+        return absl::OkStatus();
+      });
+  if (!status.ok()) return status;
   const auto write = [&] {
     const std::string bytes = writer.take();
-    const std::array<std::string_view, 1> pieces = {bytes};
-    if (status.ok()) status = file.write_at(report.bytes, pieces);
     report.bytes += bytes.size();
+    return file.write_at(report.bytes - bytes.size(), std::array<std::string_view, 1>{bytes});
   };
   report.keys += keyspace.keys_of_clients();
   progress.begin("export: writing", report.keys);
   uint64_t keys = 0;
-  writer.begin(survey.version(), report.unix_ms);
-  export_entries(
-      keyspace, writer, [&status](const storage::Entry& /*entry*/) { return status.ok(); },
-      [&] {
-        progress.reach(std::min(++keys, report.keys));
-        if (writer.waiting_bytes() >= kWrittenTogetherBytes) write();
-      });
+  writer.begin(writer.version(), report.unix_ms);
+  status = entries.for_each([](const storage::Entry& /*entry*/) { return true; },
+                            [&](uint8_t database, const storage::EntryRanges& entry) {
+                              absl::Status written;
+                              base::Steps adding =
+                                  writer.add(database, keyspace.size(database), entry);
+                              while (written.ok() && adding.advance()) written = write();
+                              progress.reach(std::min(++keys, report.keys));
+                              return written;
+                            });
   writer.end();
-  write();
+  if (status.ok()) status = write();
   return status.ok() ? file.sync() : status;
 }
 
@@ -80,9 +118,15 @@ absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files, const Resto
   const std::string unfinished = options.to + ".part";
   const auto file = storage::create_anew(files, unfinished);
   if (!file.ok()) return file.status();
-  absl::StatusOr<RestoredData> data = restore_data(files, options, progress);
+  const std::string scratch_path = unfinished + "-value";
+  const auto scratch = storage::create_anew(files, scratch_path);
+  absl::StatusOr<RestoredData> data =
+      scratch.ok() ? restore_data(files, options, progress) : scratch.status();
   absl::Status status = data.status();
-  if (status.ok()) status = write_export(*data->keyspace, reader, **file, data->report, progress);
+  if (status.ok()) {
+    status = write_export(*data->keyspace, reader, **file, **scratch, data->report, progress);
+  }
+  files.remove(scratch_path).IgnoreError();
   progress.clear();
   if (status.ok()) status = files.rename(unfinished, options.to);
   const std::string directory = std::filesystem::path(options.to).parent_path();

@@ -6,11 +6,11 @@
 #include "base/text.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/rdb/crc64.h"
-#include "storage/rdb/dump_payload.h"
 #include "storage/rdb/rdb_output.h"
 #include "storage/rdb/rdb_stream.h"
+#include "storage/rdb/rdb_value.h"
 #include "storage/values/collection.h"
-#include "storage/values/stream.h"
+#include "storage/values/row_ranges.h"
 
 namespace kvorum::storage {
 
@@ -18,25 +18,34 @@ namespace {
 
 constexpr uint32_t kRdbVersionWithFunctions = 10;
 
-// A replica that lacks expiring fields needs none: they are deleted by commands of their own.
-void append_valkey_hash(const Elements& fields, bool expiries, std::string& out) {
-  out += static_cast<char>(expiries ? RdbType::kValkeyHashWithExpiry : RdbType::kHash);
-  append_rdb_length(fields.size(), out);
-  for (Elements::Place place = fields.begin(); !place.at_end(); place.next()) {
-    const Row field = place.row();
-    append_rdb_string(field.name, out);
-    append_rdb_string(field.value, out);
-    if (!expiries) continue;
-    append_rdb_number(static_cast<uint64_t>(field.expiry_ms == 0 ? -1 : field.expiry_ms), out);
-  }
+bool holds_functions(uint8_t database, const EntryRanges& entry) {
+  return database == kSystemDatabase && entry.key.view(kFunctionsKey.size() + 1) == kFunctionsKey;
 }
 
 }  // namespace
 
-bool RdbWriter::may_need_newer_version(uint8_t database, const EncodedEntry& entry) {
-  const ValueType type = entry.fields.type;
-  if (type != ValueType::kHash) return type == ValueType::kStream;
-  return database == kSystemDatabase || first_to_expire(entry.value).expiry_ms != 0;
+// A replica that lacks expiring fields needs none: they are deleted by commands of their own.
+RdbType RdbWriter::type_of(const EntryRanges& entry) const {
+  if (entry.type == ValueType::kStream) {
+    return rdb_type_of_stream(entry.value, reader_ != RdbReaderKind::kRedis);
+  }
+  if (entry.type == ValueType::kHash && reader_ != RdbReaderKind::kOldValkey) {
+    RowRanges field;
+    for (ByteRange rows = entry.value; take_row(rows, RowTail::kValue, field);) {
+      if (field.expiry_ms == 0) continue;
+      return reader_ == RdbReaderKind::kRedis ? RdbType::kHashWithExpiry
+                                              : RdbType::kValkeyHashWithExpiry;
+    }
+  }
+  return plain_type(entry.type);
+}
+
+void RdbWriter::note_version(uint8_t database, const EntryRanges& entry) {
+  if (holds_functions(database, entry)) version_ = std::max(version_, kRdbVersionWithFunctions);
+  if (database >= kDatabaseCount) return;
+  const RdbType type = type_of(entry);
+  if (type == RdbType::kValkeyHashWithExpiry) version_ = kFirstValkeyVersion;
+  version_ = std::max<uint32_t>(version_, oldest_version_with(type));
 }
 
 void RdbWriter::begin(uint32_t version, uint64_t unix_ms) {
@@ -47,9 +56,9 @@ void RdbWriter::begin(uint32_t version, uint64_t unix_ms) {
   append_rdb_string(std::to_string(unix_ms / 1000), out_);
 }
 
-void RdbWriter::add(uint8_t database, uint64_t keys, const EncodedEntry& entry) {
-  if (database == kSystemDatabase && entry.fields.key == kFunctionsKey) return add_functions(entry);
-  if (database >= kDatabaseCount) return;
+base::Steps RdbWriter::add(uint8_t database, uint64_t keys, EntryRanges entry) {
+  if (holds_functions(database, entry)) co_await add_functions(entry.value);
+  if (database >= kDatabaseCount) co_return;
   if (std::exchange(database_, database) != database) {
     out_ += static_cast<char>(RdbMark::kDatabase);
     append_rdb_length(database, out_);
@@ -60,46 +69,51 @@ void RdbWriter::add(uint8_t database, uint64_t keys, const EncodedEntry& entry) 
     append_rdb_length(keys, out_);
     append_rdb_length(0, out_);  // of those that expire: only a hint
   }
-  if (entry.fields.expiry_ms != 0) {
+  if (entry.expiry_ms != 0) {
     out_ += static_cast<char>(RdbMark::kExpiryMs);
-    append_rdb_number(static_cast<uint64_t>(entry.fields.expiry_ms), out_);
+    append_rdb_number(static_cast<uint64_t>(entry.expiry_ms), out_);
   }
-  add_value(entry);
-}
-
-// The key stands between the type and the value.
-void RdbWriter::add_value(const EncodedEntry& entry) {
-  const ValueType type = entry.fields.type;
-  if (type == ValueType::kString) {
-    out_ += static_cast<char>(RdbType::kString);
-    append_rdb_string(entry.fields.key, out_);
-    return append_rdb_string(entry.value, out_);
-  }
-  value_.clear();
-  if (type == ValueType::kStream && reader_ == RdbReaderKind::kRedis) {
-    append_stream_value(*Stream::create(/*seed=*/0, entry.value), value_);
-  } else if (type == ValueType::kStream) {
-    append_stream_value(*Stream::create(/*seed=*/0, without_stream_extras(entry.value)), value_,
-                        /*active_times=*/true);
-  } else if (reader_ != RdbReaderKind::kRedis && may_need_newer_version(0, entry)) {
-    const bool expiries = reader_ == RdbReaderKind::kValkey;
-    append_valkey_hash(inline_elements(type, /*seed=*/0, entry.value), expiries, value_);
-    if (expiries) version_ = kFirstValkeyVersion;
+  const RdbType type = type_of(entry);
+  out_ += static_cast<char>(type);
+  co_await write_rdb_string(entry.key, out_);
+  if (entry.type == ValueType::kString) {
+    co_await write_rdb_string(entry.value, out_);
+  } else if (entry.type == ValueType::kStream) {
+    co_await write_rdb_stream(entry.value, reader_ != RdbReaderKind::kRedis, out_);
   } else {
-    append_collection_value(type, inline_elements(type, /*seed=*/0, entry.value), value_);
+    co_await add_collection(type, entry);
   }
-  version_ = std::max<uint32_t>(version_, oldest_version_with(static_cast<RdbType>(value_[0])));
-  out_ += value_[0];
-  append_rdb_string(entry.fields.key, out_);
-  out_.append(value_, 1);
 }
 
-void RdbWriter::add_functions(const EncodedEntry& entry) {
-  version_ = std::max(version_, kRdbVersionWithFunctions);
-  Row library;
-  for (std::string_view rows = entry.value; take_row(rows, RowTail::kValue, library);) {
+base::Steps RdbWriter::add_collection(RdbType type, EntryRanges entry) {
+  const RowTail tail = row_tail(entry.type);
+  uint64_t count = 0;
+  ExpiryMs earliest_ms = INT64_MAX;
+  RowRanges row;
+  for (ByteRange rows = entry.value; take_row(rows, tail, row); ++count) {
+    if (row.expiry_ms != 0) earliest_ms = std::min(earliest_ms, row.expiry_ms);
+  }
+  if (type == RdbType::kHashWithExpiry) append_rdb_number(static_cast<uint64_t>(earliest_ms), out_);
+  append_rdb_length(count, out_);
+  while (take_row(entry.value, tail, row)) {
+    if (type == RdbType::kHashWithExpiry) {
+      const ExpiryMs relative = row.expiry_ms == 0 ? 0 : row.expiry_ms - earliest_ms + 1;
+      append_rdb_length(static_cast<uint64_t>(relative), out_);
+    }
+    co_await write_rdb_string(row.name, out_);
+    if (tail == RowTail::kValue) append_rdb_length(row.tail.size(), out_);
+    co_await write_rdb_bytes(row.tail, out_);
+    if (type == RdbType::kValkeyHashWithExpiry) {
+      append_rdb_number(static_cast<uint64_t>(row.expiry_ms == 0 ? -1 : row.expiry_ms), out_);
+    }
+  }
+}
+
+base::Steps RdbWriter::add_functions(ByteRange rows) {
+  RowRanges library;
+  while (take_row(rows, RowTail::kValue, library)) {
     out_ += static_cast<char>(RdbMark::kFunction);
-    append_rdb_string(library.value, out_);
+    co_await write_rdb_string(library.tail, out_);
   }
 }
 

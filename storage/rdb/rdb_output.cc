@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/long_work.h"
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
 
@@ -11,6 +12,18 @@ namespace {
 
 void append_big_endian(uint64_t number, size_t bytes, std::string& out) {
   while (bytes-- > 0) out += static_cast<char>(number >> 8 * bytes);
+}
+
+base::Steps copy_with_pauses(ByteRange bytes, std::string& out) {
+  do {
+    if (out.size() >= kRdbPartBytes) co_await std::suspend_always();
+    out += bytes.take(ByteSource::kPageBytes).view();
+  } while (!bytes.empty());
+}
+
+// Most strings are short, and a coroutine for each would cost more than the copying.
+bool needs_no_pause(ByteRange bytes, const std::string& out) {
+  return bytes.size() <= ByteSource::kPageBytes && out.size() < kRdbPartBytes;
 }
 
 }  // namespace
@@ -34,55 +47,83 @@ void append_rdb_number(uint64_t number, std::string& out, size_t bytes) {
   out.append(all, bytes);
 }
 
-void ListpackWriter::add_number(uint64_t number) {
-  const size_t bits = 1 + static_cast<size_t>(std::bit_width(std::min(number, ~number)));
-  if (number < 0x80) {
-    append_big_endian(number, 1, elements_);
-  } else if (bits <= 13) {
-    append_big_endian(0xc000 | (number & 0x1fff), 2, elements_);
-  } else {
-    const size_t bytes = bits <= 32 ? (bits + 7) / 8 : 8;
-    append_big_endian(bytes == 8 ? 0xf4 : 0xf1 + bytes - 2, 1, elements_);
-    append_rdb_number(number, elements_, bytes);
-  }
-  end_element();
+base::Steps write_rdb_bytes(ByteRange bytes, std::string& out) {
+  if (!needs_no_pause(bytes, out)) return copy_with_pauses(bytes, out);
+  out += bytes.view();
+  return {};
 }
 
-void ListpackWriter::add_text(std::string_view text) {
+base::Steps write_rdb_string(ByteRange text, std::string& out) {
+  append_rdb_length(text.size(), out);
+  return write_rdb_bytes(text, out);
+}
+
+void append_listpack_head(uint64_t element_bytes, uint64_t count, std::string& out) {
+  const uint64_t bytes = sizeof(uint32_t) + sizeof(uint16_t) + element_bytes + sizeof(kListpackEnd);
+  append_rdb_length(bytes, out);
+  append_rdb_number(bytes, out, sizeof(uint32_t));
+  append_rdb_number(std::min<uint64_t>(count, UINT16_MAX), out, sizeof(uint16_t));
+}
+
+void ListpackWriter::add_number(uint64_t number) {
+  const size_t begin = out_.size();
+  const size_t bits = 1 + static_cast<size_t>(std::bit_width(std::min(number, ~number)));
+  if (number < 0x80) {
+    append_big_endian(number, 1, out_);
+  } else if (bits <= 13) {
+    append_big_endian(0xc000 | (number & 0x1fff), 2, out_);
+  } else {
+    const size_t bytes = bits <= 32 ? (bits + 7) / 8 : 8;
+    append_big_endian(bytes == 8 ? 0xf4 : 0xf1 + bytes - 2, 1, out_);
+    append_rdb_number(number, out_, bytes);
+  }
+  end_element(out_.size() - begin);
+}
+
+base::Steps ListpackWriter::add_text(ByteRange text) {
+  if (!needs_no_pause(text, out_)) return add_with_pauses(text);
+  add_short_text(text.view());
+  return {};
+}
+
+base::Steps ListpackWriter::add_with_pauses(ByteRange text) {
+  co_await pause_if_full(out_);
+  if (text.size() <= ByteSource::kPageBytes) co_return add_short_text(text.view());
+  const size_t head_bytes = begin_text(text.size());
+  co_await write_rdb_bytes(text, out_);
+  end_element(head_bytes + text.size());
+}
+
+void ListpackWriter::add_short_text(std::string_view text) {
   constexpr size_t kMaxDigits = 20;
   const auto number = base::parse_integer<int64_t>(text.substr(0, kMaxDigits));
   if (number && std::to_string(*number) == text) return add_number(static_cast<uint64_t>(*number));
-  if (text.size() < 0x40) {
-    append_big_endian(0x80 | text.size(), 1, elements_);
-  } else if (text.size() < 0x1000) {
-    append_big_endian(0xe000 | text.size(), 2, elements_);
+  const size_t head_bytes = begin_text(text.size());
+  out_ += text;
+  end_element(head_bytes + text.size());
+}
+
+// Returns how many bytes it has appended.
+size_t ListpackWriter::begin_text(uint64_t size) {
+  const size_t begin = out_.size();
+  if (size < 0x40) {
+    append_big_endian(0x80 | size, 1, out_);
+  } else if (size < 0x1000) {
+    append_big_endian(0xe000 | size, 2, out_);
   } else {
-    elements_ += '\xf0';
-    append_rdb_number(text.size(), elements_, 4);
+    out_ += '\xf0';
+    append_rdb_number(size, out_, 4);
   }
-  base::append_long(elements_, text);
-  end_element();
+  return out_.size() - begin;
 }
 
 // The element's length, as Redis 7.0 writes it: see take_length_behind in packed_elements.cc.
-void ListpackWriter::end_element() {
-  const uint64_t length = elements_.size() - ended_;
+void ListpackWriter::end_element(uint64_t length) {
   size_t bytes = length < 128 ? 1 : varint_size(length + 1);
   for (uint64_t more = 0; bytes-- > 0; more = 0x80) {
-    elements_ += static_cast<char>((length >> 7 * bytes & 0x7f) | more);
+    out_ += static_cast<char>((length >> 7 * bytes & 0x7f) | more);
   }
-  ended_ = elements_.size();
   ++count_;
-  loop_.step(1 + length / 1024);
-}
-
-void ListpackWriter::append_to(std::string& out) const {
-  const uint64_t bytes = sizeof(uint32_t) + sizeof(uint16_t) + elements_.size() + 1;
-  append_rdb_length(bytes, out);
-  append_rdb_number(bytes, out, sizeof(uint32_t));
-  append_rdb_number(std::min<uint64_t>(count_, UINT16_MAX), out, sizeof(uint16_t));
-  base::append_long(out, elements_);
-  out += '\xff';
 }
 
 }  // namespace kvorum::storage

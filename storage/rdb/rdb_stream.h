@@ -17,6 +17,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/steps.h"
+#include "storage/disk/byte_range.h"
 #include "storage/rdb/rdb_format.h"
 #include "storage/rdb/rdb_input.h"
 #include "storage/values/stream_rows.h"
@@ -34,10 +36,14 @@ inline constexpr uint64_t kRdbEntryHasNamesOfNode = 2;
 [[nodiscard]] bool take_stream(RdbInput& input, RdbType type, uint64_t max_bytes,
                                std::string& rows);
 
-// Appends a type and the stream: the oldest type from which Redis gets the whole state, except for
-// the active times of consumers. These are written only if that type has them, or with
-// `active_times`, for a reader that is known to be as new as Redis 7.2.
-void append_stream_value(const Stream& stream, std::string& out, bool active_times = false);
+// The oldest type from which Redis gets the whole state, except for the active times of consumers.
+// Valkey gets the stream as without_stream_extras() leaves it. `rows` are in the order of their
+// names, as in a snapshot; otherwise their source fails.
+[[nodiscard]] RdbType rdb_type_of_stream(ByteRange rows, bool for_valkey);
+// Writes the stream as a value of that type, with pauses (rdb_output.h).
+base::Steps write_rdb_stream(ByteRange rows, bool for_valkey, std::string& out);
+// Appends the type and the value for Redis, all at once.
+void append_stream_value(const Stream& stream, std::string& out);
 
 // Type 15 does not say how many entries a group has read. This is what Redis assumes.
 [[nodiscard]] inline uint64_t assumed_entries_read(StreamId delivered, uint64_t length,

@@ -290,25 +290,6 @@ ExpiryMs earliest_field_expiry(const Elements& fields) {
   return earliest_ms;
 }
 
-RdbType plain_type(ValueType type) {
-  switch (type) {
-    case ValueType::kString:
-      return RdbType::kString;
-    case ValueType::kHash:
-      return RdbType::kHash;
-    case ValueType::kSet:
-      return RdbType::kSet;
-    case ValueType::kList:
-      return RdbType::kList;
-    case ValueType::kSortedSet:
-      return RdbType::kSortedSet;
-    case ValueType::kStream:
-      break;
-  }
-  CHECK(false) << "type " << static_cast<int>(type);
-  return RdbType::kString;
-}
-
 }  // namespace
 
 bool take_field_names(RdbInput& input, RdbFieldNames& names) {
@@ -382,6 +363,25 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
     default:
       return input.refuse(base::concat("a value of type ", type, ", which is not known"));
   }
+}
+
+RdbType plain_type(ValueType type) {
+  switch (type) {
+    case ValueType::kString:
+      return RdbType::kString;
+    case ValueType::kHash:
+      return RdbType::kHash;
+    case ValueType::kSet:
+      return RdbType::kSet;
+    case ValueType::kList:
+      return RdbType::kList;
+    case ValueType::kSortedSet:
+      return RdbType::kSortedSet;
+    case ValueType::kStream:
+      break;
+  }
+  CHECK(false) << "type " << static_cast<int>(type);
+  return RdbType::kString;
 }
 
 void append_string_value(std::string_view text, std::string& out) {

@@ -44,6 +44,8 @@ using RdbFieldNames = std::map<uint64_t, std::string>;
 [[nodiscard]] bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
                               RdbValue& value, const RdbFieldNames& names = {});
 
+// The oldest type that holds such a value, element by element.
+[[nodiscard]] RdbType plain_type(ValueType type);
 // Append a type and a value of it.
 void append_string_value(std::string_view text, std::string& out);
 // REQUIRES: there are elements.

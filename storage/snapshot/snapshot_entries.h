@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -18,24 +19,47 @@ class SnapshotEntries {
   explicit SnapshotEntries(std::unique_ptr<SnapshotReader> reader) : reader_(std::move(reader)) {}
 
   [[nodiscard]] const SnapshotInfo& info() const { return reader_->info(); }
-  // False at the end. The entry is valid until the next call.
-  [[nodiscard]] absl::StatusOr<bool> next(EncodedEntry& entry) {
-    while (rest_.empty()) {
-      absl::StatusOr<bool> more = reader_->read_block(block_);
+  // False at the end. The entry is valid until the next call. A block of more than `most_bytes`
+  // stays in the file, so check status() after reading from the entry.
+  [[nodiscard]] absl::StatusOr<bool> next(EntryRanges& entry, size_t most_bytes) {
+    while (rest_.empty() && source_->status().ok()) {
+      absl::StatusOr<bool> more = reader_->read_block(block_, most_bytes);
       if (!more.ok() || !*more) return more;
-      if (block_.kind == SnapshotBlockKind::kEntries) rest_ = block_.payload;
+      if (block_.kind != SnapshotBlockKind::kEntries) continue;
+      const uint64_t size = block_.end_offset - block_.offset;
+      rest_ = block_.payload.size() == size
+                  ? ByteRange(source_.emplace(block_.payload), 0, size)
+                  : ByteRange(source_.emplace(reader_->file()), block_.offset, size);
     }
-    if (take_entry(rest_, entry)) return true;
-    return absl::DataLossError(
-        base::concat(reader_->path(), ": offset ", block_.offset, ": malformed entry"));
+    taken_ = rest_;
+    if (!take_entry(rest_, entry)) return status();
+    taken_ = taken_.before(rest_);
+    return true;
+  }
+  // The same, but the whole entry is read into memory, and checked.
+  [[nodiscard]] absl::StatusOr<bool> next(EncodedEntry& entry) {
+    EntryRanges ranges;
+    absl::StatusOr<bool> more = next(ranges, SIZE_MAX);
+    if (!more.value_or(false)) return more;
+    std::string_view bytes = taken_.view();
+    if (take_entry(bytes, entry)) return true;
+    taken_.malformed();
+    return status();
   }
   // The database of the entry that next() has returned last.
   [[nodiscard]] uint8_t database() const { return block_.database; }
+  [[nodiscard]] absl::Status status() const {
+    const absl::Status& read = source_->status();
+    if (read.ok()) return read;
+    return {read.code(),
+            base::concat(reader_->path(), ": offset ", block_.offset, ": ", read.message())};
+  }
 
  private:
   const std::unique_ptr<SnapshotReader> reader_;
   SnapshotBlock block_;
-  std::string_view rest_;  // of the block
+  std::optional<ByteSource> source_{std::in_place, std::string_view()};  // of the block
+  ByteRange taken_, rest_;
 };
 
 }  // namespace kvorum::storage

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "storage/disk/byte_order.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::storage {
@@ -13,9 +14,31 @@ constexpr uint8_t kTypeMask = 0x0f;
 constexpr uint8_t kRaw = 0x10;
 constexpr uint8_t kHasExpiry = 0x20;
 constexpr uint8_t kLongKey = 0xff;
+constexpr size_t kMaxHeadBytes = kHeaderBytes + sizeof(ExpiryMs) + sizeof(uint32_t);
 
 bool is_known(ValueType type, std::string_view value) {
   return type == ValueType::kString || are_rows(type, value);
+}
+
+// Takes what stands before the key.
+bool take_entry_head(std::string_view& bytes, EntryAccess::Fields& fields, uint32_t& key_bytes,
+                     uint32_t& value_bytes) {
+  if (bytes.size() < kHeaderBytes) return false;
+  const char* head = bytes.data();
+  bytes.remove_prefix(kHeaderBytes);
+  const auto flags = static_cast<uint8_t>(head[10]);
+  if ((flags & ~(kTypeMask | kRaw | kHasExpiry)) != 0) return false;
+  key_bytes = static_cast<uint8_t>(head[11]);
+  value_bytes = load_little_endian<uint32_t>(head + 12);
+  fields.stamp = {Hlc{load_little_endian<uint64_t>(head)},
+                  NodeId{load_little_endian<uint16_t>(head + 8)}};
+  fields.type = static_cast<ValueType>(flags & kTypeMask);
+  fields.raw = (flags & kRaw) != 0;
+  fields.expiry_ms = 0;
+  if ((flags & kHasExpiry) != 0) {
+    if (!take_little_endian(bytes, fields.expiry_ms) || fields.expiry_ms == 0) return false;
+  }
+  return key_bytes != kLongKey || (take_little_endian(bytes, key_bytes) && key_bytes >= kLongKey);
 }
 
 }  // namespace
@@ -28,7 +51,7 @@ LargeValue::Reference encode_entry(const Entry& entry, size_t reference_from, st
   const bool long_key = key.size() >= kLongKey;
   CHECK(value_bytes <= UINT32_MAX);
 
-  char head[kHeaderBytes + sizeof(ExpiryMs) + sizeof(uint32_t)];
+  char head[kMaxHeadBytes];
   store_little_endian(head, stamp.hlc.value());
   store_little_endian(head + 8, stamp.origin.value());
   head[10] = static_cast<char>(static_cast<uint8_t>(entry.type()) | (entry.raw() ? kRaw : 0) |
@@ -57,40 +80,31 @@ LargeValue::Reference encode_entry(const Entry& entry, size_t reference_from, st
 }
 
 bool take_entry(std::string_view& bytes, EncodedEntry& entry) {
-  if (bytes.size() < kHeaderBytes) return false;
-  const char* head = bytes.data();
-  const auto flags = static_cast<uint8_t>(head[10]);
-  uint64_t key_bytes = static_cast<uint8_t>(head[11]);
-  const uint64_t value_bytes = load_little_endian<uint32_t>(head + 12);
-  const bool has_expiry = (flags & kHasExpiry) != 0;
-  const bool long_key = key_bytes == kLongKey;
-  size_t at = kHeaderBytes;
-  if ((flags & ~(kTypeMask | kRaw | kHasExpiry)) != 0) return false;
-  if (bytes.size() < at + (has_expiry ? sizeof(ExpiryMs) : 0) + (long_key ? 4 : 0)) return false;
-
-  entry.fields.expiry_ms = 0;
-  if (has_expiry) {
-    entry.fields.expiry_ms = load_little_endian<ExpiryMs>(head + at);
-    if (entry.fields.expiry_ms == 0) return false;
-    at += sizeof(ExpiryMs);
+  std::string_view rest = bytes;
+  uint32_t key_bytes = 0, value_bytes = 0;
+  if (!take_entry_head(rest, entry.fields, key_bytes, value_bytes) ||
+      !take_bytes(rest, uint64_t{key_bytes} + value_bytes, entry.key_value)) {
+    return false;
   }
-  if (long_key) {
-    key_bytes = load_little_endian<uint32_t>(head + at);
-    if (key_bytes < kLongKey) return false;
-    at += sizeof(uint32_t);
-  }
-  if (bytes.size() - at < key_bytes + value_bytes) return false;
-
-  entry.fields.stamp = {Hlc{load_little_endian<uint64_t>(head)},
-                        NodeId{load_little_endian<uint16_t>(head + 8)}};
-  entry.fields.type = static_cast<ValueType>(flags & kTypeMask);
-  entry.fields.raw = (flags & kRaw) != 0;
-  entry.fields.key = bytes.substr(at, key_bytes);
-  entry.value = bytes.substr(at + key_bytes, value_bytes);
-  entry.key_value = bytes.substr(at, key_bytes + value_bytes);
+  entry.fields.key = entry.key_value.substr(0, key_bytes);
+  entry.value = entry.key_value.substr(key_bytes);
   if (!is_known(entry.fields.type, entry.value)) return false;
-  bytes.remove_prefix(at + key_bytes + value_bytes);
+  bytes = rest;
   return true;
+}
+
+bool take_entry(ByteRange& bytes, EntryRanges& entry) {
+  const std::string_view head = bytes.view(kMaxHeadBytes);
+  std::string_view rest = head;
+  EntryAccess::Fields fields;
+  uint32_t key_bytes = 0, value_bytes = 0;
+  if (!take_entry_head(rest, fields, key_bytes, value_bytes) || fields.type > ValueType::kStream) {
+    return bytes.malformed();
+  }
+  bytes.take(head.size() - rest.size());
+  entry.type = fields.type;
+  entry.expiry_ms = fields.expiry_ms;
+  return bytes.take_exactly(key_bytes, entry.key) && bytes.take_exactly(value_bytes, entry.value);
 }
 
 uint64_t EncodedEntry::hash(uint64_t hash_seed) const {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "storage/disk/byte_range.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/values/digest.h"
@@ -31,5 +32,14 @@ struct EncodedEntry {
 
 // Takes one entry from the front of `bytes`. False if the bytes are not one; trusts no length.
 [[nodiscard]] bool take_entry(std::string_view& bytes, EncodedEntry& entry);
+
+// An encoded entry whose key and value have not been read.
+struct EntryRanges {
+  ValueType type = ValueType::kString;
+  ExpiryMs expiry_ms = 0;
+  ByteRange key, value;
+};
+// False, and the source fails, if the bytes are no entry. Does not check the rows of the value.
+[[nodiscard]] bool take_entry(ByteRange& bytes, EntryRanges& entry);
 
 }  // namespace kvorum::storage

@@ -51,7 +51,7 @@ absl::Status SnapshotReader::open_info() {
   }
   offset_ = magic.size();
   SnapshotBlock block;
-  if (absl::Status status = read_next(block); !status.ok()) return status;
+  if (absl::Status status = read_next(block, SIZE_MAX); !status.ok()) return status;
   switch (decode_snapshot_info(block.payload, info_)) {
     case SnapshotInfoError::kNone:
       return absl::OkStatus();
@@ -68,16 +68,16 @@ absl::Status SnapshotReader::open_info() {
   return absl::InternalError("unreachable");
 }
 
-absl::StatusOr<bool> SnapshotReader::read_block(SnapshotBlock& block) {
+absl::StatusOr<bool> SnapshotReader::read_block(SnapshotBlock& block, size_t most_bytes) {
   if (footer_read_) {
     if (offset_ != file_bytes_) return damaged(offset_, "bytes after the footer");
     return false;
   }
-  if (absl::Status status = read_next(block); !status.ok()) return status;
+  if (absl::Status status = read_next(block, most_bytes); !status.ok()) return status;
   return true;
 }
 
-absl::Status SnapshotReader::read_next(SnapshotBlock& block) {
+absl::Status SnapshotReader::read_next(SnapshotBlock& block, size_t most_bytes) {
   SnapshotBlockHeaderBytes bytes;
   if (absl::Status status = read_exactly(offset_, bytes.data(), bytes.size()); !status.ok()) {
     return status;
@@ -99,12 +99,16 @@ absl::Status SnapshotReader::read_next(SnapshotBlock& block) {
     return damaged(payload_offset, base::concat("cut short: a block of ", header.payload_bytes,
                                                 " bytes begins here"));
   }
-  block.payload.resize(header.payload_bytes);
-  absl::Status status = read_exactly(payload_offset, block.payload.data(), block.payload.size());
-  if (!status.ok()) return status;
-  if (crc32c(block.payload) != header.payload_crc) {
-    return damaged(payload_offset, "wrong checksum of a block");
+  uint32_t crc = 0;
+  for (uint64_t done = 0; done < header.payload_bytes; done += block.payload.size()) {
+    block.payload.resize(std::min<uint64_t>(header.payload_bytes - done, most_bytes));
+    const absl::Status status =
+        read_exactly(payload_offset + done, block.payload.data(), block.payload.size());
+    if (!status.ok()) return status;
+    crc = crc32c(block.payload, crc);
   }
+  if (crc != header.payload_crc) return damaged(payload_offset, "wrong checksum of a block");
+  if (header.payload_bytes != block.payload.size()) block.payload.clear();
   if (next_number_ == 0) seed_ = block_header_crc(head);
   ++next_number_;
   offset_ = payload_offset + header.payload_bytes;

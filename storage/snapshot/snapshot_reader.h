@@ -38,13 +38,15 @@ class SnapshotReader {
   [[nodiscard]] uint64_t file_bytes() const { return file_bytes_; }
 
   // The next block, the footer included; reuses block.payload's memory. False after the footer.
-  [[nodiscard]] absl::StatusOr<bool> read_block(SnapshotBlock& block);
+  // A payload of more than `most_bytes` is checked but not kept: the caller reads it from file().
+  [[nodiscard]] absl::StatusOr<bool> read_block(SnapshotBlock& block, size_t most_bytes = SIZE_MAX);
+  [[nodiscard]] const File& file() const { return *file_; }
 
  private:
   SnapshotReader(std::string path, std::unique_ptr<File> file, uint64_t file_bytes);
   absl::Status open_info();
   absl::Status read_exactly(uint64_t offset, char* to, size_t size);
-  absl::Status read_next(SnapshotBlock& block);
+  absl::Status read_next(SnapshotBlock& block, size_t most_bytes);
   absl::Status damaged(uint64_t offset, std::string_view reason) const;
 
   const std::string path_;

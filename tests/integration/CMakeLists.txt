@@ -101,9 +101,10 @@ foreach(test IN ITEMS ${operating_tests}
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
-                      dump.Standalone dump.Members edited_files.Users
-                      edited_files.Options live_changes.UnderLoad live_changes.ByRestarts
-                      live_changes.BadCertificate ${source_tests})
+                      dump.Standalone dump.Members dump.LargeKeys
+                      edited_files.Users edited_files.Options live_changes.UnderLoad
+                      live_changes.ByRestarts live_changes.BadCertificate
+                      ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
                                 ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})

@@ -1,8 +1,11 @@
 """Backup scripts that send BGSAVE and copy dump.rdb. KVORUM_SERVER and KVORUM_WAL name the
 programs."""
 
+import os
+import re
 import shutil
 import subprocess
+import sys
 import time
 import unittest
 from pathlib import Path
@@ -123,6 +126,95 @@ class Standalone(Dumps):
         node.start()
         self.write(node)
         self.expect_failure(node, "dbfilename must be")
+
+
+def repeated(count, *calls):
+    """A script that makes these calls for each i up to `count`."""
+    body = " ".join(f"redis.call({call})" for call in calls)
+    return [("EVAL", f"local pad = string.rep('x', 40) for i = {first}, {first + 49_999} do "
+             f"{body} end", 1, "k") for first in range(1, count, 50_000)]
+
+
+class LargeKeys(Dumps):
+    """Each key has 40 MB or more in a snapshot."""
+
+    MOST_MORE_BYTES = 20 << 20
+    LONG = b"y" * (48 << 20)
+
+    def peak_of_server(self, node):
+        status = Path(f"/proc/{node.process.pid}/status").read_text()
+        return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+
+    def growth(self, node, action):
+        Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")  # resets the peak
+        before = self.peak_of_server(node)
+        action()
+        return self.peak_of_server(node) - before
+
+    def peak_of_tool(self, *words):
+        # Through a small process: a child's peak begins with that of its parent.
+        script = ("import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True); "
+                  "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)")
+        output = subprocess.check_output([sys.executable, "-c", script, os.environ["KVORUM_WAL"],
+                                          *words], timeout=120)
+        return int(output.split()[-1]) << 10
+
+    def check(self, *commands):
+        node = self.node("large")
+        node.command += ["--snapshot-wal-size", "0", "--write-dump", "no"]
+        # Freed memory goes back at once, or it would hide what a dump needs.
+        node.environment["MALLOC_CONF"] = "dirty_decay_ms:0,muzzy_decay_ms:0"
+        node.start()
+        self.keys(node)
+        node.ask_all(*commands)
+        copy, export = self.root / "copy.rdb", self.root / "export.rdb"
+        restore_peak = self.peak_of_tool("restore", "--from", self.root / node.name,
+                                         "--to", self.root / "restored")
+        export_peak = self.peak_of_tool("export", self.root / node.name, export)
+        snapshot = self.growth(node, lambda: node.ask("SAVE"))
+        node.ask("CONFIG", "SET", "write-dump", "yes")
+        save = self.growth(node, lambda: node.ask("SAVE"))
+        sync = self.growth(node, lambda: subprocess.run(
+            ["redis-cli", "-p", str(node.port), "--rdb", copy],
+            check=True, capture_output=True, timeout=120))
+        # A sanitizer keeps freed memory.
+        if "jemalloc" in node.info("memory")["mem_allocator"]:
+            self.assertLess(max(save, sync), snapshot + self.MOST_MORE_BYTES)
+            self.assertLess(export_peak, restore_peak + self.MOST_MORE_BYTES)
+        self.assertEqual(list(self.root.glob("export.rdb?*")), [])
+        payload = node.ask("DUMP", "k")
+        ending = payload[:1] + b"\x01k" + payload[1:-10] + b"\xff"
+        for path in (self.dump_of(node), copy, export):
+            self.assertTrue(path.read_bytes()[:-8].endswith(ending), path.name)
+        self.assertEqual(self.keys_in_dump(node), 1)
+
+    def test_hash(self):
+        self.check(*repeated(1_000_000, "'HSET', KEYS[1], i, pad"),
+                   ("HEXPIRE", "k", 9999, "FIELDS", 1, 777))
+
+    def test_set(self):
+        self.check(*repeated(1_000_000, "'SADD', KEYS[1], pad .. i"))
+
+    def test_sorted_set(self):
+        self.check(*repeated(1_000_000, "'ZADD', KEYS[1], i / 3, pad .. i"))
+
+    def test_list_with_a_long_element(self):
+        self.check(*repeated(100_000, "'RPUSH', KEYS[1], i"), ("LSET", "k", 5, self.LONG))
+
+    def test_string(self):
+        self.check(("SET", "k", self.LONG))
+
+    def test_stream_with_a_long_entry(self):
+        self.check(("XADD", "k", "*", "a", 1), ("XADD", "k", "*", "b" * 99_999, self.LONG),
+                   ("XADD", "k", "*", "a", 2))
+
+    def test_stream_with_many_pending_entries(self):
+        read = "'XREADGROUP', 'GROUP', {}, 'COUNT', 1, 'STREAMS', KEYS[1], '>'"
+        self.check(*[("XGROUP", "CREATE", "k", name, 0, "MKSTREAM") for name in ("z", "all", "b")],
+                   *repeated(500_000, "'XADD', KEYS[1], i .. '-1', 'field' .. i % 2, pad",
+                             read.format("'all', i % 2 == 0 and 'half' or 'c' .. i % 999")),
+                   *repeated(50_000, read.format("'z', 'one'")),
+                   ("XNACK", "k", "all", "FAIL", "IDS", 3, "9-1", "2-1", "400000-1"))
 
 
 class Members(Dumps):

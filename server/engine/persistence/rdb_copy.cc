@@ -26,6 +26,7 @@ class RdbCopy final : public PartMaker {
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
     absl::StatusOr<bool> more = write_some();
     if (!more.ok()) return more;
+    if (absl::Status status = entries_->status(); !status.ok()) return status;
     if (!*more) writer_->end();
     std::string part = writer_->take();
     if (second_ == nullptr) {
@@ -53,16 +54,16 @@ class RdbCopy final : public PartMaker {
     constexpr size_t kStepBytes = size_t{1} << 20;
     if (form_.contents == CopyContents::kNothing) return false;
     const bool only_version = second_ != nullptr && !(form_.has_head && form_.end_mark.empty());
-    storage::EncodedEntry entry;
-    for (size_t bytes = 0; bytes < kStepBytes; bytes += 1 + entry.key_value.size()) {
-      absl::StatusOr<bool> more = entries_->next(entry);
+    storage::EntryRanges entry;
+    for (size_t bytes = 0; !adding_.advance() && bytes < kStepBytes;) {
+      absl::StatusOr<bool> more = entries_->next(entry, kStepBytes);
       if (!more.value_or(false)) return more;
+      bytes += 1 + entry.key.size() + entry.value.size();
       const uint8_t database = entries_->database();
-      if ((form_.contents == CopyContents::kFunctions && database != storage::kSystemDatabase) ||
-          (only_version && !storage::RdbWriter::may_need_newer_version(database, entry))) {
+      if (form_.contents == CopyContents::kFunctions && database != storage::kSystemDatabase)
         continue;
-      }
-      writer_->add(database, entries_->info().keys[database], entry);
+      if (second_ != nullptr) writer_->note_version(database, entry);
+      if (!only_version) adding_ = writer_->add(database, entries_->info().keys[database], entry);
     }
     return true;
   }
@@ -71,6 +72,7 @@ class RdbCopy final : public PartMaker {
   std::unique_ptr<SnapshotReader> second_;  // null in the second pass
   std::optional<SnapshotEntries> entries_;
   std::optional<storage::RdbWriter> writer_;
+  base::Steps adding_;  // the rest of the entry that is being written
   uint64_t length_ = 0;
 };
 

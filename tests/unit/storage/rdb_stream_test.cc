@@ -31,11 +31,14 @@ class RdbStreamTest : public testing::Test {
   }
   static std::string id(char ms) { return std::string(7, '\0') + ms + std::string(8, '\0'); }
   static std::string node(char ms, std::string_view elements) {
-    ListpackWriter listpack;
-    for (const std::string_view element : base::split(elements, " ")) listpack.add_text(element);
-    std::string bytes = lengths({16}) + id(ms);
-    listpack.append_to(bytes);
-    return bytes;
+    std::string packed, bytes = lengths({16}) + id(ms);
+    ListpackWriter listpack(packed);
+    for (const std::string_view element : base::split(elements, " ")) {
+      ByteSource source(element);
+      EXPECT_FALSE(listpack.add_text({source, 0, element.size()}).advance());
+    }
+    append_listpack_head(packed.size(), listpack.count(), bytes);
+    return bytes + packed + kListpackEnd;
   }
   static std::string pending(char ms) { return id(ms) + "sometime" + lengths({1}); }
   static std::string consumer(char name, std::initializer_list<std::string> ids) {
