@@ -25,6 +25,17 @@ class Honoured(MigrationTest):
         node.stop()
         self.assertEqual(node.log().count("got signal"), 1)
 
+    def test_quotes_are_removed_from_lists_but_not_from_passwords_and_names(self):
+        node = self.node("--save", "60 1", "--save", '""', "--bind", '"127.0.0.1"',
+                         "--shutdown-on-sigint", "'nosave' \"now\"", "--dbfilename", '"a"',
+                         "--client-output-buffer-limit", '"pubsub" 3 0 0',
+                         "--user", 'bob on >"secret" +ping')
+        for name, value in (("save", b""), ("bind", b"127.0.0.1"), ("dbfilename", b'"a"'),
+                            ("shutdown-on-sigint", b"nosave now")):
+            self.assertEqual(node.ask("CONFIG", "GET", name)[1], value)
+        self.assertIn(b"pubsub 3 0 0", node.ask("CONFIG", "GET", "client-output-buffer-limit")[1])
+        self.assertEqual(node.ask("AUTH", "bob", '"secret"'), b"OK")
+
     def test_the_oom_score_is_set_and_put_back(self):
         own = int(Path("/proc/self/oom_score_adj").read_text())
         node = self.node("--oom-score-adj", "yes", "--oom-score-adj-values", "7", "8", "9")

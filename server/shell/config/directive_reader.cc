@@ -87,12 +87,16 @@ absl::Status check_value_count(const Directive& directive, size_t wanted, bool s
   return directive.error(reason);
 }
 
-// The words of a directive that takes several: they may also come as one value, `--save "60 1"`.
-std::vector<std::string_view> words_of_values(const Directive& directive,
-                                              std::string_view separators = " \t") {
-  std::vector<std::string_view> words;
+// The words of a directive that takes several: they may also come as one value, `--save "60 1"`. As
+// in Redis, such a value may have quotes of its own: no shell removes those of a Compose file.
+std::vector<std::string> words_of_values(const Directive& directive,
+                                         std::string_view separators = " \t") {
+  std::vector<std::string> words;
   for (const std::string& value : directive.values) {
-    for (const std::string_view word : base::split(value, separators)) words.push_back(word);
+    for (const std::string& unquoted : split_words(value).value_or(std::vector{value})) {
+      for (const std::string_view word : base::split(unquoted, separators))
+        words.emplace_back(word);
+    }
   }
   return words;
 }
@@ -252,7 +256,7 @@ absl::Status DirectiveReader::apply_list(const Directive& directive, const Optio
   const bool adds =
       directive.is_flag ? list.from_flags : option.name == "peers" || option.section == "region";
   if (!adds) list = {.text = {}, .origins = {}, .from_flags = directive.is_flag};
-  const std::vector<std::string_view> words = words_of_values(directive, " \t,");
+  const std::vector<std::string> words = words_of_values(directive, " \t,");
   for (const std::string_view word : words) {
     if (word.starts_with('#')) return directive.error("a comment needs a line of its own");
     // `-requirepass=secret` would be an address that may be missing.
@@ -357,7 +361,7 @@ absl::Status DirectiveReader::dir(const Directive& directive) {
 // writes those of the flags into the file, and the next start has both.
 absl::Status DirectiveReader::save(const Directive& directive) {
   constexpr std::string_view kForm = "it takes \"\", or pairs of seconds and changes";
-  const std::vector<std::string_view> words = words_of_values(directive);
+  const std::vector<std::string> words = words_of_values(directive);
   if (words.size() % 2 != 0) return directive.error(kForm);
   if (words.empty()) {
     save_rules_.clear();
@@ -380,7 +384,9 @@ absl::Status DirectiveReader::save(const Directive& directive) {
 absl::Status DirectiveReader::output_limit(const Directive& directive) {
   OptionValues values;
   std::vector<std::string_view> ignored;
-  if (!add_output_limits(words_of_values(directive), values, ignored).ok()) {
+  const std::vector<std::string> words = words_of_values(directive);
+  if (!add_output_limits(std::vector<std::string_view>(words.begin(), words.end()), values, ignored)
+           .ok()) {
     return directive.error(
         "it takes normal, replica or pubsub, then a hard limit, a soft limit and seconds");
   }
@@ -432,9 +438,10 @@ absl::Status DirectiveReader::rename(const Directive& directive) {
 
 absl::Status DirectiveReader::user(const Directive& directive) {
   // Its rules are checked when the node starts. `--user "bob on >secret"` has them in one value.
+  // Quotes in it stay, as they may be part of a password.
   UserLine line{directive.values, directive.origin};
   if (directive.values.size() == 1) {
-    const std::vector<std::string_view> words = words_of_values(directive);
+    const auto words = base::split(directive.values[0], " \t");
     line.words.assign(words.begin(), words.end());
   }
   if (line.words.empty()) return directive.error("it needs a name");
