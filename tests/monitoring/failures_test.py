@@ -144,6 +144,16 @@ class Memory(unittest.TestCase):
             self.put(node, f"sys/fs/cgroup/memory/memory.{name}", text)
         wait_line(node.start(), "memory is near the cgroup's limit: 950 of 1000 bytes")
 
+    def test_version_one_finds_the_limit_of_a_hidden_parent(self):
+        node, unlimited = Node(self), 9223372036854771712
+        self.put(node, "proc/self/cgroup", "4:memory:/task/box")
+        for name, text in (("limit_in_bytes", f"{unlimited}"), ("usage_in_bytes", "990"),
+                           ("stat", "hierarchical_memory_limit 1000\n"
+                                    f"hierarchical_memsw_limit {unlimited}\n"
+                                    "total_inactive_file 40")):
+            self.put(node, f"sys/fs/cgroup/memory/memory.{name}", text)
+        wait_line(node.start(), "memory is near the cgroup's limit: 950 of 1000 bytes")
+
 
 class Settings(unittest.TestCase):
     def test_a_flag_that_is_not_in_force_is_an_alarm(self):

@@ -21,7 +21,7 @@ std::optional<CgroupMemory> memory_of_group(const std::string& directory) {
   uint64_t limit = cgroup_number(directory + "/memory.max");
   const bool version_1 = limit == 0;
   if (version_1) limit = cgroup_number(directory + "/memory.limit_in_bytes");
-  if (limit == 0 || limit >= kUnlimitedBytes) return std::nullopt;
+  if (limit == 0) return std::nullopt;
   uint64_t used =
       cgroup_number(directory + (version_1 ? "/memory.usage_in_bytes" : "/memory.current"));
   std::ifstream figures(directory + "/memory.stat");
@@ -31,7 +31,10 @@ std::optional<CgroupMemory> memory_of_group(const std::string& directory) {
         version_1 ? name == "total_active_file" || name == "total_inactive_file"
                   : name == "active_file" || name == "inactive_file" || name == "slab_reclaimable";
     if (cache) used -= std::min(used, bytes);
+    // In version 1, the lowest limit of all parents, also of those that a container cannot see.
+    if (name == "hierarchical_memory_limit" && bytes != 0) limit = std::min(limit, bytes);
   }
+  if (limit >= kUnlimitedBytes) return std::nullopt;
   return CgroupMemory{.used_bytes = used, .limit_bytes = limit};
 }
 
