@@ -1,5 +1,6 @@
 """Directives of Redis that operators rely on. See migration_fixture.py for the programs."""
 
+import contextlib
 import os
 import signal
 import socket
@@ -56,6 +57,31 @@ class Honoured(MigrationTest):
             self.assertEqual(node.process.wait(60), 0)
             node.kill()
             self.assertEqual(dump.exists(), dumps)
+
+    def test_systemd_hears_of_no_stop_that_fails_or_is_aborted(self):
+        manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        manager.bind("")  # the kernel chooses an abstract name
+        manager.settimeout(60)
+        (node,) = self.world.add_cluster("supervised").nodes
+        node.command += ["--supervised", "systemd"]
+        node.environment = {"NOTIFY_SOCKET": "@" + manager.getsockname()[1:].decode(),
+                            "KVORUM_FAIL_POINTS": "snapshot.rename:times:always=eio"}
+        node.start()
+        while b"READY=1" not in manager.recv(256):
+            pass
+        wait_for(lambda: node.ask("SET", "k", "v"), "it takes writes")
+        with self.assertRaisesRegex(Refused, "SHUTDOWN"):
+            node.ask("SHUTDOWN", "SAVE")
+        with socket.create_connection(("127.0.0.1", node.port), 60) as stopper:
+            node.ask("SET", "k", "w")
+            stopper.sendall(b"SHUTDOWN SAVE\r\n")
+            with contextlib.suppress(Refused):  # the stop may have failed already
+                node.ask("SHUTDOWN", "ABORT")
+            self.assertIn(b"SHUTDOWN", stopper.recv(256))
+        manager.setblocking(False)
+        self.assertRaises(BlockingIOError, manager.recv, 256)
+        node.stop()
+        self.assertEqual(manager.recv(256), b"STOPPING=1\n")
 
     def test_safe_keeps_a_node_that_the_majority_needs(self):
         node = self.cluster(2, "--shutdown-on-sigterm", "safe").leader()

@@ -293,7 +293,6 @@ void Server::tick() {
   input_queue_->tick();
   // A member does not wait: the other nodes may be started only when this one is ready.
   if (node_->loaded() || options().peers.size() > 1) settings_.service->begin(ServicePhase::kReady);
-  if (node_->shut_down().in_progress()) settings_.service->begin(ServicePhase::kStopping);
   if (node_->tick()) {
     uv_idle_start(&busy_, [](uv_idle_t*) {});
   } else {
@@ -371,6 +370,7 @@ void Server::stopped(int exit_code) {
 }
 
 void Server::close_everything() {
+  // Not earlier: a stop may fail or be aborted, and systemd kills a server that announced one.
   settings_.service->begin(ServicePhase::kStopping);
   listeners_.close();
   drain_output();
