@@ -238,6 +238,12 @@ int Tool::restore_or_export() {
   if (!done->lost_end.empty()) {
     std::fprintf(stderr, "kvorum-wal: warning: %s\n", done->lost_end.c_str());
   }
+  if (done->short_of_moment) {
+    std::fprintf(stderr,
+                 "kvorum-wal: warning: the input reaches only %s, not %s: any writes between "
+                 "these times are missing\n",
+                 time_text(done->unix_ms).c_str(), options.until.text().c_str());
+  }
   JsonList passed_over;
   for (const std::string& damage : done->passed_over) {
     std::fprintf(stderr, "kvorum-wal: passed over: %s\n", damage.c_str());

@@ -90,6 +90,7 @@ class Restore {
   std::unique_ptr<storage::Keyspace> keyspace_;
   storage::Lsn committed_ = storage::Lsn::max();
   storage::Lsn until_ = storage::Lsn::max();  // the newest record that is wanted
+  storage::Lsn after_moment_{0};              // the first record after the time wanted; 0: none
   storage::Hlc hlc_{0};
   std::string membership_;  // in force at the point
   RestoreReport report_;
@@ -145,6 +146,8 @@ absl::Status Restore::load() {
     return absl::OutOfRangeError(base::concat(options_.from, ": a backup of lsn ",
                                               report_.position.lsn.value(), ", without a log"));
   }
+  report_.short_of_moment = report_.unix_ms < options_.until.unix_ms.value_or(0) &&
+                            report_.position.lsn.next() != after_moment_;
   // A node alone commits what it writes.
   if (alone_) report_.commit = report_.position.lsn;
   if (report_.position.lsn == storage::Lsn{0}) {
@@ -266,6 +269,7 @@ absl::Status Restore::choose_place(const std::vector<MomentSearch::Place>& place
     return absl::OutOfRangeError(text);
   }
   const MomentSearch::Place& place = places.front();
+  after_moment_ = place.next;
   if (place.next == storage::Lsn{0}) return absl::OkStatus();  // everything
   until_ = place.last;
   if (place.last_ms == 0) {  // nothing, or the first record of a cluster, which says no time

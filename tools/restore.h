@@ -42,6 +42,9 @@ struct RestoreReport {
   storage::Lsn commit{0};
   std::vector<std::string> passed_over;  // damaged snapshots, and what is wrong with them
   std::string lost_end;                  // why the log has ended too early; empty: it has not
+  // `until` is a time after `unix_ms`, and the input does not show that nothing was written
+  // between.
+  bool short_of_moment = false;
 };
 
 // `from` is only read. After an error `to` is empty.

@@ -2,6 +2,7 @@
 the programs."""
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -69,6 +70,24 @@ class Standalone(Servers):
             for text in (node.log(), verified.stdout, exported.stdout, restored.stdout):
                 self.assertRegex(text, "lacks records that were synced.*segment-0000000002.wal")
             self.assertEqual(self.restored_keys(node), 50, name)
+
+    def test_restore_and_export_warn_if_the_input_ends_before_the_time(self):
+        node = self.node("early")
+        node.start()
+        self.write(node)
+        node.ask("BACKUP", str(self.root / "backup"))
+        node.stop()
+        for source in (self.root / "early", self.root / "backup"):
+            for words in (("restore", "--from", source, "--to"), ("export", source)):
+                def run(name, *until, words=words, source=source):
+                    result = wal_tool(*words, f"{source}-{words[0]}-{name}", *until)
+                    self.assertEqual(result.returncode, 0, result.stdout)
+                    return result.stdout
+                whole = run("whole")
+                reached = re.search(r"of (\S+Z):", whole)[1]
+                self.assertNotIn("warning", whole + run("exact", "--until", reached))
+                self.assertIn(f"warning: the input reaches only {reached}, not 2200-01-01T",
+                              run("late", "--until", "2200-01-01T00:00:00Z"))
 
     def test_a_log_without_records_or_mark_is_not_taken_for_a_first_start(self):
         node = self.node("emptied")
