@@ -104,7 +104,7 @@ foreach(test IN ITEMS ${operating_tests}
                       dump.Standalone dump.Members dump.LargeKeys
                       edited_files.Users edited_files.Options live_changes.UnderLoad
                       live_changes.ByRestarts live_changes.BadCertificate
-                      ${source_tests})
+                      live_changes.SharedCertificate ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
                                 ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})

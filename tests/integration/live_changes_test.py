@@ -100,6 +100,62 @@ class UnderLoad(Servers):
         wait_for(lambda: "wrong cluster secret" in members[0].log(), "the old one is refused")
 
 
+class SharedCertificate(Servers):
+    """It names the service, and none of the hosts."""
+
+    def openssl(self, name, *words):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{name}.key",
+                        "-out", f"{name}.crt", *words],
+                       cwd=self.root, check=True, capture_output=True)
+
+    def issue(self, node, hosts, subject="/CN=store"):
+        names = ",".join(f"DNS:{host}" for host in hosts.split())
+        self.openssl(node.name, "-CA", "ca.crt", "-CAkey", "ca.key", "-subj", subject,
+                     "-addext", "basicConstraints=CA:FALSE",
+                     *(("-addext", f"subjectAltName={names}") if names else ()))
+
+    def start(self, *flags):
+        self.openssl("ca", "-subj", "/CN=authority")
+        self.cluster = Region("shared", [self.node(name) for name in "abc"])
+        for node in self.cluster.nodes:
+            self.issue(node, "store.example localhost")
+            node.command += [*flags, "--tls-replication", "yes",
+                             "--tls-cert-file", f"{self.root}/{node.name}.crt",
+                             "--tls-key-file", f"{self.root}/{node.name}.key",
+                             "--tls-ca-cert-file", f"{self.root}/ca.crt"]
+        self.cluster.start()
+        self.write(self.cluster.leader())
+
+    def expect_refusal(self, *certificate):
+        node = self.cluster.nodes[0]
+        node.stop()
+        self.issue(node, *certificate)
+        old = len(node.log())
+        node.start()
+        wait_for(lambda: "does not name the host" in node.log()[old:], f"{certificate} is refused")
+        self.assertNotIn("): connected", node.log()[old:])
+
+    def test_with_a_secret_names_are_added_and_dropped_node_by_node(self):
+        self.start("--cluster-secret", "secret")
+        for hosts in ("new.example localhost store.example", "new.example"):
+            for node in self.cluster.nodes:
+                node.stop()
+                self.issue(node, hosts)
+                node.start()
+                self.assertEqual(self.keys(node), 50)
+
+    def test_a_secret_does_not_excuse_the_certificate_of_another_service(self):
+        self.start("--cluster-secret", "secret")
+        for hosts in ("localhost", "other.example localhost", "store.example other.example", ""):
+            self.expect_refusal(hosts)
+        self.expect_refusal("store.example", "/CN=proxy")
+
+    def test_without_a_secret_the_names_have_to_be_equal(self):
+        self.start()
+        self.expect_refusal("store.example")
+
+
 class BadCertificate(Servers):
     def test_another_authority_and_a_broken_file_raise_the_alarm(self):
         own, other, port = self.root / "own", self.root / "other", free_port()

@@ -39,6 +39,7 @@ class DialledSockets final : private Dialler::Events, public PeerConnections {
     };
     switch (kind_) {
       case LinkKind::kPeer:
+        accept_nested_names(!options_.cluster_secret.empty());
         return choose(dials_with_tls(options_), "tls-replication has changed");
       case LinkKind::kRegion:
         return choose(options_.region_tls, "region-tls has changed");

@@ -143,6 +143,7 @@ Transport& PeerConnections::make_transport(const Peer& peer, TransportEvents& ev
   if (tls_ == nullptr) return make_socket_transport(loop_, SocketKind::kTcp, events);
   auto stream = std::make_unique<TlsStream>(tls_, hosts_[peer.id]);
   if (!offers_protocol_) stream->offer_no_protocol();
+  if (accepts_nested_names_) stream->accept_nested_names();
   return make_tls_transport(loop_, std::move(stream), events);
 }
 

@@ -49,6 +49,8 @@ class PeerConnections : public Dialler {
   void dial_from(const std::string& address) { source_ = address; }
   // For servers that are not nodes: a TLS proxy refuses an ALPN protocol that it does not know.
   void offer_no_protocol() { offers_protocol_ = false; }
+  // For later connections; see TlsStream::accept_nested_names().
+  void accept_nested_names(bool accept) { accepts_nested_names_ = accept; }
   // The caller has a timeout of its own for this peer, which may leave its input unread for long.
   void leave_timeout_to_caller(Slot peer) { timed_by_caller_ = peer; }
   // For each peer that was ever dialled, the host of the last attempt.
@@ -94,6 +96,7 @@ class PeerConnections : public Dialler {
   std::shared_ptr<const TlsContexts> tls_;
   std::string source_;
   bool offers_protocol_ = true;
+  bool accepts_nested_names_ = false;
   std::optional<Slot> timed_by_caller_;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes

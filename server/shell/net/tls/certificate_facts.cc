@@ -4,8 +4,13 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <ctime>
+#include <set>
 #include <string_view>
+#include <utility>
+
+#include "base/text.h"
 
 namespace kvorum::server {
 
@@ -25,6 +30,33 @@ std::string_view bytes_of(const ASN1_STRING* string) {
 std::string_view alternative_names(const X509& certificate) {
   const int index = X509_get_ext_by_NID(&certificate, NID_subject_alt_name, -1);
   return index < 0 ? "" : bytes_of(X509_EXTENSION_get_data(X509_get_ext(&certificate, index)));
+}
+
+// GEN_DNS or GEN_IPADD, and the name's bytes.
+using HostName = std::pair<int, std::string>;
+
+// The hosts that a certificate is valid for. The common name counts only if there are no others.
+std::set<HostName> host_names(const X509& certificate) {
+  std::set<HostName> names;
+  auto* all = static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr));
+  for (int i = 0; i < sk_GENERAL_NAME_num(all); ++i) {
+    int type = 0;
+    const auto* value = static_cast<const ASN1_STRING*>(
+        GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(all, i), &type));
+    if (type == GEN_DNS) names.emplace(type, base::lower(bytes_of(value)));
+    if (type == GEN_IPADD) names.emplace(type, bytes_of(value));
+  }
+  GENERAL_NAMES_free(all);
+  const std::string common = base::lower(common_name(certificate));
+  if (names.empty() && !common.empty()) names.emplace(GEN_DNS, common);
+  return names;
+}
+
+bool is_loopback_name(const HostName& name) {
+  const auto& [type, bytes] = name;
+  if (type == GEN_DNS) return bytes == "localhost" || bytes.starts_with("localhost.");
+  return bytes.size() == 4 ? bytes.front() == 127 : bytes == std::string(15, '\0') + '\1';
 }
 
 }  // namespace
@@ -47,6 +79,13 @@ bool names_host(X509& certificate, const std::string& host) {
 bool has_same_names(const X509& one, const X509& other) {
   return X509_NAME_cmp(X509_get_subject_name(&one), X509_get_subject_name(&other)) == 0 &&
          alternative_names(one) == alternative_names(other);
+}
+
+bool has_nested_names(const X509& one, const X509& other) {
+  std::set<HostName> fewer = host_names(one), more = host_names(other);
+  if (fewer.size() > more.size()) std::swap(fewer, more);
+  return X509_NAME_cmp(X509_get_subject_name(&one), X509_get_subject_name(&other)) == 0 &&
+         std::ranges::includes(more, fewer) && !std::ranges::all_of(fewer, is_loopback_name);
 }
 
 std::string common_name(const X509& certificate) {

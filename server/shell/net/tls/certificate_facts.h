@@ -15,6 +15,10 @@ bool is_numeric_host(const std::string& host);
 bool names_host(X509& certificate, const std::string& host);
 // True if the subjects and the alternative names are equal, as for a certificate and its renewal.
 bool has_same_names(const X509& one, const X509& other);
+// True if the subjects are equal, and one certificate has all names of the other, as after a
+// renewal that added or dropped some. Loopback names alone are no evidence: any certificate may
+// have them.
+bool has_nested_names(const X509& one, const X509& other);
 // The subject's first common name, in UTF-8; empty if there is none.
 std::string common_name(const X509& certificate);
 

@@ -205,6 +205,7 @@ bool TlsStream::is_named_as_node(std::span<const std::string> hosts) const {
   // A server's certificate is compared with this node's own for servers, and so a client's.
   const TlsContexts::Side& own = dialled_host_.empty() ? contexts_->dialling : contexts_->accepting;
   return !contexts_->verifies_peer_name || has_same_names(theirs, *own.certificate) ||
+         (accepts_nested_names_ && has_nested_names(theirs, *own.certificate)) ||
          std::ranges::any_of(hosts, [&](const auto& host) { return names_host(theirs, host); });
 }
 

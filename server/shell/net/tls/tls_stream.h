@@ -35,6 +35,9 @@ class TlsStream {
 
   // Does not ask for kNodeProtocol. REQUIRES: the handshake has not begun.
   void offer_no_protocol();
+  // Also accepts this node's own certificate with more or fewer names. Only for a server that has
+  // to prove a secret next. REQUIRES: the handshake has not begun.
+  void accept_nested_names() { accepts_nested_names_ = true; }
 
   // `ciphertext` must stay valid until the next handshake(), read() or peek() returns; that call
   // copies what it has not used. REQUIRES: !has_input().
@@ -85,6 +88,7 @@ class TlsStream {
   std::string kept_;
   std::string* output_ = nullptr;  // `out` of the running call
   size_t handshake_bytes_ = 0;
+  bool accepts_nested_names_ = false;
   Transfer end_;  // kDone until the input has ended or something has failed
 };
 
