@@ -38,7 +38,7 @@ absl::Status verify_snapshots(storage::FileSystem& files, const std::string& dir
 }
 
 absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions options,
-                        const std::function<void(std::string_view)>& line,
+                        const std::function<void(std::string_view)>& line, std::string& warnings,
                         base::Progress& progress) {
   const storage::Position snapshot = options.cut;
   const auto mark = storage::read_end_mark(files, options.directory, options.identity.instance, {});
@@ -61,16 +61,23 @@ absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions opt
   }
   progress.clear();
   const storage::RecoveredLog& log = (*reader)->result();
-  if (log.last.lsn < snapshot.lsn) {
-    return absl::DataLossError(base::concat(options.directory, ": the log ends with lsn ",
-                                            log.last.lsn.value(), ", before the snapshot's ",
-                                            snapshot.lsn.value()));
-  }
   // As for a standalone node: what a member could get from its peers is still missing here.
   const storage::TrustVerdict verdict = storage::judge_directory(
       {options.directory, options.identity, log, *mark, snapshot != storage::Position()});
+  if (log.last.lsn < snapshot.lsn) {
+    const std::string text =
+        base::concat(options.directory, ": the log ends with lsn ", log.last.lsn.value(),
+                     ", before the snapshot's ", snapshot.lsn.value());
+    // A follower stores its leader's snapshot first, and then begins the log anew after it.
+    const bool installing = verdict.trust == storage::Trust::kWhole && mark->has_value() &&
+                            !log.clean_stop &&
+                            files.id_of(storage::join_path(options.directory, "birth")).ok();
+    if (!installing) return absl::DataLossError(text);
+    line(base::concat(text, ": the node has not finished installing its leader's snapshot"));
+  }
   if (verdict.trust == storage::Trust::kRefused) return absl::DataLossError(verdict.reason);
   if (verdict.trust != storage::Trust::kWhole) line(verdict.reason);
+  warnings += verdict.reason;
   line(base::concat(options.directory, ": log ok, ", log.segments.size(), " segments, ", records,
                     " records up to lsn ", log.last.lsn.value(), " of term ", log.last.term.value(),
                     log.clean_stop ? ", cleanly stopped" : ""));
@@ -112,7 +119,7 @@ absl::StatusOr<storage::SnapshotReport> verify_snapshot(storage::FileSystem& fil
 
 absl::Status verify_directory(storage::FileSystem& files, const std::string& directory,
                               const std::function<void(std::string_view)>& line,
-                              base::Progress& progress) {
+                              std::string& warnings, base::Progress& progress) {
   const auto identity = storage::read_identity(files, directory);
   if (absl::IsNotFound(identity.status())) {
     return absl::FailedPreconditionError(
@@ -137,7 +144,7 @@ absl::Status verify_directory(storage::FileSystem& files, const std::string& dir
     }
     return result;  // there is no log
   }
-  result.Update(verify_log(files, options, line, progress));
+  result.Update(verify_log(files, options, line, warnings, progress));
   result.Update(verify_orphan_files(files, directory, line, progress));
   return result;
 }

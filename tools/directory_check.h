@@ -1,6 +1,6 @@
 // Verifies a data directory as a start would read it, without changing it: identity, snapshots, and
-// the whole log that is there; and what was orphaned. Also beside a running server; its newest
-// batch may then look torn. Blocks on the disk; one thread.
+// the whole log that is there; and what was orphaned. Beside a running server, call it through
+// read_until_settled (live_directory.h). Blocks on the disk; one thread.
 #pragma once
 
 #include <functional>
@@ -16,11 +16,12 @@
 namespace kvorum::tools {
 
 // Calls `line` for what was found good, or worth knowing. The error names file, offset and reason;
-// damaged snapshots and orphans are all looked at before it is returned.
+// damaged snapshots and orphans are all looked at before it is returned. The line about a log that
+// may lack its end is also appended to `warnings`.
 [[nodiscard]] absl::Status verify_directory(storage::FileSystem& files,
                                             const std::string& directory,
                                             const std::function<void(std::string_view)>& line,
-                                            base::Progress& progress);
+                                            std::string& warnings, base::Progress& progress);
 
 // storage::verify_snapshot, with a progress bar.
 [[nodiscard]] absl::StatusOr<storage::SnapshotReport> verify_snapshot(storage::FileSystem& files,

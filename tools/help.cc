@@ -72,7 +72,8 @@ kvorum-wal takes no lock and changes no existing data. On a terminal it shows a
 progress bar; dump does so only if its output goes to a file.
 
 exit status: 0 success, 1 damaged data, 2 wrong usage, nothing to read, a point
-that is not in the log, or unsupported data
+that is not in the log, unsupported data, or files that a server replaces faster
+than they can be read
 )";
 
 const CommandHelp* find_command(std::string_view name) {

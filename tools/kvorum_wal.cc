@@ -25,6 +25,7 @@
 #include "tools/help.h"
 #include "tools/import_output.h"
 #include "tools/json.h"
+#include "tools/live_directory.h"
 #include "tools/log_diff.h"
 #include "tools/print.h"
 #include "tools/restore.h"
@@ -76,7 +77,7 @@ class Tool {
   int finish(const absl::Status& status);
   int dump(const std::string& path);
   int dump_directory(const std::string& directory);
-  int dump_log_file(const std::string& path);
+  absl::Status dump_log_file(const std::string& path);
   int verify(const std::string& path);
   absl::Status verify_file(const std::string& path,
                            const std::function<void(std::string_view)>& line);
@@ -121,7 +122,7 @@ int Tool::run() {
 
 int Tool::dump(const std::string& path) {
   if (is_directory(path)) return dump_directory(path);
-  if (!is_snapshot(path)) return dump_log_file(path);
+  if (!is_snapshot(path)) return finish(dump_log_file(path));
   return finish(absl::InvalidArgumentError(
       base::concat(path, ": a snapshot; dump shows segments, verify checks both")));
 }
@@ -139,15 +140,22 @@ int Tool::dump_directory(const std::string& directory) {
   }
   int result = kGood;
   for (const std::string& name : chosen) {
-    result = std::max(result, dump_log_file(storage::join_path(directory, name)));
+    const std::string path = storage::join_path(directory, name);
+    const absl::Status status = dump_log_file(path);
+    if (!status.ok() && is_gone(*files_, path)) {
+      print_warning(base::concat("warning: ", path,
+                                 " was retired meanwhile; its records may be missing here"));
+    } else {
+      result = std::max(result, finish(status));
+    }
   }
   if (!chosen.empty()) return result;
   return finish(absl::NotFoundError(base::concat(directory, ": no segments")));
 }
 
-int Tool::dump_log_file(const std::string& path) {
+absl::Status Tool::dump_log_file(const std::string& path) {
   print_line(arguments_.json ? JsonObject().text("file", path).str() : "file " + path);
-  return finish(walk(path, *make_printer(arguments_.json)).status());
+  return walk(path, *make_printer(arguments_.json)).status();
 }
 
 absl::StatusOr<SegmentSummary> Tool::walk(const std::string& path, LogVisitor& visitor) {
@@ -157,17 +165,23 @@ absl::StatusOr<SegmentSummary> Tool::walk(const std::string& path, LogVisitor& v
 }
 
 int Tool::verify(const std::string& path) {
+  std::vector<std::string> lines;
+  const auto line = [&lines](std::string_view text) { lines.emplace_back(text); };
+  const absl::Status status = read_until_settled(*files_, {path}, [&](std::string& warnings) {
+    lines.clear();
+    return is_directory(path) ? verify_directory(*files_, path, line, warnings, progress_)
+                              : verify_file(path, line);
+  });
+  if (absl::IsAborted(status)) lines.clear();
+  progress_.clear();
   JsonList found;
-  const auto line = [&](std::string_view text) {
-    progress_.clear();
+  for (const std::string& text : lines) {
     if (arguments_.json) {
       found.text(text);
     } else {
       print_line(text);
     }
-  };
-  const absl::Status status = is_directory(path) ? verify_directory(*files_, path, line, progress_)
-                                                 : verify_file(path, line);
+  }
   if (arguments_.json) {
     JsonObject object;
     object.text("path", path).flag("sound", status.ok()).json("found", found);

@@ -38,8 +38,10 @@ absl::StatusOr<std::unique_ptr<LogCursor>> LogCursor::open(storage::FileSystem& 
     storage::RecoveryOptions wanted = options;
     if (!from.damage_ends) wanted.cut.lsn = storage::Lsn{storage::Lsn::max().value() - 1};
     auto list = storage::list_segments(files, wanted);
-    // Segments before a gap must not be left out silently: this names what is missing.
-    if (list.ok() && !list->older.empty()) list = storage::list_segments(files, options);
+    // Segments before a gap must not be left out silently: this names what is missing. Those before
+    // a log that was begun anew are void, and wait to be removed.
+    if (list.ok() && !list->older.empty() && list->begun.front().start.previous_end != 0)
+      list = storage::list_segments(files, options);
     if (!list.ok()) return list.status();
     if (!list->begun.empty()) options.cut = list->begun.front().header.last;
   }

@@ -8,6 +8,7 @@
 #include "storage/snapshot/snapshot_file.h"
 #include "tools/directory_check.h"
 #include "tools/json.h"
+#include "tools/live_directory.h"
 #include "tools/log_cursor.h"
 #include "tools/print.h"
 
@@ -236,7 +237,14 @@ std::string LogDiff::json() const {
 absl::StatusOr<LogDiff> diff_logs(storage::FileSystem& files,
                                   const std::array<std::string, 2>& directories,
                                   base::Progress& progress) {
-  return Comparison(files, progress).run(directories);
+  absl::StatusOr<LogDiff> diff;
+  const absl::Status status =
+      read_until_settled(files, {directories[0], directories[1]}, [&](std::string& /*warnings*/) {
+        diff = Comparison(files, progress).run(directories);
+        return diff.status();
+      });
+  if (!status.ok()) return status;
+  return diff;
 }
 
 }  // namespace kvorum::tools

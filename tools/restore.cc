@@ -19,6 +19,7 @@
 #include "storage/snapshot/snapshot_loader.h"
 #include "storage/snapshot/snapshot_output.h"
 #include "storage/snapshot/snapshot_reader.h"
+#include "tools/live_directory.h"
 #include "tools/log_cursor.h"
 #include "tools/moment_search.h"
 
@@ -50,13 +51,17 @@ class Restore {
   Restore(storage::FileSystem& files, const RestoreOptions& options, base::Progress& progress)
       : files_(files), options_(options), progress_(progress) {}
 
-  absl::StatusOr<RestoreReport> run();
-  absl::StatusOr<RestoredData> run_in_memory();
+  // Loads the data as of the point into memory.
+  static absl::StatusOr<std::unique_ptr<Restore>> read(storage::FileSystem& files,
+                                                       const RestoreOptions& options,
+                                                       base::Progress& progress);
+  absl::Status identify();
+  // REQUIRES for both: made by read().
+  absl::StatusOr<RestoreReport> write_directory();
+  absl::StatusOr<RestoredData> take_data();
 
  private:
-  absl::Status identify();
   absl::Status load();
-  absl::Status build();
   absl::StatusOr<std::vector<std::string>> snapshot_files() const;
   absl::Status open_snapshots();
   // Finds the record that is meant, where the point is a time.
@@ -113,9 +118,24 @@ absl::Status Restore::identify() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<RestoredData> Restore::run_in_memory() {
-  if (absl::Status status = identify(); !status.ok()) return status;
-  if (absl::Status status = load(); !status.ok()) return status;
+absl::StatusOr<std::unique_ptr<Restore>> Restore::read(storage::FileSystem& files,
+                                                       const RestoreOptions& options,
+                                                       base::Progress& progress) {
+  std::unique_ptr<Restore> restore;
+  std::vector<std::string> paths = options.snapshots;
+  paths.insert(paths.begin(), options.from);
+  const absl::Status status = read_until_settled(files, paths, [&](std::string& warnings) {
+    restore = std::make_unique<Restore>(files, options, progress);
+    absl::Status loaded = restore->load();
+    warnings += restore->report_.lost_end;
+    for (const std::string& damage : restore->report_.passed_over) warnings += damage;
+    return loaded;
+  });
+  if (!status.ok()) return status;
+  return restore;
+}
+
+absl::StatusOr<RestoredData> Restore::take_data() {
   if (!report_.lost_end.empty()) {
     return absl::DataLossError(base::concat(report_.lost_end, "; for what is left, give --until ",
                                             report_.position.lsn.value()));
@@ -123,19 +143,8 @@ absl::StatusOr<RestoredData> Restore::run_in_memory() {
   return RestoredData{std::move(keyspace_), report_};
 }
 
-absl::StatusOr<RestoreReport> Restore::run() {
-  if (absl::Status status = identify(); !status.ok()) return status;
-  if (absl::Status status = begin_restored_directory(files_, options_.to); !status.ok()) {
-    return status;
-  }
-  absl::Status status = build();
-  progress_.clear();
-  if (status.ok()) return report_;
-  status.Update(remove_restored_directory(files_, options_.to));
-  return status;
-}
-
 absl::Status Restore::load() {
+  if (absl::Status status = identify(); !status.ok()) return status;
   if (absl::Status status = open_snapshots(); !status.ok()) return status;
   if (absl::Status status = find_moment(); !status.ok()) return status;
   if (absl::Status status = begin_with_snapshot(); !status.ok()) return status;
@@ -157,8 +166,7 @@ absl::Status Restore::load() {
   return absl::OkStatus();
 }
 
-absl::Status Restore::build() {
-  if (absl::Status status = load(); !status.ok()) return status;
+absl::StatusOr<RestoreReport> Restore::write_directory() {
   if (absl::Status status = write_snapshot(); !status.ok()) return status;
   if (storage::find_users(*keyspace_) != nullptr) {
     if (absl::Status status = storage::put_users_mark(files_, options_.to); !status.ok())
@@ -170,7 +178,9 @@ absl::Status Restore::build() {
     if (absl::Status status = keep_membership_options(); !status.ok()) return status;
     identity_.incarnation = options_.incarnation;
   }
-  return finish_restored_directory(files_, options_.to, identity_);
+  const absl::Status status = finish_restored_directory(files_, options_.to, identity_);
+  if (!status.ok()) return status;
+  return report_;
 }
 
 absl::StatusOr<std::vector<std::string>> Restore::snapshot_files() const {
@@ -456,12 +466,21 @@ absl::Status Restore::copy_birth() {
 
 absl::StatusOr<RestoreReport> restore(storage::FileSystem& files, const RestoreOptions& options,
                                       base::Progress& progress) {
-  return Restore(files, options, progress).run();
+  // Refuse a wrong input before `to` is made.
+  absl::Status status = Restore(files, options, progress).identify();
+  if (status.ok()) status = storage::begin_restored_directory(files, options.to);
+  if (!status.ok()) return status;
+  const auto loaded = Restore::read(files, options, progress);
+  auto report = loaded.ok() ? (*loaded)->write_directory() : loaded.status();
+  progress.clear();
+  if (!report.ok()) storage::remove_restored_directory(files, options.to).IgnoreError();
+  return report;
 }
 
 absl::StatusOr<RestoredData> restore_data(storage::FileSystem& files, const RestoreOptions& options,
                                           base::Progress& progress) {
-  return Restore(files, options, progress).run_in_memory();
+  const auto loaded = Restore::read(files, options, progress);
+  return loaded.ok() ? (*loaded)->take_data() : loaded.status();
 }
 
 }  // namespace kvorum::tools

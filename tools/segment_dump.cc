@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "storage/log/recovery_scan.h"
 #include "storage/log/recovery_table.h"
+#include "storage/log/segment.h"
+#include "tools/live_directory.h"
 
 namespace kvorum::tools {
 namespace {
@@ -21,7 +23,8 @@ class SegmentWalker {
                 base::Progress& progress)
       : path_(std::move(path)), file_(std::move(file)), visitor_(visitor), progress_(progress) {}
 
-  absl::StatusOr<SegmentSummary> walk();
+  // `may_be_unbegun`: it is no damage if the file has no start of its own.
+  absl::StatusOr<SegmentSummary> walk(bool may_be_unbegun);
 
  private:
   absl::Status damaged(std::string_view reason) const {
@@ -35,7 +38,8 @@ class SegmentWalker {
   absl::Status take_start(const FrameHeader& header, std::string_view payload);
   absl::Status take_records(const FrameHeader& header, std::string_view payload);
   absl::Status take_effects(std::string_view payload);
-  absl::Status judge_tail();
+  absl::StatusOr<storage::TailScan> scan_end() const;
+  absl::Status judge_tail(const storage::TailScan& scan);
 
   const std::string path_;
   const std::unique_ptr<storage::File> file_;
@@ -135,7 +139,7 @@ absl::Status SegmentWalker::take_effects(std::string_view payload) {
   return absl::OkStatus();
 }
 
-absl::Status SegmentWalker::judge_tail() {
+absl::StatusOr<storage::TailScan> SegmentWalker::scan_end() const {
   storage::ScanPlace place;
   place.instance = start_.instance;
   place.segment = start_header_.segment;
@@ -143,35 +147,53 @@ absl::Status SegmentWalker::judge_tail() {
   place.recycled_bytes = start_.recycled_bytes;
   place.file_bytes = summary_.file_bytes;
   place.offset = summary_.end;
-  const auto scan = scan_tail(*file_, place);
-  if (!scan.ok()) return scan.status();
-  const storage::RecoveryRow& row = judge(scan->at, scan->beyond, storage::Successor::kNone);
+  return scan_tail(*file_, place);
+}
+
+absl::Status SegmentWalker::judge_tail(const storage::TailScan& scan) {
+  const storage::RecoveryRow& row = judge(scan.at, scan.beyond, storage::Successor::kNone);
   if (row.verdict == storage::Verdict::kCorrupt) return damaged(row.reason);
   summary_.tail = row.reason;
   if (row.verdict == storage::Verdict::kTornTail) {
-    summary_.tail = base::concat("torn tail, ", scan->torn_end - summary_.end,
+    summary_.tail = base::concat("torn tail, ", scan.torn_end - summary_.end,
                                  " bytes: ", row.reason, "; ", storage::kMayHaveBeenSynced);
   }
   visitor_.end(summary_.end, summary_.tail);
   return absl::OkStatus();
 }
 
-absl::StatusOr<SegmentSummary> SegmentWalker::walk() {
+absl::StatusOr<SegmentSummary> SegmentWalker::walk(bool may_be_unbegun) {
   const auto size = file_->size();
   if (!size.ok()) return size.status();
   summary_.file_bytes = *size;
   progress_.begin(path_, *size);
+  // A running server may fill the end while the rest is scanned, so the end is read once more.
+  storage::TailScan tail;
   while (true) {
     FrameHeader header;
     const auto found = read_frame(header);
     if (!found.ok()) return found.status();
-    if (!*found) break;
+    if (may_be_unbegun && !summary_.begun &&
+        !(*found && path_.ends_with(storage::segment_file_name(header.segment)))) {
+      summary_.tail = "the segment is not begun yet";
+      visitor_.end(0, summary_.tail);
+      return summary_;
+    }
+    if (!*found) {
+      if (!summary_.begun) return damaged("no valid segment start");
+      if (tail.beyond == storage::Beyond::kSynced) break;  // this was the second read
+      const auto scan = scan_end();
+      if (!scan.ok()) return scan.status();
+      tail = *scan;
+      if (tail.beyond != storage::Beyond::kSynced) break;
+      continue;
+    }
+    tail = {};
     if (absl::Status status = take_frame(header); !status.ok()) return status;
     summary_.end += storage::frame_bytes(header.payload_bytes);
     progress_.reach(summary_.end);
   }
-  if (!summary_.begun) return damaged("no valid segment start");
-  if (absl::Status status = judge_tail(); !status.ok()) return status;
+  if (absl::Status status = judge_tail(tail); !status.ok()) return status;
   return summary_;
 }
 
@@ -181,8 +203,12 @@ absl::StatusOr<SegmentSummary> walk_segment(storage::FileSystem& files, const st
                                             LogVisitor& visitor, base::Progress& progress) {
   auto file = files.open(path, storage::OpenMode::kRead);
   if (!file.ok()) return file.status();
-  auto summary = SegmentWalker(path, *std::move(file), visitor, progress).walk();
+  const bool may_be_unbegun = is_ahead_of_end_mark(files, path);
+  auto summary = SegmentWalker(path, *std::move(file), visitor, progress).walk(may_be_unbegun);
   progress.clear();
+  if (is_gone(files, path)) {  // as a spare it may have been overwritten
+    return absl::NotFoundError(base::concat(path, ": removed while it was read"));
+  }
   return summary;
 }
 

@@ -42,6 +42,7 @@ class LogVisitor {
 };
 
 // kDataLoss names file, offset and reason of damage, after what is before it was shown.
+// kNotFound: there is no such file, or a server has retired it during the walk.
 [[nodiscard]] absl::StatusOr<SegmentSummary> walk_segment(storage::FileSystem& files,
                                                           const std::string& path,
                                                           LogVisitor& visitor,

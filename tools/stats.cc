@@ -8,6 +8,7 @@
 #include "storage/log/orphan_file.h"
 #include "storage/log/segment.h"
 #include "storage/snapshot/snapshot_reader.h"
+#include "tools/live_directory.h"
 #include "tools/point.h"
 #include "tools/print.h"
 
@@ -56,15 +57,18 @@ absl::Status Stats::add_directory(storage::FileSystem& files, const std::string&
     const bool segment = storage::parse_segment_file_name(name).has_value();
     const bool orphaned = storage::is_orphan_file_name(name);
     found |= segment || orphaned || name.ends_with(".kvs");
+    absl::Status status;
     if (segment || orphaned) {
-      result.Update(add_log_file(files, path, segment ? segments_ : orphaned_, progress));
+      status = add_log_file(files, path, segment ? segments_ : orphaned_, progress);
     } else if (name.ends_with(".kvs")) {
-      result.Update(add_snapshot(files, path));
+      status = add_snapshot(files, path);
     } else if (storage::parse_spare_file_name(name).has_value()) {
-      result.Update(add_size(files, path, spare_));
+      status = add_size(files, path, spare_);
     } else if (put_aside(name)) {
-      result.Update(add_size(files, path, aside_));
+      status = add_size(files, path, aside_);
     }
+    // A running server may have retired the file since the listing.
+    if (!status.ok() && !is_gone(files, path)) result.Update(status);
   }
   if (found) return result;
   return absl::NotFoundError(base::concat(directory, ": no segments and no snapshots"));

@@ -85,6 +85,7 @@ class RecoveryReader::Implementation {
   uint64_t position_ = 0;       // in the segment
   uint64_t earlier_bytes_ = 0;  // of the segments before it
   uint64_t total_bytes_ = 0;
+  uint64_t read_twice_ = 0;  // position in the newest segment that a tool has gone back to
   bool joined_ = true;     // the log and the snapshot's cut are of one history, as far as is known
   bool replaced_ = false;  // not joined, but a later leader's snapshot explains it: no damage
   bool done_ = false;
@@ -371,6 +372,12 @@ absl::Status RecoveryReader::Implementation::judge_end() {
     const auto scanned = scan_end();
     if (!scanned.ok()) return scanned.status();
     scan = *scanned;
+    // A running server may have filled this place after it was read. A frame that says it was
+    // synced is written later still, so a second read of the place decides.
+    if (options_.read_only && scan.beyond == Beyond::kSynced &&
+        std::exchange(read_twice_, position_) != position_) {
+      return absl::OkStatus();
+    }
   }
   const RecoveryRow& row = judge(scan.at, scan.beyond, successor);
   switch (row.verdict) {

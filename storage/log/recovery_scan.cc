@@ -121,9 +121,10 @@ absl::StatusOr<TailScan> scan_tail(const File& file, const ScanPlace& place) {
     const auto got = file.read_at(at, buffer.data(), buffer.size());
     if (!got.ok()) return got.status();
     if (*got == 0) break;
-    for (size_t i = 0; i < *got; i += kFrameUnitBytes) {
-      scanner.look_at(at + i,
-                      std::string_view(buffer).substr(i, std::min(kFrameUnitBytes, *got - i)));
+    // Beside a running server the file may have grown since its size was taken.
+    const std::string_view bytes(buffer.data(), std::min<uint64_t>(*got, place.file_bytes - at));
+    for (size_t i = 0; i < bytes.size(); i += kFrameUnitBytes) {
+      scanner.look_at(at + i, bytes.substr(i, kFrameUnitBytes));
     }
     at += *got;
   }

@@ -58,7 +58,8 @@ absl::StatusOr<SegmentFile> read_segment_start(FileSystem& files, const Recovery
   const auto got = (*file)->read_at(0, buffer.data(), buffer.size());
   if (options.member && absl::IsDataLoss(got.status())) return segment;
   if (!got.ok()) return got.status();
-  const std::string_view bytes(buffer.data(), *got);
+  // Beside a running server the start may have been written since the size was taken.
+  const std::string_view bytes(buffer.data(), std::min<uint64_t>(*got, *size));
   FrameHeader& header = segment.header;
   const InstanceId& instance = options.identity.instance;
   const bool is_start =

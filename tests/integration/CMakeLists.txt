@@ -101,6 +101,7 @@ foreach(test IN ITEMS ${operating_tests}
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
+                      live_reading.Healthy live_reading.Damaged
                       dump.Standalone dump.Members dump.LargeKeys
                       edited_files.Users edited_files.Options live_changes.UnderLoad
                       live_changes.ByRestarts live_changes.BadCertificate
