@@ -17,9 +17,10 @@ namespace {
 std::string blamed_voters(std::string_view voters, bool last_is_being_replaced = false) {
   Membership membership;
   VoterStates states;
-  for (uint16_t id = 1; id <= voters.size(); ++id) {
+  uint16_t id = 0;
+  for (const char kind : voters) {
+    ++id;
     membership.members.push_back({storage::NodeId{id}, "h:1", instance_of(id)});
-    const char kind = voters[id - 1];
     if (kind == '-') continue;
     VoterState& state = states[storage::NodeId{id}];
     state.instance = instance_of(kind == 'e' || kind == 'n' ? 99 : id);
@@ -34,8 +35,8 @@ std::string blamed_voters(std::string_view voters, bool last_is_being_replaced =
   const auto found = find_deadlock(membership, last_is_being_replaced ? &earlier : nullptr, states);
   if (!found.has_value()) return "";
   std::string blamed(voters.size(), '.');
-  for (const storage::NodeId id : found->replaced) blamed[id.value() - 1] = 'e';
-  for (const storage::NodeId id : found->doubtful) blamed[id.value() - 1] = 'd';
+  for (const storage::NodeId node : found->replaced) blamed[node.value() - 1] = 'e';
+  for (const storage::NodeId node : found->doubtful) blamed[node.value() - 1] = 'd';
   return blamed;
 }
 
