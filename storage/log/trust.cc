@@ -62,7 +62,11 @@ Lack find_lack(const Findings& found, std::string& detail) {
   // Without a mark, a first segment that has no valid start is what a crash of the first start
   // leaves.
   const bool vanished = found.identity.has_log && is_empty(log) && !found.has_snapshot;
-  if (vanished && (found.member || !log.next_segment_exists)) return Lack::kEverything;
+  // A member's votes may have been in that segment, unless its identity shows that it never began.
+  const bool never_begun = found.first_start_unfinished && !found.mark.has_value() &&
+                           found.identity.version >= kEndMarkVersion;
+  const bool first_start_crashed = log.next_segment_exists && (!found.member || never_begun);
+  if (vanished && !first_start_crashed) return Lack::kEverything;
   if (!is_of_last_run(found.mark, log)) return Lack::kNothing;
   const std::string segment =
       join_path(found.directory, segment_file_name(found.mark->name.segment));

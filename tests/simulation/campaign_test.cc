@@ -60,7 +60,7 @@ TEST(SeedTest, SeedsThatFailedOncePass) {
     parameters.change_consumers = 0;  // there were none, and they would change the course of events
     EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
-  for (const uint64_t seed : {1307, 1308, 3311146, 6400349, 6402142}) {
+  for (const uint64_t seed : {1307, 1308, 3311146, 6400349, 6402142, 7400471}) {
     EXPECT_EQ(Simulation(Parameters::draw(seed), /*print=*/false).run().failure, "") << seed;
   }
 }

@@ -120,6 +120,30 @@ TEST_F(ScenarioLossTest, ALeaderThatIsKilledInsideAWriteServesAgain) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioLossTest, ANewOwnerAfterACrashCausesNoDoubt) {
+  write();
+  story_.crash(victim_);
+  story_.crash(leader_);
+  story_.node(victim_).disk().change_owner();
+  story_.start(victim_);
+  story_.start(absent_);
+  story_.wait_for_leader();
+  EXPECT_EQ(story_.client(absent_).ask({"GET", "n"}), "5");
+  story_.expect_recovery();
+}
+
+TEST(ScenarioFirstStartTest, AKillInsideTheFirstWriteLeavesTheNodeAVoter) {
+  Scenario story(3);
+  story.node(3).die_inside_write();
+  story.simulation().start_nodes();
+  ASSERT_TRUE(step_until(
+      story, [&] { return story.node(3).loaded(); }, 5 * kSecondUs));
+  ASSERT_EQ(story.simulation().world().faults.of(Fault::kKillInsideWrite), 1u);
+  EXPECT_TRUE(replica_of(story, 3).is_voter());
+  EXPECT_FALSE(replica_of(story, 3).doubtful());
+  story.expect_recovery();
+}
+
 // Takes the place of the checkers, which end a run as soon as a committed record is lost.
 class NoCheckers final : public Observer {
   void process_started(SimulatedNode&) override {}
