@@ -442,7 +442,7 @@ absl::Status Restore::write_snapshot() {
   return absl::OkStatus();
 }
 
-// In older versions no command can change them, and a restore is the way to those of the files.
+// In older versions no command changes these options, so a restore takes them from the files.
 absl::Status Restore::keep_membership_options() {
   if (identity_.version < storage::kMembershipOptionsVersion) return absl::OkStatus();
   absl::StatusOr<std::string> membership = alone_ ? std::string() : membership_;

@@ -172,9 +172,8 @@ class ClusterAdapter final : public ClusterOwner {
 };
 
 void ClusterAdapter::tick_tracking() {
-  const int64_t timeout_ms = cluster_.started()
-                                 ? cluster_.replica().newest_membership().election_timeout_ms
-                                 : node_.options().values().election_timeout_ms;
+  const int64_t timeout_ms = cluster_.started() ? cluster_.election_timeout_us() / 1000
+                                                : node_.options().values().election_timeout_ms;
   node_.tracking().tick(cluster_.read_index().current_us(), 1000 * timeout_ms);
 }
 

@@ -56,8 +56,7 @@ SentinelFields instance_fields(Node& node, NodeId id, std::string_view kind, std
   fields.add("last-ok-ping-reply", down_ms);
   fields.add("last-ping-reply", down_ms);
   if (!up) fields.add("s-down-time", down_ms);
-  fields.add("down-after-milliseconds",
-             cluster_of(node).replica().newest_membership().election_timeout_ms);
+  fields.add("down-after-milliseconds", cluster_of(node).election_timeout_us() / 1000);
   if (kind != "sentinel") {
     fields.add("info-refresh", down_ms);
     fields.add("role-reported", kind);

@@ -113,12 +113,13 @@ void LeaderWatch::look_for_deadlock() {
       cluster_.send_to(id, report, peer::Leaderless::kSince);
     }
   }
+  if (!cluster_.outage()) return cluster_.set_deadlock({});
   replication::VoterStates others;
   for (const auto& [id, report] : reports_) {
     if (now_us - report.arrived_us < kReportLifeUs) others.emplace(id, report.state);
   }
   const auto found = cluster_.replica().deadlock(std::move(others));
-  std::string why = found.has_value() && cluster_.outage() ? deadlock_text(*found) : "";
+  std::string why = found.has_value() ? deadlock_text(*found) : "";
   if (!why.empty() && why != cluster_.deadlock()) {
     host_.log(LogLevel::kError, base::concat("ALARM: no leader can ever be elected: ", why));
   }

@@ -149,10 +149,9 @@ void MessageSender::tick() {
   const int64_t now_us = clock_.patience_us();
   for (auto& [peer, receiver] : receivers_) {
     if (receiver.sent >= released_) receiver.progress_us = now_us;
-    const int64_t limit_ms =
-        subscribers_.has_subscribers(peer)
-            ? options_.write_timeout_ms
-            : int64_t{cluster_.replica().newest_membership().election_timeout_ms};
+    const int64_t limit_ms = subscribers_.has_subscribers(peer)
+                                 ? options_.write_timeout_ms
+                                 : cluster_.election_timeout_us() / 1000;
     if (!backed_up() || now_us - receiver.progress_us < 1000 * limit_ms) continue;
     receiver.skipped_after = std::max<uint64_t>(receiver.sent, 1);
     skip(peer, receiver);

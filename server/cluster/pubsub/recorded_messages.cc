@@ -40,7 +40,7 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
   std::string_view messages = storage::output_of(record).messages;
   // If this node made the record, it queued the messages for its subscribers at that time.
   if (messages.empty() || header.stamp.origin == cluster_.identity().node) return;
-  const int64_t timeout_ms = cluster_.replica().newest_membership().election_timeout_ms;
+  const int64_t timeout_ms = cluster_.election_timeout_us() / 1000;
   const auto now_ms = static_cast<uint64_t>(clock_.now_ms());
   const auto age_ms = static_cast<int64_t>(now_ms - std::min(now_ms, header.unix_ms()));
   if (age_ms > kMaxMessageAge * timeout_ms) return;

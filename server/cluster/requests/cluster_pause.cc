@@ -75,9 +75,8 @@ void ClusterPause::tell_and_reply(CommandContext& context) {
     link->send(message(calls.back()->number));
   }
   if (calls.empty() || context.session.inside.any()) return context.reply.ok();
-  const int64_t wait_ms = cluster_.started()
-                              ? cluster_.replica().newest_membership().election_timeout_ms
-                              : options_.election_timeout_ms;
+  const int64_t wait_ms =
+      cluster_.started() ? cluster_.election_timeout_us() / 1000 : options_.election_timeout_ms;
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->deadline_us = clock_.monotonic_us() + 1000 * wait_ms;
