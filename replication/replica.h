@@ -19,8 +19,8 @@
 #include <span>
 #include <vector>
 
+#include "replication/cannot_elect.h"
 #include "replication/cluster_time.h"
-#include "replication/deadlock.h"
 #include "replication/membership.h"
 #include "replication/message.h"
 #include "replication/term_index.h"
@@ -302,8 +302,8 @@ class Replica {
   // does not know who all the voters are.
   bool may_waive_doubt() const;
   VoterState voter_state() const;
-  // See find_deadlock(). `others`: of the nodes that have no leader either.
-  std::optional<Deadlock> deadlock(VoterStates others) const;
+  // See find_blocking_voters(). `others`: the states of the peers that have no leader either.
+  std::optional<BlockingVoters> blocking_voters(VoterStates others) const;
   // Leader only. Ordered by id, without this node.
   const std::map<storage::NodeId, Progress>& progress() const { return progress_; }
   // The newest position that at least `voters` voters have on disk, this node included. Zeros if it

@@ -74,14 +74,14 @@ VoterState Replica::voter_state() const {
           .waives_doubt = may_waive_doubt() || (peers_know_voters && !only_voter())};
 }
 
-std::optional<Deadlock> Replica::deadlock(VoterStates others) const {
+std::optional<BlockingVoters> Replica::blocking_voters(VoterStates others) const {
   // The log may have lost the memberships that added other voters, who can still elect.
   const bool lost_membership = known_membership_ == Lsn{0} || membership_lsn() < known_membership_;
   if (cut_by_damage_ && lost_membership && newest_membership().voters().size() == 1)
     return std::nullopt;
   others[id_] = voter_state();
   const Membership* earlier = noted_.lsn >= membership_lsn() ? nullptr : earlier_membership();
-  return find_deadlock(newest_membership(), earlier, others);
+  return find_blocking_voters(newest_membership(), earlier, others);
 }
 
 // By its own log this node is a learner. But the record that made it a voter may be lost, or not

@@ -268,7 +268,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kRedirect:
       return {Kind::kRefused, redirection(session, command, arguments)};
     case Route::kUnreadable:
-      if (!cluster_.deadlock().empty()) break;
+      if (!cluster_.why_cannot_elect().empty()) break;
       return {Kind::kRefused,
               "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
               "known"};

@@ -247,7 +247,7 @@ TEST(ScenarioRestoreTest, CopiesBesideAnEmptyNodeSayThatTheyCanNeverElect) {
   story.start(3);
   story.wait_for_leader();
   EXPECT_EQ(story.client(1).ask({"GET", "key"}), "value");
-  EXPECT_EQ(cluster_of(*story.node(1).node()).deadlock(), "");
+  EXPECT_EQ(cluster_of(*story.node(1).node()).why_cannot_elect(), "");
   story.expect_recovery();
 }
 

@@ -236,7 +236,7 @@ void Cluster::tick() {
   versions_.tick();
   leader_watch_.log_missing_leader();
   update_outage();
-  leader_watch_.look_for_deadlock();
+  leader_watch_.update_cannot_elect();
   if (leads()) tick_as_leader();
   snapshots_.tick();
   read_index_.tick();

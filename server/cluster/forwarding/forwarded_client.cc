@@ -46,9 +46,9 @@ constexpr std::string_view kLostWhileBusy =
 std::string why_not_sent(const ClusterView& cluster) {
   const NodeId leader = cluster.leader();
   if (leader == NodeId{0}) {
-    return base::concat(
-        "CLUSTERDOWN The cluster has no leader",
-        cluster.deadlock().empty() ? "" : ", and can never elect one: ", cluster.deadlock());
+    return base::concat("CLUSTERDOWN The cluster has no leader",
+                        cluster.why_cannot_elect().empty() ? "" : ", and can never elect one: ",
+                        cluster.why_cannot_elect());
   }
   return cluster.ready_link(leader) == nullptr
              ? "CLUSTERDOWN The leader cannot be reached from this node"

@@ -28,7 +28,7 @@ std::string clause_about(const std::vector<NodeId>& nodes, std::string_view of_o
   return base::concat(text, " ", nodes.size() == 1 ? of_one : of_several, "; ");
 }
 
-std::string deadlock_text(const replication::Deadlock& found) {
+std::string cause_and_remedy(const replication::BlockingVoters& found) {
   constexpr std::string_view kDoubt = "may have lost acknowledged writes";
   return base::concat(
       clause_about(found.replaced, "has a new data directory", "have new data directories"),
@@ -100,10 +100,10 @@ void LeaderWatch::log_missing_leader() {
                                            " s; silent voters: ", silent_voters()));
 }
 
-void LeaderWatch::look_for_deadlock() {
+void LeaderWatch::update_cannot_elect() {
   if (leader_lost_us_ == 0 || cluster_.removed()) {
     reports_.clear();
-    return cluster_.set_deadlock({});
+    return cluster_.set_why_cannot_elect({});
   }
   const int64_t now_us = clock_.monotonic_us();
   if (now_us - std::max(reported_us_, leader_lost_us_) >= kReportIntervalUs) {
@@ -113,17 +113,17 @@ void LeaderWatch::look_for_deadlock() {
       cluster_.send_to(id, report, peer::Leaderless::kSince);
     }
   }
-  if (!cluster_.outage()) return cluster_.set_deadlock({});
+  if (!cluster_.outage()) return cluster_.set_why_cannot_elect({});
   replication::VoterStates others;
   for (const auto& [id, report] : reports_) {
     if (now_us - report.arrived_us < kReportLifeUs) others.emplace(id, report.state);
   }
-  const auto found = cluster_.replica().deadlock(std::move(others));
-  std::string why = found.has_value() ? deadlock_text(*found) : "";
-  if (!why.empty() && why != cluster_.deadlock()) {
+  const auto found = cluster_.replica().blocking_voters(std::move(others));
+  std::string why = found.has_value() ? cause_and_remedy(*found) : "";
+  if (!why.empty() && why != cluster_.why_cannot_elect()) {
     host_.log(LogLevel::kError, base::concat("ALARM: no leader can ever be elected: ", why));
   }
-  cluster_.set_deadlock(std::move(why));
+  cluster_.set_why_cannot_elect(std::move(why));
 }
 
 bool LeaderWatch::update_outage() {

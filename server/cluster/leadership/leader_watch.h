@@ -1,5 +1,5 @@
 // Logs elections and periods without a leader, and decides when such a period becomes an outage, in
-// which commands that need a leader are refused at once. Finds out whether it can ever end. Belongs
+// which commands that need a leader are refused at once. Reports an outage that cannot end. Belongs
 // to the loop.
 #pragma once
 
@@ -32,8 +32,8 @@ class LeaderWatch {
   // again.
   void log_missing_leader();
   // Tells the peers about this node's vote while there is no leader, and recomputes
-  // ClusterView::deadlock() from what they have told.
-  void look_for_deadlock();
+  // ClusterView::why_cannot_elect() from what they have told.
+  void update_cannot_elect();
   void receive(storage::NodeId from, const peer::Leaderless& report) {
     reports_[from] = {report.state, clock_.monotonic_us()};
   }

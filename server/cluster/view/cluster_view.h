@@ -43,7 +43,7 @@ class ClusterView {
   // refused at once, until there is.
   bool outage() const { return outage_; }
   // Why this outage cannot end without an operator, and what helps. Empty: it may end.
-  const std::string& deadlock() const { return deadlock_; }
+  const std::string& why_cannot_elect() const { return why_cannot_elect_; }
   std::string_view role_text() const;  // as INFO and the metrics show it
   size_t voters() const { return voters_; }
   // According to this node's log, which may have lost a newer membership: see leads_alone().
@@ -104,7 +104,7 @@ class ClusterView {
   void set_replica(replication::Replica& replica) { replica_ = &replica; }  // ReplicaDriver
   void set_removed(bool removed) { removed_ = removed; }                    // OwnMembership
   void set_outage(bool outage) { outage_ = outage; }                        // LeaderWatch
-  void set_deadlock(std::string why) { deadlock_ = std::move(why); }        // LeaderWatch
+  void set_why_cannot_elect(std::string why) { why_cannot_elect_ = std::move(why); }  // LeaderWatch
 
  protected:
   ClusterView(Host& host, const TurnClock& clock, RecordLog& log, PeerLinks::Events events)
@@ -122,7 +122,7 @@ class ClusterView {
   replication::Replica* replica_ = nullptr;
   bool removed_ = false;
   bool outage_ = false;
-  std::string deadlock_;
+  std::string why_cannot_elect_;
 };
 
 }  // namespace kvorum::server

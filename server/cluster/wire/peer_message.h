@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "replication/deadlock.h"
+#include "replication/cannot_elect.h"
 #include "replication/membership.h"
 #include "replication/message.h"
 #include "resp/parser.h"

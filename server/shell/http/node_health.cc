@@ -114,7 +114,7 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
       {"no_leader", "There is no leader, and no election is about to end.",
        member && cluster.outage()},
       {"cannot_elect", "Too few voters have their data: restore the whole cluster.",
-       !cluster.deadlock().empty()},
+       !cluster.why_cannot_elect().empty()},
       {"no_write_quorum", "Too few voters can be reached: writes are refused.",
        member && lacks_write_quorum(cluster)},
       {"member_lost", "A member cannot be reached from this node.", !all_connected},

@@ -1,4 +1,4 @@
-#include "replication/deadlock.h"
+#include "replication/cannot_elect.h"
 
 #include <algorithm>
 
@@ -9,7 +9,7 @@ using storage::Position;
 
 namespace {
 
-// A node that takes itself for a voter may know a newer membership than this one.
+// Not if the node says that it is a voter: it may know a newer membership than this one.
 bool is_replaced(const Membership& membership, NodeId id, const VoterStates& states) {
   const auto state = states.find(id);
   return state != states.end() && !state->second.voter &&
@@ -18,13 +18,14 @@ bool is_replaced(const Membership& membership, NodeId id, const VoterStates& sta
 
 }  // namespace
 
-std::optional<Deadlock> find_deadlock(const Membership& membership, const Membership* earlier,
-                                      const VoterStates& states) {
+std::optional<BlockingVoters> find_blocking_voters(const Membership& membership,
+                                                   const Membership* earlier,
+                                                   const VoterStates& states) {
   const std::vector<NodeId> voters = membership.voters();
   // A voter that is silent, or has a leader, may know other members.
   if (!std::ranges::all_of(voters, [&](NodeId id) { return states.contains(id); }))
     return std::nullopt;
-  Deadlock found;
+  BlockingVoters found;
   Position newest;
   for (const NodeId id : voters) {
     if (!is_replaced(membership, id, states)) newest = std::max(newest, states.at(id).last);

@@ -1,5 +1,5 @@
 // When a cluster is told that it can never elect a leader.
-#include "replication/deadlock.h"
+#include "replication/cannot_elect.h"
 
 #include <gtest/gtest.h>
 
@@ -32,7 +32,8 @@ std::string blamed_voters(std::string_view voters, bool last_is_being_replaced =
   }
   const Membership earlier = membership;
   membership.members.back().voter = !last_is_being_replaced;
-  const auto found = find_deadlock(membership, last_is_being_replaced ? &earlier : nullptr, states);
+  const auto found =
+      find_blocking_voters(membership, last_is_being_replaced ? &earlier : nullptr, states);
   if (!found.has_value()) return "";
   std::string blamed(voters.size(), '.');
   for (const storage::NodeId node : found->replaced) blamed[node.value() - 1] = 'e';
@@ -40,14 +41,14 @@ std::string blamed_voters(std::string_view voters, bool last_is_being_replaced =
   return blamed;
 }
 
-TEST(DeadlockTest, AnElectionThatMayStillComeIsNoDeadlock) {
+TEST(CannotElectTest, NobodyIsNamedWhileAnElectionIsPossible) {
   for (const char* voters :
        {"w--", "wwe", "w-e", "uuu", "uu-", "wre", "-ue", "wwm", "um-", "wnn", "wu-ew", "u"}) {
     EXPECT_EQ(blamed_voters(voters), "") << voters;
   }
 }
 
-TEST(DeadlockTest, TooFewVotersWithTheirDataAreNamed) {
+TEST(CannotElectTest, TooFewVotersWithTheirDataAreNamed) {
   EXPECT_EQ(blamed_voters("uue"), "dde");
   EXPECT_EQ(blamed_voters("wue"), ".de");
   EXPECT_EQ(blamed_voters("wce"), ".de");

@@ -1,6 +1,6 @@
-// Whether the data directories of a cluster can never elect a leader
-// (docs/internals/replication.md, Deadlock). Only for telling the operator: no vote depends on it.
-// Pure.
+// Finds out that a cluster can never elect a leader with its present data directories
+// (docs/internals/replication.md, A cluster that cannot elect). Only for telling the operator: no
+// vote depends on it. Pure.
 #pragma once
 
 #include <map>
@@ -23,15 +23,16 @@ struct VoterState {
 };
 using VoterStates = std::map<storage::NodeId, VoterState>;
 
-struct Deadlock {
+// The voters that keep the cluster from electing.
+struct BlockingVoters {
   std::vector<storage::NodeId> replaced;  // another data directory answers under their ids
   std::vector<storage::NodeId> doubtful;  // no log can reach their claims
 };
 
 // `earlier`: the membership that may come back, or null. Nothing is found unless all voters have a
 // state.
-[[nodiscard]] std::optional<Deadlock> find_deadlock(const Membership& membership,
-                                                    const Membership* earlier,
-                                                    const VoterStates& states);
+[[nodiscard]] std::optional<BlockingVoters> find_blocking_voters(const Membership& membership,
+                                                                 const Membership* earlier,
+                                                                 const VoterStates& states);
 
 }  // namespace kvorum::replication
