@@ -176,7 +176,7 @@ void Replica::installed(Position cut, const Membership& membership, Lsn membersh
 }
 
 void Replica::note_committed(const Membership& membership, Lsn lsn) {
-  if (lsn > noted_.lsn) noted_ = {lsn, membership};
+  if (lsn > peer_committed_.lsn) peer_committed_ = {lsn, membership};
   if (election_timeout_us() != adopted_timeout_us_) adopt_election_timeout();
 }
 

@@ -185,8 +185,8 @@ class Replica {
   // contains the cut (`log_kept`).
   void installed(storage::Position cut, const Membership& membership, storage::Lsn membership_lsn,
                  bool log_kept);
-  // A peer says that this membership is committed. Its options hold here until the log has caught
-  // up: by older ones, this node might take a leader's usual silence for its death.
+  // A peer says that this membership is committed. Its options apply until the log has caught up:
+  // with an older, shorter timeout this node would campaign between two heartbeats.
   void note_committed(const Membership& membership, storage::Lsn lsn);
   // See TermIndex::remember.
   void remember_terms(std::span<const storage::Position> ends) { log_.remember(ends); }
@@ -268,7 +268,7 @@ class Replica {
   const TermIndex& log() const { return log_; }
   storage::Position durable() const { return durable_; }  // on this node
   const Membership& membership() const { return memberships_.back().membership; }
-  // Like membership() and committed_membership(), but a newer one of note_committed() counts too.
+  // Like membership() and committed_membership(), unless note_committed() was given a newer one.
   const Membership& newest_membership() const { return newer_of(memberships_.back()); }
   const Membership& newest_committed_membership() const { return newer_of(memberships_.front()); }
   int64_t heartbeat_us() const { return int64_t{newest_membership().heartbeat_ms} * 1000; }
@@ -372,8 +372,9 @@ class Replica {
   size_t majority() const { return membership().voters().size() / 2 + 1; }
   const Membership& newer_of(const MembershipVersion& own) const {
     // A deposed leader must not stretch its lease by a later leader's timeout.
-    const bool behind = !leading() && noted_.lsn > own.lsn && noted_.lsn > commit_.lsn;
-    return behind ? noted_.membership : own.membership;
+    const bool behind =
+        !leading() && peer_committed_.lsn > own.lsn && peer_committed_.lsn > commit_.lsn;
+    return behind ? peer_committed_.membership : own.membership;
   }
   bool only_voter() const;
   // The membership has `id` as a voter, bound to this instance or to none yet.
@@ -503,7 +504,7 @@ class Replica {
   storage::Position durable_;
   storage::Position commit_;
   std::vector<MembershipVersion> memberships_;  // the newest committed one, and those after it
-  MembershipVersion noted_;                     // see note_committed()
+  MembershipVersion peer_committed_;            // see note_committed()
   storage::Position claim_;
   bool claim_unknown_;
   bool cut_by_damage_;

@@ -65,7 +65,8 @@ bool Replica::knows_voters(const Message& request) const {
 }
 
 VoterState Replica::voter_state() const {
-  const bool peers_know_voters = known_membership_ != Lsn{0} && noted_.lsn >= known_membership_;
+  const bool peers_know_voters =
+      known_membership_ != Lsn{0} && peer_committed_.lsn >= known_membership_;
   return {.instance = instance_,
           .voter = is_bound(newest_membership(), id_, instance_),
           .last = log_.last(),
@@ -80,7 +81,8 @@ std::optional<BlockingVoters> Replica::blocking_voters(VoterStates others) const
   if (cut_by_damage_ && lost_membership && newest_membership().voters().size() == 1)
     return std::nullopt;
   others[id_] = voter_state();
-  const Membership* earlier = noted_.lsn >= membership_lsn() ? nullptr : earlier_membership();
+  const Membership* earlier =
+      peer_committed_.lsn >= membership_lsn() ? nullptr : earlier_membership();
   return find_blocking_voters(newest_membership(), earlier, others);
 }
 
