@@ -214,7 +214,7 @@ class Replica {
   // Sends TimeoutNow to `to` once it has the whole log. False if this node is not leading, or `to`
   // is no other voter. The target has an election timeout to catch up, and one more to campaign.
   bool transfer(storage::NodeId to);
-  // A transfer to this node, by any leader, has not made it the leader. True for a time that
+  // True if a recent transfer to `to`, by any leader, has not made it the leader. The back-off
   // doubles with each failure.
   bool transfer_failed_lately(storage::NodeId to) const;
   Readiness readiness(storage::NodeId follower) const;
@@ -361,9 +361,9 @@ class Replica {
     int64_t number = 0;
     bool operator==(const Attempt&) const = default;
   };
-  // Transfers to one node since it last led.
-  struct Transfers {
-    int64_t last_us = 0;
+  // For the target of a transfer, until that node is heard as a leader.
+  struct TransferBackoff {
+    int64_t last_us = 0;  // of the newest transfer
     int doublings = 0;
   };
   static constexpr int64_t kLongAgo = std::numeric_limits<int64_t>::min() / 2;
@@ -478,7 +478,7 @@ class Replica {
   bool lease_based_reads_;
   bool may_campaign_ = true;
   std::map<storage::NodeId, uint32_t> priorities_;
-  std::map<storage::NodeId, Transfers> transfers_;
+  std::map<storage::NodeId, TransferBackoff> backoffs_;
   bool has_last_copy_ = false;
   uint64_t random_;
 

@@ -71,7 +71,7 @@ void Replica::follow(const Message& message) {
   if (role_ != Role::kFollower || leader_ != message.from) {
     CHECK(role_ != Role::kFollower || leader_ == NodeId{0}) << "two leaders in term " << term();
     become_follower(term(), message.from);
-    transfers_.erase(message.from);
+    backoffs_.erase(message.from);
   }
   // Also from an append that is rejected. In heartbeats, older builds tell no more of their commit
   // than this node has, once they know how little that is.

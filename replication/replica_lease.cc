@@ -94,7 +94,7 @@ int64_t Replica::preference(NodeId member) const {
 NodeId Replica::successor(const std::set<NodeId>& except) const {
   const auto rank = [this](const auto& row) {
     const bool failed = transfer_failed_lately(row.first);
-    const int64_t failed_us = failed ? transfers_.at(row.first).last_us : kLongAgo;
+    const int64_t failed_us = failed ? backoffs_.at(row.first).last_us : kLongAgo;
     return std::tuple(-failed_us, preference(row.first), row.second.match);
   };
   const std::pair<const NodeId, Progress>* best = nullptr;
@@ -106,21 +106,21 @@ NodeId Replica::successor(const std::set<NodeId>& except) const {
 }
 
 bool Replica::transfer_failed_lately(NodeId to) const {
-  constexpr int64_t kLeastPauseUs = 10'000'000;
-  const auto found = transfers_.find(to);
-  if (found == transfers_.end()) return false;
-  const int64_t pause_us = std::max(kLeastPauseUs, 8 * election_timeout_us());
-  return now_us_ - found->second.last_us < pause_us << found->second.doublings;
+  constexpr int64_t kMinBackoffUs = 10'000'000;
+  const auto found = backoffs_.find(to);
+  if (found == backoffs_.end()) return false;
+  const int64_t backoff_us = std::max(kMinBackoffUs, 8 * election_timeout_us());
+  return now_us_ - found->second.last_us < (backoff_us << found->second.doublings);
 }
 
 // A transfer counts as failed until its target is heard as a leader. A failure often costs an
 // election, so the other voters note it too: one of them may lead next.
 void Replica::note_transfer(NodeId to) {
   constexpr int kMaxDoublings = 6;
-  const bool again = transfers_.contains(to) && !transfer_failed_lately(to);
-  Transfers& transfers = transfers_[to];
-  if (again) transfers.doublings = std::min(transfers.doublings + 1, kMaxDoublings);
-  transfers.last_us = now_us_;
+  const bool backoff_ended = backoffs_.contains(to) && !transfer_failed_lately(to);
+  TransferBackoff& backoff = backoffs_[to];
+  if (backoff_ended) backoff.doublings = std::min(backoff.doublings + 1, kMaxDoublings);
+  backoff.last_us = now_us_;
 }
 
 bool Replica::transfer(NodeId to) {

@@ -55,7 +55,7 @@ class Succession {
   void hand_over_if_another_is_preferred();
 
  private:
-  // For a hand-over that can wait: also the voters to which one has failed lately.
+  // For a hand-over that can wait: snapshot receivers, and targets of recently failed transfers.
   HandOver::Excluded excluded_targets() const;
 
   const ClusterView& cluster_;

@@ -50,7 +50,8 @@ bool HandOver::attempt(Replica& replica, const Excluded& excluded, int64_t now_u
 
 void HandOver::abort(Replica& replica) {
   give_up(replica);
-  next_us_ = 0;  // nothing has failed
+  // The next FAILOVER need not wait. Replica still backs off from the target, as after a failure.
+  next_us_ = 0;
 }
 
 void HandOver::give_up(Replica& replica) {

@@ -1,7 +1,7 @@
 // Hands leadership to another voter: because an operator has asked for it (FAILOVER), or because
-// this node's disk is full or slow. During an attempt the leader executes no new commands, so that
-// the other voter can catch up (Raft dissertation, section 3.10). After one that has failed,
-// the leader executes commands for an election timeout before the next. Pure; belongs to the loop.
+// this node's disk is full or slow. Each attempt is a Replica::transfer(), during which the leader
+// executes no new commands, so that the other voter can catch up (Raft dissertation, section 3.10).
+// After a failed attempt it executes commands for an election timeout. Pure; belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class HandOver {
     // has everything that is committed. Otherwise this node goes on leading.
     bool force = false;
   };
-  // Followers that are no target now, such as those that are being sent a snapshot.
+  // Followers that must not be chosen, such as those that are being sent a snapshot.
   using Excluded = std::set<storage::NodeId>;
 
   // kUnavailable: nobody, or not that node, can take over within moments. The message is for the
