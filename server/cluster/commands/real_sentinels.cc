@@ -47,18 +47,18 @@ bool may_run(CommandContext& context, std::span<const QueuedCommand> queued) {
 
 // The REPLICAOF of a transaction whose other commands only tidy up around it; otherwise null.
 const QueuedCommand* find_replicaof(std::span<const QueuedCommand> queued) {
-  const QueuedCommand* order = nullptr;
+  const QueuedCommand* replicaof = nullptr;
   for (const QueuedCommand& each : queued) {
     const Command& command = *each.command;
     if (command.name == "failover") {
       if (each.arguments.size() != 2 || !is_word(each.arguments[1], "abort")) return nullptr;
-    } else if (changes_roles(command) && order == nullptr) {
-      order = &each;
+    } else if (changes_roles(command) && replicaof == nullptr) {
+      replicaof = &each;
     } else if (!accompanies_role_change(command) || command.name == "client|pause") {
       return nullptr;
     }
   }
-  return order;
+  return replicaof;
 }
 
 // A Sentinel accepts as master only the replica that it has chosen, which is seldom the one that
@@ -86,20 +86,22 @@ bool is_named_as_sentinel(const Session& session) {
 }
 
 bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand> queued,
-                          ReplicaofHandler first) {
+                          ReplicaofHandler try_answer) {
   if (may_run(context, queued)) return false;
   constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
   bool asked = false;
-  if (const QueuedCommand* const order = find_replicaof(queued)) {
+  if (const QueuedCommand* const replicaof = find_replicaof(queued)) {
     // The right may have been withdrawn since the command was queued.
-    const std::vector<std::string_view> words(order->arguments.begin(), order->arguments.end());
-    const std::string denial = check_rights(context.node, context.session, *order->command, words);
+    const std::vector<std::string_view> words(replicaof->arguments.begin(),
+                                              replicaof->arguments.end());
+    const std::string denial =
+        check_rights(context.node, context.session, *replicaof->command, words);
     if (!denial.empty()) {
       context.reply.error(base::concat(kDiscarded, denial));
       return true;
     }
-    if (first(context, queued, *order)) return true;
-    asked = promotes(context.session, *order) && ask_for_leadership(context.node);
+    if (try_answer(context, queued, *replicaof)) return true;
+    asked = promotes(context.session, *replicaof) && ask_for_leadership(context.node);
   }
   context.reply.error(base::concat(
       kDiscarded,

@@ -25,12 +25,12 @@ void sentinel_sentinels_command(CommandContext& context);
 [[nodiscard]] bool is_named_as_sentinel(const Session& session);
 // Gets a Sentinel's transaction and the REPLICAOF in it. True: it has replied.
 using ReplicaofHandler = bool (*)(CommandContext& context, std::span<const QueuedCommand> queued,
-                                  const QueuedCommand& order);
+                                  const QueuedCommand& replicaof);
 // For EXEC. Replies and returns true if `queued` reconfigures a server, as Sentinels do. The change
 // of roles would fail, and the rest would pause or disconnect all clients for nothing. If it only
-// names a new master, and the ACL check passes, `first` gets a chance to reply instead.
+// names a new master, and the ACL check passes, `try_answer` gets a chance to reply instead.
 [[nodiscard]] bool answer_real_sentinel(CommandContext& context,
                                         std::span<const QueuedCommand> queued,
-                                        ReplicaofHandler first);
+                                        ReplicaofHandler try_answer);
 
 }  // namespace kvorum::server

@@ -25,9 +25,9 @@ void replicaof_command(CommandContext& context);
 void role_command(CommandContext& context);
 void write_replication_section(Node& node, InfoLines& lines);
 // source_sentinels.cc
-// For the transaction in which a Sentinel sends `order`, a SLAVEOF. True: it has been answered.
+// For a Sentinel's transaction and the REPLICAOF in it. True: it has been answered.
 bool answer_sentinel_of_source(CommandContext& context, std::span<const QueuedCommand> queued,
-                               const QueuedCommand& order);
+                               const QueuedCommand& replicaof);
 // In place of write_replication_section(). False: the session is no Sentinel of a source.
 bool write_replication_for_sentinel(Node& node, const Session& session, InfoLines& lines);
 // sync_commands.cc

@@ -39,11 +39,12 @@ bool is_order_from_outside(Node& node, const std::string& address) {
 }  // namespace
 
 bool answer_sentinel_of_source(CommandContext& context, std::span<const QueuedCommand> queued,
-                               const QueuedCommand& order) {
+                               const QueuedCommand& replicaof) {
   Node& node = context.node;
   VisitingSentinels& sentinels = migration_of(node).source().visitors();
   const bool follows = node.migration_status().follows_source();
-  const std::optional<std::string> address = join_address(order.arguments[1], order.arguments[2]);
+  const std::optional<std::string> address =
+      join_address(replicaof.arguments[1], replicaof.arguments[2]);
   if (!address.has_value()) {
     if (!follows && sentinels.order_of(context.session) == nullptr) return false;
     context.reply.error(
