@@ -148,6 +148,13 @@ absl::Status Persistence::judge_directory(LoadedLog& result) {
   if (directory_.identity.restored) {
     // It has acknowledged nothing, unless it is a copy that was made during an earlier start.
     result.log.claim_unknown = cluster().has_peers() && directory_.identity.boot > 1;
+    if (result.log.claim_unknown) {
+      task_.host.log(
+          LogLevel::kWarning,
+          base::concat("the data directory ", directory_.path,
+                       " was restored, and its first start did not finish: it may be a "
+                       "copy from that time; this node votes again when it has caught up"));
+    }
     return absl::OkStatus();
   }
   storage::Findings found{directory_.path, directory_.identity, result.log, result.mark};
