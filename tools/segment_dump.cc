@@ -167,8 +167,7 @@ absl::StatusOr<SegmentSummary> SegmentWalker::walk(bool may_be_unbegun) {
   if (!size.ok()) return size.status();
   summary_.file_bytes = *size;
   progress_.begin(path_, *size);
-  // A running server may fill the end while the rest is scanned, so the end is read once more.
-  storage::TailScan tail;
+  uint64_t reread_offset = 0;
   while (true) {
     FrameHeader header;
     const auto found = read_frame(header);
@@ -181,20 +180,20 @@ absl::StatusOr<SegmentSummary> SegmentWalker::walk(bool may_be_unbegun) {
     }
     if (!*found) {
       if (!summary_.begun) return damaged("no valid segment start");
-      if (tail.beyond == storage::Beyond::kSynced) break;  // this was the second read
       const auto scan = scan_end();
       if (!scan.ok()) return scan.status();
-      tail = *scan;
-      if (tail.beyond != storage::Beyond::kSynced) break;
-      continue;
+      // As in recovery: a running server may have filled this place since, so read it once more.
+      if (scan->beyond == storage::Beyond::kSynced &&
+          std::exchange(reread_offset, summary_.end) != summary_.end) {
+        continue;
+      }
+      if (absl::Status status = judge_tail(*scan); !status.ok()) return status;
+      return summary_;
     }
-    tail = {};
     if (absl::Status status = take_frame(header); !status.ok()) return status;
     summary_.end += storage::frame_bytes(header.payload_bytes);
     progress_.reach(summary_.end);
   }
-  if (absl::Status status = judge_tail(tail); !status.ok()) return status;
-  return summary_;
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ class RecoveryReader::Implementation {
   uint64_t position_ = 0;       // in the segment
   uint64_t earlier_bytes_ = 0;  // of the segments before it
   uint64_t total_bytes_ = 0;
-  uint64_t read_twice_ = 0;  // position in the newest segment that a tool has gone back to
+  uint64_t reread_offset_ = 0;  // where a tool has read the newest segment a second time
   bool joined_ = true;     // the log and the snapshot's cut are of one history, as far as is known
   bool replaced_ = false;  // not joined, but a later leader's snapshot explains it: no damage
   bool done_ = false;
@@ -375,7 +375,7 @@ absl::Status RecoveryReader::Implementation::judge_end() {
     // A running server may have filled this place after it was read. A frame that says it was
     // synced is written later still, so a second read of the place decides.
     if (options_.read_only && scan.beyond == Beyond::kSynced &&
-        std::exchange(read_twice_, position_) != position_) {
+        std::exchange(reread_offset_, position_) != position_) {
       return absl::OkStatus();
     }
   }
