@@ -1,6 +1,6 @@
 // Verifies a data directory as a start would read it, without changing it: identity, snapshots, and
 // the whole log that is there; and what was orphaned. Beside a running server, call it through
-// read_until_settled (live_directory.h). Blocks on the disk; one thread.
+// read_until_stable (live_directory.h). Blocks on the disk; one thread.
 #pragma once
 
 #include <functional>

@@ -12,28 +12,28 @@
 namespace kvorum::tools {
 namespace {
 
-// Gives out the entries of a keyspace as a snapshot has them. A long one passes through the file
+// Visits the entries of a keyspace, encoded as in a snapshot. A long one passes through the file
 // `scratch`, because a copy in memory could be as large as all the data.
 class ExportedEntries {
  public:
-  using Take = absl::FunctionRef<absl::Status(uint8_t database, const storage::EntryRanges&)>;
+  using Visit = absl::FunctionRef<absl::Status(uint8_t database, const storage::EntryRanges&)>;
 
   ExportedEntries(const storage::Keyspace& keyspace, storage::File& scratch)
       : keyspace_(keyspace), scratch_(scratch) {}
 
   // Ends with the first error.
-  absl::Status for_each(absl::FunctionRef<bool(const storage::Entry&)> wanted, Take take) {
+  absl::Status for_each(absl::FunctionRef<bool(const storage::Entry&)> wanted, Visit visit) {
     absl::Status status;
     for (uint8_t database = 0; database <= storage::kSystemDatabase; ++database) {
       keyspace_.for_each(database, [&](const storage::Entry& entry) {
-        if (status.ok() && wanted(entry)) status = give(database, entry, take);
+        if (status.ok() && wanted(entry)) status = visit_entry(database, entry, visit);
       });
     }
     return status;
   }
 
  private:
-  absl::Status give(uint8_t database, const storage::Entry& entry, Take take) {
+  absl::Status visit_entry(uint8_t database, const storage::Entry& entry, Visit visit) {
     constexpr size_t kLongBytes = size_t{1} << 20;
     bytes_.clear();
     const auto value = storage::encode_entry(entry, kLongBytes, bytes_);
@@ -57,7 +57,7 @@ class ExportedEntries {
     auto source = value != nullptr ? storage::ByteSource(scratch_) : storage::ByteSource(bytes_);
     storage::ByteRange all(source, 0, written + bytes_.size());
     storage::EntryRanges ranges;
-    if (storage::take_entry(all, ranges)) status = take(database, ranges);
+    if (storage::take_entry(all, ranges)) status = visit(database, ranges);
     return status.ok() ? source.status() : status;
   }
 

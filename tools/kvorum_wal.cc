@@ -167,7 +167,7 @@ absl::StatusOr<SegmentSummary> Tool::walk(const std::string& path, LogVisitor& v
 int Tool::verify(const std::string& path) {
   std::vector<std::string> lines;
   const auto line = [&lines](std::string_view text) { lines.emplace_back(text); };
-  const absl::Status status = read_until_settled(*files_, {path}, [&](std::string& warnings) {
+  const absl::Status status = read_until_stable(*files_, {path}, [&](std::string& warnings) {
     lines.clear();
     return is_directory(path) ? verify_directory(*files_, path, line, warnings, progress_)
                               : verify_file(path, line);
@@ -252,7 +252,7 @@ int Tool::restore_or_export() {
   if (!done->lost_end.empty()) {
     std::fprintf(stderr, "kvorum-wal: warning: %s\n", done->lost_end.c_str());
   }
-  if (done->short_of_moment) {
+  if (done->input_ends_early) {
     std::fprintf(stderr,
                  "kvorum-wal: warning: the input reaches only %s, not %s: any writes between "
                  "these times are missing\n",

@@ -12,7 +12,7 @@
 namespace kvorum::tools {
 namespace {
 
-constexpr int kMostReadings = 20;
+constexpr int kMaxAttempts = 20;
 
 std::string directory_of(const std::string& path) {
   const std::string directory = std::filesystem::path(path).parent_path();
@@ -33,19 +33,19 @@ std::string names_and_change_times(storage::FileSystem& files,
   return text;
 }
 
-// Damaged, missing or foreign files. A point beyond the log or a full disk is neither.
+// True for damaged, missing or foreign files; false for a point beyond the log or a full disk.
 bool may_come_from_change(const absl::Status& status) {
   return absl::IsDataLoss(status) || absl::IsNotFound(status) || absl::IsFailedPrecondition(status);
 }
 
 }  // namespace
 
-absl::Status read_until_settled(storage::FileSystem& files, const std::vector<std::string>& paths,
-                                absl::FunctionRef<absl::Status(std::string& warnings)> read) {
+absl::Status read_until_stable(storage::FileSystem& files, const std::vector<std::string>& paths,
+                               absl::FunctionRef<absl::Status(std::string& warnings)> read) {
   // A busy directory changes during every reading. But findings name their file, and a server never
   // uses a name twice: only real damage is found at the same place again.
   std::set<std::string> earlier;
-  for (int i = 0; i < kMostReadings; ++i) {
+  for (int i = 0; i < kMaxAttempts; ++i) {
     const std::string before = names_and_change_times(files, paths);
     std::string finding;
     absl::Status status = read(finding);
@@ -56,7 +56,7 @@ absl::Status read_until_settled(storage::FileSystem& files, const std::vector<st
     }
   }
   return absl::AbortedError(
-      base::concat(paths.front(), ": a server replaced files during each of ", kMostReadings,
+      base::concat(paths.front(), ": a server replaced files during each of ", kMaxAttempts,
                    " attempts to read them; use a BACKUP, or stop the server"));
 }
 

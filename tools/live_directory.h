@@ -13,9 +13,9 @@ namespace kvorum::tools {
 
 // Calls `read` until what it finds cannot come from a change by the server: it finds nothing wrong,
 // or `paths` (directories or files) have not changed meanwhile, or an earlier call found the same.
-// `read` starts from scratch each time, and appends to `warnings` the damage that is no error.
+// `read` starts from scratch each time, and appends to `warnings` any damage that it tolerates.
 // Returns the status of the last call, or kAborted if the calls never agree.
-[[nodiscard]] absl::Status read_until_settled(
+[[nodiscard]] absl::Status read_until_stable(
     storage::FileSystem& files, const std::vector<std::string>& paths,
     absl::FunctionRef<absl::Status(std::string& warnings)> read);
 

@@ -239,7 +239,7 @@ absl::StatusOr<LogDiff> diff_logs(storage::FileSystem& files,
                                   base::Progress& progress) {
   absl::StatusOr<LogDiff> diff;
   const absl::Status status =
-      read_until_settled(files, {directories[0], directories[1]}, [&](std::string& /*warnings*/) {
+      read_until_stable(files, {directories[0], directories[1]}, [&](std::string& /*warnings*/) {
         diff = Comparison(files, progress).run(directories);
         return diff.status();
       });

@@ -124,7 +124,7 @@ absl::StatusOr<std::unique_ptr<Restore>> Restore::read(storage::FileSystem& file
   std::unique_ptr<Restore> restore;
   std::vector<std::string> paths = options.snapshots;
   paths.insert(paths.begin(), options.from);
-  const absl::Status status = read_until_settled(files, paths, [&](std::string& warnings) {
+  const absl::Status status = read_until_stable(files, paths, [&](std::string& warnings) {
     restore = std::make_unique<Restore>(files, options, progress);
     absl::Status loaded = restore->load();
     warnings += restore->report_.lost_end;
@@ -155,8 +155,8 @@ absl::Status Restore::load() {
     return absl::OutOfRangeError(base::concat(options_.from, ": a backup of lsn ",
                                               report_.position.lsn.value(), ", without a log"));
   }
-  report_.short_of_moment = report_.unix_ms < options_.until.unix_ms.value_or(0) &&
-                            report_.position.lsn.next() != after_moment_;
+  report_.input_ends_early = report_.unix_ms < options_.until.unix_ms.value_or(0) &&
+                             report_.position.lsn.next() != after_moment_;
   // A node alone commits what it writes.
   if (alone_) report_.commit = report_.position.lsn;
   if (report_.position.lsn == storage::Lsn{0}) {

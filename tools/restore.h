@@ -44,7 +44,7 @@ struct RestoreReport {
   std::string lost_end;                  // why the log has ended too early; empty: it has not
   // `until` is a time after `unix_ms`, and the input does not show that nothing was written
   // between.
-  bool short_of_moment = false;
+  bool input_ends_early = false;
 };
 
 // `from` is only read. After an error `to` is empty.

@@ -106,8 +106,8 @@ class RowsByGroup {
 };
 
 // A group's pending entries are stored by ID. Redis wants them once more: by consumer, and then the
-// released ones in their order. Of rows in a file only a batch is sorted at a time. Its size is a
-// share of theirs, which limits how often they are read.
+// released ones in their order. Rows in a file are sorted in batches, to save memory. A batch is a
+// fixed fraction of the rows, which limits how often they are read.
 class PendingOrder {
  public:
   struct Key {
@@ -119,17 +119,17 @@ class PendingOrder {
 
   PendingOrder(ByteRange rows, size_t longest_consumer, bool keeps_released)
       : rows_(rows), keeps_released_(keeps_released) {
-    constexpr uint64_t kLeastBytes = uint64_t{1} << 20, kShare = 8, kLeastKeys = 16;
-    const uint64_t bytes = std::max(kLeastBytes, rows.size() / kShare);
+    constexpr uint64_t kMinBytes = uint64_t{1} << 20, kDivisor = 8, kMinKeys = 16;
+    const uint64_t bytes = std::max(kMinBytes, rows.size() / kDivisor);
     if (rows.in_memory()) return;
-    most_keys_ = std::max(kLeastKeys, bytes / (sizeof(Key) + longest_consumer));
-    if (rows.size() > kLeastBytes) batch_.reserve(most_keys_);
+    max_keys_ = std::max(kMinKeys, bytes / (sizeof(Key) + longest_consumer));
+    if (rows.size() > kMinBytes) batch_.reserve(max_keys_);
   }
 
   // Writes how many keys are in this range, and their IDs. REQUIRES: it is above earlier ranges.
   Steps write(const Key& first, const Key& last, std::string& out) {
     uint64_t left = 0;
-    if (!has_last_ && (batch_.empty() || batch_.back() <= last)) {
+    if (!is_last_batch_ && (batch_.empty() || batch_.back() <= last)) {
       left = fill(first, last);
     } else {
       left = static_cast<uint64_t>(std::ranges::upper_bound(batch_, last) -
@@ -150,7 +150,7 @@ class PendingOrder {
   }
 
  private:
-  // Makes a batch of the least keys from `first` on. Returns how many keys there are up to `last`.
+  // Makes a batch of the smallest keys from `first` on. Returns the number of keys up to `last`.
   uint64_t fill(const Key& first, const Key& last) {
     base::LongLoop loop;
     const auto less = [&loop](const Key& one, const Key& other) {
@@ -158,7 +158,7 @@ class PendingOrder {
       return one < other;
     };
     batch_.clear();
-    has_last_ = true;
+    is_last_batch_ = true;
     uint64_t count = 0;
     Key key, limit;
     StreamPending pending;
@@ -168,14 +168,14 @@ class PendingOrder {
       key.id = pending.id;
       if (key < first) continue;
       if (key <= last) ++count;
-      if (!has_last_ && key >= limit) continue;
+      if (!is_last_batch_ && key >= limit) continue;
       batch_.push_back(key);
-      if (batch_.size() < most_keys_) continue;
+      if (batch_.size() < max_keys_) continue;
       const auto cut = batch_.end() - std::ssize(batch_) / 4;
       std::nth_element(batch_.begin(), cut, batch_.end(), less);
       limit = *cut;
       batch_.erase(cut, batch_.end());
-      has_last_ = false;
+      is_last_batch_ = false;
     }
     std::sort(batch_.begin(), batch_.end(), less);
     return count;
@@ -183,9 +183,9 @@ class PendingOrder {
 
   const ByteRange rows_;
   const bool keeps_released_;
-  uint64_t most_keys_ = UINT64_MAX;
+  uint64_t max_keys_ = UINT64_MAX;
   std::vector<Key> batch_;
-  bool has_last_ = false;  // no key is above those of the batch
+  bool is_last_batch_ = false;  // no key is above those of the batch
 };
 
 // `one` and `other` are the words of two entries, behind their number.
@@ -229,21 +229,21 @@ Steps write_node_elements(CountedRows entries, ListpackWriter& node) {
   }
 }
 
-// The size of a node comes before its elements. One that is too long to keep is made twice.
+// The size of a node comes before its elements. A node too long to buffer is encoded twice.
 Steps write_rdb_node(CountedRows entries, StreamId first, std::string& out) {
   std::string elements;
   uint64_t dropped = 0;
-  ListpackWriter trial(elements), again(out);
-  for (Steps steps = write_node_elements(entries, trial); steps.advance(); elements.clear()) {
+  ListpackWriter first_pass(elements), second_pass(out);
+  for (Steps steps = write_node_elements(entries, first_pass); steps.advance(); elements.clear()) {
     dropped += elements.size();
   }
   append_rdb_length(sizeof(StreamId), out);
   append_id_as_bytes(first, out);
-  append_listpack_head(dropped + elements.size(), trial.count(), out);
+  append_listpack_head(dropped + elements.size(), first_pass.count(), out);
   if (dropped == 0) {
     out += elements;
   } else {
-    co_await write_node_elements(entries, again);
+    co_await write_node_elements(entries, second_pass);
   }
   out += kListpackEnd;
   co_await pause_if_full(out);

@@ -46,7 +46,7 @@ void SecretCheck::review_secrets() {
   }
 }
 
-// The question has left on our connection, and the answer has come on the peer's: it proves both.
+// The request went over our connection and the answer over the peer's, so one proof covers both.
 bool SecretCheck::is_proven(const Question& question) const {
   const std::string reply = question.call->reply.value_or("");
   return std::ranges::any_of(secrets_, [&](const std::string& secret) {

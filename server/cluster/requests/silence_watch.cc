@@ -33,7 +33,7 @@ void SilenceWatch::heard(NodeId node) {
 void SilenceWatch::link_ready(NodeId node) {
   Contact& contact = contacts_[node];
   contact.linked_us = clock_.patience_us();
-  contact.complained = false;
+  contact.redial_requested = false;
   // The peer could not be asked while the link was down, so that time is no silence. The time
   // before it still is: a leader keeps closing the connection of a follower that it does not hear.
   const int64_t down_us = contact.linked_us - contact.checked_us;
@@ -45,7 +45,7 @@ void SilenceWatch::receive(NodeId from, const peer::Request& request) {
   if (request.words.size() != 1 || request.words[0] != kRedialRequest) return;
   Contact& contact = contacts_[from];
   // If our link is new, the peer means the one before it.
-  contact.complained = clock_.patience_us() - contact.linked_us >= limit_us() / 2;
+  contact.redial_requested = clock_.patience_us() - contact.linked_us >= limit_us() / 2;
 }
 
 void SilenceWatch::tick() {
@@ -56,11 +56,11 @@ void SilenceWatch::tick() {
 
 void SilenceWatch::check(NodeId node, Contact& contact, PeerLink& link) {
   const int64_t now_us = contact.checked_us = clock_.patience_us();
-  if (contact.complained) return link.reconnect("it receives nothing of what is sent");
+  if (contact.redial_requested) return link.reconnect("it receives nothing of what is sent");
   if (now_us - std::max(contact.silent_since_us, contact.asked_us) < limit_us() / 2) return;
   const bool overdue = now_us - contact.silent_since_us >= limit_us();
   // Our own connection may deliver nothing either. But a leader keeps it: a paused follower still
-  // gets the published messages that wait there, and one that runs will complain.
+  // gets the published messages that wait there, and one that runs sends REDIAL.
   if (overdue && !cluster_.leads() && !std::exchange(contact.redialled, true)) {
     return link.reconnect("nothing arrives from it");
   }

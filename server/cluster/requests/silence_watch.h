@@ -32,9 +32,9 @@ class SilenceWatch {
     int64_t silent_since_us = 0;
     int64_t asked_us = 0;
     int64_t linked_us = 0;
-    int64_t checked_us = 0;   // when the link was last seen up
-    bool redialled = false;   // during this silence
-    bool complained = false;  // the peer hears nothing on our present link
+    int64_t checked_us = 0;         // when the link was last seen up
+    bool redialled = false;         // during this silence
+    bool redial_requested = false;  // the peer hears nothing on our present link
   };
 
   int64_t limit_us() const;
