@@ -27,6 +27,7 @@ void check_rewritten(std::string_view text, const OptionTable& options) {
   const absl::Status status = read_config(*rewritten, "rewritten", again);
   CHECK(status.ok()) << status << " in\n" << *rewritten;
   for (const Option& option : OptionTable::options()) {
+    if (option.is_for_one_run()) continue;
     CHECK(again.get(option) == options.get(option))
         << option.name << ": " << again.get(option) << " for " << options.get(option);
   }

@@ -47,6 +47,7 @@ void check_redis_conf(const std::vector<std::string_view>& texts) {
   CHECK(read_redis_texts(*rewritten, "", files, again, renamed_again).ok()) << *rewritten;
   CHECK(renamed_again == renamed) << *rewritten;
   for (const Option& option : OptionTable::options()) {
+    if (option.is_for_one_run()) continue;
     CHECK(again.get(option) == options.get(option)) << option.name << " in\n" << *rewritten;
   }
   CHECK(rewrite_redis_config(*rewritten, "a", options, renamed, files) == rewritten) << *rewritten;

@@ -233,6 +233,8 @@ struct Option {
   std::string_view short_key = {};  // TOML key where it is not the name: [cluster] "id"
 
   std::string_view key() const { return short_key.empty() ? name : short_key; }
+  // Given for a single run. CONFIG REWRITE leaves whatever the file says about it.
+  bool is_for_one_run() const { return name == "rescue-access"; }
 };
 
 class OptionTable {

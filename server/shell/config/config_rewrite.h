@@ -1,5 +1,5 @@
-// CONFIG REWRITE: writes the options in force into a file that people edit by hand. One thread at a
-// time.
+// CONFIG REWRITE: writes the options in force into a file that people edit by hand, except those
+// that are for one run. One thread at a time.
 #pragma once
 
 #include <cstdint>

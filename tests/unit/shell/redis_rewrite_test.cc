@@ -154,5 +154,27 @@ TEST_F(RedisRewrite, ModeAndOwnerAreKeptInBothSyntaxes) {
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator("."), {}), 2);
 }
 
+TEST_F(RedisRewrite, RescueAccessIsNotSavedInEitherSyntax) {
+  for (const char* name : {"r.conf", "n.toml"}) {
+    put(name, "# empty\n");
+    ASSERT_EQ(start({name, "--rescue-access", "yes", "--port", "1234"}), "");
+    EXPECT_THAT(rewrite(), testing::HasSubstr("1234"));
+    ASSERT_EQ(start({name}), "");
+    EXPECT_EQ(value("rescue-access"), "no") << name;
+  }
+}
+
+TEST_F(RedisRewrite, WhatTheFileSaysAboutRescueAccessStays) {
+  const auto expect_kept = [this](const char* name, const std::string& text, const char* flag) {
+    put(name, text);
+    ASSERT_EQ(start({name, "--rescue-access", flag}), "");
+    EXPECT_EQ(rewrite(), text);
+  };
+  expect_kept("r.conf", "rescue-access no\n", "yes");
+  expect_kept("r.conf", "rescue-access yes\n", "no");
+  expect_kept("n.toml", "[users]\nrescue-access = false\n", "yes");
+  expect_kept("n.toml", "[users]\nrescue-access = true\n", "no");
+}
+
 }  // namespace
 }  // namespace kvorum::server
