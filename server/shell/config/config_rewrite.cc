@@ -129,6 +129,28 @@ std::vector<Replacement> replacements(std::string_view text, const toml::table& 
   return all;
 }
 
+// The file that `path` names now, behind all symbolic links. It may be missing: a link to a deleted
+// file must not be replaced by a file.
+absl::StatusOr<std::string> present_target(const std::string& path) {
+  constexpr int kMaxLinks = 40;  // as in Linux
+  std::error_code error;
+  std::filesystem::path target = path;
+  for (int links = 0; links < kMaxLinks && std::filesystem::is_symlink(target, error); ++links) {
+    const std::filesystem::path next = std::filesystem::read_symlink(target, error);
+    if (!error) target = target.parent_path() / next;
+  }
+  // Also the directories, so that the same file is read and replaced if one is swapped meanwhile.
+  target = std::filesystem::weakly_canonical(target, error);
+  if (error) {
+    return absl::UnavailableError(base::concat("cannot read ", path, ": ", error.message()));
+  }
+  // /dev/stdin can lead to an open file that is in no directory any more.
+  if (std::filesystem::exists(path, error) && !std::filesystem::exists(target, error)) {
+    return absl::UnavailableError(base::concat(path, " leads to a deleted file"));
+  }
+  return target.string();
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> rewrite_config(std::string_view text, const std::string& name,
@@ -167,7 +189,9 @@ absl::Status rewrite_config_file(const std::string& path, ConfigSyntax syntax,
   if (std::filesystem::is_other(path, ignored)) {
     return absl::InvalidArgumentError(base::concat(path, " is a pipe or a device"));
   }
-  absl::StatusOr<std::string> text = files.read(path);
+  const absl::StatusOr<std::string> target = present_target(path);
+  if (!target.ok()) return target.status();
+  absl::StatusOr<std::string> text = files.read(*target);
   const bool removed = absl::IsNotFound(text.status());
   if (removed) text = std::string();
   if (!text.ok()) {
@@ -179,7 +203,7 @@ absl::Status rewrite_config_file(const std::string& path, ConfigSyntax syntax,
                                     : rewrite_redis_config(*text, path, options, renamed, files);
   if (!wanted.ok()) return wanted.status();
   if (*wanted == *text && !removed) return absl::OkStatus();
-  return replace_config_file(path, *wanted);
+  return replace_config_file(*target, *wanted);
 }
 
 }  // namespace kvorum::server

@@ -22,8 +22,8 @@ enum class ConfigSyntax : uint8_t { kToml, kRedis };
 [[nodiscard]] absl::StatusOr<std::string> rewrite_config(std::string_view text,
                                                          const std::string& name,
                                                          const OptionTable& options);
-// Rewrites the file in its own syntax. On an error it stays as it is. `renamed`: what its
-// rename-command lines said at the start.
+// Rewrites the file in its own syntax. On an error it stays as it is. Symbolic links in `path` are
+// followed at each call, and kept. `renamed`: what its rename-command lines said at the start.
 [[nodiscard]] absl::Status rewrite_config_file(const std::string& path, ConfigSyntax syntax,
                                                const OptionTable& options,
                                                const CommandNames& renamed,

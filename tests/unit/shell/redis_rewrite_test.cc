@@ -176,5 +176,41 @@ TEST_F(RedisRewrite, WhatTheFileSaysAboutRescueAccessStays) {
   expect_kept("n.toml", "[users]\nrescue-access = true\n", "no");
 }
 
+TEST_F(RedisRewrite, ASwappedLinkIsKeptAndItsPresentTargetIsWritten) {
+  namespace fs = std::filesystem;
+  fs::create_directory("old");
+  fs::create_directory("new");
+  put("old/r.conf", "timeout 1\n");
+  put("new/r.conf", "# new\ntimeout 1\n");
+  fs::create_directory_symlink("old", "current");
+  fs::create_symlink("current/r.conf", "r.conf");
+  ASSERT_EQ(start({"r.conf"}), "");
+  fs::remove("current");
+  fs::remove_all("old");
+  fs::create_directory_symlink("new", "current");
+  change("timeout", "2");
+  EXPECT_EQ(rewrite(), "# new\ntimeout 2\n");
+  EXPECT_TRUE(fs::is_symlink("r.conf"));
+
+  fs::remove("new/r.conf");
+  EXPECT_THAT(rewrite(), testing::HasSubstr("timeout 2\n"));
+  EXPECT_TRUE(fs::is_symlink("r.conf"));
+
+  fs::remove_all("new");
+  EXPECT_THAT(rewrite(), testing::StartsWith("cannot "));
+  EXPECT_TRUE(fs::is_symlink("r.conf"));
+}
+
+TEST_F(RedisRewrite, ARelativeIncludeDoesNotStartAtTheTargetOfALink) {
+  std::filesystem::create_directory("real");
+  put("real/r.conf", "include more.conf\n");
+  put("real/more.conf", "timeout 1\n");
+  put("more.conf", "timeout 2\n");
+  std::filesystem::create_symlink("real/r.conf", "r.conf");
+  ASSERT_EQ(start({"r.conf"}), "");
+  EXPECT_EQ(value("timeout"), "2");
+  EXPECT_EQ(rewrite(), "include more.conf\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
