@@ -40,19 +40,16 @@ bool Succession::transfer(NodeId to) {
   return begun;
 }
 
-absl::Status Succession::hand_over(const HandOver::Request& request) {
+absl::Status Succession::hand_over(HandOver::Request request) {
   driver_.advance_time();  // the lease that ends now has to cover all reads up to now
   if (!cluster_.leads())
     return absl::UnavailableError("FAILOVER is not valid when server is a replica.");
   driver_.propose_sealed();  // also learns whether a MIGRATE has to end first
-  // A voter with priority 0 that nobody has named is only a stopgap.
-  const Replica& replica = cluster_.replica();
-  const bool chosen =
-      request.to != NodeId{0} || replica.priority(replica.successor(snapshots_.receivers())) != 0;
+  request.needs_priority = true;
   absl::Status begun =
       hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
   if (begun.ok()) {
-    if (chosen) standings_.choose_next_leader();
+    standings_.choose_next_leader();
     host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
   }
   driver_.do_ready();

@@ -33,8 +33,9 @@ class Succession {
 
   // Tries once to transfer leadership. `to` 0: see Replica::successor. False: no such node.
   bool transfer(storage::NodeId to);
-  // FAILOVER: see HandOver. REQUIRES: this node leads, !handing_over().
-  [[nodiscard]] absl::Status hand_over(const HandOver::Request& request);
+  // FAILOVER: see HandOver. A voter with replica-priority 0 has to be named. REQUIRES: this node
+  // leads, !handing_over().
+  [[nodiscard]] absl::Status hand_over(HandOver::Request request);
   bool handing_over() const { return hand_over_.in_progress(); }
   // REQUIRES: handing_over().
   void abort();

@@ -29,7 +29,13 @@ absl::Status HandOver::begin(Replica& replica, const Request& request, const Exc
   }
   request_ = request;
   const bool waits = pausing(now_us) && term_ == replica.term() && !request.force;
-  const bool has_target = request.to != NodeId{0} || replica.successor(excluded) != NodeId{0};
+  const bool has_target = target(replica, excluded) != NodeId{0};
+  if (!has_target && replica.successor(excluded) != NodeId{0}) {
+    // SENTINEL FAILOVER at a follower makes -NOGOODSLAVE of the first two words.
+    return absl::UnavailableError(
+        "FAILOVER requires a replica whose replica-priority is not 0, online and caught up. "
+        "FAILOVER TO can name one with priority 0.");
+  }
   if (!has_target || (!waits && !attempt(replica, excluded, now_us))) {
     return absl::UnavailableError("FAILOVER requires a replica that is online and has caught up.");
   }
@@ -41,9 +47,16 @@ absl::Status HandOver::begin(Replica& replica, const Request& request, const Exc
   return absl::OkStatus();
 }
 
+NodeId HandOver::target(const Replica& replica, Excluded excluded) const {
+  if (request_.to != NodeId{0}) return request_.to;
+  for (const auto& [id, progress] : replica.progress()) {
+    if (request_.needs_priority && replica.priority(id) == 0) excluded.insert(id);
+  }
+  return replica.successor(excluded);
+}
+
 bool HandOver::attempt(Replica& replica, const Excluded& excluded, int64_t now_us) {
-  const NodeId to = request_.to != NodeId{0} ? request_.to : replica.successor(excluded);
-  if (!replica.transfer(to)) return false;
+  if (!replica.transfer(target(replica, excluded))) return false;
   next_us_ = now_us + 2 * replica.election_timeout_us();
   return true;
 }

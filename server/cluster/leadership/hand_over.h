@@ -21,6 +21,8 @@ class HandOver {
     // When the time is over, the other voter campaigns although it has not caught up. It wins if it
     // has everything that is committed. Otherwise this node goes on leading.
     bool force = false;
+    // Without `to`: a voter with replica-priority 0 is no target.
+    bool needs_priority = false;
   };
   // Followers that must not be chosen, such as those that are being sent a snapshot.
   using Excluded = std::set<storage::NodeId>;
@@ -44,6 +46,8 @@ class HandOver {
   std::string_view state(const replication::Replica& replica) const;
 
  private:
+  // 0: there is none.
+  storage::NodeId target(const replication::Replica& replica, Excluded excluded) const;
   void give_up(replication::Replica& replica);
   bool attempt(replication::Replica& replica, const Excluded& excluded, int64_t now_us);
 

@@ -1,4 +1,5 @@
 // replica-priority decides who leads when several can.
+#include "server/engine/persistence/shut_down.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {
@@ -70,14 +71,40 @@ TEST_F(ClusterPriorityTest, AFollowerShowsAsDownWhomTheLeaderDoesNotHear) {
   EXPECT_FALSE(any_down());
 }
 
-TEST_F(ClusterPriorityTest, FailoverWithoutATargetKeepsNoVoterOfPriorityZero) {
+TEST_F(ClusterPriorityTest, FailoverTakesAVoterOfPriorityZeroOnlyIfItIsNamed) {
   start_three();
   set_priority(*asked, "0");
   set_priority(*third, "0");
   run_ms(100);
-  ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
-  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  EXPECT_THAT(say(*leads, {"FAILOVER"}), testing::HasSubstr("replica-priority is not 0"));
+  for (Member* at : {leads, asked}) {
+    EXPECT_THAT(say(*at, {"SENTINEL", "FAILOVER", "test"}), testing::StartsWith("-NOGOODSLAVE"));
+  }
+  EXPECT_FALSE(has_logged(*leads, "handing leadership over"));
+  const std::string port = std::to_string(7000 + third->id.value());
+  ASSERT_EQ(say(*leads, {"FAILOVER", "TO", "127.0.0.1", port}), "+OK\r\n");
+  expect_lasting_leader(third);
+}
+
+TEST_F(ClusterPriorityTest, FailoverIsRefusedIfOnlyAVoterOfPriorityZeroIsUp) {
+  start_three();
+  set_priority(*asked, "0");
+  kill(*third);
+  run_ms(2000);
+  EXPECT_THAT(say(*leads, {"FAILOVER"}), testing::HasSubstr("replica-priority is not 0"));
   expect_lasting_leader(leads);
+}
+
+TEST_F(ClusterPriorityTest, ALeaderThatStopsHandsOverToAVoterOfPriorityZero) {
+  start_three();
+  set_priority(*asked, "0");
+  set_priority(*third, "0");
+  run_ms(100);
+  leads->node->shut_down().begin(/*snapshot=*/false, /*force=*/false);
+  ASSERT_TRUE(wait_for([&] { return leads->host.exit_code == 0; }));
+  kill(*leads);
+  // Sooner than an election would begin.
+  EXPECT_TRUE(wait_for([&] { return leader() != nullptr; }, /*at_most_ms=*/100));
 }
 
 }  // namespace
