@@ -166,29 +166,15 @@ void Admission::start(LoadedLog result, bool newborn) {
   } else {
     start.replica.membership = lone_membership(options_, directory_->identity);
   }
-  warn_of_difference(start.replica.membership);
+  warn_of_standalone_data(start.replica.membership);
   cluster_.start(std::move(start));
 }
 
-// The log's members are in force; `peers` only seeds the first start.
-void Admission::warn_of_difference(const replication::Membership& membership) const {
-  if (!names_peers(options_)) return;
-  if (!birth_.has_value() && membership.members.size() == 1) {
-    host_.log(LogLevel::kWarning,
-              "this directory has the data of a standalone node, which joins no cluster: MEMBER "
-              "ADD here grows it into one; a new member needs an empty directory");
-    return;
-  }
-  replication::Membership configured = configured_membership(options_);
-  for (replication::Member& member : configured.members) {
-    const replication::Member* known = membership.find(member.id);
-    if (known != nullptr) member.instance = known->instance;
-    if (known != nullptr) member.voter = known->voter;
-    if (known != nullptr) member.stays_learner = known->stays_learner;
-  }
-  if (configured.members == membership.members) return;
+void Admission::warn_of_standalone_data(const replication::Membership& membership) const {
+  if (!names_peers(options_) || birth_.has_value() || membership.members.size() != 1) return;
   host_.log(LogLevel::kWarning,
-            "peers differs from the members in the log, which hold: change them with MEMBER");
+            "this directory has the data of a standalone node, which joins no cluster: MEMBER "
+            "ADD here grows it into one; a new member needs an empty directory");
 }
 
 // The founding record is the first in every log of the cluster, and is committed from the

@@ -40,7 +40,7 @@ class Admission final : public ClusterStorage {
   absl::Status check_grown() const;
   absl::Status grown(const peer::Birth& birth);
   void begin_with_founding_record(replication::ReplicaStart& start);
-  void warn_of_difference(const replication::Membership& membership) const;
+  void warn_of_standalone_data(const replication::Membership& membership) const;
 
   Host& host_;
   const Options& options_;

@@ -72,7 +72,7 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
   const bool member =
       cluster_.started() && cluster_.membership().find(cluster_.identity().node) != nullptr;
   const auto configured = parse_peers(options_.peers);
-  CHECK(configured.ok());  // checked at start
+  CHECK(configured.ok());  // checked at start and by CONFIG SET
   for (const PeerAddress& peer : *configured) {
     if (!member || known.contains(peer.id)) add(peer.id, peer.address);
   }
@@ -81,6 +81,7 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
 }
 
 void MemberLinks::review() {
+  reviewed_peers_ = options_.peers;
   std::map<NodeId, std::vector<std::string>> known = known_addresses();
   for (const auto& [peer, link] : links_.all()) {
     if (!known.contains(peer)) closing_links_.try_emplace(peer, 0);
@@ -106,6 +107,9 @@ void MemberLinks::drop_nonmembers() {
 
 void MemberLinks::tick() {
   const replication::Replica& replica = cluster_.replica();
+  // Also without a leader: the new addresses may be what it takes to elect one.
+  if (reviewed_peers_ != options_.peers) review();
+  peers_check_.tick(clock_.monotonic_us(), newest_members_ ? newest_members_->lsn : Lsn{0});
   if (!replica.membership_committed()) return;
   if (std::exchange(reviewed_, replica.membership_lsn()) != replica.membership_lsn()) {
     review();

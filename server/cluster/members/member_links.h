@@ -13,8 +13,10 @@
 
 #include "server/cluster/links/peer_links.h"
 #include "server/cluster/links/peer_sessions.h"
+#include "server/cluster/members/peers_check.h"
 #include "server/cluster/members/version_keeper.h"
 #include "server/cluster/view/cluster_view.h"
+#include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
@@ -27,8 +29,8 @@ class MemberLinks {
   using OwesReplies = std::function<bool(storage::NodeId peer)>;
 
   MemberLinks(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
-              const VersionKeeper& versions, const Options& options, const TurnClock& clock,
-              RecordLog& log, OwesReplies owes_replies)
+              const VersionKeeper& versions, Host& host, const Options& options,
+              const TurnClock& clock, RecordLog& log, OwesReplies owes_replies)
       : cluster_(cluster),
         links_(links),
         sessions_(sessions),
@@ -36,7 +38,8 @@ class MemberLinks {
         options_(options),
         clock_(clock),
         log_(log),
-        owes_replies_(std::move(owes_replies)) {}
+        owes_replies_(std::move(owes_replies)),
+        peers_check_(cluster, host, options) {}
 
   // The link to a peer that has joined our cluster and may be sent records of our log. Else null.
   PeerLink* member_link(storage::NodeId peer) const;
@@ -69,6 +72,8 @@ class MemberLinks {
   const TurnClock& clock_;
   RecordLog& log_;
   const OwesReplies owes_replies_;
+  PeersCheck peers_check_;
+  std::vector<std::string> reviewed_peers_;  // the option `peers` that the links match
   // Links to nodes that were removed, and when to close them; 0: the removal is not committed yet.
   std::map<storage::NodeId, int64_t> closing_links_;
   std::optional<peer::Members> newest_members_;

@@ -178,8 +178,8 @@ std::vector<Row> peer_rows() {
         "Old cluster-secret, still accepted while you change it; empty: none.", "previous-secret"},
        &Options::cluster_previous_secret},
       {{"cluster", "peers", "", kStringList, true, false, 0, 0, "",
-        "All nodes, including this one, as id=host:port; empty: standalone. Only a standalone node "
-        "can change it while running."},
+        "All nodes, including this one, as id=host:port; empty: standalone. A change affects only "
+        "this node; MEMBER changes the members."},
        &Options::peers},
       {{"cluster", "replica-announced", "", kBoolean, true, false, 0, 1, "",
         "Whether SENTINEL REPLICAS lists this node."},

@@ -140,5 +140,27 @@ TEST_F(AddressesTest, AnAddressOfAnotherMemberIsRefused) {
   EXPECT_EQ(ask(client, {"MEMBER", "MOVE", "1", old_address(1)}), "+OK\r\n");
 }
 
+TEST_F(AddressesTest, RunningMembersFindEachOtherAfterConfigSetPeers) {
+  start_three();
+  std::string peers;
+  for (uint16_t id = 1; id <= 3; ++id) {
+    moved_to[NodeId{id}] = new_address(id);
+    peers += base::concat(id == 1 ? "" : ",", id, "=", new_address(id));
+  }
+  for (Member* member : everyone()) isolate(*member);
+  heal();
+  run_ms(3000);
+  ASSERT_EQ(leader(), nullptr);
+  for (Member* member : everyone()) {
+    EXPECT_EQ(ask(connect(*member), {"CONFIG", "SET", "peers", peers}), "+OK\r\n");
+  }
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(5000);
+  for (const Member* member : everyone()) {
+    EXPECT_THAT(member->host.log_lines,
+                testing::Not(testing::Contains(HasSubstr("peers differs"))));
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::server

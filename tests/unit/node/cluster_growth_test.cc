@@ -62,7 +62,7 @@ TEST_F(GrowthTest, MemberAddNamesTheOptionsThatAreMissing) {
   EXPECT_THAT(say(first, {"MEMBER", "LIST"}), HasSubstr("127.0.0.1:7001"));
 }
 
-TEST_F(GrowthTest, TheOptionsHaveToFitAndAreFixedOnceItHasGrown) {
+TEST_F(GrowthTest, TheOptionsHaveToFitAndCannotBeRemovedOnceItHasGrown) {
   EXPECT_THAT(say(first, {"CONFIG", "SET", "peers", kPeers}), HasSubstr("need a cluster id"));
   EXPECT_THAT(say(first, {"CONFIG", "SET", "peers", "2=a:1"}), HasSubstr("not among the peers"));
   EXPECT_THAT(say(first, {"CONFIG", "SET", "peers", "a:1"}), HasSubstr("id=host:port"));
@@ -71,10 +71,13 @@ TEST_F(GrowthTest, TheOptionsHaveToFitAndAreFixedOnceItHasGrown) {
   EXPECT_EQ(configure(), kOk);
   EXPECT_EQ(add(), kOk);
   EXPECT_EQ(configure(), kOk) << "nothing changes";
-  for (const char* name : {"cluster-id", "peers"}) {
-    EXPECT_THAT(say(first, {"CONFIG", "SET", "maxmemory", "1gb", name, ""}),
-                HasSubstr("can't set immutable config"));
+  EXPECT_THAT(say(first, {"CONFIG", "SET", "maxmemory", "1gb", "cluster-id", ""}),
+              HasSubstr("can't set immutable config"));
+  for (const char* peers : {"", "1=127.0.0.1:7001", "2=a:1,3=b:1"}) {
+    EXPECT_THAT(say(first, {"CONFIG", "SET", "maxmemory", "1gb", "peers", peers}),
+                HasSubstr("CONFIG SET failed"));
   }
+  EXPECT_EQ(first.options.values().peers.size(), 2u);
   EXPECT_THAT(say(first, {"CONFIG", "SET", "maxmemory", "1gb", "cluster-secret", ""}),
               HasSubstr("a member cannot remove it"));
   EXPECT_EQ(first.options.values().maxmemory, 0u);
@@ -126,6 +129,14 @@ TEST_F(GrowthTest, DamageStopsAStandaloneNodeThoughItsOptionsNamePeers) {
   restart(first, "test", "secret", kPeers);
   EXPECT_EQ(first.host.exit_code, 1);
   EXPECT_THAT(first.host.log_lines, Not(Contains(HasSubstr("put aside"))));
+}
+
+TEST_F(GrowthTest, PeersMayListNodesThatAreYetToBeAdded) {
+  EXPECT_EQ(configure(), kOk);
+  EXPECT_EQ(say(first, {"CONFIG", "SET", "peers", base::concat(kPeers, ",3=127.0.0.1:7003")}), kOk);
+  EXPECT_EQ(add(), kOk);
+  run_ms(4000);
+  EXPECT_THAT(first.host.log_lines, Not(Contains(HasSubstr("peers differs"))));
 }
 
 }  // namespace
