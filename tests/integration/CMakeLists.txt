@@ -105,6 +105,7 @@ foreach(test IN ITEMS ${operating_tests}
                       dump.Standalone dump.Members dump.LargeKeys
                       edited_files.Users edited_files.Options live_changes.UnderLoad
                       live_changes.ByRestarts live_changes.BadCertificate
+                      live_changes.ReadOnlyFiles
                       live_changes.SharedCertificate ${source_tests})
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from lost_records_test import SERVER, Region, Servers, wait_for
 
-from harness.regions import SECRET, Regions, value_of  # isort: skip
+from harness.regions import SECRET, Node, Regions, value_of  # isort: skip
 from harness.servers import free_port  # isort: skip
 
 CERTIFICATES = Path(__file__).resolve().parents[2] / "scripts/certificates"
@@ -198,6 +198,66 @@ class ByRestarts(unittest.TestCase):
                     node.start()
                     wait_for(lambda node=node: node.ask("INCR", "n"), f"{node.name} serves")
                     regions.settle()
+
+
+class ReadOnlyFiles(Servers):
+    """The manual's procedures without CONFIG REWRITE: new files, and restarts in turn."""
+
+    def setUp(self):
+        super().setUp()
+        self.cluster = Region("fixed", [Node(SERVER.replace(" --port {port}", ""), self.root / name)
+                                        for name in "abc"])
+        self.settings = {"port": "{port}", "cluster-secret": "old"}
+        for node in self.cluster.nodes:
+            self.addCleanup(node.kill)
+            node.command.insert(1, str(self.root / f"{node.name}.conf"))
+            self.install_file(node)
+        self.cluster.start()
+        self.write(self.cluster.leader())
+
+    def install_file(self, node):
+        path = Path(node.command[1])
+        path.unlink(missing_ok=True)
+        lines = "".join(f'{name} "{value}"\n' for name, value in self.settings.items())
+        path.write_text("bind 127.0.0.1\n" + lines.replace("{port}", str(node.port)))
+        path.chmod(0o444)
+
+    def restart_in_turn(self, changes):
+        self.settings |= changes
+        for node in self.cluster.nodes:
+            node.stop()
+            self.install_file(node)
+            node.start()
+            for each in self.cluster.nodes:
+                wait_for(lambda each=each: each.ask("SET", "key0", 0), f"{each.name} serves")
+                self.assertEqual(self.keys(each), 50)
+
+    def test_a_secret_is_changed(self):
+        self.restart_in_turn({"cluster-secret": "new", "cluster-previous-secret": "old"})
+        self.restart_in_turn({"cluster-previous-secret": ""})
+        node = self.cluster.nodes[0]
+        self.assertNotIn("wrong cluster secret", node.log())
+        node.stop()
+        self.settings["cluster-secret"] = "old"
+        self.install_file(node)
+        node.start()
+        wait_for(lambda: "wrong cluster secret" in node.log(), "the old one is refused")
+
+    def test_the_cluster_moves_to_tls(self):
+        tls = self.root / "tls"
+        subprocess.run([CERTIFICATES, "--dir", tls, "127.0.0.1"], check=True, capture_output=True)
+        self.restart_in_turn({"tls-cert-file": tls / "node.crt", "tls-key-file": tls / "node.key",
+                              "tls-ca-cert-file": tls / "ca.crt"})
+        self.restart_in_turn({"tls-replication": "yes"})
+        self.restart_in_turn({"tls-refuse-plain-peers": "yes"})
+        context = ssl.create_default_context(cafile=tls / "ca.crt")
+        context.check_hostname = False
+        context.load_cert_chain(tls / "client.crt", tls / "client.key")
+        for node in self.cluster.nodes:
+            node.endpoint = dataclasses.replace(node.endpoint, tls=context)
+        self.restart_in_turn({"port": 0, "tls-port": "{port}"})
+        for node in self.cluster.nodes:
+            self.assertEqual(node.ask("CONFIG", "GET", "port")[1], b"0")
 
 
 if __name__ == "__main__":
