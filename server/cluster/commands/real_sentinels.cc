@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/sentinel_handlers.h"
 #include "server/cluster/commands/sentinel_watch.h"
 #include "server/cluster/core/cluster_of.h"
@@ -79,6 +80,32 @@ bool ask_for_leadership(Node& node) {
   return true;
 }
 
+// Valkey's coordinated failover: CLIENT PAUSE, then FAILOVER TO host port. Returns that FAILOVER.
+const QueuedCommand* find_coordinated_failover(std::span<const QueuedCommand> queued) {
+  const auto is_pause = [](const QueuedCommand& each) {
+    return each.command->name == "client|pause";
+  };
+  if (static_cast<size_t>(std::ranges::count_if(queued, is_pause)) + 1 != queued.size())
+    return nullptr;
+  const QueuedCommand& other = *std::ranges::find_if_not(queued, is_pause);
+  const bool names_target = other.arguments.size() >= 4 && is_word(other.arguments[1], "to");
+  return other.command->name == "failover" && names_target ? &other : nullptr;
+}
+
+// A Sentinel that is refused waits for minutes, and follows no other failover meanwhile. A
+// hand-over holds writes by itself. The Sentinel's pause and timeout would hold them for those
+// minutes if the target failed, so they are left out. Returns the error, or empty.
+std::string begin_hand_over(CommandContext& context, const QueuedCommand& failover) {
+  const std::vector<std::string_view> words(failover.arguments.begin(),
+                                            failover.arguments.begin() + 4);
+  std::string reply = check_rights(context.node, context.session, *failover.command, words);
+  if (!reply.empty()) return reply;
+  CommandContext alone{context.node,      context.keys, context.session,
+                       *failover.command, words,        {reply, resp::Protocol::kResp2}};
+  failover_command(alone);
+  return reply.starts_with('-') ? reply.substr(1, reply.size() - 3) : "";
+}
+
 }  // namespace
 
 bool is_named_as_sentinel(const Session& session) {
@@ -89,6 +116,16 @@ bool answer_real_sentinel(CommandContext& context, std::span<const QueuedCommand
                           ReplicaofHandler try_answer) {
   if (may_run(context, queued)) return false;
   constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
+  const QueuedCommand* const failover = find_coordinated_failover(queued);
+  if (failover != nullptr && is_named_as_sentinel(context.session)) {
+    if (const std::string error = begin_hand_over(context, *failover); !error.empty()) {
+      context.reply.error(base::concat(kDiscarded, error));
+      return true;
+    }
+    context.reply.array(queued.size());
+    for (size_t i = 0; i < queued.size(); ++i) context.reply.ok();
+    return true;
+  }
   bool asked = false;
   if (const QueuedCommand* const replicaof = find_replicaof(queued)) {
     // The right may have been withdrawn since the command was queued.

@@ -307,11 +307,16 @@ TEST_F(SentinelOfThree, ARealSentinelClosesNoConnectionAndDemotesNobody) {
   EXPECT_EQ(leader(), leads);
 }
 
-TEST_F(SentinelOfThree, ACoordinatedFailoverIsRefusedAsAWhole) {
+TEST_F(SentinelOfThree, ACoordinatedFailoverHandsOverAndLeavesNoPause) {
   start_three();
   const Words failover = {"FAILOVER", "TO", "127.0.0.1", port_of(*third), "TIMEOUT", "180000"};
-  expect_refused_everywhere({kPause, failover}, "sentinel-1a2b3c4d-cmd");
-  expect_refused_everywhere({kRewrite, kKill, {"CLIENT", "UNPAUSE"}}, "sentinel-1a2b3c4d-cmd");
+  const std::string name = "sentinel-1a2b3c4d-cmd";
+  expect_refused_everywhere({kPause, {"FAILOVER", "TO", "127.0.0.1", "1"}}, name);
+  expect_refused_everywhere({kRewrite, kKill, {"CLIENT", "UNPAUSE"}}, name);
+  EXPECT_THAT(transact(*asked, {kPause, failover}, name), HasSubstr("-EXECABORT"));
+  EXPECT_THAT(transact(*leads, {kPause, failover}, name), EndsWith("*2\r\n+OK\r\n+OK\r\n"));
+  EXPECT_EQ(leader(), third);
+  EXPECT_EQ(say(*leads, {"SET", "k", "v"}), "+OK\r\n");
 }
 
 TEST_F(SentinelOfThree, AReconfigurationIsRefusedAsAWholeWhateverItsShape) {
