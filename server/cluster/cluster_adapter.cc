@@ -63,6 +63,9 @@ class ClusterAdapter final : public ClusterOwner {
                                              cluster_.forming_waits_for())
                               : "LOADING kvorum is loading the dataset in memory";
   }
+  std::string why_never_led() const override {
+    return cluster_.why_cannot_elect().empty() ? "" : why_not_sent(cluster_);
+  }
   std::string how_to_upgrade() override {
     const std::string members = cluster_.versions().held_back_by(cluster_.membership());
     if (members.empty()) return "say MEMBER UPGRADE";

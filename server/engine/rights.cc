@@ -140,8 +140,9 @@ std::string denial_text(std::string_view user, const Denial& denial, bool names_
 
 // A restored node loads its data only when its new cluster has formed.
 std::string why_users_unknown(Node& node) {
-  return node.loaded() ? "LOADING This node is getting its users from the leader"
-                       : node.cluster_interface().why_not_started();
+  if (!node.loaded()) return node.cluster_interface().why_not_started();
+  const std::string never = node.cluster_interface().why_never_led();
+  return never.empty() ? "LOADING This node is getting its users from the leader" : never;
 }
 
 std::string deny(Node& node, Session& session, const Command& command, const Denial& denial) {

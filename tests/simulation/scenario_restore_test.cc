@@ -251,6 +251,19 @@ TEST(ScenarioRestoreTest, CopiesBesideAnEmptyNodeSayThatTheyCanNeverElect) {
   story.expect_recovery();
 }
 
+TEST(ScenarioRestoreTest, ALoginThatAwaitsTheUsersIsToldThatNoLeaderWillCome) {
+  Scenario story(3);
+  story.elect();
+  EXPECT_EQ(story.client(story.leader()).ask({"ACL", "SETUSER", "app", "on", ">pw"}), "OK");
+  story.run_ms(1000);
+  for (const Endpoint id : {1, 2, 3}) story.crash(id);
+  for (const Endpoint id : {1, 2}) restore(story, id, copy_directory(story.node(id)));
+  story.wipe(3);
+  for (const Endpoint id : {1, 2, 3}) story.start(id);
+  story.run_ms(8000);
+  EXPECT_THAT(story.client(3).ask({"AUTH", "app", "pw"}), testing::HasSubstr("can never elect"));
+}
+
 // Whatever several power cuts leave of the first start, the next start completes it.
 TEST(ScenarioRestoreTest, AFirstStartInterruptedByAPowerCutIsRepeated) {
   Scenario story(3);
