@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "resp/request.h"
 #include "storage/log/wal.h"
+#include "tests/simulation/data_loss.h"
 #include "tests/support/refusal.h"
 
 namespace kvorum::simulation {
@@ -167,7 +168,12 @@ void ChangeConsumer::take_changes(const resp::Reply& reply) {
 void ChangeConsumer::take_error(const std::string& text) {
   if (!text.starts_with("NOPOSITION ")) {
     const bool too_old = world_.parameters.begins_old() && text.starts_with("ERR 'changes'");
-    const bool damaged = world_.faults.of(Fault::kBitFlip) > 0 &&
+    // A copy cuts short the segment that was newest when it was made. A start reads no segment
+    // that a snapshot covers, so a consumer may be the first to notice.
+    constexpr auto kCopyOver =
+        static_cast<Fault>(static_cast<size_t>(Fault::kFirstLoss) +
+                           static_cast<size_t>(DataLoss::Kind::kCopyOverDirectory));
+    const bool damaged = world_.faults.of(Fault::kBitFlip) + world_.faults.of(kCopyOver) > 0 &&
                          text.starts_with("ERR this node cannot read its log");
     if (!is_refusal(text) && !too_old && !damaged) report(text);
     return;
