@@ -91,6 +91,12 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
     const bool same = wanted->set(option, arguments[i + 1]).ok() &&
                       wanted->get(option) == node.options().get(option);
     if (same || is_standalone(node)) continue;
+    if (name == "peers" && node.cluster_status().started) {
+      // With only itself in the list, a node that has lost its disk would start as a standalone
+      // one.
+      if (base::split(arguments[i + 1], " ,").size() > 1) continue;
+      return config_set_failure(name, "a member has to list itself and at least one other node");
+    }
     if (name != "cluster-secret") return why_member_cannot_set(node, name);
     if (arguments[i + 1].empty()) return config_set_failure(name, "a member cannot remove it");
   }
@@ -211,15 +217,16 @@ std::optional<std::string_view> SharedOptions::logged_password(resp::Arguments a
 
 bool SharedOptions::is_logged(const OptionChanges& changes, resp::Arguments arguments) const {
   if (changes.error.empty() && logged_password(arguments).has_value()) return true;
-  const OptionValues& shared = changes.shared;
+  return std::ranges::any_of(
+      changes.shared, [&](const auto& each) { return goes_into_log(each.first, each.second); });
+}
+
+bool SharedOptions::goes_into_log(std::string_view name, std::string_view value) const {
   const ClusterStatus& cluster = node_.cluster_status();
-  if (cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1) {
-    return !shared.empty();
-  }
   // A standalone node has values in its log if it was restored from a cluster, or is what is left
   // of one. They would win over a value that is not logged.
-  return std::any_of(shared.begin(), shared.end(),
-                     [&](const auto& each) { return overridden_.contains(each.first); });
+  return has_clusters_value(name) ||
+         (cluster.members > 1 && cluster.version >= version_with_option(name, value));
 }
 
 void SharedOptions::change(const OptionValues& changes) {
@@ -244,6 +251,14 @@ std::string SharedOptions::set_own(const OptionValues& changes) {
   if (std::string error = apply_to_host(node_, changes); !error.empty()) return error;
   put_in_force(node_, changes);
   return {};
+}
+
+void SharedOptions::set_own_value(const Option& option, const std::string& value) {
+  if (const auto own = overridden_.find(option.name); own != overridden_.end()) {
+    own->second = value;
+  } else if (node_.options().get(option) != value) {
+    put_in_force(node_, {{std::string(option.name), value}});
+  }
 }
 
 OptionValues SharedOptions::own_values() const {

@@ -40,6 +40,10 @@ class SharedOptions {
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
   // cannot be used; then nothing has changed.
   [[nodiscard]] std::string set_own(const OptionValues& changes);
+  // The node's own value of a shared option, which is in force unless the log has one.
+  void set_own_value(const Option& option, const std::string& value);
+  // Whether a change of this shared option is written to the log, and so holds for all nodes.
+  [[nodiscard]] bool goes_into_log(std::string_view name, std::string_view value) const;
   // The changeable options that do not have the cluster's value.
   [[nodiscard]] OptionValues own_values() const;
   // The leader has executed these commands for a client of this node, at `record` or before. Sets

@@ -25,11 +25,11 @@ absl::StatusOr<UserRules> users_to_load(Node& node, const Session& session) {
   if (session.proxy.client != nullptr) return users_in_attachment(session.proxy.attachment);
   const Options& options = node.options().values();
   if (options.aclfile.empty()) return absl::FailedPreconditionError(std::string(kNoUserFile));
-  absl::StatusOr<UserRules> users =
+  absl::StatusOr<UserFile> users =
       read_user_file(node.host().file_system(), options, node.access().users().rule_context());
   if (users.ok()) {
     node.access().users().file_is_loading(*users);
-    return users;
+    return std::move(users->rules);
   }
   return absl::InvalidArgumentError(
       base::concat("Error loading ACLs, no user was changed: ", users.status().message()));

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -67,15 +68,24 @@ std::string absolute_path(const char* path) {
 }
 
 // REQUIRES: the working directory is still that of the start.
-Server::Settings settings_for(const CommandLine& command_line,
+Server::Settings settings_for(const std::vector<std::string_view>& arguments,
+                              const CommandLine& command_line,
                               const kvorum::server::ConfigFiles& files) {
   Server::Settings settings;
   settings.commit = kvorum::base::built_commit();
   settings.executable = absolute_path("/proc/self/exe");
   settings.options_changed = kvorum::server::follow_log_options;
+  settings.read_configuration = [&arguments, &files]() -> std::optional<OptionTable> {
+    OptionTable table;
+    const auto read = read_command_line(arguments, table, files, kvorum::server::this_machine());
+    return read.ok() ? std::optional(std::move(table)) : std::nullopt;
+  };
   if (command_line.config_file.empty()) return settings;
   settings.config_file = absolute_path(command_line.config_file.c_str());
-  settings.rewrite_configuration = [path = settings.config_file, syntax = command_line.syntax,
+  // Not resolved: the file may be a symbolic link that gets another target.
+  std::error_code ignored;
+  const std::string path = std::filesystem::absolute(command_line.config_file, ignored).string();
+  settings.rewrite_configuration = [path, syntax = command_line.syntax,
                                     renamed = command_line.renamed_by_file,
                                     &files](const OptionTable& table) {
     return kvorum::server::rewrite_config_file(path, syntax, table, renamed, files);
@@ -102,7 +112,7 @@ int main(int count, char** values) {
     std::cout << version << "\n";
     return 0;
   }
-  Server::Settings settings = settings_for(*command_line, config_files);
+  Server::Settings settings = settings_for(arguments, *command_line, config_files);
   const std::string& directory = command_line->notes.working_directory;
   if (!directory.empty() && chdir(directory.c_str()) != 0) {
     return fail(concat("cannot use ", directory, ": ", std::strerror(errno)));

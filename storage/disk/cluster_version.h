@@ -31,6 +31,7 @@
 // | 14 | a restored directory keeps the options of the membership |
 // |    | nodes without a leader tell each other whether they can vote |
 // |    | peers prove a secret on an open connection, and ask each other to dial again |
+// |    | nodes tell each other what their files say |
 #pragma once
 
 #include <cstdint>

@@ -82,10 +82,10 @@ void check_user_file(std::string_view text, std::string_view calls) {
   options.aclfile = "users.acl";
   for (const bool all_channels : {false, true}) {
     const RuleContext context{find_command, all_channels};
-    const absl::StatusOr<UserRules> users = parse_user_file(text, options, context);
+    const absl::StatusOr<UserFile> users = parse_user_file(text, options, context);
     if (users.ok()) {
-      CHECK(unpack_users(pack_users(*users)) == *users);
-      for (const auto& [name, rules] : *users)
+      CHECK(unpack_users(pack_users(users->rules)) == users->rules);
+      for (const auto& [name, rules] : users->rules)
         CHECK(User::from_stored(rules).stored_text() == rules);
     } else {
       CHECK(base::view(users.status().message()).starts_with("users.acl:")) << users.status();

@@ -23,6 +23,11 @@ def accepts(node, *login):
         raise
 
 
+def differences(node):
+    """The settings that raise the alarm."""
+    return re.findall(r"=(.*),source=\w+,alarm=1", admin(node, "INFO", "settings").decode())
+
+
 class Files(Servers):
     def begin(self, count, options=""):
         self.nodes = [self.node(name) for name in "abc"[:count]]
@@ -176,11 +181,49 @@ class Users(Files):
     def test_removing_an_open_default_line_puts_requirepass_in_force(self):
         first, _, _ = self.begin(3, "requirepass d\n")
         self.restart(first, acl=USERS + "user default on >old ~* &* +@all\n")
-        self.restart(first, acl=USERS + "user default on nopass ~* &* +@all\n")
+        for node in self.nodes:
+            self.edit(node, acl=USERS + "user default on nopass ~* &* +@all\n")
+        self.restart(first)
+        wait_for(lambda: accepts(first), "the edit is confirmed")
+        wait_for(lambda: "requirepass" in differences(first), "the open server is reported")
         self.assertTrue(accepts(first))
         self.restart(first, acl=USERS)
         for node in self.nodes:
             self.assertEqual([accepts(node), accepts(node, "d")], [False, True])
+
+    def test_a_typing_error_opens_no_node_and_its_correction_undoes_nothing(self):
+        first, second, _ = self.begin(3)
+        for node in self.nodes:
+            self.restart(node, acl=EDITED)
+        self.restart(first, acl=EDITED.replace("default", "defualt"))
+        wait_for(lambda: "majority of the nodes: default" in first.log(), "the edit is held")
+        self.assertEqual([accepts(node) for node in self.nodes], [False] * 3)
+        self.assertEqual(differences(first), ["default"])
+        admin(first, "ACL", "SETUSER", "default", "on", ">d")
+        self.restart(first, acl=EDITED)
+        self.assertTrue(accepts(second, "d"))
+
+    def test_a_user_goes_with_the_last_file_that_has_it(self):
+        first, second, _ = self.begin(3)
+        for node in self.nodes:
+            self.edit(node, acl=USERS + "user guest on >g\n")
+        self.restart(first, acl=USERS + "user guest on >g\n")
+        for node in self.nodes:
+            self.edit(node, acl=USERS)
+        self.restart(second)
+        wait_for(lambda: not accepts(first, "guest", "g"), "the user is deleted")
+        wait_for(lambda: not any(map(differences, self.nodes)), "no node has an alarm")
+
+    def test_a_rewrite_brings_no_old_password_back(self):
+        first, second, _ = self.begin(3)
+        admin(first, "ACL", "SETUSER", "app", "resetpass", ">new")
+        admin(first, "ACL", "DELUSER", "gone")
+        admin(second, "CONFIG", "SET", "acl-pubsub-default", "allchannels")
+        admin(second, "CONFIG", "REWRITE")
+        self.restart(second)
+        wait_for(lambda: "in force: user app, user gone" in second.log(), "nothing was edited")
+        self.assertTrue(accepts(first, "app", "new"))
+        self.assertFalse(accepts(first, "gone", "pw"))
 
     def test_an_edit_after_a_load_is_new_though_another_node_made_it_before(self):
         first, second, _ = self.begin(3)
@@ -234,6 +277,46 @@ class Options(Files):
         self.wait_for_notes(second, 2)
         self.restart(second, conf="maxmemory 50000000\n")
         self.expect_option("maxmemory", "50000000")
+
+    def test_a_deleted_limit_is_no_limit(self):
+        first, second, _ = self.begin(3, "maxmemory 3mb\nmaxmemory-policy allkeys-lru\n")
+        admin(first, "CONFIG", "SET", "maxmemory", "64mb")
+        for key in range(200):
+            admin(first, "SET", key, "v" * 50_000)
+        for node in self.nodes:
+            admin(node, "CONFIG", "REWRITE")
+            self.edit(node, conf="maxmemory-policy allkeys-lru\n")
+        self.restart(second, conf="maxmemory-policy allkeys-lru\n")
+        self.expect_option("maxmemory", "0")
+        self.assertEqual(admin(first, "DBSIZE"), 201)
+
+    def test_a_stray_region_quorum_stops_no_node(self):
+        first, second, _ = self.begin(3)
+        first.command += ["--region-write-quorum", "majority", "--replica-priority", "1"]
+        self.restart(first)
+        wait_for(lambda: b"role:master" in admin(first, "INFO", "replication"), "that node leads")
+        self.serves(second)
+        self.assertEqual(differences(first), ["region-write-quorum"])
+
+    def test_a_restore_keeps_the_settings_and_later_edits_apply(self):
+        first, second, _ = self.begin(3, "maxmemory 40000000\n")
+        self.restart(first, conf="maxmemory 50000000\n")
+        admin(first, "CONFIG", "SET", "maxmemory", 60000000)
+        for node in self.nodes:
+            self.serves(node)
+        for node in self.nodes:
+            node.stop()
+            (self.root / node.name).rename(self.root / f"old-{node.name}")
+        wal_tool("restore", "--from", self.root / "old-a", "--to", self.root / "a")
+        for node in self.nodes:
+            node.start()
+        for node in self.nodes:
+            self.serves(node)
+        self.expect_option("maxmemory", "60000000")
+        self.assertEqual(differences(second), ["maxmemory"])
+        wait_for(lambda: b"voters:3" in admin(first, "INFO", "quorum"), "all nodes vote")
+        self.restart(second, conf="maxmemory 70000000\n")
+        self.expect_option("maxmemory", "70000000")
 
     def test_every_node_shows_a_value_as_soon_as_it_is_set(self):
         for node in self.begin(3, "heartbeat-ms 500\nelection-timeout-ms 1600\n"):

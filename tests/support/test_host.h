@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -71,7 +72,11 @@ class TestHost : public Host, public Dialler {
   ProcessFigures process_figures() override { return figures; }
   NetworkBytes network_bytes() const override { return network; }
   void options_changed() override { ++option_changes; }
-  absl::Status rewrite_configuration() override { return rewrite_result; }
+  absl::Status rewrite_configuration() override {
+    if (rewrite_result.ok()) rewrite_files();
+    return rewrite_result;
+  }
+  std::optional<OptionTable> read_configuration() override { return read_files(); }
   void stopped(int code) override { exit_code = code; }
 
   // Runs one job of the lane and delivers it; false if there is none.
@@ -109,6 +114,8 @@ class TestHost : public Host, public Dialler {
   NetworkBytes network;
   int option_changes = 0;
   absl::Status rewrite_result;
+  std::function<void()> rewrite_files = [] {};
+  std::function<std::optional<OptionTable>()> read_files = [] { return std::nullopt; };
   int exit_code = -1;
 
  private:

@@ -1,4 +1,6 @@
-// The cluster's part of CONFIG and ACL SAVE.
+// The cluster's part of CONFIG, ACL SAVE and INFO settings.
+#include <algorithm>
+
 #include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
@@ -6,6 +8,7 @@
 #include "server/cluster/members/membership_change.h"
 #include "server/engine/access/access.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/stats/info_lines.h"
 
 namespace kvorum::server {
 
@@ -33,7 +36,25 @@ void depend_on_membership_options(CommandContext& context) {
   }
 }
 
-void note_rewritten_options(Node& node) { cluster_of(node).file_edits().options_rewritten(); }
+absl::Status rewrite_configuration(Node& node) {
+  return cluster_of(node).file_edits().rewrite_configuration();
+}
+
+void write_settings_section(Node& node, InfoLines& lines) {
+  if (!cluster_of(node).started()) return;
+  const std::vector<SettingDifference> all = cluster_of(node).file_edits().differences();
+  lines.add("differing_settings", all.size());
+  constexpr size_t kShown = 100;
+  for (size_t i = 0; i < std::min(all.size(), kShown); ++i) {
+    std::string name = all[i].name;  // a user's may have any byte
+    std::ranges::replace_if(
+        name, [](char c) { return c == ',' || c == '=' || c == ':'; }, '_');
+    const std::string fields =
+        base::concat(all[i].kind == kUserSettings ? "user=" : "option=", name,
+                     ",source=", all[i].source, ",alarm=", all[i].alarm ? 1 : 0);
+    lines.add(base::concat("setting", i), std::string_view(fields));
+  }
+}
 
 void note_saved_users(Node& node, std::string_view text) {
   Users& users = node.access().users();
@@ -44,7 +65,7 @@ void note_saved_users(Node& node, std::string_view text) {
 }
 
 bool may_overwrite_file(CommandContext& context, bool of_users) {
-  const SettingKind kind = of_users ? SettingKind::kUsers : SettingKind::kOptions;
+  const SettingKind kind = of_users ? kUserSettings : kOptionSettings;
   if (!cluster_of(context.node).file_edits().has_pending(kind)) return true;
   context.reply.error(
       "TRYAGAIN The file has an edit that the cluster has not taken yet, and that would be lost");

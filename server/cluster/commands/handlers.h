@@ -6,11 +6,14 @@
 #include <span>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "server/engine/session/client_pause.h"
 #include "server/engine/session/command.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
+
+class InfoLines;
 
 struct FollowerView;
 
@@ -32,12 +35,14 @@ void member_upgrade_command(CommandContext& context);
 void set_membership_options(CommandContext& context);
 // Holds a reply that shows membership options until a pending change of them is committed.
 void depend_on_membership_options(CommandContext& context);
-// Call after CONFIG REWRITE, so that its changes are not mistaken for an operator's edit.
-void note_rewritten_options(Node& node);
+// CONFIG REWRITE, so that its changes are not mistaken for an operator's edit.
+absl::Status rewrite_configuration(Node& node);
 // Call after ACL SAVE, for the same reason. `text`: the saved file.
 void note_saved_users(Node& node, std::string_view text);
 // Replies with an error and returns false if the file has an edit that is not applied yet.
 bool may_overwrite_file(CommandContext& context, bool of_users);
+// Where this node's files differ from the settings in force.
+void write_settings_section(Node& node, InfoLines& lines);
 
 // operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
 // returns false if the caller has to execute the command here; otherwise it handles the reply.

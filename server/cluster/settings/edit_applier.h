@@ -1,11 +1,11 @@
 // At the leader, writes to the log the edits that a node has found in its configuration files.
-// Every node usually reports the same edit, and only the first report is applied: a node that
-// restarts late must not undo later changes. Belongs to the loop.
+// Belongs to the loop.
 #pragma once
 
 #include <functional>
 #include <optional>
 
+#include "server/cluster/settings/file_settings.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
 #include "storage/disk/types.h"
@@ -22,5 +22,7 @@ using ProposeMembership = std::function<void(const replication::Membership&)>;
                                                       const ProposeMembership& propose,
                                                       storage::NodeId from,
                                                       const peer::Edits& edits);
+// See EditHistory::note_files. False: nothing can be written now.
+[[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);
 
 }  // namespace kvorum::server

@@ -5,160 +5,274 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/cluster/settings/edit_history.h"
+#include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
-#include "server/engine/access/password.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
-#include "server/engine/options/membership_options.h"
-#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
-namespace {
 
-size_t slot_of(SettingKind kind) { return static_cast<size_t>(kind); }
-
-SettingValues named_cluster_options(const OptionTable& table) {
-  SettingValues values;
-  for (const Option& option : OptionTable::options()) {
-    if (!is_shared(option) && !is_membership_option(option.name)) continue;
-    if (table.has_origin(option) || !table.is_default(option)) {
-      values.emplace(option.name, table.get(option));
-    }
-  }
-  return values;
+FileEdits::FileEdits(Node& node, const ClusterView& cluster, uint64_t start,
+                     ProposeMembership propose)
+    : node_(node), cluster_(cluster), start_(start), propose_(std::move(propose)) {
+  settings_[kOptionSettings] = settings_in(node.options());
 }
 
-// Dropping a line that had the default changes nothing.
-void ignore_dropped_defaults(const SettingValues& values, SettingValues& before) {
-  std::erase_if(before, [&](const auto& each) {
-    const Option* option = OptionTable::find(each.first);
-    return option == nullptr ||
-           (!values.contains(each.first) &&
-            each.second == digest_of_setting(OptionTable::default_value(*option)));
-  });
-}
-
-// A forgotten flag must not delete all users of the cluster, nor an empty file open its default
-// user.
-bool has_lost_its_users(Node& node, const SettingValues& before) {
-  const Options& options = node.options().values();
-  if (options.aclfile.empty()) return options.user_lines.empty();
-  const Users& users = node.access().users();
-  return !users.in_files() &&
-         std::ranges::count(edited_names(before, users.of_files()), kDefaultUser) != 0;
-}
-
-std::string with_password(std::string_view rules, std::string_view requirepass) {
-  return User::from_stored(rules).with_own_password(requirepass).stored_text();
-}
-
-// Without its line, the default user would be open at every node that has no requirepass. And the
-// same line with `nopass` reads differently once requirepass is added or removed.
-bool keeps_default_user(Node& node, const SettingValues& before) {
-  const Options& options = node.options().values();
-  if (options.aclfile.empty()) {
-    return std::ranges::none_of(options.user_lines, [](const UserLine& line) {
-      return !line.words.empty() && line.words[0] == kDefaultUser;
-    });
-  }
-  const std::string& rules = node.access().users().of_files().find(kDefaultUser)->second;
-  const auto was = [noted = before.find(kDefaultUser), &before](const std::string& text) {
-    return noted != before.end() && noted->second == digest_of_setting(text);
-  };
-  if (options.requirepass.empty()) return was(with_password(rules, ""));
-  if (rules == User::unchanged_default().stored_text()) {
-    const bool was_open = was(with_password(rules, ""));
-    return node.cluster_interface().storage().has_peers() && !was_open;
-  }
-  User without_requirepass = User::from_stored(rules);
-  without_requirepass.follow_if_same("");
-  return was(without_requirepass.stored_text());
-}
-
-// Users whose rules differ from the last reading, though nobody has written new ones for them.
-void ignore_unedited_users(Node& node, const SettingValues& options_before,
-                           const SettingValues& options_now, SettingValues& before) {
-  const Options& options = node.options().values();
-  const Users& users = node.access().users();
-  const auto ignore = [&](const std::string& name) {
-    const auto rules = users.of_files().find(name);
-    if (rules != users.of_files().end()) before[name] = digest_of_setting(rules->second);
-  };
-  if (keeps_default_user(node, before)) ignore(std::string(kDefaultUser));
-  // The same line gives other channels under another acl-pubsub-default.
-  const std::string option = "acl-pubsub-default";
-  if (std::ranges::count(edited_names(options_before, options_now), option) == 0) return;
-  RuleContext earlier = users.rule_context();
-  earlier.all_channels = options_before.contains(option) &&
-                         options_before.at(option) == digest_of_setting("allchannels");
-  for (const auto& [name, rules] :
-       configured_users(node.host().file_system(), options, earlier).value_or(UserRules())) {
-    if (before.contains(name) && before.at(name) == digest_of_setting(rules)) ignore(name);
-  }
-}
-
-}  // namespace
-
-FileEdits::FileEdits(Node& node, const ClusterView& cluster, ProposeMembership propose)
-    : node_(node),
-      cluster_(cluster),
-      propose_(std::move(propose)),
-      options_(named_cluster_options(node.options())) {}
-
-const SettingValues& FileEdits::of_files(SettingKind kind) const {
-  return kind == SettingKind::kUsers ? node_.access().users().of_files() : options_;
-}
-
-std::string FileEdits::path() const {
-  return storage::join_path(node_.log().disk().directory(), storage::kSettingsReadName);
-}
+// --- Finding edits.
 
 void FileEdits::start() {
+  Users& users = node_.access().users();
+  settings_[kUserSettings] = settings_in(users.of_files());
   const auto bytes = storage::read_whole_file(node_.host().file_system(), path());
   const auto stored = decode_settings_read(bytes.value_or(""), cluster_.identity().instance);
-  if (stored.has_value()) read_ = *stored;
   if (!stored.has_value() && !absl::IsNotFound(bytes.status())) {
     node_.host().log(LogLevel::kWarning,
                      base::concat("edits of this node's files cannot be noticed at this start: ",
                                   bytes.ok() ? "settings-read is damaged, or from a copy"
                                              : base::view(bytes.status().message())));
   }
-  for (const SettingKind kind : kSettingKinds) stored ? find_edits(kind) : note_as_read(kind);
-}
-
-void FileEdits::find_edits(SettingKind kind) {
-  const bool of_users = kind == SettingKind::kUsers;
-  const Options& options = node_.options().values();
-  const SettingValues& values = of_files(kind);
-  SettingValues before = read_[slot_of(kind)].digests;
-  if (!of_users) {
-    ignore_dropped_defaults(values, before);
-  } else if (has_lost_its_users(node_, before)) {
-    if (edited_names(before, values).empty()) return;
-    return node_.host().log(LogLevel::kWarning,
-                            "the configuration has no users any more, and those of the cluster "
-                            "stay: delete them with ACL DELUSER");
-  } else {
-    ignore_unedited_users(node_, read_[slot_of(SettingKind::kOptions)].digests, options_, before);
+  for (const SettingKind kind : kSettingKinds) {
+    read_[kind] = stored ? (*stored)[kind] : SettingsRead{node_.host().random(), settings_[kind]};
   }
-  const std::vector<std::string> names = edited_names(before, values);
-  if (names.empty()) {
-    if (before != read_[slot_of(kind)].digests) note_as_read(kind);
-    return;
+  note_on_disk(settings_);
+  note_own_options();
+  for (const SettingKind kind : kSettingKinds) {
+    // Lines that only read differently are noted anew. The serial stays: it may be in the log.
+    read_[kind].settings = without(kind, edited_names(kind, read_[kind].settings, settings_[kind]));
+    review(kind);
   }
-  pending_[slot_of(kind)] = Pending{
-      {of_users, read_[slot_of(kind)].serial, pack_settings(before), pack_settings(values)}};
-  if (!of_users) return;
-  Users& users = node_.access().users();
-  users.set_edited(names);
+  unsaved_ = bytes.value_or("") != encode_settings_read(read_, cluster_.identity().instance);
+  note_own_options();  // without the held ones
+  // Peers read their files again when they hear of this start, and may then confirm a held edit.
+  constexpr int64_t kConfirmationUs = 2'000'000;
+  warn_us_ = node_.clock().monotonic_us() + kConfirmationUs;
+  if (due_[kUserSettings].empty()) return;
+  users.set_edited(due_[kUserSettings]);
   if (users.known() && !users.in_log()) return;  // the files hold already
   // For a while clients get -LOADING. They would give up if their new password were called wrong.
   users.set_awaits_edit(true);
-  logins_wait_until_us_ = node_.clock().monotonic_us() + 1000 * options.write_timeout_ms;
+  logins_wait_until_us_ =
+      node_.clock().monotonic_us() + 1000 * node_.options().values().write_timeout_ms;
+}
+
+// Blocks on the disk. A file that cannot be read, or is half edited, counts as unchanged.
+ByKind<FileSettings> FileEdits::read_files_again() {
+  ByKind<FileSettings> now = settings_;
+  if (const std::optional<OptionTable> table = node_.host().read_configuration()) {
+    now[kOptionSettings] = settings_in(*table);
+    RuleContext context = node_.access().users().rule_context();
+    context.all_channels = table->values().acl_pubsub_default == "allchannels";
+    const auto users = configured_users(node_.host().file_system(), table->values(), context);
+    if (users.ok()) now[kUserSettings] = settings_in(*users);
+  }
+  note_on_disk(now);
+  return now;
+}
+
+// The node that starts may see no edit itself: a line was added and removed since its last start.
+// And a removed option must not return to an own value that no file has any more.
+void FileEdits::take_edits_of_started_peers() {
+  const ByKind<FileSettings> now = read_files_again();
+  for (const SettingKind kind : kSettingKinds) {
+    for (const std::string& name : edited_names(kind, settings_[kind], now[kind])) {
+      const auto agrees = [&](storage::NodeId peer) {
+        return digest_in(files_[peer].on_disk[kind], name) == digest_in(now[kind], name);
+      };
+      if (std::ranges::none_of(started_, agrees)) continue;
+      copy_setting(now[kind], name, settings_[kind]);
+      use_own_value(kind, name, /*held=*/false);
+    }
+    review(kind);
+  }
+  started_.clear();
+}
+
+// A held edit is not in force at this node either, because the node may become the leader.
+void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool held) {
+  if (kind == kUserSettings) {
+    if (held) node_.access().users().withhold(name);
+    return node_.access().refresh();
+  }
+  const Option& option = *OptionTable::find(name);
+  const auto line = settings_[kind].find(name);
+  if (!is_shared(option)) return;
+  node_.shared_options().set_own_value(option, held || line == settings_[kind].end()
+                                                   ? OptionTable::default_value(option)
+                                                   : line->second.value);
+}
+
+// Sorts the edits into those that are due and those that are held.
+void FileEdits::review(SettingKind kind) {
+  due_[kind] = edited_names(kind, read_[kind].settings, settings_[kind]);
+  const Names held =
+      edits_to_hold(node_, cluster_, files_of_linked_nodes(), kind, settings_[kind], due_[kind]);
+  const std::set<std::string> is_held(held.begin(), held.end());
+  std::erase_if(due_[kind], [&](const std::string& name) { return is_held.contains(name); });
+  for (const std::string& name : std::exchange(held_[kind], held)) {
+    if (!is_held.contains(name)) use_own_value(kind, name, /*held=*/false);
+  }
+  for (const std::string& name : held) use_own_value(kind, name, /*held=*/true);
+  if (kind == kUserSettings && due_[kind].empty()) {
+    node_.access().users().set_edited({});
+    if (logins_wait_until_us_.has_value()) admit_logins();
+  }
+}
+
+// The node's settings as if these edits had not been made.
+FileSettings FileEdits::without(SettingKind kind, const Names& edits) const {
+  FileSettings settings = settings_[kind];
+  for (const std::string& name : edits) copy_setting(read_[kind].settings, name, settings);
+  return settings;
+}
+
+void FileEdits::tick() {
+  const int64_t now_us = node_.clock().monotonic_us();
+  look_at_user_file();
+  if (!started_.empty()) take_edits_of_started_peers();
+  const storage::Entry* history = node_.keyspace().find(storage::kSystemDatabase, kEditsKey);
+  if (history != nullptr && std::exchange(history_stamp_, history->stamp()) != history->stamp()) {
+    history_outdated_ = true;
+    std::ignore = read_files_again();
+  }
+  tell_peers();
+  // Only then does this node know which users and options are in force.
+  const bool caught_up = cluster_.leader() != storage::kNobody &&
+                         node_.log().applied().term == cluster_.term() &&
+                         node_.log().applied() >= node_.log().commit();
+  constexpr int64_t kReviewEveryUs = 50'000;
+  const bool reviews = caught_up && now_us >= review_us_;
+  if (reviews) {
+    review_us_ = now_us + kReviewEveryUs;
+    note_own_options();
+  }
+  for (const SettingKind kind : kSettingKinds) {
+    if (reviews && !reports_[kind] && !(due_[kind].empty() && held_[kind].empty())) {
+      review(kind);
+      if (has_pending(kind)) begin_report(kind, without(kind, held_[kind]), /*only_note=*/false);
+    }
+    if (reports_[kind].has_value()) pursue(kind, *reports_[kind]);
+  }
+  serve_others();
+  if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
+  if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk().full()) save();
+  if (caught_up && warn_us_.has_value()) warn_of_differences();
+}
+
+// --- Reporting them.
+
+// The leader takes for an edit each value that does not have its digest in `before`.
+void FileEdits::begin_report(SettingKind kind, FileSettings settings, bool only_note) {
+  SettingValues values = fields_of(settings, &FileSetting::value);
+  for (const std::string& name : held_[kind]) values.erase(name);
+  if (kind == kUserSettings) values.emplace(kDefaultUser, User::unchanged_default().stored_text());
+  SettingValues before;
+  for (const auto& [name, value] : values) before[name] = digest_of_setting(value);
+  for (const std::string& name : edited_names(kind, read_[kind].settings, settings)) {
+    before.erase(name);
+    if (read_[kind].settings.contains(name)) before[name] = read_[kind].settings[name].digest;
+  }
+  reports_[kind] = Report{{kind == kUserSettings, read_[kind].serial, pack_settings(before),
+                           pack_settings(values), only_note},
+                          std::move(settings)};
+}
+
+void FileEdits::pursue(SettingKind kind, Report& report) {
+  if (report.answer.has_value()) {
+    const storage::Position record = report.answer->record;
+    if (node_.log().commit() < record || node_.log().applied() < record) return;
+    if (cluster_.replica().log().ever_contained(record)) {
+      if (!report.edits.only_note) {
+        node_.host().log(
+            LogLevel::kInfo,
+            base::concat("the ", kind == kUserSettings ? "users" : "options",
+                         " in this node's files were edited; ", report.answer->outcome));
+        note_as_read(kind, std::move(report.settings));
+      }
+      return reports_[kind].reset();
+    }
+    report.answer.reset();
+  }
+  const int64_t now_us = node_.clock().monotonic_us();
+  if (now_us < report.ask_us || node_.cluster_status().membership_busy) return;
+  if (cluster_.leads()) {
+    report.answer = apply_edits(node_, cluster_, propose_, cluster_.identity().node, report.edits);
+  } else {
+    PeerLink* link = cluster_.link_since(cluster_.leader(), peer::Edits::kSince);
+    if (link == nullptr || link->full() || untold_.contains(cluster_.leader())) return;
+    link->send_bulk(report.edits);
+  }
+  report.ask_us = now_us + report.pause_us;
+  report.pause_us = std::min<int64_t>(2 * report.pause_us, 1'000'000);
+}
+
+void FileEdits::receive(const peer::Edited& answer) {
+  for (std::optional<Report>& report : reports_) {
+    if (report && report->edits.serial == answer.serial && !report->answer) report->answer = answer;
+  }
+}
+
+void FileEdits::note_as_read(SettingKind kind, FileSettings settings) {
+  read_[kind] = {node_.host().random(), std::move(settings)};
+  review(kind);
+  save();  // the node may stop before its next tick
+}
+
+// --- The files of other nodes.
+
+void FileEdits::note_on_disk(const ByKind<FileSettings>& settings) {
+  for (const SettingKind kind : kSettingKinds) {
+    SettingValues& known = files_[cluster_.identity().node].on_disk[kind];
+    const SettingValues digests = fields_of(settings[kind], &FileSetting::digest);
+    if (std::exchange(known, digests) != digests) own_files_changed();
+  }
+}
+
+void FileEdits::note_own_options() {
+  SettingValues own = fields_of(settings_[kOptionSettings], &FileSetting::digest);
+  for (const std::string& name : held_[kOptionSettings]) own.erase(name);
+  if (!node_.options().values().requirepass.empty()) own["requirepass"] = "";
+  if (std::exchange(files_[cluster_.identity().node].own_options, own) != own) own_files_changed();
+}
+
+void FileEdits::own_files_changed() {
+  history_outdated_ = true;
+  for (const auto& [peer, link] : cluster_.links()) untold_.insert(peer);
+}
+
+void FileEdits::tell_peers() {
+  std::erase_if(untold_, [&](storage::NodeId peer) {
+    PeerLink* link = cluster_.link_since(peer, peer::Files::kSince);
+    if (link == nullptr) return true;  // link_ready() follows, unless its build is too old
+    if (link->full()) return false;
+    const NodeFiles& own = files_[cluster_.identity().node];
+    link->send_bulk(peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
+                                pack_settings(own.on_disk[kOptionSettings]),
+                                pack_settings(own.own_options)});
+    return true;
+  });
+}
+
+void FileEdits::receive(storage::NodeId from, const peer::Files& files) {
+  auto users = unpack_settings(files.users), options = unpack_settings(files.options),
+       own = unpack_settings(files.own_options);
+  if (!users.has_value() || !options.has_value() || !own.has_value()) return;
+  files_[from] = {{*std::move(users), *std::move(options)}, *std::move(own)};
+  if (std::exchange(starts_[from], files.start) != files.start) started_.insert(from);
+  history_outdated_ = true;
+}
+
+// The files of a node that is down may have changed.
+FilesOfNodes FileEdits::files_of_linked_nodes() const {
+  FilesOfNodes files;
+  for (const auto& [id, digests] : files_) {
+    if (id == cluster_.identity().node || cluster_.ready_link(id) != nullptr) files[id] = digests;
+  }
+  return files;
 }
 
 void FileEdits::serve_others() {
@@ -166,102 +280,99 @@ void FileEdits::serve_others() {
     const auto answer = apply_edits(node_, cluster_, propose_, sender.first, edits);
     if (answer.has_value()) cluster_.send_to(sender.first, *answer);
   }
+  if (!cluster_.leads()) history_outdated_ = true;
+  if (cluster_.leads() && history_outdated_ && history_stamp_.has_value()) {
+    history_outdated_ = !note_files_in_history(node_, files_of_linked_nodes());
+  }
 }
 
-bool FileEdits::has_pending(SettingKind kind) const {
-  const std::optional<Pending>& pending = pending_[slot_of(kind)];
-  return pending.has_value() && !pending->edits.only_note;
-}
+// --- Commands that read or write the files.
 
 // The other nodes usually get the same file, and must not apply it again at their next start.
 void FileEdits::look_at_user_file() {
-  const uint64_t updates = node_.access().users().file_updates();
-  if (std::exchange(user_file_updates_, updates) == updates) return;
-  constexpr SettingKind kKind = SettingKind::kUsers;
-  const SettingsRead before = read_[slot_of(kKind)];
-  note_as_read(kKind);
-  save();
-  if (node_.cluster_status().members == 1) return;
-  pending_[slot_of(kKind)] =
-      Pending{{/*of_users=*/true, before.serial, pack_settings(before.digests),
-               pack_settings(of_files(kKind)), /*only_note=*/true}};
+  const Users& users = node_.access().users();
+  if (std::exchange(user_file_updates_, users.file_updates()) == users.file_updates()) return;
+  settings_[kUserSettings] = settings_in(users.of_files());
+  held_[kUserSettings].clear();
+  begin_report(kUserSettings, settings_[kUserSettings], /*only_note=*/true);
+  note_as_read(kUserSettings, settings_[kUserSettings]);
+  std::ignore = read_files_again();
 }
 
-void FileEdits::tick() {
-  if (!received_.empty()) serve_others();
-  const int64_t now_us = node_.clock().monotonic_us();
-  look_at_user_file();
-  bool settled = true;
+absl::Status FileEdits::rewrite_configuration() {
+  if (!cluster_.started()) {
+    const absl::Status status = node_.host().rewrite_configuration();
+    const std::optional<OptionTable> table = node_.host().read_configuration();
+    if (status.ok() && table.has_value()) settings_[kOptionSettings] = settings_in(*table);
+    return status;
+  }
+  const ByKind<FileSettings> before = read_files_again();
+  if (absl::Status status = node_.host().rewrite_configuration(); !status.ok()) return status;
+  const ByKind<FileSettings> after = read_files_again();
+  // It removes a line for the default user that only repeated an earlier requirepass.
+  for (const std::string& name :
+       edited_names(kUserSettings, before[kUserSettings], after[kUserSettings])) {
+    copy_setting(after[kUserSettings], name, settings_[kUserSettings]);
+    copy_setting(after[kUserSettings], name, read_[kUserSettings].settings);
+  }
+  settings_[kOptionSettings] = after[kOptionSettings];
+  held_[kOptionSettings].clear();
+  for (const Option& option : OptionTable::options()) {
+    if (!node_.shared_options().has_clusters_value(option.name)) continue;
+    use_own_value(kOptionSettings, std::string(option.name), /*held=*/false);
+  }
+  read_[kOptionSettings].settings = settings_[kOptionSettings];
+  // A node that is cut off, or whose flags say something else, has not caught up with all edits.
+  const bool linked = cluster_.leads() || cluster_.ready_link(cluster_.leader()) != nullptr;
+  const auto is_in_force = [&](const auto& each) {
+    return node_.options().get(*OptionTable::find(each.first)) == each.second.value;
+  };
+  if (linked && std::ranges::all_of(settings_[kOptionSettings], is_in_force)) {
+    begin_report(kOptionSettings, settings_[kOptionSettings], /*only_note=*/true);
+  }
+  note_as_read(kOptionSettings, settings_[kOptionSettings]);
+  return absl::OkStatus();
+}
+
+// --- The rest.
+
+std::vector<SettingDifference> FileEdits::differences() const {
+  return find_differences(node_, cluster_, settings_, files_);
+}
+
+void FileEdits::warn_of_differences() {
+  Names held;
   for (const SettingKind kind : kSettingKinds) {
-    std::optional<Pending>& pending = pending_[slot_of(kind)];
-    if (pending.has_value()) pursue(kind, *pending);
-    settled &= !pending.has_value();
+    if (has_pending(kind)) return;
+    held.insert(held.end(), held_[kind].begin(), held_[kind].end());
   }
-  if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
-  if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk().full()) save();
-  if (compared_ || !settled || cluster_.leader() == storage::kNobody ||
-      node_.log().applied().term != cluster_.term()) {
-    return;
-  }
-  compared_ = true;
-  if (const std::vector<std::string> names = differences(); !names.empty()) {
+  if (!held.empty() && node_.clock().monotonic_us() < *warn_us_) return;
+  warn_us_.reset();
+  if (!held.empty()) {
     node_.host().log(LogLevel::kWarning,
-                     base::concat("this node's files differ from the settings in force: ",
-                                  list_of_names(names)));
+                     base::concat("edits in this node's files wait for a command, or for the same "
+                                  "edit at a majority of the nodes: ",
+                                  list_of_names(held)));
   }
-}
-
-void FileEdits::pursue(SettingKind kind, Pending& pending) {
-  if (pending.answer.has_value()) {
-    const storage::Position record = pending.answer->record;
-    if (node_.log().commit() < record || node_.log().applied() < record) return;
-    if (cluster_.replica().log().ever_contained(record)) {
-      if (pending.edits.only_note) return pending_[slot_of(kind)].reset();
-      node_.host().log(
-          LogLevel::kInfo,
-          base::concat("the ", pending.edits.of_users ? "users" : "options",
-                       " in this node's files were edited; ", pending.answer->outcome));
-      return note_as_read(kind);
-    }
-    pending.answer.reset();
+  Names names;
+  for (const SettingDifference& each : differences()) {
+    if (each.alarm)
+      names.push_back(base::concat(each.kind == kUserSettings ? "user " : "", each.name));
   }
-  const int64_t now_us = node_.clock().monotonic_us();
-  if (now_us < pending.ask_us || node_.cluster_status().membership_busy) return;
-  if (cluster_.leads()) {
-    pending.answer =
-        apply_edits(node_, cluster_, propose_, cluster_.identity().node, pending.edits);
-  } else {
-    PeerLink* link = cluster_.link_since(cluster_.leader(), peer::Edits::kSince);
-    if (link == nullptr || link->full()) return;
-    link->send_bulk(pending.edits);
-  }
-  pending.ask_us = now_us + pending.pause_us;
-  pending.pause_us = std::min<int64_t>(2 * pending.pause_us, 1'000'000);
-}
-
-void FileEdits::receive(const peer::Edited& answer) {
-  for (std::optional<Pending>& pending : pending_) {
-    if (pending && pending->edits.serial == answer.serial && !pending->answer) {
-      pending->answer = answer;
-    }
-  }
-}
-
-void FileEdits::note_as_read(SettingKind kind) {
-  SettingsRead& read = read_[slot_of(kind)];
-  read = {node_.host().random(), of_files(kind)};
-  for (auto& [name, value] : read.digests) value = digest_of_setting(value);
-  pending_[slot_of(kind)].reset();
-  unsaved_ = true;
-  if (kind != SettingKind::kUsers) return;
-  node_.access().users().set_edited({});
-  if (logins_wait_until_us_.has_value()) admit_logins();
+  if (names.empty()) return;
+  node_.host().log(
+      LogLevel::kWarning,
+      base::concat("this node's files differ from the settings in force: ", list_of_names(names)));
 }
 
 void FileEdits::admit_logins() {
   logins_wait_until_us_.reset();
   node_.access().users().set_awaits_edit(false);
   node_.access().logins().review(nullptr);
+}
+
+std::string FileEdits::path() const {
+  return storage::join_path(node_.log().disk().directory(), storage::kSettingsReadName);
 }
 
 void FileEdits::save() {
@@ -280,58 +391,6 @@ void FileEdits::save() {
         node_.host().log(LogLevel::kWarning,
                          base::concat("cannot write the file settings-read: ", status->message()));
       });
-}
-
-void FileEdits::options_rewritten() {
-  const OptionTable& table = node_.options();
-  SettingValues rewritten = named_cluster_options(table);
-  for (const auto& [name, value] : options_) {
-    // At the next start a flag overrides the file again.
-    if (table.origin(*OptionTable::find(name)).starts_with("--")) rewritten[name] = value;
-  }
-  options_ = std::move(rewritten);
-  if (!cluster_.started()) return;
-  const uint64_t serial = read_[slot_of(SettingKind::kOptions)].serial;
-  note_as_read(SettingKind::kOptions);
-  save();  // the node may stop before its next tick
-  // A node that is cut off, or whose flags say something else, has not caught up with all edits.
-  const bool linked = cluster_.leads() || cluster_.ready_link(cluster_.leader()) != nullptr;
-  if (node_.cluster_status().members == 1 || !linked || options_ != named_cluster_options(table))
-    return;
-  pending_[slot_of(SettingKind::kOptions)] =
-      Pending{{/*of_users=*/false, serial, "", "", /*only_note=*/true}};
-}
-
-std::vector<std::string> FileEdits::differences() const {
-  std::vector<std::string> names;
-  const bool member = node_.cluster_interface().storage().has_peers();
-  for (const auto& [name, value] : options_) {
-    const bool of_cluster =
-        is_membership_option(name) ? member : node_.shared_options().has_clusters_value(name);
-    if (of_cluster && node_.options().get(*OptionTable::find(name)) != value) names.push_back(name);
-  }
-  const std::string& password = node_.options().values().requirepass;
-  const std::shared_ptr<Account> account = node_.access().users().find(kDefaultUser);
-  if (!password.empty() && account != nullptr &&
-      !account->user().accepts({Evidence::kPassword, hash_password(password)}, password)) {
-    names.emplace_back("requirepass");
-  }
-  // An aclfile lists all users. Lines of the configuration speak only of those that they name.
-  const bool lists_all = !node_.options().values().aclfile.empty();
-  UserRules present = node_.access().users().all();
-  for (const auto& [name, rules] : of_files(SettingKind::kUsers)) {
-    const auto user = present.extract(name);
-    const bool named = lists_all || rules != User::unchanged_default().stored_text();
-    const bool same =
-        !user.empty() && (user.mapped() == rules ||
-                          with_password(user.mapped(), password) == with_password(rules, password));
-    if (named && !same) names.push_back("user " + name);
-  }
-  const SettingValues& named_before = read_[slot_of(SettingKind::kUsers)].digests;
-  for (const auto& [name, rules] : present) {
-    if (lists_all || named_before.contains(name)) names.push_back("user " + name);
-  }
-  return names;
 }
 
 }  // namespace kvorum::server

@@ -1,18 +1,20 @@
-// Applies edits of this node's configuration files to the cluster. The data directory records the
-// users and cluster-wide options last read from the files. Differences found at the next start are
-// resent to the leader until committed; without that record nothing is sent. Belongs to the loop.
+// Brings edits of this node's configuration files to the cluster. An edit is a difference from what
+// the data directory has noted of the files. It is due when this node starts with it, or another
+// node starts with the same value. docs/reference/configuration.md has the rule. Belongs to the
+// loop.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "server/cluster/settings/edit_applier.h"
 #include "server/cluster/settings/file_settings.h"
+#include "server/cluster/settings/setting_differences.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
 
@@ -22,53 +24,79 @@ class Node;
 
 class FileEdits {
  public:
-  // REQUIRES: the node's options are still those of its files and flags.
-  FileEdits(Node& node, const ClusterView& cluster, ProposeMembership propose);
+  // REQUIRES: the node's options are still those of its files and flags. `start`: differs for each
+  // process.
+  FileEdits(Node& node, const ClusterView& cluster, uint64_t start, ProposeMembership propose);
 
   // Looks for edits. Call once the data is loaded. Blocks on the disk.
   void start();
   void tick();
-  // At the leader: queues the edits for the next tick, so that they are applied outside a command.
+  void link_ready(storage::NodeId peer) { untold_.insert(peer); }
+  // Messages are only stored here, so that their effects happen outside a command.
+  void receive(storage::NodeId from, const peer::Files& files);
   void receive(storage::NodeId from, const peer::Edits& edits) {
     received_[{from, edits.of_users}] = edits;
   }
   void receive(const peer::Edited& answer);
-  // An edit is not in force yet, and writing the file would destroy it.
-  [[nodiscard]] bool has_pending(SettingKind kind) const;
+
+  // An edit is on its way to the cluster, and writing the file would destroy it.
+  [[nodiscard]] bool has_pending(SettingKind kind) const { return !due_[kind].empty(); }
   // Notes what ACL LOAD has read or ACL SAVE has written, if anything.
   void look_at_user_file();
-  // Call after CONFIG REWRITE, so that its changes are not mistaken for an operator's edit.
-  void options_rewritten();
-  // The names of the users and options whose values in the files differ from the cluster's.
-  [[nodiscard]] std::vector<std::string> differences() const;
+  // CONFIG REWRITE. What it changes in the file is no edit.
+  [[nodiscard]] absl::Status rewrite_configuration();
+  [[nodiscard]] std::vector<SettingDifference> differences() const;
 
  private:
-  struct Pending {
+  using Names = std::vector<std::string>;
+  struct Report {
     peer::Edits edits;
+    FileSettings settings;      // what to note once it is committed
     int64_t ask_us = 0;         // monotonic
     int64_t pause_us = 20'000;  // retry backoff
     std::optional<peer::Edited> answer = {};
   };
 
-  const SettingValues& of_files(SettingKind kind) const;
-  std::string path() const;
-  void find_edits(SettingKind kind);
-  void pursue(SettingKind kind, Pending& pending);
-  void note_as_read(SettingKind kind);
-  void admit_logins();
-  void save();
+  ByKind<FileSettings> read_files_again();
+  void take_edits_of_started_peers();
+  void use_own_value(SettingKind kind, const std::string& name, bool held);
+  void review(SettingKind kind);
+  FileSettings without(SettingKind kind, const Names& edits) const;
+  void begin_report(SettingKind kind, FileSettings settings, bool only_note);
+  void pursue(SettingKind kind, Report& report);
+  void note_as_read(SettingKind kind, FileSettings settings);
+  void note_on_disk(const ByKind<FileSettings>& settings);
+  void note_own_options();
+  void own_files_changed();
+  void tell_peers();
   void serve_others();
+  FilesOfNodes files_of_linked_nodes() const;
+  void warn_of_differences();
+  void admit_logins();
+  std::string path() const;
+  void save();
 
   Node& node_;
   const ClusterView& cluster_;
+  const uint64_t start_;
   const ProposeMembership propose_;
-  SettingValues options_;  // the cluster-wide options that the files or flags set
-  AllSettingsRead read_;
-  std::array<std::optional<Pending>, kSettingKinds.size()> pending_;
-  std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
+
+  ByKind<FileSettings> settings_;  // as read at the start, with the edits that were taken since
+  ByKind<SettingsRead> read_;
+  ByKind<Names> due_, held_;  // together, the edits between read_ and settings_
+  ByKind<std::optional<Report>> reports_;
   uint64_t user_file_updates_ = 0;
-  std::optional<int64_t> logins_wait_until_us_;
-  bool unsaved_ = false, compared_ = false;
+  int64_t review_us_ = 0;  // monotonic, like the times below
+
+  FilesOfNodes files_;  // of this node too
+  std::map<storage::NodeId, uint64_t> starts_;
+  std::set<storage::NodeId> started_, untold_;
+  std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
+  std::optional<storage::Stamp> history_stamp_;
+  bool history_outdated_ = true;  // it may lack what files_ says
+
+  std::optional<int64_t> logins_wait_until_us_, warn_us_;
+  bool unsaved_ = false;
   int64_t retry_save_us_ = 0;  // 0: no attempt has failed
 };
 

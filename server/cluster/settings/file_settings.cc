@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/engine/access/password.h"
+#include "server/engine/option_changes.h"
+#include "server/engine/options/membership_options.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/sized_bytes.h"
 
@@ -15,54 +16,109 @@ uint32_t checksum_of_settings(std::string_view bytes, const storage::InstanceId&
   return storage::crc32c(bytes, storage::crc32c(std::string(instance.begin(), instance.end())));
 }
 
-}  // namespace
-
-std::string digest_of_setting(std::string_view value) {
-  return hex_of_password(hash_password(value));
+std::optional<SettingValues> take_packed_settings(std::string_view& bytes) {
+  std::string_view packed;
+  return storage::take_sized(bytes, packed) ? unpack_settings(packed) : std::nullopt;
 }
 
-std::string encode_settings_read(const AllSettingsRead& read, const storage::InstanceId& instance) {
+bool has_same_text(const FileSetting& before, const FileSetting& now) {
+  // Release 0.4.0 noted only the digest, of one of the ways to read the line.
+  return before.written.empty() ? now.written.find(before.digest) != std::string::npos
+                                : now.written == before.written;
+}
+
+bool had_default_value(const std::string& name, const FileSetting& before) {
+  const Option* option = OptionTable::find(name);
+  return option == nullptr ||
+         before.digest == digest_of_setting(OptionTable::default_value(*option));
+}
+
+}  // namespace
+
+FileSettings settings_in(const UserFile& users) {
+  FileSettings settings;
+  for (const auto& [name, rules] : users.rules)
+    settings[name] = {rules, digest_of_setting(rules), {}};
+  for (const auto& [name, written] : users.written) settings.at(name).written = written;
+  return settings;
+}
+
+FileSettings settings_in(const OptionTable& options) {
+  FileSettings settings;
+  for (const Option& option : OptionTable::options()) {
+    if (!is_shared(option) && !is_membership_option(option.name)) continue;
+    if (!options.has_origin(option) && options.is_default(option)) continue;
+    const std::string value = options.get(option);
+    settings[std::string(option.name)] = {value, digest_of_setting(value), {}};
+  }
+  return settings;
+}
+
+SettingValues fields_of(const FileSettings& settings, std::string FileSetting::*field) {
+  SettingValues fields;
+  for (const auto& [name, setting] : settings) fields.emplace(name, setting.*field);
+  return fields;
+}
+
+std::string_view digest_in(const SettingValues& digests, std::string_view name) {
+  const auto found = digests.find(name);
+  return found == digests.end() ? kNoSetting : found->second;
+}
+
+std::string_view digest_in(const FileSettings& settings, std::string_view name) {
+  const auto found = settings.find(name);
+  return found == settings.end() ? kNoSetting : found->second.digest;
+}
+
+void copy_setting(const FileSettings& from, const std::string& name, FileSettings& to) {
+  to.erase(name);
+  if (const auto found = from.find(name); found != from.end()) to.insert(*found);
+}
+
+std::vector<std::string> edited_names(SettingKind kind, const FileSettings& before,
+                                      const FileSettings& now) {
+  std::vector<std::string> names;
+  for (const auto& [name, setting] : now) {
+    if (digest_in(before, name) == setting.digest) continue;
+    if (!before.contains(name) || !has_same_text(before.at(name), setting)) names.push_back(name);
+  }
+  for (const auto& [name, setting] : before) {
+    if (now.contains(name)) continue;
+    if (kind == kUserSettings || !had_default_value(name, setting)) names.push_back(name);
+  }
+  return names;
+}
+
+std::string encode_settings_read(const ByKind<SettingsRead>& read,
+                                 const storage::InstanceId& instance) {
   std::string body, checksum;
   for (const SettingsRead& each : read) {
     storage::append_varint(each.serial, body);
-    storage::append_sized(pack_settings(each.digests), body);
+    storage::append_sized(pack_settings(fields_of(each.settings, &FileSetting::digest)), body);
   }
+  storage::append_sized(
+      pack_settings(fields_of(read[kUserSettings].settings, &FileSetting::written)), body);
   storage::append_varint(checksum_of_settings(body, instance), checksum);
   return checksum + body;
 }
 
-std::optional<AllSettingsRead> decode_settings_read(std::string_view bytes,
-                                                    const storage::InstanceId& instance) {
+std::optional<ByKind<SettingsRead>> decode_settings_read(std::string_view bytes,
+                                                         const storage::InstanceId& instance) {
   uint64_t checksum = 0;
   if (!storage::take_varint(bytes, checksum) || checksum != checksum_of_settings(bytes, instance)) {
     return std::nullopt;
   }
-  AllSettingsRead read;
+  ByKind<SettingsRead> read;
   for (SettingsRead& each : read) {
-    std::string_view packed;
-    if (!storage::take_varint(bytes, each.serial) || !storage::take_sized(bytes, packed)) {
-      return std::nullopt;
-    }
-    std::optional<SettingValues> digests = unpack_settings(packed);
+    if (!storage::take_varint(bytes, each.serial)) return std::nullopt;
+    const std::optional<SettingValues> digests = take_packed_settings(bytes);
     if (!digests.has_value()) return std::nullopt;
-    each.digests = *std::move(digests);
+    for (const auto& [name, digest] : *digests) each.settings[name].digest = digest;
+  }
+  for (const auto& [name, written] : take_packed_settings(bytes).value_or(SettingValues())) {
+    read[kUserSettings].settings[name].written = written;
   }
   return read;
-}
-
-std::vector<std::string> edited_names(const SettingValues& digests_before,
-                                      const SettingValues& now) {
-  std::vector<std::string> names;
-  for (const auto& [name, value] : now) {
-    const auto before = digests_before.find(name);
-    if (before == digests_before.end() || before->second != digest_of_setting(value)) {
-      names.push_back(name);
-    }
-  }
-  for (const auto& [name, digest] : digests_before) {
-    if (!now.contains(name)) names.push_back(name);
-  }
-  return names;
 }
 
 std::string list_of_names(const std::vector<std::string>& names) {

@@ -1,39 +1,69 @@
-// Digests of the users and cluster-wide options in a node's files and flags, to detect edits since
-// they were last read. docs/internals/wal-format.md has the encoding. Pure.
+// The users and cluster-wide options in a node's files and flags, and how two readings of them
+// compare. docs/internals/wal-format.md has the encoding. Pure.
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "server/engine/access/user_files.h"
+#include "server/engine/options/options.h"
 #include "server/engine/options/settings.h"
+#include "storage/disk/types.h"
 #include "storage/log/identity.h"
 
 namespace kvorum::server {
 
-enum class SettingKind : uint8_t { kUsers = 0, kOptions = 1 };
-inline constexpr std::array kSettingKinds = {SettingKind::kUsers, SettingKind::kOptions};
+enum SettingKind : uint8_t { kUserSettings = 0, kOptionSettings = 1 };
+inline constexpr std::array kSettingKinds = {kUserSettings, kOptionSettings};
+template <typename T>
+using ByKind = std::array<T, kSettingKinds.size()>;
 
-[[nodiscard]] std::string digest_of_setting(std::string_view value);
+// In place of the digest of a setting that the files do not have.
+inline constexpr std::string_view kNoSetting = "-";
 
-// One reading of the files, for one kind.
+struct FileSetting {
+  std::string value;    // not kept in the data directory
+  std::string digest;   // of the value
+  std::string written;  // see UserFile; empty for an option
+};
+using FileSettings = std::map<std::string, FileSetting, std::less<>>;
+
+// What a node tells the others, as digests.
+struct NodeFiles {
+  ByKind<SettingValues> on_disk;  // when it last read its files
+  SettingValues own_options;      // that it runs with; also "requirepass", without a digest
+};
+using FilesOfNodes = std::map<storage::NodeId, NodeFiles>;
+
+[[nodiscard]] FileSettings settings_in(const UserFile& users);
+[[nodiscard]] FileSettings settings_in(const OptionTable& options);
+[[nodiscard]] SettingValues fields_of(const FileSettings& settings,
+                                      std::string FileSetting::*field);
+[[nodiscard]] std::string_view digest_in(const SettingValues& digests, std::string_view name);
+[[nodiscard]] std::string_view digest_in(const FileSettings& settings, std::string_view name);
+// Removes the setting from `to` if `from` lacks it.
+void copy_setting(const FileSettings& from, const std::string& name, FileSettings& to);
+
+// The settings that somebody has added, changed or removed between two readings.
+[[nodiscard]] std::vector<std::string> edited_names(SettingKind kind, const FileSettings& before,
+                                                    const FileSettings& now);
+
+// What the files said when the cluster last took note of them.
 struct SettingsRead {
   uint64_t serial = 0;  // random: tells a repeated report of an edit from a new edit
-  SettingValues digests;
+  FileSettings settings;
 };
-using AllSettingsRead = std::array<SettingsRead, kSettingKinds.size()>;
-[[nodiscard]] std::string encode_settings_read(const AllSettingsRead& read,
+[[nodiscard]] std::string encode_settings_read(const ByKind<SettingsRead>& read,
                                                const storage::InstanceId& instance);
 // nullopt: damaged, or written for another data directory (`instance`).
-[[nodiscard]] std::optional<AllSettingsRead> decode_settings_read(
+[[nodiscard]] std::optional<ByKind<SettingsRead>> decode_settings_read(
     std::string_view bytes, const storage::InstanceId& instance);
 
-// The names that were added, changed or removed.
-[[nodiscard]] std::vector<std::string> edited_names(const SettingValues& digests_before,
-                                                    const SettingValues& now);
 // For a log line: the first few, separated by commas.
 [[nodiscard]] std::string list_of_names(const std::vector<std::string>& names);
 

@@ -137,6 +137,15 @@ Message decode_leaderless(FieldReader& fields, const storage::Incarnation&) {
   return Leaderless{state};
 }
 
+Message decode_files(FieldReader& fields, const storage::Incarnation&) {
+  Files files;
+  files.start = fields.number<uint64_t>("start");
+  files.users = fields.bytes("users");
+  files.options = fields.bytes("options");
+  files.own_options = fields.bytes("own options");
+  return files;
+}
+
 Message decode_edits(FieldReader& fields, const storage::Incarnation&) {
   Edits edits;
   edits.of_users = fields.flag("of users");
@@ -518,6 +527,7 @@ constexpr Word kWords[] = {
     {kSync, decode_sync},
     {kStanding, decode_standing},
     {kLeaderless, decode_leaderless},
+    {kFiles, decode_files},
     {kEdits, decode_edits},
     {kEdited, decode_edited},
     {kDigest, decode_digest},

@@ -109,6 +109,13 @@ struct Leaderless {
   replication::VoterState state;
 };
 
+// The digests of the users and cluster-wide options of the sender: see NodeFiles.
+struct Files {
+  static constexpr uint32_t kSince = 14;
+  uint64_t start = 0;                       // as in Hello
+  std::string users, options, own_options;  // see pack_settings
+};
+
 // A node's files have changed since it last read them (file_edits.h).
 struct Edits {
   static constexpr uint32_t kSince = 13;
@@ -346,7 +353,7 @@ using Message =
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
                  Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
                  DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
-                 Standing, Leaderless, Edits, Edited, Part>;
+                 Standing, Leaderless, Files, Edits, Edited, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

@@ -180,6 +180,9 @@ struct Encode {
     return encode_fields(kLeaderless, hex(state.instance), state.voter, state.last, state.claim,
                          state.claim_unknown, state.waives_doubt);
   }
+  std::string operator()(const Files& files) const {
+    return encode_fields(kFiles, files.start, files.users, files.options, files.own_options);
+  }
   std::string operator()(const Edits& edits) const {
     return encode_fields(kEdits, edits.of_users, edits.serial, edits.digests_before, edits.values,
                          edits.only_note);

@@ -24,6 +24,7 @@ inline constexpr std::string_view kSnapshotWanted = "SNAPSHOT-WANTED";
 inline constexpr std::string_view kSync = "SYNC";
 inline constexpr std::string_view kStanding = "STANDING";
 inline constexpr std::string_view kLeaderless = "LEADERLESS";
+inline constexpr std::string_view kFiles = "FILES";
 inline constexpr std::string_view kEdits = "EDITS";
 inline constexpr std::string_view kEdited = "EDITED";
 inline constexpr std::string_view kCommands = "COMMANDS";

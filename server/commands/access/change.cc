@@ -55,7 +55,7 @@ absl::Status check_file_reads_back(Node& node, std::string_view text) {
         base::concat("the file would be longer than ", kMaxUserFileBytes >> 20, " MiB"));
   }
   const Users& users = node.access().users();
-  const absl::StatusOr<UserRules> read = parse_user_file(text, options, users.rule_context());
+  const absl::StatusOr<UserFile> read = parse_user_file(text, options, users.rule_context());
   const auto selectors = [](std::string_view rules) {
     const User user = User::from_stored(rules);
     std::vector<std::string> texts;
@@ -70,7 +70,7 @@ absl::Status check_file_reads_back(Node& node, std::string_view text) {
   base::LongLoop loop;
   for (const auto& [name, rules] : users.all()) {
     loop.step_over(rules.size());
-    if (selectors(rules) == selectors(read->at(name))) continue;
+    if (selectors(rules) == selectors(read->rules.at(name))) continue;
     return absl::InvalidArgumentError(
         base::concat("the file would give user ", name, " other rights (", kHint, ")"));
   }

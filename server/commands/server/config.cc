@@ -83,9 +83,8 @@ void config_rewrite_command(CommandContext& context) {
     return context.reply.error(base::concat(
         "ERR Rewriting config file: the node would not start with it: ", problem->text));
   }
-  const absl::Status status = context.node.host().rewrite_configuration();
+  const absl::Status status = rewrite_configuration(context.node);
   if (status.ok()) {
-    note_rewritten_options(context.node);
     context.reply.ok();
   } else if (absl::IsFailedPrecondition(status)) {
     context.reply.error("ERR The server is running without a config file");

@@ -1,5 +1,6 @@
 #include "server/commands/server/info.h"
 
+#include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/info_replication.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/node.h"
@@ -29,6 +30,7 @@ constexpr Section kSections[] = {
     {"replication", "Replication", true, write_replication_section},
     {"quorum", "Quorum", true, write_quorum_section},
     {"regions", "Regions", true, write_regions_section},
+    {"settings", "Settings", false, write_settings_section},
     {"tls", "TLS", false, write_tls_section},
     {"cpu", "CPU", true, write_cpu_section},
     {"modules", "Modules", true, [](Node&, InfoLines&) {}},

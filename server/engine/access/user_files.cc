@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <span>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/engine/access/password.h"
 #include "server/engine/access/user.h"
 #include "server/engine/options/settings.h"
 
@@ -36,6 +38,12 @@ class UserLines {
             user.apply(words.subspan(1), context_, requirepass_)) {
       return complain(origin, describe(*error, words));
     }
+    std::string& written = written_[std::string(name)] = digest_of_setting(user.stored_text());
+    const RuleContext other{context_.find_command, !context_.all_channels};
+    User otherwise(other);
+    std::ignore = otherwise.apply(words.subspan(1), other, requirepass_);
+    written.insert(other.all_channels ? written.size() : 0,
+                   digest_of_setting(otherwise.stored_text()));
     // Redis's CONFIG REWRITE and ACL SAVE write a line for the default user though nobody has
     // changed its password. That must not switch requirepass off.
     if (name == kDefaultUser && may_follow_) user.follow_if_same(requirepass_);
@@ -48,10 +56,10 @@ class UserLines {
     errors_ += base::concat(errors_.empty() ? "" : " ", origin, ": ", error, ".");
   }
 
-  absl::StatusOr<UserRules> finish() {
+  absl::StatusOr<UserFile> finish() {
     if (!errors_.empty()) return absl::InvalidArgumentError(errors_);
     users_.emplace(kDefaultUser, User::unchanged_default().stored_text());
-    return std::move(users_);
+    return UserFile{std::move(users_), std::move(written_)};
   }
 
  private:
@@ -74,14 +82,19 @@ class UserLines {
   const RuleContext context_;
   const bool may_follow_;
   UserRules users_;
+  SettingValues written_;
   std::string errors_;
   size_t error_count_ = 0;
 };
 
 }  // namespace
 
-absl::StatusOr<UserRules> parse_user_file(std::string_view text, const Options& options,
-                                          const RuleContext& context) {
+std::string digest_of_setting(std::string_view value) {
+  return hex_of_password(hash_password(value));
+}
+
+absl::StatusOr<UserFile> parse_user_file(std::string_view text, const Options& options,
+                                         const RuleContext& context) {
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
     return absl::InvalidArgumentError(
         base::concat(options.aclfile, ": it is saved as UTF-16; save it as UTF-8."));
@@ -106,8 +119,8 @@ absl::StatusOr<UserRules> parse_user_file(std::string_view text, const Options& 
   return lines.finish();
 }
 
-absl::StatusOr<UserRules> read_user_file(storage::FileSystem& files, const Options& options,
-                                         const RuleContext& context) {
+absl::StatusOr<UserFile> read_user_file(storage::FileSystem& files, const Options& options,
+                                        const RuleContext& context) {
   const auto file = files.open(options.aclfile, storage::OpenMode::kRead);
   if (!file.ok()) return file.status();
   const absl::StatusOr<uint64_t> size = (*file)->size();
@@ -123,8 +136,8 @@ absl::StatusOr<UserRules> read_user_file(storage::FileSystem& files, const Optio
   return parse_user_file(text, options, context);
 }
 
-absl::StatusOr<UserRules> configured_users(storage::FileSystem& files, const Options& options,
-                                           const RuleContext& context) {
+absl::StatusOr<UserFile> configured_users(storage::FileSystem& files, const Options& options,
+                                          const RuleContext& context) {
   if (!options.aclfile.empty() && !options.user_lines.empty()) {
     return absl::InvalidArgumentError(base::concat(
         options.user_lines.front().origin, ": users are given here and by aclfile; use only one."));

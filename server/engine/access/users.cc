@@ -11,21 +11,31 @@
 
 namespace kvorum::server {
 
-Users::Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command)
-    : host_(host), options_(options), keys_(keys), find_command_(find_command) {
-  of_files_.emplace(kDefaultUser, User::unchanged_default().stored_text());
+namespace {
+
+UserRules initial_users() {
+  return {{std::string(kDefaultUser), User::unchanged_default().stored_text()}};
 }
+
+}  // namespace
+
+Users::Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command)
+    : host_(host),
+      options_(options),
+      keys_(keys),
+      find_command_(find_command),
+      of_files_{initial_users()} {}
 
 absl::Status Users::open() {
   if (options_.rescue_access && options_.unix_socket.empty()) {
     return absl::InvalidArgumentError("rescue-access needs a unix-socket");
   }
-  absl::StatusOr<UserRules> users = configured_users(host_.file_system(), options_, rule_context());
+  absl::StatusOr<UserFile> users = configured_users(host_.file_system(), options_, rule_context());
   if (!users.ok()) {
     return absl::InvalidArgumentError(
         base::concat("cannot read the users: ", users.status().message()));
   }
-  in_files_ = *users != of_files_;
+  in_files_ = users->rules != initial_users();
   of_files_ = *std::move(users);
   accounts_.clear();
   marked_ = storage::has_users_mark(host_.file_system(), options_.data_dir);
@@ -48,8 +58,8 @@ const storage::Entry* Users::entry() const { return storage::find_users(keys_.ke
 std::optional<Users::Row> Users::row_of(std::string_view name) const {
   const storage::Entry* users = entry();
   if (users == nullptr) {
-    const auto row = of_files_.find(name);
-    return row == of_files_.end() ? std::nullopt : std::optional(Row{0, row->second});
+    const auto row = of_files_.rules.find(name);
+    return row == of_files_.rules.end() ? std::nullopt : std::optional(Row{0, row->second});
   }
   const auto place = users->elements_by_name(keys_.keyspace().hash_seed()).find(name);
   if (place.at_end()) return std::nullopt;
@@ -72,7 +82,7 @@ std::shared_ptr<Account> Users::find(std::string_view name) {
 
 UserRules Users::all() const {
   const storage::Entry* users = entry();
-  if (users == nullptr) return of_files_;
+  if (users == nullptr) return of_files_.rules;
   UserRules found;
   base::LongLoop loop;
   const storage::Elements rows = users->elements_by_name(keys_.keyspace().hash_seed());
@@ -90,13 +100,26 @@ bool Users::refresh() {
   stamp_ = stamp;
   earlier_ = std::exchange(accounts_, {});
   if (in_log() && !marked_) set_mark(true);
-  if (loading_.has_value() && *loading_ == all()) take_as_files(*std::move(loading_));
+  if (loading_.has_value() && loading_->rules == all()) take_as_files(*std::move(loading_));
   return true;
 }
 
 // --- The files.
 
-void Users::take_as_files(UserRules users) {
+void Users::file_saved(UserFile as_read) {
+  if (!in_log()) as_read.rules = all();
+  take_as_files(std::move(as_read));
+}
+
+void Users::withhold(const std::string& name) {
+  if (in_log() || of_files_.written.erase(name) == 0) return;
+  of_files_.rules.erase(name);
+  of_files_.rules.merge(initial_users());
+  in_files_ = of_files_.rules != initial_users();
+  changed_ = true;
+}
+
+void Users::take_as_files(UserFile users) {
   of_files_ = std::move(users);
   loading_.reset();
   ++file_updates_;
@@ -105,9 +128,10 @@ void Users::take_as_files(UserRules users) {
 void Users::set_edited(const std::vector<std::string>& names) {
   edited_.clear();
   for (const std::string& name : names) {
-    const auto rules = of_files_.find(name);
-    edited_[name] =
-        rules == of_files_.end() ? nullptr : std::make_shared<Account>(name, 0, rules->second);
+    const auto rules = of_files_.rules.find(name);
+    edited_[name] = rules == of_files_.rules.end()
+                        ? nullptr
+                        : std::make_shared<Account>(name, 0, rules->second);
   }
 }
 

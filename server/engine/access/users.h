@@ -44,13 +44,15 @@ class Users {
 
   // --- The files.
   // The users in the files, as this node last read or wrote them.
-  [[nodiscard]] const UserRules& of_files() const { return of_files_; }
+  [[nodiscard]] const UserFile& of_files() const { return of_files_; }
   // How many times ACL LOAD or ACL SAVE has replaced of_files().
   [[nodiscard]] uint64_t file_updates() const { return file_updates_; }
   // For ACL SAVE. `as_read`: the saved file parsed back, with requirepass as a fixed password.
-  void file_saved(UserRules as_read) { take_as_files(in_log() ? std::move(as_read) : all()); }
+  void file_saved(UserFile as_read);
   // For ACL LOAD. `users` become of_files() once the log has them.
-  void file_is_loading(UserRules users) { loading_ = std::move(users); }
+  void file_is_loading(UserFile users) { loading_ = std::move(users); }
+  // While the log has no users: this one of the files is not in force, and does not seed the log.
+  void withhold(const std::string& name);
   // Names the users that were edited in the files, and are not yet updated in the log.
   void set_edited(const std::vector<std::string>& names);
   void set_awaits_edit(bool awaits) { awaits_edit_ = awaits; }
@@ -69,7 +71,7 @@ class Users {
 
   // --- Changes, added to the open record. The first one *seeds* the log with the files' users.
   // REQUIRES: this node leads.
-  void seed() { seed(of_files_); }
+  void seed() { seed(of_files_.rules); }
   void seed(const UserRules& users);
   void put(std::string_view name, std::string_view stored_rules);
   bool remove(std::string_view name);  // false: there is no such user
@@ -87,16 +89,16 @@ class Users {
   void put_row(std::string_view name, Row row);
   void change(std::string_view rows);
   void set_mark(bool marked);
-  void take_as_files(UserRules users);
+  void take_as_files(UserFile users);
 
   Host& host_;
   const Options& options_;
   KeyAccess& keys_;
   const CommandLookup::Find find_command_;
-  UserRules of_files_;
+  UserFile of_files_;
   bool in_files_ = false;
   uint64_t file_updates_ = 0;
-  std::optional<UserRules> loading_;
+  std::optional<UserFile> loading_;
   Accounts edited_;  // as the files have them; null: deleted
   bool awaits_edit_ = false;
   bool marked_ = false;                  // see storage/log/users_mark.h

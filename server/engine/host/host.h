@@ -7,12 +7,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "server/engine/host/dialler.h"
 #include "server/engine/host/session_owner.h"
+#include "server/engine/options/options.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/types.h"
 
@@ -23,7 +25,6 @@ class FileSystem;
 namespace kvorum::server {
 
 struct LoadingProgress;
-struct Options;
 
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 
@@ -131,6 +132,9 @@ class Host : public SessionOwner {
   virtual absl::Status change_oom_score(const Options&) { return absl::OkStatus(); }
   // Writes the options in force to the configuration file (CONFIG REWRITE).
   virtual absl::Status rewrite_configuration() = 0;
+  // What the files and flags would give a start now. Blocks on the disk. nullopt: that cannot be
+  // told, or the start would fail.
+  virtual std::optional<OptionTable> read_configuration() { return std::nullopt; }
   // The node has stopped, cleanly (SHUTDOWN, SIGTERM) or because it cannot go on: ends the process
   // with this exit code.
   virtual void stopped(int exit_code) = 0;

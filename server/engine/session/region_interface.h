@@ -23,6 +23,7 @@ struct RegionStatus {
   [[nodiscard]] bool is_shared(int database) const { return (shared >> database & 1) != 0; }
 
   bool active = false;  // this cluster is a region, or is becoming one
+  size_t members = 0;   // regions, with this one
   // Bit n stands for database n. Shared: all regions write it. Foreign: another region writes it.
   uint32_t shared = 0, foreign = 0;
   bool writes_users = true;  // and functions; true in the primary region, and without regions

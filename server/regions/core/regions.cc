@@ -161,7 +161,7 @@ void Regions::refresh() {
                           (node_.cluster_status().only_voter && lacks_backlog()));
   RegionStatus& status = node_.keys().changes().regions().status;
   if (std::exchange(restored_, restored) != restored || table_changed) {
-    status = {.active = table_.has_value()};
+    status = {.active = table_.has_value(), .members = table_ ? table_->count() : 0};
     refusals_ = table_ ? RegionRefusals(*table_, restored_) : RegionRefusals();
     for (int database = 0; table_ && database < storage::kDatabaseCount; ++database) {
       if (self != nullptr && table_->is_shared(database)) status.shared |= 1U << database;

@@ -77,6 +77,7 @@ SystemConfigFiles::SystemConfigFiles() {
 }
 
 absl::StatusOr<std::string> SystemConfigFiles::read(const std::string& path) const {
+  if (const auto piped = piped_.find(path); piped != piped_.end()) return piped->second;
   const int descriptor = ::open(path_below(start_, path).c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) {
     const auto code =
@@ -84,12 +85,15 @@ absl::StatusOr<std::string> SystemConfigFiles::read(const std::string& path) con
     return absl::Status(code, errno_text());
   }
   absl::StatusOr<std::string> text = read_to_end(descriptor);
+  struct stat file {};
+  if (::fstat(descriptor, &file) == 0 && !S_ISREG(file.st_mode)) piped_.emplace(path, text);
   ::close(descriptor);
   return text;
 }
 
 absl::StatusOr<std::string> SystemConfigFiles::read_standard_input() const {
-  return read_to_end(STDIN_FILENO);
+  if (!piped_.contains("")) piped_.emplace("", read_to_end(STDIN_FILENO));
+  return piped_.at("");
 }
 
 absl::StatusOr<std::vector<std::string>> SystemConfigFiles::match(

@@ -1,7 +1,9 @@
-// The files that a configuration is read from and written to. All calls block. Any thread.
+// The files that a configuration is read from and written to. All calls block. One thread at a
+// time.
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +45,8 @@ class SystemConfigFiles : public ConfigFiles {
 
  private:
   std::string start_;
+  // Standard input and pipes can be read only once. By path; empty: standard input.
+  mutable std::map<std::string, absl::StatusOr<std::string>> piped_;
 };
 
 // Joins `directory` and `path`. Returns `path` itself if it is absolute or `directory` is empty.

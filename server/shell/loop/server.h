@@ -45,6 +45,7 @@ class Server : public SystemHost {
     std::string commit, executable;
     std::string config_file;  // empty: none was given
     std::function<absl::Status(const OptionTable&)> rewrite_configuration;
+    std::function<std::optional<OptionTable>()> read_configuration;
     std::function<void(const Options&)> options_changed;
     Service* service = nullptr;  // required; outlives the server
   };
@@ -103,6 +104,9 @@ class Server : public SystemHost {
     return oom_score_.follow(wanted);
   }
   absl::Status rewrite_configuration() override;
+  std::optional<OptionTable> read_configuration() override {
+    return settings_.read_configuration ? settings_.read_configuration() : std::nullopt;
+  }
   void stopped(int exit_code) override;
   int64_t soon_us() const override;
 

@@ -1,0 +1,82 @@
+#include "server/cluster/settings/edit_history.h"
+
+#include <vector>
+
+#include "base/text.h"
+
+namespace kvorum::server {
+namespace {
+
+constexpr ByKind<std::string_view> kRowPrefixes = {"user ", "option "};
+constexpr size_t kKeptEdits = 8;
+
+}  // namespace
+
+EditHistory::EditHistory(std::string_view bytes) {
+  for (const auto& [row, text] : unpack_settings(bytes).value_or(SettingValues())) {
+    const SettingKind kind =
+        row.starts_with(kRowPrefixes[kUserSettings]) ? kUserSettings : kOptionSettings;
+    for (const std::string_view line : base::split(text, "\n")) {
+      const std::vector<std::string_view> words = base::split(line, " :;");
+      if (words.empty()) continue;
+      Edit& edit = edits_[kind][row.substr(row.find(' ') + 1)].emplace_back();
+      edit.digest = words[0];
+      for (size_t i = 1; i + 1 < words.size(); i += 2) {
+        edit.nodes[base::parse_integer<uint16_t>(words[i]).value_or(0)] =
+            base::parse_integer<uint64_t>(words[i + 1]).value_or(0);
+      }
+    }
+  }
+}
+
+std::string EditHistory::bytes() const {
+  SettingValues rows;
+  for (const SettingKind kind : kSettingKinds) {
+    for (const auto& [name, edits] : edits_[kind]) {
+      std::string& text = rows[base::concat(kRowPrefixes[kind], name)];
+      for (const Edit& edit : edits) {
+        text += base::concat(text.empty() ? "" : "\n", edit.digest);
+        for (const auto& [node, serial] : edit.nodes)
+          text += base::concat(" ", node, ":", serial, ";");
+      }
+    }
+  }
+  return pack_settings(rows);
+}
+
+std::string_view EditHistory::newest(SettingKind kind, std::string_view name) const {
+  const auto row = edits_[kind].find(name);
+  return row == edits_[kind].end() ? std::string_view() : row->second.front().digest;
+}
+
+bool EditHistory::report(SettingKind kind, std::string_view name, std::string_view digest,
+                         storage::NodeId node, uint64_t serial) {
+  std::deque<Edit>& edits = edits_[kind][std::string(name)];
+  for (Edit& edit : edits) {
+    if (edit.digest == digest) {
+      uint64_t& reported = edit.nodes[node.value()];
+      if (reported != 0 && reported != serial) break;  // its files have said something else since
+      reported = serial;
+      return false;
+    }
+    if (edit.nodes.contains(node.value())) break;
+  }
+  edits.push_front({std::string(digest), {{node.value(), serial}}});
+  if (edits.size() > kKeptEdits) edits.pop_back();
+  return true;
+}
+
+void EditHistory::note_files(storage::NodeId node, const ByKind<SettingValues>& digests) {
+  for (const SettingKind kind : kSettingKinds) {
+    for (auto& [name, edits] : edits_[kind]) {
+      Edit& edit = edits.front();
+      if (edit.digest == digest_in(digests[kind], name)) edit.nodes.emplace(node.value(), 0);
+    }
+  }
+}
+
+void EditHistory::note_file_is_current(SettingKind kind, storage::NodeId node, uint64_t serial) {
+  for (auto& [name, edits] : edits_[kind]) edits.front().nodes[node.value()] = serial;
+}
+
+}  // namespace kvorum::server

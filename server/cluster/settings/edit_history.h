@@ -1,0 +1,44 @@
+// The values that files have last given each setting, as the log keeps them. They tell a new edit
+// from one that the cluster has had already, which a late node must not repeat. Pure.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "server/cluster/settings/file_settings.h"
+
+namespace kvorum::server {
+
+// A string in the system database: docs/internals/wal-format.md.
+inline constexpr std::string_view kEditsKey = "edits";
+
+class EditHistory {
+ public:
+  explicit EditHistory(std::string_view bytes);
+  [[nodiscard]] std::string bytes() const;
+
+  // The digest of the newest value. Empty if the setting was never edited.
+  [[nodiscard]] std::string_view newest(SettingKind kind, std::string_view name) const;
+  // Notes that `node` has found this value in its files. False if the edit is not new: it was
+  // brought earlier, after the last value that the node's files are known to have had.
+  bool report(SettingKind kind, std::string_view name, std::string_view digest,
+              storage::NodeId node, uint64_t serial);
+  // Notes which of the newest values the node's files have.
+  void note_files(storage::NodeId node, const ByKind<SettingValues>& digests);
+  // A command has made the node's file equal to the cluster, so its next edit repeats none.
+  void note_file_is_current(SettingKind kind, storage::NodeId node, uint64_t serial);
+
+ private:
+  struct Edit {
+    std::string digest;
+    // The nodes whose files have had it, with the serial of their report. 0: it has not reported.
+    std::map<uint16_t, uint64_t> nodes;
+  };
+
+  ByKind<std::map<std::string, std::deque<Edit>, std::less<>>> edits_;  // newest first; not empty
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,125 @@
+#include "server/cluster/settings/risky_edits.h"
+
+#include <algorithm>
+
+#include "server/engine/access/access.h"
+#include "server/engine/node.h"
+#include "server/engine/options/membership_options.h"
+#include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/shared_options.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+namespace {
+
+enum class Risk : uint8_t {
+  kNone,
+  kOfValue,
+  kOfOmission,  // a forgotten flag or an emptied file: a node alone cannot confirm that
+  kTooEarly,    // the cluster's version cannot store it
+};
+
+// 1: anybody can log in at the nodes that have no requirepass. 2: at all nodes.
+int openness(const User& user) {
+  if (!user.enabled() || user.needs_password("")) return 0;
+  return user.follows_requirepass() ? 1 : 2;
+}
+
+bool has_lost_its_users(Node& node, const FileSettings& users,
+                        const std::vector<std::string>& edited) {
+  const auto has_line = [](const auto& each) { return !each.second.written.empty(); };
+  if (std::ranges::any_of(users, has_line)) return false;
+  return node.options().values().aclfile.empty() || std::ranges::count(edited, kDefaultUser) != 0;
+}
+
+Risk risk_of_user(Node& node, const FileSettings& users, const std::string& name, Risk of_file) {
+  // Until the log has users, the other nodes have only the initial default user.
+  Users& of_cluster = node.access().users();
+  const auto account = of_cluster.in_log() ? of_cluster.find(name) : nullptr;
+  const auto line = users.find(name);
+  if (line == users.end()) return account == nullptr ? Risk::kNone : of_file;
+  if (account != nullptr && account->stored_rules() == line->second.value) return Risk::kNone;
+  const int before = account != nullptr ? openness(account->user()) : name == kDefaultUser ? 1 : 0;
+  if (openness(User::from_stored(line->second.value)) <= before) return of_file;
+  const bool omitted = line->second.written.empty() && node.options().values().requirepass.empty();
+  return std::max(of_file, omitted ? Risk::kOfOmission : Risk::kOfValue);
+}
+
+// Whether the nodes would refuse all commands on keys, or all writes.
+bool stops_service(Node& node, const ClusterView& cluster, const Option& option,
+                   const std::string& value) {
+  OptionTable table;
+  if (!table.set(option, value).ok()) return false;
+  const Options& wanted = table.values();  // the other options have their defaults
+  const RegionStatus& region = node.region_status();
+  const auto unreachable = [&](const std::string& quorum) {
+    if (!region.active) return quorum != "1";
+    return replication::WriteQuorum::parse(quorum)->needed(region.members) > region.members;
+  };
+  constexpr uint64_t kLeastMemory = 1 << 20;  // less is a number that lacks its unit
+  return (option.name.ends_with("-quorum") && option.section == "region" && unreachable(value)) ||
+         (!wanted.region_join.empty() && !region.active) ||
+         static_cast<size_t>(wanted.min_replicas_to_write) >=
+             std::max<size_t>(cluster.voters(), 1) ||
+         (wanted.maxmemory != 0 && wanted.maxmemory < kLeastMemory);
+}
+
+Risk risk_of_option(Node& node, const ClusterView& cluster, const FileSettings& options,
+                    const std::string& name) {
+  if (is_membership_option(name)) {
+    const bool fixed = node.cluster_interface().storage().has_peers() &&
+                       cluster.version() < storage::kMembershipOptionsVersion;
+    return fixed ? Risk::kTooEarly : Risk::kNone;  // the leader refuses what cannot work
+  }
+  const auto line = options.find(name);
+  if (line == options.end()) return Risk::kNone;
+  const Option& option = *OptionTable::find(name);
+  const bool confirmed = node.shared_options().has_clusters_value(name) &&
+                         node.options().get(option) == line->second.value;
+  return !confirmed && stops_service(node, cluster, option, line->second.value) ? Risk::kOfValue
+                                                                                : Risk::kNone;
+}
+
+size_t voters_that_agree(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                         SettingKind kind, const FileSettings& settings, const std::string& name) {
+  // The same rules mean a password at a node with requirepass, and none at the others.
+  const bool has_requirepass = !node.options().values().requirepass.empty();
+  const bool follows = kind == kUserSettings && settings.contains(name) &&
+                       User::from_stored(settings.at(name).value).follows_requirepass();
+  return static_cast<size_t>(std::ranges::count_if(files, [&](const auto& each) {
+    const replication::Member* member = cluster.membership().find(each.first);
+    return member != nullptr && member->voter &&
+           digest_in(each.second.on_disk[kind], name) == digest_in(settings, name) &&
+           (!follows || each.second.own_options.contains("requirepass") == has_requirepass);
+  }));
+}
+
+}  // namespace
+
+std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
+                                       const FilesOfNodes& files, SettingKind kind,
+                                       const FileSettings& settings,
+                                       const std::vector<std::string>& edited) {
+  Risk of_file = Risk::kNone;
+  if (kind == kUserSettings) {
+    if (cluster.version() < storage::kUsersVersion) return {};  // they hold only at this node
+    const auto is_on = [](const auto& each) {
+      return User::from_stored(each.second.value).enabled();
+    };
+    if (std::ranges::none_of(settings, is_on)) of_file = Risk::kOfValue;
+    if (has_lost_its_users(node, settings, edited)) of_file = Risk::kOfOmission;
+  }
+  std::vector<std::string> held;
+  for (const std::string& name : edited) {
+    const Risk risk = kind == kUserSettings ? risk_of_user(node, settings, name, of_file)
+                                            : risk_of_option(node, cluster, settings, name);
+    if (risk == Risk::kNone) continue;
+    const size_t agreeing = voters_that_agree(node, cluster, files, kind, settings, name);
+    const size_t needed =
+        std::max<size_t>(cluster.voters() / 2 + 1, risk == Risk::kOfOmission ? 2 : 1);
+    if (risk == Risk::kTooEarly || agreeing < needed) held.push_back(name);
+  }
+  return held;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,91 @@
+// The rule of "Editing files" in docs/reference/configuration.md, for three nodes. A setting that
+// is absent has the value "".
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace kvorum::server {
+
+struct EditsModel {
+  using Files = std::map<std::string, std::string>;
+  struct Machine {
+    bool up = true;
+    Files disk, running, noted;
+    Files meaning;  // of the running lines, when they were read
+    // The values that other nodes have brought since its files last had the newest, oldest first.
+    std::map<std::string, std::vector<std::string>> missed;
+  };
+
+  static std::string meaning_of(Files files, const std::string& name) {
+    const bool channels = name == "app" && files["acl-pubsub-default"] == "allchannels";
+    return files[name] + (channels && !files[name].empty() ? " &*" : "");
+  }
+  static bool is_risky(const std::string& value) {
+    return value.starts_with("nopass") || value == "7";
+  }
+
+  void read(Machine& node, const std::string& name) {
+    node.running[name] = node.disk[name];
+    node.meaning[name] = meaning_of(node.disk, name);
+  }
+  // A node starts with its files, and so do the edits of running nodes that agree with it.
+  void start(Machine& started, bool empty) {
+    started.up = true;
+    if (empty) started.noted = started.disk;
+    for (const std::string& name : names) {
+      read(started, name);
+      for (Machine& node : nodes) {
+        const bool agrees = meaning_of(node.disk, name) == started.meaning[name];
+        if (node.up && agrees && node.disk[name] != node.running[name]) read(node, name);
+      }
+    }
+    settle();
+  }
+  bool is_held(Machine& node, const std::string& name) {
+    const std::string& value = node.meaning[name];
+    const auto agrees = [&](Machine& each) {
+      return each.up && meaning_of(each.disk, name) == value;
+    };
+    const bool open_already = name == "app" && is_risky(in_force[name]);
+    return node.running[name] != node.noted[name] && is_risky(value) && in_force[name] != value &&
+           !open_already && std::ranges::count_if(nodes, agrees) < 2;
+  }
+  void apply(Machine& node, const std::string& name) {
+    const std::string value = node.meaning[name];
+    std::vector<std::string>& missed = node.missed[name];
+    const auto earlier = std::find(missed.rbegin(), missed.rend(), value);
+    if (earlier == missed.rend()) {
+      in_force[name] = newest[name] = value;
+      for (Machine& each : nodes) each.missed[name].push_back(value);
+      missed.clear();
+    } else {
+      missed.erase(missed.begin(), earlier.base());
+    }
+    node.noted[name] = node.running[name];
+  }
+  void settle() {
+    for (const std::string& name : names) {
+      for (Machine& node : nodes) {
+        if (node.up && node.running[name] != node.noted[name] && !is_held(node, name))
+          apply(node, name);
+      }
+      for (Machine& node : nodes) {
+        std::vector<std::string>& missed = node.missed[name];
+        const bool level =
+            node.up && !missed.empty() && meaning_of(node.disk, name) == newest[name];
+        if (level) missed = {newest[name]};
+      }
+    }
+  }
+
+  std::vector<std::string> names;
+  std::array<Machine, 3> nodes;
+  Files in_force;  // for an option, "" means each node's own value
+  Files newest;    // that an edit has brought
+};
+
+}  // namespace kvorum::server
