@@ -14,12 +14,8 @@ class RecordBuilder {
  public:
   // The next record's stamp is above this one.
   void observe(storage::Hlc hlc) { clock_.observe(hlc); }
-  // What is added to the time of day for the stamp and for the time of each new record. Only a
-  // region sets them.
-  struct TimeOffsets {
-    int64_t stamp_ms = 0, time_ms = 0;
-  };
-  void set_time_offsets(TimeOffsets offsets) { offsets_ = offsets; }
+  // What is added to the time of day for the stamp of each new record. Only a region sets it.
+  void set_stamp_offset(int64_t offset_ms) { stamp_offset_ms_ = offset_ms; }
   // Whether records may contain the time of day, where it differs from their stamps: older builds
   // cannot read such records.
   void set_tells_time(bool tells) { tells_time_ = tells; }
@@ -29,11 +25,9 @@ class RecordBuilder {
 
   // --- For RecordLog: begin(), append the payload to bytes(), finish(), clear().
   void begin(storage::NodeId node, uint64_t now_ms) {
-    const auto shifted = [now_ms](int64_t offset_ms) {
-      return static_cast<uint64_t>(std::max<int64_t>(static_cast<int64_t>(now_ms) + offset_ms, 0));
-    };
-    stamp_ = {clock_.next(shifted(offsets_.stamp_ms)), node};
-    time_ms_ = shifted(offsets_.time_ms);
+    const int64_t stamp_ms = std::max<int64_t>(static_cast<int64_t>(now_ms) + stamp_offset_ms_, 0);
+    stamp_ = {clock_.next(static_cast<uint64_t>(stamp_ms)), node};
+    time_ms_ = now_ms;
     storage::begin_record(bytes_);
   }
   // Completes `header`, and writes it and the checksum into bytes().
@@ -53,7 +47,7 @@ class RecordBuilder {
 
  private:
   storage::HybridLogicalClock clock_;
-  TimeOffsets offsets_;
+  int64_t stamp_offset_ms_ = 0;
   storage::Stamp stamp_;
   uint64_t time_ms_ = 0;
   bool tells_time_ = false, tells_expiries_ = false;

@@ -132,7 +132,6 @@ bool RegionLeader::must_wait_for_commit() const {
 // Each of the three has a slice of its own, or memory would grow while another one is busy.
 bool RegionLeader::merge(int64_t slice_us) {
   bool more = false;
-  if (!links_.all().empty()) time_.note_link();
   TimeSlice taking(node_.tasks().budget, slice_us);
   if (merger_.takes_arrivals() && !links_.directory_unverified() && intake_.step(taking)) {
     if (ledger_.table().stopped()) return false;

@@ -12,7 +12,8 @@ constexpr int64_t kReadingLastsUs = 10'000'000;
 }  // namespace
 
 void ClockVote::remember(int64_t monotonic_us, int64_t time_us) {
-  floor_ = time_us - monotonic_us;
+  const bool goes_on = std::exchange(remembered_us_, time_us) <= time_us && floor_.has_value();
+  floor_ = std::max(time_us - monotonic_us, goes_on ? *floor_ : INT64_MIN);
   basis_ = Basis::kNone;
 }
 
@@ -123,6 +124,12 @@ void ClockVote::judge_by_log() {
   basis_ = Basis::kNone;
   now_ = std::max(clock, floor);
   earliest_ = std::min(clock, floor);
+}
+
+bool ClockVote::is_contradicted() const {
+  return std::ranges::any_of(readings_, [this](const auto& each) {
+    return !each.second.clock.agrees_with({now_, now_});
+  });
 }
 
 int64_t ClockVote::lag_of_others_us() const {

@@ -19,7 +19,8 @@ class ClockVote {
   static constexpr int64_t kToleranceUs = 2'000'000;
 
   // --- Inputs. They take effect at the next read().
-  // Sets a time from the log as the lower bound of the current time. Drops the agreed time.
+  // Sets a time from the log as the lower bound of the current time, and drops the agreed time. A
+  // record that is applied late does not lower the bound, unless the log's time has gone back.
   void remember(int64_t monotonic_us, int64_t time_us);
   // Notes that the clock of `region` read `own_us` at some moment between the two monotonic times.
   // `agreed_us`: its confirmed time at that moment; 0: none.
@@ -47,6 +48,8 @@ class ClockVote {
   // True if a majority of the regions' clocks has backed the time, directly or through a linked
   // region, since this process started. Only such a time may overrule another region's clock.
   [[nodiscard]] bool confirmed() const { return basis_ == Basis::kConfirmed; }
+  // True if a linked region's clock disagrees with now_us(): one of the two is wrong.
+  [[nodiscard]] bool is_contradicted() const;
   // By how much the slowest clock that agrees with now_us() is behind it.
   [[nodiscard]] int64_t lag_of_others_us() const;
   // How far the clock of `region` is ahead of the local one, beyond what the link's delay can
@@ -82,8 +85,9 @@ class ClockVote {
 
   int64_t monotonic_us_ = 0;
   int64_t own_ = 0, now_ = 0, earliest_ = 0;
-  int64_t settled_ = 0;           // now_ when basis_ was last established
-  std::optional<int64_t> floor_;  // nullopt: this region is joining
+  int64_t settled_ = 0;                // now_ when basis_ was last established
+  std::optional<int64_t> floor_;       // nullopt: this region is joining
+  int64_t remembered_us_ = INT64_MAX;  // as given to remember()
   Basis basis_ = Basis::kNone;
   absl::btree_map<storage::RegionId, Reading> readings_;
   std::vector<storage::RegionId> absent_;

@@ -15,8 +15,8 @@ namespace {
 constexpr int64_t kBelievedGapUs = 60'000'000;
 // Stamps that are ahead by less just wait for the time of day.
 constexpr int64_t kStampSlackMs = 5000;
-// The most that one wrong clock can add to the stamps for good. They have 46 bits of milliseconds.
-constexpr int64_t kLongestStampStepMs = int64_t{30} * 24 * 3600 * 1000;
+// A longer step of the time is taken for the correction of a clock, and uses up the stamps' lead.
+constexpr int64_t kCorrectionMs = int64_t{30} * 24 * 3600 * 1000;
 
 std::string distance_in_words(int64_t ahead_us) {
   return base::concat(duration_in_words(std::abs(ahead_us) / 1'000'000),
@@ -35,7 +35,7 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
            (!joining && std::count_if(table->regions.begin(), table->regions.end(), remains) < 2);
   if (table == nullptr) {
     task_.changes.regions().doubt = {};
-    return log.builder().set_time_offsets({});
+    return log.builder().set_stamp_offset(0);
   }
   for (const storage::Region& each : table->regions) {
     if (each.removed) vote_.forget(each.id);
@@ -64,10 +64,10 @@ int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
   // The removal of the last other region confirms nothing. It is the usual step after a disaster,
   // which may have changed the clock too.
   const bool stays_in_doubt =
-      doubted_until_.has_value() && in_doubt() && vote_.own_us() > vote_.floor_us();
+      task_.log.leading() && in_doubt() && vote_.own_us() > vote_.floor_us();
   vote_.read(monotonic_us, own_us, alone_ && !stays_in_doubt);
-  doubt_keys();
   pace_stamps();
+  doubt_keys();
   // A follower's clock is what its leader tells it.
   const bool decides = task_.log.leading() || task_.cluster.status.only_voter;
   return decides ? vote_.now_us() : own_us;
@@ -77,47 +77,43 @@ bool RegionTime::in_doubt() const { return vote_.now_us() - vote_.earliest_us() 
 
 void RegionTime::doubt_keys() {
   const RecordLog& log = task_.log;
-  if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
-  if (!is_range() || !log.leading()) {
+  const int64_t own_offset_us = own_offset_us_.value_or(0);
+  if (!is_range()) {
     doubted_until_.reset();
+  } else if (vote_.is_contradicted()) {
+    doubted_until_ = storage::Hlc::max();  // newer keys, too, may be of another clock
   } else if (!doubted_until_.has_value() ||
-             std::abs(own_offset_us_.value_or(0) - doubted_offset_us_) > ClockVote::kToleranceUs) {
-    doubted_until_ = std::max(doubted_until_.value_or(storage::Hlc{0}), log.last_hlc());
-    doubted_offset_us_ = own_offset_us_.value_or(0);
+             std::abs(own_offset_us - doubted_offset_us_) > ClockVote::kToleranceUs) {
+    const auto next_ms =
+        static_cast<uint64_t>(std::max<int64_t>(vote_.now_us() / 1000 + stamps_ahead_ms_, 1));
+    doubted_until_ =
+        std::max(log.last_hlc(), storage::Hlc{(next_ms << storage::kHlcLogicBits) - 1});
+    doubted_offset_us_ = own_offset_us;
   }
-  task_.changes.regions().doubt = {
-      .due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
-      .hides_up_to = doubted_until_.value_or(storage::Hlc{0}),
-      .refuses_up_to = in_doubt() ? doubted_until_.value_or(storage::Hlc::max()) : storage::Hlc{0}};
-}
-
-void RegionTime::note_link() {
-  if (!is_range()) return;
-  doubted_until_ = storage::Hlc::max();
-  doubt_keys();
+  const storage::Hlc none{0}, until = doubted_until_.value_or(none);
+  task_.changes.regions().doubt = {.due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
+                                   .hides_up_to = log.leading() ? until : none,
+                                   .refuses_up_to = in_doubt() ? until : none};
 }
 
 // Stamps that are ahead would only count records until the time has caught up, and the busier
-// region would win every conflict. So they go on from where they are, at the pace of the time.
+// region would win every conflict. So they go on from where they are, at the pace of the time. With
+// right clocks no stamp is ahead of the time, and there is no lead.
 void RegionTime::pace_stamps() {
   RecordLog& log = task_.log;
-  const int64_t now_ms = vote_.now_us() / 1000, floor_ms = vote_.floor_us() / 1000;
-  const int64_t base_ms =
-      in_doubt() && !wrote_in_doubt_ ? floor_ms : std::min(now_ms, floor_ms + kLongestStampStepMs);
-  if (const int64_t step_ms = base_ms - stamp_base_ms_.value_or(base_ms);
-      step_ms > kLongestStampStepMs) {
+  if (!in_doubt() || !log.leading()) wrote_in_doubt_ = false;
+  const int64_t now_ms = vote_.now_us() / 1000;
+  const int64_t base_ms = in_doubt() && !wrote_in_doubt_ ? vote_.floor_us() / 1000 : now_ms;
+  if (const int64_t step_ms = base_ms - stamp_base_ms_.value_or(base_ms); step_ms > kCorrectionMs) {
     stamps_ahead_ms_ = std::max<int64_t>(stamps_ahead_ms_ - step_ms, 0);
   }
   stamp_base_ms_ = base_ms;
   const int64_t newest_ahead_ms =
-      static_cast<int64_t>(storage::HybridLogicalClock::wall_ms(log.last_hlc())) - base_ms;
+      static_cast<int64_t>(storage::HybridLogicalClock::wall_ms(log.last_hlc())) - now_ms;
   if (log.leading() && (stamps_ahead_ms_ > 0 || newest_ahead_ms > kStampSlackMs)) {
     stamps_ahead_ms_ = std::max(stamps_ahead_ms_, newest_ahead_ms);
   }
-  // A change drops its key if that is due by its record's time, also a key that has not arrived
-  // yet.
-  log.builder().set_time_offsets({.stamp_ms = base_ms + stamps_ahead_ms_ - now_ms,
-                                  .time_ms = is_range() ? floor_ms - now_ms : 0});
+  log.builder().set_stamp_offset(base_ms + stamps_ahead_ms_ - now_ms);
 }
 
 void RegionTime::hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks) {

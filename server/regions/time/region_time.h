@@ -34,8 +34,6 @@ class RegionTime {
   void write_begins();
   // See ClockVote::set_absent.
   void set_absent(std::vector<storage::RegionId> regions) { vote_.set_absent(std::move(regions)); }
-  // Call it when a link is up: keys with expiries set by other regions' clocks may now arrive.
-  void note_link();
   // Adds the last trusted time to the open record, at most twice a second, for the next start.
   void save();
 
@@ -64,9 +62,8 @@ class RegionTime {
   bool alone_ = true, joining_ = false;
   std::string stored_;  // the value of kRegionTimeKey, as last read or written here
   int64_t saved_us_ = 0;
-  // While this node leads with an unconfirmed clock: keys stamped up to here got their expiry from
-  // another clock, so they may only look expired. Hlc::max() once other regions' keys may have
-  // come.
+  // While the clock is unconfirmed: keys stamped up to here were written before this node began to
+  // go by it, so they may only look expired.
   std::optional<storage::Hlc> doubted_until_;
   int64_t doubted_offset_us_ = 0;  // own_offset_us_ when doubt_keys() set doubted_until_
   bool wrote_in_doubt_ = false;

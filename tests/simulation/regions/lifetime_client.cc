@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/engine/session/region_interface.h"
+
 namespace kvorum::simulation {
 
 namespace {
@@ -84,6 +86,7 @@ void LifetimeClient::create() {
       outlasts_run ? kLongLifeMs : random_.between(200, plan_.clocks_are_right() ? 2000 : 8000);
   const Session session{.key = base::concat("life", ++names_),
                         .outlasts_run = outlasts_run,
+                        .made_after_us = world_.now_us(),
                         .earliest_end_us = world_.now_us() + 1000 * life_ms,
                         .fields = {"first"}};
   ask({"EVAL", "redis.call('HSET', KEYS[1], 'first', 1) redis.call('PEXPIRE', KEYS[1], ARGV[1])",
@@ -99,6 +102,7 @@ void LifetimeClient::create() {
 // A write to a key that is mistaken for expired would drop the key's other fields everywhere.
 void LifetimeClient::read() {
   Session& session = sessions_[random_.below(sessions_.size())];
+  if (site_->clocks_were_right() && random_.one_in(4)) return check_is_not_in_doubt(session);
   const bool writes = session.outlasts_run && keeps_its_writes(*site_) &&
                       session.seen_at[site_->index()] && random_.one_in(2);
   if (writes) {
@@ -113,6 +117,18 @@ void LifetimeClient::read() {
         judge_read(session, reply.integer == 1, asked_us);
         think();
       });
+}
+
+// A write that changes nothing, but builds on the key.
+void LifetimeClient::check_is_not_in_doubt(const Session& session) {
+  line_.ask({"HDEL", session.key, "none"}, [this, &session](const resp::Reply* reply) {
+    if (reply != nullptr && reply->text == server::kExpiryUnknown && site_->clocks_were_right() &&
+        session.made_after_us > site_->last_start_us() + kRightClocksMarginUs) {
+      world_.fail("region ", site_->name(), " doubts ", session.key,
+                  ", which was made after its start");
+    }
+    think();
+  });
 }
 
 void LifetimeClient::judge_read(Session& session, bool found, int64_t asked_us) {

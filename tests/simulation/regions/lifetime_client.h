@@ -30,6 +30,7 @@ class LifetimeClient {
   struct Session {
     std::string key;
     bool outlasts_run = false;
+    int64_t made_after_us = 0;
     int64_t earliest_end_us = 0, latest_end_us = 0;  // true time
     std::vector<std::string> fields = {};            // those that were acknowledged
     std::array<bool, kMostSites> seen_at{};
@@ -42,6 +43,7 @@ class LifetimeClient {
   void ask(const Words& words, std::function<void(const resp::Reply&)> then);
   void create();
   void read();
+  void check_is_not_in_doubt(const Session& session);
   void judge_read(Session& session, bool found, int64_t asked_us);
   void count_request();
   [[nodiscard]] bool time_is_known() const;

@@ -36,6 +36,7 @@ struct RecordBook {
 
   storage::ModelContents before_creation;  // of the first region
   std::map<storage::RegionStamp, MadeRecord> records;
+  bool clock_was_wrong = false;  // at some running node
 };
 
 // "region:stamp", for messages.

@@ -105,21 +105,65 @@ TEST(RegionTimeTest, ARegionInDoubtRefusesOnlyTheKeysThatItCannotJudge) {
   }
 }
 
-TEST(RegionTimeTest, AWriteInDoubtDropsNoKeyThatHasYetToArrive) {
-  RegionScenario story({1, 1});
+int64_t true_ms(RegionScenario& story) {
+  return (VirtualClock::kEpochUs + story.federation().world().now_us()) / 1000;
+}
+
+TEST(RegionTimeTest, AfterALongAbsenceStampsDoNotRunAhead) {
+  RegionScenario story({1, 1, 1});
   story.form();
+  story.node(kB).crash();
+  story.run_ms(63'000);
+  const std::string value(50'000, 'v');
+  for (int i = 0; i < 60; ++i) EXPECT_EQ(story.ask(kA, "SET missed " + value), "OK");
+  story.isolate(kC);
+  story.node(kB).start();
+  story.run_ms(4000);
   story.isolate(kB);
-  write_sessions(story, kA);
-  restart_with_clock(story, kB, 2 * kHourUs);
-  EXPECT_EQ(story.ask(kB, "HSET h c 3"), "1");
-  EXPECT_EQ(story.ask(kB, "INCR n"), "1");
-  EXPECT_EQ(story.ask(kB, "SET own 5 PX 1"), "OK");
-  story.run_ms(2);
-  EXPECT_EQ(story.ask(kB, "INCR own"), "1");
-  correct_clock(story, kB);
-  EXPECT_EQ(story.ask(kA, "HLEN h"), "3");
-  EXPECT_EQ(story.ask(kA, "MGET n own"), "[101 1]");
-  expect_about_an_hour(story.ask(kA, "TTL n"));
+  EXPECT_EQ(story.ask(kB, "MSET set earlier deleted earlier"), "OK");
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kC, "SET set later"), "OK");
+  EXPECT_EQ(story.ask(kC, "DEL deleted"), "0");
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "MGET set deleted"), "[later nil]");
+}
+
+TEST(RegionTimeTest, AfterAStopWithoutLinksARecordHasTheTimeOfItsWrite) {
+  for (const int64_t stop_ms : {15'000, 90'000}) {
+    RegionScenario story({1, 1});
+    story.form();
+    story.run_ms(1500);
+    for (const size_t site : {kA, kB}) story.node(site).crash();
+    story.run_ms(stop_ms);
+    story.node(kA).start();
+    EXPECT_EQ(story.ask(kA, "SET k v"), "OK");
+    const server::RecordLog& log = story.node(kA).node()->log();
+    EXPECT_NEAR(log.time_ms(), true_ms(story), 200);
+    EXPECT_NEAR(storage::HybridLogicalClock::wall_ms(log.last_hlc()), true_ms(story), 200);
+  }
+}
+
+// Two of five regions are no majority, so they do not confirm each other's clocks.
+TEST(RegionTimeTest, AKeyThatWasMadeAfterAStartIsNeverInDoubt) {
+  RegionScenario story({3, 1, 1, 1, 1});
+  story.form();
+  story.run_ms(1500);
+  for (const size_t site : {kA, kB, kC, kD, kE}) {
+    for (const auto& node : story.site(site).nodes()) node->crash();
+  }
+  story.run_ms(90'000);
+  for (const size_t site : {kA, kB}) {
+    for (const auto& node : story.site(site).nodes()) node->start();
+  }
+  story.run_ms(5000);
+  EXPECT_EQ(story.ask(kA, "SET own 5 PX 500"), "OK");
+  EXPECT_EQ(story.ask(kB, "SET other 5 PX 500"), "OK");
+  story.run_ms(1000);
+  EXPECT_EQ(story.ask(kA, "MGET own other"), "[nil nil]");
+  story.fail_over(kA);
+  story.run_ms(4000);
+  EXPECT_EQ(story.ask(kA, "INCR own"), "1");
+  EXPECT_EQ(story.ask(kA, "INCR other"), "1");
 }
 
 TEST(RegionTimeTest, AWrongClockIsOutvotedWhetherItJumpsOrStartsSo) {

@@ -1,6 +1,9 @@
 #include "tests/simulation/regions/site.h"
 
+#include <algorithm>
 #include <array>
+#include <cstdlib>
+#include <utility>
 
 #include "absl/strings/str_join.h"
 #include "server/cluster/core/cluster_of.h"
@@ -19,6 +22,7 @@ Site::Site(World& world, const RegionPlan& plan, size_t index, RecordBook& book)
     : leaves(plan.sites[index].victim),
       world_(world),
       plan_(plan),
+      book_(book),
       index_(index),
       name_(kSiteNames.at(index)),
       log_(world, book, name_) {
@@ -116,6 +120,7 @@ void Site::input_handled(SimulatedNode& machine) {
 }
 
 void Site::turn_ended(SimulatedNode& machine) {
+  check_time(machine);
   if (!follows_ || !machine.loaded()) return;
   input_handled(machine);
   check_node(machine);
@@ -124,6 +129,35 @@ void Site::turn_ended(SimulatedNode& machine) {
     machine.needs_repair = !replica.is_voter() || replica.doubtful() ||
                            machine.node()->log().wal().synced().lsn < committed().lsn;
   }
+}
+
+// While all clocks are right, a record has the true time, and so has its stamp. Then the later of
+// two writes wins if they are more than twice the margin apart.
+void Site::check_time(SimulatedNode& machine) {
+  constexpr int64_t kRightUs = 250'000, kMarginMs = 1000;
+  const int64_t true_us = VirtualClock::kEpochUs + world_.now_us();
+  book_.clock_was_wrong |= std::abs(machine.clock().wall_us(world_.now_us()) - true_us) > kRightUs;
+  if (!machine.loaded()) return;
+  server::Node& node = *machine.node();
+  const server::RecordLog& log = node.log();
+  const Turn before = std::exchange(
+      last_turns_[machine.id()],
+      {machine.generation(), true_us, log.leading() ? log.last() : storage::Position()});
+  if (before.process != machine.generation()) last_start_us_ = world_.now_us();
+  const bool wrote =
+      log.leading() && before.led_to.term == log.last().term && before.led_to != log.last();
+  if (!wrote || book_.clock_was_wrong || !node.region_status().active) return;
+  const auto time_ms = static_cast<int64_t>(log.time_ms());
+  const auto stamp_ms = static_cast<int64_t>(storage::HybridLogicalClock::wall_ms(log.last_hlc()));
+  // After a long stop, stamps wait for the first write of a client.
+  const bool stamps_wait = node.keys().changes().regions().doubt.refuses_keys();
+  const int64_t least_ms = stamps_wait ? time_ms : std::min(time_ms, stamp_ms);
+  if (least_ms >= before.true_us / 1000 - kMarginMs &&
+      std::max(time_ms, stamp_ms) <= true_us / 1000 + kMarginMs)
+    return;
+  world_.fail("all clocks are right, but at node ", machine.id(), " lsn ", log.last().lsn.value(),
+              " has a time that is off by ", time_ms - true_us / 1000, " ms, and a stamp by ",
+              stamp_ms - true_us / 1000);
 }
 
 // Also the bases and the regions' state, which snapshots, undo and recovery have to keep.

@@ -49,6 +49,9 @@ class Site {
   // The CONFIG SET that tells a running node whom a restarted one would dial.
   [[nodiscard]] std::vector<std::string> address_update() const;
   void set_clocks(int64_t ahead_us);
+  [[nodiscard]] bool clocks_were_right() const { return !book_.clock_was_wrong; }
+  // When one of its nodes last finished loading.
+  [[nodiscard]] int64_t last_start_us() const { return last_start_us_; }
   [[nodiscard]] bool has_restarted() const { return has_restarted_; }
   // Every node has shown the committed contents since the last call of distrust_nodes().
   [[nodiscard]] bool nodes_are_checked() const;
@@ -74,9 +77,11 @@ class Site {
   void configure(int node, server::Options& options) const;
   void add_addresses(size_t site, std::vector<std::string>& addresses) const;
   void check_node(SimulatedNode& machine);
+  void check_time(SimulatedNode& machine);
 
   World& world_;
   const RegionPlan& plan_;
+  RecordBook& book_;
   const size_t index_;
   const std::string name_;
   bool started_ = false, has_restarted_ = false, follows_ = true;
@@ -84,6 +89,13 @@ class Site {
   CommitReader commits_;
   RegionChecker log_;
   std::map<Endpoint, int64_t> checked_us_;  // when each process was last compared with the log
+  struct Turn {
+    uint64_t process = 0;
+    int64_t true_us = 0;
+    storage::Position led_to;  // the log's end, if the node was the leader
+  };
+  std::map<Endpoint, Turn> last_turns_;
+  int64_t last_start_us_ = 0;
 };
 
 }  // namespace kvorum::simulation
