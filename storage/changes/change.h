@@ -23,6 +23,8 @@ struct Change {
   std::string_view event = {};
   // Empty if the log lacks the key's new value, or the value comes from a key that is filtered out.
   std::span<const std::string_view> command = {};
+  // True if the command is empty only because the sink does not want the key that had the value.
+  bool source_is_filtered = false;
 };
 
 // Receives changes, and chooses which keys it wants.

@@ -159,6 +159,7 @@ void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
   } else if (to) {
     out_.change.database = database;
     out_.change.key = key;
+    out_.change.source_is_filtered = effect.database < kDatabaseCount;
     out_.send();
   } else if (from && (renames || moves)) {
     add_delete(effect.key);

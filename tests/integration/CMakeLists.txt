@@ -95,8 +95,8 @@ set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes
 foreach(test IN ITEMS ${operating_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer
-                      equal_copy.In equal_copy.Out copy_cases.FromSource copy_cases.ToReplica
-                      copy_cases.ForServer
+                      equal_copy.In equal_copy.Out equal_copy.Merged
+                      copy_cases.FromSource copy_cases.ToReplica copy_cases.ForServer
                       migration.Following migration.Obstacles migration.Switch migration.Moves
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example power_loss.DestroyedSector lost_records.Standalone

@@ -143,6 +143,8 @@ class Changes(MigrationTest):
         login = [["AUTH", "app", "secret"]]
         self.assertEqual(commands_of(read_on(node, "OLDEST", login=login)[0]),
                          ["SET mine:1 a", "", "DEL mine:1"])
+        with self.assertRaisesRegex(Refused, '^NOPOSITION .* new value of "mine:2"'):
+            read_on(node, "OLDEST", "FOR", "SERVER", login=login)
         self.assertEqual(commands_of(read_on(node, "SNAPSHOT", login=login)[0]),
                          ["FLUSHALL", "SET mine:2 hidden"])
         for start in ("OLDEST", "SNAPSHOT"):

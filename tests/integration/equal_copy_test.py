@@ -130,7 +130,7 @@ def lag_may_differ(facts, name):
             or of_group(facts, name, "entries-read") != read or read == 0)
 
 
-class Out(CopyTest):
+class OutTest(CopyTest):
     def compare_copy(self, way, original, copy, lacks=(), plain=False):
         """`plain`: the way has only the commands of Redis 7.0."""
         old = not copy.knows("XNACK")
@@ -166,6 +166,7 @@ class Out(CopyTest):
         replay(changes, copy.node)
         self.compare_copy(way, original, copy, NOT_IN_COMMANDS + ("code",), plain=True)
         changes, _ = read_on(self.origin.node, position, "FOR", "SERVER")
+        copy.ask("FLUSHALL")
         commands = [each for change in changes for each in (["SELECT", change[2] or 0], change[5])]
         replies = copy.run([["FUNCTION", "FLUSH"], *commands])
         self.assertEqual([each for each in replies if isinstance(each, Refused)], [])
@@ -202,6 +203,8 @@ class Out(CopyTest):
         self.compare_copy("export", original, self.client(loaded), ("active-time",))
         loaded.kill()
 
+
+class Out(OutTest):
     def test_every_way_out_gives_an_equal_copy(self):
         node = self.node("--keep-for", "3600")
         replica, copy = self.client(self.peer()), self.client(self.peer())
@@ -235,6 +238,81 @@ class Out(CopyTest):
             self.run_commands_with_keys()
             self.compare_replica("replica", replica)
         self.assertEqual(node.log().count("gets a full copy"), 1)
+
+
+def large_values(key):
+    """For each type of shared keys: commands that make `key` over 1 MiB, and small changes."""
+    names = [b"%05d" % n + b"x" * 400 for n in range(3000)]
+    pairs = [word for pair in enumerate(names) for word in pair]
+    return [(["SET", key, b"s" * 2_000_000], [["SETBIT", key, 7, 0], ["APPEND", key, "a"]]),
+            (["RPUSH", key, *names], [["LPUSH", key, "a"], ["RPUSH", key, "a", "b"]]),
+            (["SADD", key, *names], [["SADD", key, "a"]]),
+            (["HSET", key, *pairs], [["HINCRBY", key, "a", 1]]),
+            (["ZADD", key, *pairs], [["ZINCRBY", key, 1, "a"]])]
+
+
+class Merged(OutTest):
+    """Each of two regions writes while the other is down, so both have to merge."""
+
+    def run_generated(self, node, seed):
+        """The same seed gives commands on the same keys. Shared databases refuse some."""
+        self.begin(node, node)
+        self.rng, cases = random.Random(seed), random.Random(self.seed)
+        self.given["serialized-value"] = self.origin.run([["DUMP", "string:0"], ["DUMP", "set:1"]])
+        names = [name for name in self.names if self.grammar.has_keys(name) and name != "migrate"
+                 and self.grammar.group(name) != "stream"]
+        for name in cases.sample(names * 3, 3 * len(names)):
+            self.run_case(name, [each for each in names
+                                 if self.grammar.group(each) == self.grammar.group(name)])
+
+    def overwrite_with_large_values(self):
+        for i, (make, _) in enumerate(large_values("made")):
+            self.origin.run([make, ["COPY", "made", f"large{i}:copied", "REPLACE"],
+                             ["PEXPIRE", "made", 10**9], ["RENAME", "made", f"large{i}:renamed"]])
+        self.origin.ask("ZUNIONSTORE", "large4:stored", 1, "large4:copied")
+
+    def change_large_values(self):
+        for way in ("copied", "renamed", "stored"):
+            for i in range(5):
+                self.origin.run([self.rng.choice(large_values(f"large{i}:{way}")[i][1])])
+
+    def test_merged_records_give_an_equal_copy(self):
+        regions = [self.world.add(name) for name in ("eu", "us")]
+        for region in regions:
+            region.add_flags("--keep-for", "3600")
+        self.world.form()
+        nodes = [region.nodes[0] for region in regions]
+        copy = self.client(self.peer())
+        for _ in self.seeds():
+            positions = [node.ask("CHANGES", "NOW")[0] for node in nodes]
+            for node in nodes:
+                node.ask("FLUSHALL")
+            self.world.settle()
+            self.begin(nodes[0], nodes[0])
+            self.prepare_keys([group for group in PREPARED if group != "stream"])
+            self.world.settle()
+            nodes[1].stop()
+            self.run_generated(nodes[0], 2 * self.seed)
+            self.overwrite_with_large_values()
+            nodes[0].stop()
+            regions[1].start()
+            wait_for(lambda: nodes[1].ask("SET", "mark", 0), "it takes writes")
+            self.run_generated(nodes[1], 2 * self.seed + 1)
+            self.change_large_values()
+            replica = self.client(self.peer())
+            self.follow(replica.node, nodes[1])
+            regions[0].start()
+            self.world.settle()
+            self.compare_replica("replica", replica)
+            self.assertEqual(replica.node.log().count("Full resync from"), 1)
+            replica.node.kill()
+            self.world.settle()
+            for node, position in zip(nodes, positions):
+                self.origin = self.client(node)
+                self.assertGreater(self.origin.ask("ZCARD", "large4:stored"), 3000)
+                copy.ask("FLUSHALL")
+                self.compare_changes(f"CHANGES at {node.name}", position, facts_of(self.origin),
+                                     copy)
 
 
 class In(CopyTest):

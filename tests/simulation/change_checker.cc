@@ -128,7 +128,6 @@ std::string ChangeChecker::take_next_record(std::span<const resp::Reply> changes
   replay_until(lsn_ + 1);
   const Visible visible = visible_in(logs_.model().payload(lsn_));
   if (changes.empty() && visible.must_be_shown) return "it is left out";
-  std::set<Place> untold;
   decltype(visible.removals) removals;
   for (const resp::Reply& change : changes) {
     const Place place = place_of(change);
@@ -137,12 +136,9 @@ std::string ChangeChecker::take_next_record(std::span<const resp::Reply> changes
     }
     const std::string& event = change.elements[kEvent].text;
     if (event == "expired" || event == "evicted") removals.emplace(place, event);
-    if (old_records_ && change.elements[kCommand].elements.empty()) untold.insert(place);
-    if (untold.contains(place)) continue;
     if (std::string error = apply(change); !error.empty()) return error;
   }
   if (removals != visible.removals) return "its expiries or evictions are not shown as such";
-  for (const auto& [database, key] : untold) built_.copy_key(expected_, database, key);
   if (visible.whole_databases) return compare_all();
   for (const auto& [database, key] : visible.keys) {
     if (built_.agrees_on(expected_, database, key)) continue;

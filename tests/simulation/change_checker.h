@@ -28,9 +28,7 @@ struct StreamPosition {
 // Functions that return text return what is wrong, or nothing.
 class ChangeChecker {
  public:
-  // `old_records`: the log may have records from before version 12, which do not name due fields.
-  ChangeChecker(const LogChecker& logs, bool old_records)
-      : logs_(logs), old_records_(old_records) {}
+  explicit ChangeChecker(const LogChecker& logs) : logs_(logs) {}
 
   [[nodiscard]] static bool is_well_formed(const resp::Reply& reply);
 
@@ -52,7 +50,6 @@ class ChangeChecker {
   [[nodiscard]] std::string apply(const resp::Reply& change);
 
   const LogChecker& logs_;
-  const bool old_records_;
   uint64_t lsn_ = 0;
   storage::ModelContents expected_;  // what the effects up to lsn_ make
   ChangeModel built_;                // what the commands make

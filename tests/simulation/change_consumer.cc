@@ -27,7 +27,7 @@ ChangeConsumer::ChangeConsumer(World& world, std::vector<std::unique_ptr<Simulat
       number_(number),
       random_(Random(world.parameters.seed ^ 0x636f6e73756d65u).next() +
               static_cast<uint64_t>(number)),
-      checker_(logs, world.parameters.begins_old()),
+      checker_(logs),
       position_(random_.one_in(2) ? "OLDEST" : "SNAPSHOT") {}
 
 const server::RecordLog* ChangeConsumer::log_of_node() const {
@@ -180,7 +180,10 @@ void ChangeConsumer::take_error(const std::string& text) {
   }
   const bool promised = is_bound(node_) && promises_.at(node_).position == position_;
   if (in_snapshot() && promised && text.find("was idle") != std::string::npos) report(text);
-  if (in_log()) {
+  if (text.find("does not have the new value") != std::string::npos) {
+    // Records from before version 12 do not name due fields.
+    if (!world_.parameters.begins_old()) report(text);
+  } else if (in_log()) {
     // Its position is committed, so it is of this history, and valid wherever the log still has it.
     const server::RecordLog* const log = log_of_node();
     const bool kept = log != nullptr && log->wal().oldest_lsn().value() <= checker_.lsn() + 1;

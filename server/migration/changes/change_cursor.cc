@@ -74,6 +74,16 @@ bool ChangeCursor::begin(const SettledRecord& settled) {
 }
 
 ReadProgress ChangeCursor::read(ChangeReply& reply) {
+  const ReadProgress progress = read_next(reply);
+  const std::optional<std::string>& key = reply.key_without_command();
+  if (!key.has_value()) return progress;
+  error_ = base::concat("NOPOSITION The log does not have the new value of \"", *key,
+                        "\": begin with SNAPSHOT.");
+  large_ = nullptr;
+  return ReadProgress::kFailed;
+}
+
+ReadProgress ChangeCursor::read_next(ChangeReply& reply) {
   if (large_ != nullptr && large_->for_server() != reply.is_server()) {  // another consumer's
     large_ = nullptr;
     scan_.reset();

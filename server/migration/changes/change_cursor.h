@@ -48,6 +48,7 @@ class ChangeCursor {
   bool begin(const SettledRecord& settled);
   // False, with an error, if the position names another record.
   bool confirm(storage::Term term, std::optional<storage::Hlc> stamp);
+  ReadProgress read_next(ChangeReply& reply);
   ReadProgress read_records(const SettledRecord& settled, ChangeReply& reply);
   ReadProgress read_part(ChangeReply& reply);
 

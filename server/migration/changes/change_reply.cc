@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/access/account.h"
 #include "server/engine/options/glob.h"
+#include "server/engine/shown_text.h"
 #include "storage/changes/server_scripts.h"
 #include "storage/values/field_expiry.h"
 
@@ -61,6 +62,12 @@ void ChangeReply::add(const storage::Change& change) {
   constexpr size_t kRoomForChange = 512;
   if (change.event == "flushdb" &&
       request_.database.value_or(*change.database) != change.database) {
+    return;
+  }
+  // A consumer that filters keys has to read those that come from outside its filter. A server
+  // cannot do that.
+  if (change.command.empty() && (request_.for_server || !change.source_is_filtered)) {
+    key_without_command_ = std::string(shown_text(change.key.value_or("")));
     return;
   }
   if (origin_bytes() > most_origin_bytes_) return;

@@ -60,6 +60,10 @@ class ChangeReply final : public storage::ChangeSink {
   [[nodiscard]] bool is_too_late(uint64_t now_ms) const {
     return request_.grace_ms != 0 && !empty() && first_unix_ms_ + request_.grace_ms <= now_ms;
   }
+  // Set if a change of this key has no command. The reply must then not be sent.
+  [[nodiscard]] const std::optional<std::string>& key_without_command() const {
+    return key_without_command_;
+  }
   // Writes the reply. `next`: the position to go on from.
   void send(std::string_view next);
 
@@ -75,6 +79,7 @@ class ChangeReply final : public storage::ChangeSink {
   uint64_t unix_ms_ = 0, first_unix_ms_ = 0;
   uint64_t count_ = 0;
   std::string changes_;
+  std::optional<std::string> key_without_command_;  // shortened, for an error message
   size_t origin_begin_ = 0;
   size_t most_origin_bytes_ = 0;  // beyond this the origin's changes will not be sent
   base::LongLoop loop_;

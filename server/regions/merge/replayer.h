@@ -1,6 +1,7 @@
 // Replays a dirty key (change_history.h), and logs the difference from its live value. A large
-// value without a short diff is first written to the spare base table, over several records, and
-// then replaces the live value atomically. Belongs to the loop.
+// value without a short diff gets a record of its own. If it exceeds max-record-bytes, it is first
+// written to the spare base table, over several records, and then replaces the live value
+// atomically. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +32,15 @@ class Replayer {
   struct LongValue {
     uint8_t database = 0;
     std::string key;
-    storage::ValuePieces pieces;
+    std::optional<storage::ValuePieces> pieces = {};  // set once the value has proved too large
   };
+
+  // False, without effects, if the value is large and has no short diff.
+  bool write_difference(const ChangeHistory::Key& key, const ChangeHistory::Replayed& replayed);
+  // False, without effects, if the value does not fit into the open record.
+  bool write_whole(const ChangeHistory::Key& key, const storage::Entry& value);
+  void write_pieces(ChangeHistory& history, LongValue& value, storage::ValuePieces& pieces,
+                    TimeSlice& time);
 
   TaskContext& task_;
   Bases& bases_;

@@ -190,6 +190,43 @@ TEST(RegionMergingTest, ARegionEvictsItsOwnAndSharedKeysForAllAndALaterWriteSurv
   EXPECT_EQ(story.figures(kA).conflicts, 0u);
 }
 
+// The reply of CHANGES at b that has the merge of a's large value with b's later change.
+std::string changes_of_large_merge(RegionScenario& story) {
+  story.isolate(kB);
+  EXPECT_EQ(story.client(kA).ask(Words{"SET", "key", std::string(2'000'000, 'v')}), "OK");
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kB, "APPEND key end"), "3");
+  story.run_ms(100);
+  RegionClient consumer = story.client(kB);
+  std::string reply = consumer.ask("CHANGES NOW");
+  story.reconnect();
+  // Without changes, a reply only moves the position.
+  for (int i = 0; i < 100 && reply.ends_with(" []]"); ++i) {
+    const std::string position = reply.substr(1, reply.find(' ') - 1);
+    reply = consumer.ask(Words{"CHANGES", position, "BLOCK", "0", "FOR", "SERVER"}, 60'000);
+  }
+  EXPECT_EQ(story.await(kB, "STRLEN key", "2000003"), "2000003");
+  return reply;
+}
+
+TEST(RegionMergingTest, TheChangeStreamHasALargeMergedValue) {
+  RegionScenario story({1, 1});
+  story.form();
+  const std::string reply = changes_of_large_merge(story);
+  EXPECT_TRUE(reply.find("[SET key " + std::string(2'000'000, 'v') + "end]") != std::string::npos)
+      << reply.substr(0, 200);
+  story.expect_agreement();
+}
+
+TEST(RegionMergingTest, AMergedValueAboveMaxRecordBytesEndsTheChangeStreamWithAnError) {
+  RegionScenario story({1, 1});
+  story.form();
+  EXPECT_EQ(story.ask(kB, "CONFIG SET max-record-bytes 1mb"), "OK");
+  EXPECT_THAT(changes_of_large_merge(story).substr(0, 200),
+              StartsWith("-NOPOSITION The log does not have the new value of \"key\""));
+  story.expect_agreement();
+}
+
 // Its clients' writes would have to wait for all of that.
 TEST(RegionMergingTest, MergingQueuesLittleForASlowDisk) {
   RegionScenario story({1, 1});
