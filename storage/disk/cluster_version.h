@@ -32,6 +32,7 @@
 // |    | nodes without a leader tell each other whether they can vote |
 // |    | peers prove a secret on an open connection, and ask each other to dial again |
 // |    | nodes tell each other what their files say |
+// |    | the log says that a cluster has left its region |
 #pragma once
 
 #include <cstdint>
@@ -94,6 +95,8 @@ inline constexpr uint32_t kReadersWaitVersion = 13;
 inline constexpr uint32_t kGreetingMembersVersion = 13;
 // Since when the log says that a copied directory still has to be checked against other regions.
 inline constexpr uint32_t kDirectoryCheckVersion = 13;
+// Since when the log says that a cluster has left its region.
+inline constexpr uint32_t kRegionLeftVersion = 14;
 // Since when a directory without an end mark has lost it. Older builds ignore the file.
 inline constexpr uint32_t kEndMarkVersion = 13;
 // Since when a follower tells the leader that its client's last write was lost.

@@ -23,6 +23,8 @@ constexpr Command kRegionSubcommands[] = {
     help_row("region|help", "cluster", "7.0.0"),
     {"region|home", 4, kWrite | kOfOperators, kNoKeys, region_home_command, "cluster", "7.0.0",
      "database name", "Hand a database, or ALL, over to another region"},
+    {"region|join", 2, kWrite | kOfOperators, kNoKeys, region_join_command, "cluster", "7.0.0", "",
+     "Let a cluster that has left join again once it is empty"},
     {"region|leave", 2, kWrite | kOfOperators, kNoKeys, region_leave_command, "cluster", "7.0.0",
      "", "Make a removed or the last region an ordinary cluster"},
     {"region|list", 2, kOfOperators | kStale, kNoKeys, region_list_command, "cluster", "7.0.0", "",

@@ -22,7 +22,8 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
   for (const std::string_view other :
        {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
         storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
-        storage::kRegionVersionKey, storage::kConflictsKey, storage::kConflictCountKey}) {
+        storage::kRegionVersionKey, storage::kRegionLeftKey, storage::kConflictsKey,
+        storage::kConflictCountKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

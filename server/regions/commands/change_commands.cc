@@ -1,4 +1,5 @@
-// REGION CREATE, HOME, SHARE, REMOVE and LEAVE: they change the table of regions, at the leader.
+// REGION CREATE, HOME, SHARE, REMOVE, LEAVE and JOIN: they change the state of regions, at the
+// leader.
 #include <algorithm>
 #include <memory>
 
@@ -152,6 +153,20 @@ void region_leave_command(CommandContext& context) {
   }
   regions.leave();
   context.node.host().log(LogLevel::kWarning, "this cluster is no longer a region");
+  context.reply.ok();
+}
+
+// REGION JOIN
+void region_join_command(CommandContext& context) {
+  Regions& regions = regions_of(context.node);
+  const RegionTable* const table = regions.table();
+  if (table != nullptr && table->stage >= storage::RegionStage::kMember) {
+    return context.reply.error("ERR this cluster is a region already");
+  }
+  if (context.node.options().values().region_join.empty()) {
+    return context.reply.error("ERR set region-join to the nodes of the primary region first");
+  }
+  regions.allow_joining();
   context.reply.ok();
 }
 

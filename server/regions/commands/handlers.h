@@ -21,6 +21,7 @@ void region_home_command(CommandContext& context);
 void region_share_command(CommandContext& context);
 void region_remove_command(CommandContext& context);
 void region_leave_command(CommandContext& context);
+void region_join_command(CommandContext& context);
 
 void region_list_command(CommandContext& context);
 void region_conflicts_command(CommandContext& context);

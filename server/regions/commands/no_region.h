@@ -12,7 +12,9 @@ namespace kvorum::server {
 [[nodiscard]] inline bool refuse_without_regions(CommandContext& context) {
   const Regions& regions = regions_of(context.node);
   if (regions.table() != nullptr) return false;
-  const std::string obstacle = regions.obstacle_to_joining();
+  const std::string obstacle = regions.has_left()
+                                   ? "it has left, and ignores region-join until REGION JOIN"
+                                   : regions.obstacle_to_joining();
   context.reply.error(base::concat(
       "ERR this cluster is no region: ",
       obstacle.empty() ? "REGION CREATE makes it the first one, region-join a further one"

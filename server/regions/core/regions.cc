@@ -113,7 +113,7 @@ std::string Regions::other_members() const {
 // After REGION LEAVE the other region may just not have heard of the removal. And a follower that
 // is catching up may yet find the table in its log.
 void Regions::note_counted_as_member(std::string_view by) {
-  if (was_region_ || !node_.cluster_status().started) return;
+  if (was_region_ || has_left() || !node_.cluster_status().started) return;
   const RecordLog& log = node_.log();
   if (cluster_of(node_).replica().doubtful() || log.commit().lsn == storage::Lsn{0} ||
       log.applied().lsn < log.commit().lsn) {
@@ -124,7 +124,7 @@ void Regions::note_counted_as_member(std::string_view by) {
 }
 
 bool Regions::has_lost_its_region() const {
-  return !lost_name_.empty() && lost_name_ == node_.options().values().region_name;
+  return !lost_name_.empty() && lost_name_ == node_.options().values().region_name && !has_left();
 }
 
 std::string Regions::loss_in_words() const {
@@ -134,12 +134,20 @@ std::string Regions::loss_in_words() const {
 
 // --- What the log says.
 
+bool Regions::has_left() const {
+  return !system_string(node_.keyspace(), storage::kRegionLeftKey).empty();
+}
+
+// An empty cluster that has left differs from a wiped region only by what its log says.
+bool Regions::wants_to_join() const {
+  return !node_.options().values().region_join.empty() && !has_left();
+}
+
 void Regions::refresh() {
   std::string_view table_bytes = system_string(node_.keyspace(), storage::kRegionTableKey);
   // Until its copy begins, a joiner logs nothing. So it is one from its first command on.
   std::string of_joiner;
-  if (table_bytes.empty() && !node_.options().values().region_join.empty() &&
-      obstacle_to_joining().empty()) {
+  if (table_bytes.empty() && wants_to_join() && obstacle_to_joining().empty()) {
     table_bytes = of_joiner = encode(storage::RegionTable());
   }
   if (table_bytes.empty() && table_bytes_.empty()) return;
@@ -220,7 +228,7 @@ void Regions::create() {
           .settled = now, .floor = {node_.log().next().lsn, now, {}}, .resume = {}}));
   changes.set_system_key(storage::kRegionProgressKey, encode(storage::RegionProgress()));
   changes.set_system_key(storage::kRegionTableKey, encode(table));
-  refresh();
+  allow_joining();
 }
 
 void Regions::leave() {
@@ -236,12 +244,20 @@ void Regions::leave() {
   for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
     changes.apply_here({.kind = EffectKind::kFlush, .database = table});
   }
+  if (node_.cluster_status().version >= storage::kRegionLeftVersion) {
+    changes.set_system_key(storage::kRegionLeftKey, "1");
+  }
+  refresh();
+}
+
+void Regions::allow_joining() {
+  if (has_left()) node_.keys().changes().set_system_key(storage::kRegionLeftKey, {});
   refresh();
 }
 
 std::string Regions::obstacle_to_joining() const {
   const Options& options = node_.options().values();
-  if (options.region_join.empty()) return {};
+  if (!wants_to_join()) return {};
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
   // The log starts before the cluster, which has no version and no members until then.
@@ -261,11 +277,16 @@ std::string Regions::obstacle_to_joining() const {
 }
 
 // A node with an empty or a removed region's disk is mostly still known to clients. With keys and
-// without quorums it is an ordinary cluster: that is what REGION LEAVE makes.
+// without quorums it is an ordinary cluster, as it is after REGION LEAVE.
 std::string Regions::refusal_without_table(const RegionSession& session) const {
   const Options& options = node_.options().values();
   const auto [read, write] = quorum_sizes(options, session, storage::kMaxRegions);
   const bool has_quorum = read > 1 || write > 1;
+  if (has_left()) {
+    return has_quorum ? "LOADING This cluster has region quorums, and has left its region: set "
+                        "them to 1, or run REGION JOIN"
+                      : "";
+  }
   if (options.region_join.empty()) {
     if (has_quorum) {
       return "LOADING This cluster has region quorums, and is no region yet: set region-join to "
@@ -349,7 +370,7 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
 Placement Regions::place_without_table(const Session& session, const Command& command) const {
   const bool empties =
       command.name == "flushall" || command.name == "flushdb" || command.name == "function|flush";
-  const bool clears_the_way = empties && !node_.options().values().region_join.empty();
+  const bool clears_the_way = empties && wants_to_join();
   std::string error = clears_the_way ? "" : refusal_without_table(session.regions);
   return error.empty() ? Placement() : Placement{Placement::Kind::kRefused, std::move(error)};
 }
@@ -473,12 +494,12 @@ bool Regions::tick() {
   const Options& options = node_.options().values();
   // The options may have changed, or the log may have turned out to be too short.
   if (node_.loaded() && (table_.has_value() || !options.region_join.empty())) refresh();
-  if (!table_.has_value() && !options.region_join.empty() && node_.log().leading()) {
+  if (!table_.has_value() && wants_to_join() && node_.log().leading()) {
     alarms_.raise("join", base::concat("this cluster does not join, though region-join is set: ",
                                        obstacle_to_joining()));
   } else if (options.region_join.empty() && has_lost_its_region()) {
     alarms_.raise("join", "this cluster " + loss_in_words());
-  } else if (table_.has_value()) {
+  } else if (table_.has_value() || has_left()) {
     alarms_.end("join");
   }
   std::vector<std::string> addresses;

@@ -29,16 +29,20 @@ class Regions final : public RegionInterface {
   RegionLeader* leader();
   [[nodiscard]] const RegionAlarms& alarms() const { return alarms_; }
   RegionConnections& connections() { return *connections_; }
-  // Why region-join cannot take effect; empty: it can, or the option is not set.
+  // True from REGION LEAVE until REGION JOIN or CREATE.
+  [[nodiscard]] bool has_left() const;
+  // Why region-join cannot take effect; empty: it can, or the option is not set or ignored.
   [[nodiscard]] std::string obstacle_to_joining() const;
   // The error for the session's commands on keys while this cluster is not a region; empty: none.
   [[nodiscard]] std::string refusal_without_table(const RegionSession& session) const;
 
-  // create() and leave() add to the open record, or open one. REQUIRES: this node leads.
+  // These three add to the open record, or open one. REQUIRES: this node leads.
   // The cluster becomes the first region.
   void create();
   // The region becomes an ordinary cluster again, and keeps its data.
   void leave();
+  // Lets region-join take effect again after leave().
+  void allow_joining();
 
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
   std::string_view refusal(const Session& session, const Command& command,
@@ -61,6 +65,7 @@ class Regions final : public RegionInterface {
   [[nodiscard]] RegionConnections::Events connection_events();
   [[nodiscard]] std::string other_members() const;
   void note_counted_as_member(std::string_view by);
+  [[nodiscard]] bool wants_to_join() const;
   [[nodiscard]] bool has_lost_its_region() const;
   [[nodiscard]] std::string loss_in_words() const;
   void refresh();

@@ -48,6 +48,55 @@ TEST(RegionRemovalTest, ARemovedPrimaryServesNoKeysUntilItLeaves) {
   EXPECT_EQ(story.ask(kA, "SETRANGE key 0 c"), "4");
 }
 
+TEST(RegionRemovalTest, AClusterThatHasLeftIgnoresRegionJoinWhenItIsEmpty) {
+  for (const int nodes : {1, 3}) {
+    RegionScenario story({1, nodes});
+    story.site(kB).keeps_primary = true;
+    story.form();
+    EXPECT_EQ(story.ask(kA, "RPUSH jobs last"), "1");
+    EXPECT_EQ(story.await(kB, "LLEN jobs", "1"), "1");
+    for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
+    story.node(kA).crash();
+    EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+    EXPECT_EQ(story.await(kB, "REGION LEAVE", "OK"), "OK");
+    EXPECT_EQ(story.ask(kB, "LPOP jobs"), "last");
+    story.run_ms(1000);
+    EXPECT_EQ(story.ask(kB, "LLEN jobs"), "0");
+    story.fail_over(kB);
+    story.run_ms(5000);
+    // The old primary still counts b as a region, and tells it so.
+    story.site(kA).adjust = [](server::Options& options) {
+      options.region_sources = {address_of(endpoint_of(kB, 1))};
+    };
+    story.node(kA).start();
+    story.run_ms(5000);
+    EXPECT_EQ(story.ask(kB, "RPUSH jobs next"), "1");
+  }
+}
+
+TEST(RegionRemovalTest, AClusterThatHasLeftJoinsOnlyWhenItIsToldToOrWiped) {
+  for (const bool wiped : {false, true}) {
+    RegionScenario story({1, 1});
+    story.site(kB).keeps_primary = true;
+    story.form();
+    for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
+    EXPECT_THAT(story.ask(kB, "REGION JOIN"), StartsWith("-ERR this cluster is a region"));
+    EXPECT_EQ(story.ask(kA, "REGION REMOVE b"), "OK");
+    EXPECT_THAT(story.await(kB, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
+    EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+    EXPECT_EQ(story.ask(kB, "REGION LEAVE"), "OK");
+    EXPECT_EQ(story.ask(kB, "FLUSHALL"), "OK");
+    story.run_ms(5000);
+    EXPECT_EQ(story.ask(kB, "GET key"), "nil");
+    if (wiped) {
+      story.restart_with(kB, {});
+    } else {
+      EXPECT_EQ(story.ask(kB, "REGION JOIN"), "OK");
+    }
+    EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
+  }
+}
+
 TEST(RegionRemovalTest, TwoAbsentRegionsHaveToBeRemovedBoth) {
   RegionScenario story({1, 1, 1});
   story.form();
