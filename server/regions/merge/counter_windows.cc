@@ -64,15 +64,30 @@ void CounterWindows::note_arrived(const SharedChange& change, const storage::Reg
   const storage::Effect& effect = change.effect;
   forget_if_replaced(change);
   if (counted_unseen && is_lasting_counter(task_.keyspace().find(effect.database, effect.key))) {
-    to_check_[storage::base_key(effect.database, effect.key)] = effect.expiry_ms - record.time_ms;
+    to_check_[storage::base_key(effect.database, effect.key)] = {
+        .length_ms = effect.expiry_ms - record.time_ms,
+        .noticed = task_.log.open(task_.clock.now_ms())};
   }
 }
 
 // Somebody has decided anew how long the key lives.
 void CounterWindows::forget_if_replaced(const SharedChange& change) {
   if (to_check_.empty()) return;
-  if (change.kind != ChangeKind::kOverwrite && change.kind != ChangeKind::kExpiry) return;
+  if (change.kind != ChangeKind::kOverwrite && change.kind != ChangeKind::kKeepExpiry &&
+      change.kind != ChangeKind::kExpiry) {
+    return;
+  }
   to_check_.erase(storage::base_key(change.effect.database, change.effect.key));
+}
+
+// The new expiry is ordered after all that was written before it, so it would also apply to the
+// value of a SET that has not arrived yet.
+bool CounterWindows::any_to_check() const {
+  if (to_check_.empty()) return false;
+  const storage::Hlc noticed = to_check_.begin()->second.noticed;
+  return std::ranges::all_of(ledger_.table().regions, [&](const storage::Region& each) {
+    return each.id == ledger_.self() || each.gone || ledger_.progress().shown[each.id] >= noticed;
+  });
 }
 
 std::optional<SharedChange> CounterWindows::check_one(std::string& name) {
@@ -84,11 +99,11 @@ std::optional<SharedChange> CounterWindows::check_one(std::string& name) {
   const int64_t now_ms = task_.clock.now_ms();
   return SharedChange{
       .kind = all_regions_can_read() ? ChangeKind::kFirstExpiry : ChangeKind::kExpiry,
-      .effect = {
-          .kind = storage::EffectKind::kSetExpiry,
-          .database = database,
-          .key = key,
-          .expiry_ms = now_ms + std::clamp<int64_t>(checked.mapped(), 1, INT64_MAX - now_ms)}};
+      .effect = {.kind = storage::EffectKind::kSetExpiry,
+                 .database = database,
+                 .key = key,
+                 .expiry_ms = now_ms + std::clamp<int64_t>(checked.mapped().length_ms, 1,
+                                                           INT64_MAX - now_ms)}};
 }
 
 }  // namespace kvorum::server

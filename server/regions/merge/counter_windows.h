@@ -12,6 +12,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "server/engine/keys/task_context.h"
+#include "server/regions/state/ledger.h"
 #include "storage/keyspace/shared_change.h"
 #include "storage/regions/region_record.h"
 
@@ -19,34 +20,42 @@ namespace kvorum::server {
 
 class CounterWindows {
  public:
-  explicit CounterWindows(TaskContext& task) : task_(task) {}
+  CounterWindows(TaskContext& task, const Ledger& ledger) : task_(task), ledger_(ledger) {}
 
   // Call it before applying each change of this region. `entry`: the live value, or null.
   // Turns an expiry that opens a window into kFirstExpiry.
   void note_own(storage::SharedChange& change, const storage::Entry* entry);
   // Call it before applying each change of another region. `counted_unseen`: the change is a
-  // kFirstExpiry, and this region has changed the key concurrently, without overwriting it.
+  // kFirstExpiry, this region has changed the key concurrently, and no region has overwritten it
+  // since.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
                     bool counted_unseen);
 
   // True if some counters may have lost their expiry. If a link fails between the increment and the
   // expiry, this region's increments after the window create a counter that never expires.
-  [[nodiscard]] bool any_to_check() const { return !to_check_.empty(); }
+  // False until every region has been heard from since: one of them may have overwritten the key.
+  [[nodiscard]] bool any_to_check() const;
   // Checks one such key, and returns the change that opens a window for it, if it needs one. The
   // change points into `name`. REQUIRES: any_to_check(); clients see all that has arrived.
   std::optional<storage::SharedChange> check_one(std::string& name);
 
  private:
+  struct Window {
+    int64_t length_ms = 0;
+    storage::Hlc noticed{0};  // the stamp of the log record in which the expiry has arrived
+  };
+
   [[nodiscard]] bool all_regions_can_read() const;
   [[nodiscard]] uint64_t hash_of(const storage::Effect& effect) const;
   void age();
   void forget_if_replaced(const storage::SharedChange& change);
 
   TaskContext& task_;
+  const Ledger& ledger_;
   // Hashes of the counters that this region has created lately. The second set is the older one.
   std::array<absl::flat_hash_set<uint64_t>, 2> created_;
-  int64_t aged_us_ = 0;                             // monotonic
-  absl::btree_map<std::string, int64_t> to_check_;  // the window's length in ms, by base_key()
+  int64_t aged_us_ = 0;                            // monotonic
+  absl::btree_map<std::string, Window> to_check_;  // by base_key()
 };
 
 }  // namespace kvorum::server

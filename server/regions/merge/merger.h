@@ -109,7 +109,7 @@ class Merger {
   Bases bases_;
   ConflictWatch conflicts_;
   Replayer replayer_;
-  CounterWindows windows_{task_};
+  CounterWindows windows_{task_, ledger_};
   // A rebuild fills spare_, and then swaps it with history_.
   std::unique_ptr<ChangeHistory> history_, spare_;
   std::vector<Staged> staged_;

@@ -4,6 +4,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "base/long_work.h"
+#include "storage/regions/change_values.h"
 #include "storage/values/collection.h"
 #include "storage/values/digest.h"
 
@@ -25,6 +26,14 @@ bool only_frees(const SharedChange& change) {
 
 bool overwrites_key(const SharedChange& change) {
   return change.kind == ChangeKind::kOverwrite || change.kind == ChangeKind::kKeepExpiry;
+}
+
+// An increment after such an overwrite counts on from what its writer has chosen.
+bool resets_counter(const SharedChange& change) {
+  const storage::Effect& effect = change.effect;
+  return effect.kind == storage::EffectKind::kDelete ||
+         (effect.type == storage::ValueType::kString &&
+          storage::parse_counter(effect.value).has_value());
 }
 
 bool persists(const SharedChange& change) {
@@ -119,6 +128,12 @@ void OwnWrites::prefetch(uint8_t database, std::string_view key) {
   shard_of(hash).stamps.prefetch(hash);
 }
 
+void OwnWrites::note_reset(uint64_t hash, Hlc stamp) {
+  if (resets_.empty()) resets_.assign(kResetSlots, Hlc{0});
+  Hlc& newest = resets_[hash % kResetSlots];
+  newest = std::max(newest, stamp);
+}
+
 void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
                              Lost lost) {
   if (persists(change)) {
@@ -128,6 +143,9 @@ void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRe
   }
   if (only_frees(change) || (!overwrites_key(change) && change.kind != ChangeKind::kElements))
     return;
+  if (overwrites_key(change) && resets_counter(change)) {
+    note_reset(hash_of(change.effect.database, change.effect.key), record.stamp);
+  }
   enter_waiting();
   if (entries_ == 0) return;
   const uint64_t key = hash_of(change.effect.database, change.effect.key);
@@ -154,6 +172,7 @@ bool OwnWrites::changed_in_part(uint8_t database, std::string_view key,
   enter_waiting();
   const uint64_t hash = hash_of(database, key);
   if (shard_of(hash_of_persist(hash)).stamps.contains(hash_of_persist(hash))) return false;
+  if (!resets_.empty() && resets_[hash % kResetSlots] >= record.stamp) return false;
   const auto& stamps = shard_of(hash).stamps;
   const auto row = stamps.find(hash);
   const Hlc seen = record.seen[self_];

@@ -9,6 +9,7 @@
 #include <deque>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
@@ -36,8 +37,8 @@ class OwnWrites {
   // seen it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
                     Lost lost);
-  // True if this region has changed the key concurrently with `record`, without overwriting it, and
-  // no region has recently run PERSIST on it.
+  // True if this region has changed the key concurrently with `record`, without overwriting it, no
+  // region has recently run PERSIST on it, and none seems to have set or deleted it after `record`.
   bool changed_in_part(uint8_t database, std::string_view key, const storage::RegionRecord& record);
   // True if a change that failed in a replay is to be reported: it is remembered, not overwritten,
   // and not reported yet. All changes of the key so far then count as reported.
@@ -64,10 +65,12 @@ class OwnWrites {
     storage::Hlc oldest = storage::Hlc::max();  // lower bound on the entries' `changed`
   };
   static constexpr size_t kShards = 128;
+  static constexpr size_t kResetSlots = size_t{1} << 16;
 
   [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view key) const;
   Shard& shard_of(uint64_t hash) { return shards_[hash % kShards]; }
   void enter_waiting();
+  void note_reset(uint64_t hash, storage::Hlc stamp);
   // Notes an overwrite by `record`. Returns the stamp of this region's losing change, if any.
   std::optional<storage::Hlc> overwrite(uint64_t hash, const storage::RegionRecord& record);
 
@@ -79,6 +82,9 @@ class OwnWrites {
   // Writes not yet in shards_. They are inserted before a lookup, or when too many wait: in bulk,
   // so that the cache misses overlap.
   std::deque<Write> waiting_;
+  // By the key's hash, the newest stamp at which another region has deleted a key or set it to a
+  // number. Keys share slots, so a stamp may be too high, but never too low. Empty at first.
+  std::vector<storage::Hlc> resets_;
   size_t entries_ = 0, next_shard_ = 0;
   storage::Hlc newest_{0};
 };

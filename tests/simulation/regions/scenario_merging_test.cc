@@ -91,6 +91,62 @@ TEST(RegionMergingTest, ARefusalOfAChangeThatWasOverwrittenSinceIsNoConflict) {
   EXPECT_TRUE(writes.take_refused(0, "k", Hlc{30}));
 }
 
+// Region a is cut off, and opens a window of a rate limiter that then ends.
+void open_unseen_window(RegionScenario& story) {
+  story.form();
+  story.isolate(kA);
+  EXPECT_EQ(story.ask(kA, "INCR k"), "1");
+  EXPECT_EQ(story.ask(kA, "EXPIRE k 3"), "1");
+  story.run_ms(5000);
+}
+
+void expect_lasting_counter(RegionScenario& story, const std::string& value) {
+  story.expect_agreement();
+  story.run_ms(5000);
+  for (const size_t site : {kA, kB, kC}) {
+    EXPECT_EQ(story.ask(site, "GET k"), value);
+    EXPECT_EQ(story.ask(site, "TTL k"), "-1");
+  }
+}
+
+TEST(RegionMergingTest, ACounterThatAThirdRegionHasOverwrittenGetsNoExpiryOfAnEarlierWindow) {
+  for (const std::string_view overwrite : {"SET k 500", "SET k 500 KEEPTTL", "DEL k"}) {
+    for (const bool restarts : {false, true}) {
+      SCOPED_TRACE(overwrite);
+      RegionScenario story({1, 1, 1});
+      open_unseen_window(story);
+      story.ask(kB, overwrite);
+      story.run_ms(1000);
+      const std::string value = overwrite == "DEL k" ? "1" : "501";
+      EXPECT_EQ(story.ask(kC, "INCR k"), value);
+      if (restarts) story.fail_over(kC);
+      story.run_ms(3000);
+      expect_lasting_counter(story, value);
+    }
+  }
+}
+
+TEST(RegionMergingTest, ACounterGetsNoExpiryWhileAnOverwriteMayBeOnItsWay) {
+  RegionScenario story({1, 1, 1});
+  open_unseen_window(story);
+  story.isolate(kB);
+  EXPECT_EQ(story.ask(kB, "SET k 500"), "OK");
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kC, "INCR k"), "1");
+  story.reconnect();
+  story.isolate(kB);
+  story.run_ms(20'000);
+  expect_lasting_counter(story, "501");
+}
+
+TEST(RegionMergingTest, ACounterThatHasMissedItsExpiryGetsOneAmongThreeRegions) {
+  RegionScenario story({1, 1, 1});
+  open_unseen_window(story);
+  EXPECT_EQ(story.ask(kC, "INCR k"), "1");
+  story.expect_agreement();
+  EXPECT_EQ(story.await(kB, "GET k", "nil"), "nil");
+}
+
 TEST(RegionMergingTest, ARenewalThatArrivesLateBringsTheKeyBack) {
   RegionScenario story({1, 1});
   story.form();
