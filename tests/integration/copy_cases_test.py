@@ -90,6 +90,24 @@ class ToReplica(CaseTest):
         self.check_follows(self.replica, self.original)
         self.assertEqual(self.replica.log().count("Full resync from"), 1)
 
+    def test_functions_that_move_between_libraries_are_equal(self):
+        maker = self.peer()
+        start, _ = self.original.ask("CHANGES", "NOW")
+        # An exchange, a rotation, a move to a new library, and moves in both orders of the names.
+        for libraries in ({"a": "f", "b": "g"}, {"a": "g", "b": "f"}, {"c": "h"},
+                          {"a": "F", "b": "h", "c": "g"}, {"c": "i", "d": "g"},
+                          {"a": "fh", "b": "j"}, {"a": "f", "b": "hj"}):
+            self.run_all(maker, ["FUNCTION", "FLUSH"], *(
+                ["FUNCTION", "LOAD", f"#!lua name={name}\n" + "".join(
+                    f"redis.register_function('{each}', function() return '{name}' end)\n"
+                    for each in functions)] for name, functions in libraries.items()))
+            self.original.ask("FUNCTION", "RESTORE", maker.ask("FUNCTION", "DUMP"), "REPLACE")
+            self.check_follows(self.replica, self.original)
+        self.assertEqual(self.replica.log().count("Full resync from"), 1)
+        changes, _ = read_on(self.original, start, *FOR_SERVER)
+        self.run_all(maker, ["FUNCTION", "FLUSH"], *(change[5] for change in changes))
+        self.check_equal(maker, self.original)
+
     def test_a_change_inside_a_long_list_costs_few_commands(self):
         def list_commands_run():
             self.catch_up(self.replica, self.original)

@@ -141,6 +141,20 @@ absl::Status Libraries::check_names(const ByName& added, Policy policy) const {
   return absl::OkStatus();
 }
 
+// Replicas and readers of CHANGES get one FUNCTION LOAD for each library, which fails while another
+// library still has a function of the same name. REQUIRES: check_names() has passed.
+void Libraries::take_libraries_that_lose_functions(const ByName& added) {
+  std::set<std::string_view> losers;
+  for (const auto& [name, library] : added) {
+    for (const auto& [key, function] : library.functions) {
+      const auto old = functions_.find(key);
+      if (old != functions_.end() && old->second.library != name)
+        losers.insert(old->second.library);
+    }
+  }
+  for (const std::string_view name : losers) take_system_field(keys_, storage::kFunctionsKey, name);
+}
+
 absl::Status Libraries::add(CommandContext& context, std::span<const std::string> codes,
                             Policy policy) {
   follow_log();
@@ -170,6 +184,7 @@ absl::Status Libraries::add(CommandContext& context, std::span<const std::string
     flush();
     while (!libraries_.empty()) forget(libraries_.begin()->first);
   }
+  take_libraries_that_lose_functions(added);
   // All of them first: a function may move from one library to another.
   for (const auto& [name, library] : added) forget(name);
   for (auto& [name, library] : added) {

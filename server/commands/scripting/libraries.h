@@ -63,6 +63,7 @@ class Libraries {
   void load_stored(std::string_view name, std::string_view code);
   absl::StatusOr<RegisteredFunctions> load(std::string_view code, ScriptMachine::Origin origin);
   absl::Status check_names(const ByName& added, Policy policy) const;
+  void take_libraries_that_lose_functions(const ByName& added);
 
   Host& host_;
   const Options& options_;
