@@ -94,7 +94,7 @@ set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes
                     operating.Packets operating.AtAnyNode directives.Honoured)
 foreach(test IN ITEMS ${operating_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
-                      changes.LateConsumer
+                      changes.LateConsumer link_timeouts.Outage
                       equal_copy.In equal_copy.Out equal_copy.Merged
                       copy_cases.FromSource copy_cases.ToReplica copy_cases.ForServer
                       migration.Following migration.Obstacles migration.Switch migration.Moves
@@ -113,6 +113,7 @@ foreach(test IN ITEMS ${operating_tests}
   set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "${programs}")
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
+set_tests_properties(link_timeouts.Outage PROPERTIES SKIP_RETURN_CODE 77)
 
 add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B
                                             ${CMAKE_CURRENT_SOURCE_DIR}/equal_copy_test.py)

@@ -11,7 +11,6 @@
 #include "server/engine/host/dialler.h"
 #include "server/engine/node.h"
 #include "server/engine/options/tls_options.h"
-#include "server/migration/transfer/key_transfer.h"
 #include "server/shell/net/peer_connection.h"
 #include "server/shell/net/tls/certificate_watch.h"
 
@@ -27,9 +26,9 @@ class DialledSockets final : private Dialler::Events, public PeerConnections {
         options_(options),
         certificates_(certificates),
         kind_(kind) {
-    if (kind != LinkKind::kMigration) return;
-    offer_no_protocol();
-    leave_timeout_to_caller(kTransferSlot);
+    // The others end by region-timeout-ms, repl-timeout, or the timeout of MIGRATE or a probe.
+    if (kind != LinkKind::kPeer) leave_timeouts_to_caller();
+    if (kind == LinkKind::kMigration) offer_no_protocol();
   }
 
   // Call it when an option of TLS may have changed.

@@ -34,7 +34,8 @@ void probe(uv_stream_t* stream, int idle_s, int interval_s) {
 void end_when_machine_is_silent(uv_stream_t* stream) {
   constexpr int kSilentMs = 5000;
   probe(stream, 2, 1);
-  set(stream, IPPROTO_TCP, TCP_USER_TIMEOUT, kSilentMs);  // while sent data is not acknowledged
+  // Applies to unacknowledged data, to a closed receive window, and to unanswered probes: tcp(7).
+  set(stream, IPPROTO_TCP, TCP_USER_TIMEOUT, kSilentMs);
 }
 
 void probe_when_idle(uv_stream_t* stream, int seconds) {

@@ -9,6 +9,7 @@ namespace kvorum::server {
 
 // The system ends the connection after about five seconds without a sign of the other machine. A
 // process that hangs is not noticed: its system goes on answering, while its buffers have room.
+// This also ends an idle connection, so it would override any longer timeout of the link.
 // REQUIRES: connected. Does nothing if this is no TCP connection.
 void end_when_machine_is_silent(uv_stream_t* stream);
 

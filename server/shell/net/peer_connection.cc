@@ -211,7 +211,7 @@ void PeerConnections::not_connected(Peer& peer, const absl::Status& status) {
 void PeerConnections::connected(Socket& socket, absl::Status status) {
   Peer& peer = socket.peer;
   if (status.ok()) {
-    if (peer.id != timed_by_caller_) socket.transport.end_when_machine_is_silent();
+    if (!timed_by_caller_) socket.transport.end_when_machine_is_silent();
     status = socket.transport.start_reading();
   }
   if (!status.ok()) {

@@ -51,8 +51,8 @@ class PeerConnections : public Dialler {
   void offer_no_protocol() { offers_protocol_ = false; }
   // For later connections; see TlsStream::accept_nested_names().
   void accept_nested_names(bool accept) { accepts_nested_names_ = accept; }
-  // The caller has a timeout of its own for this peer, which may leave its input unread for long.
-  void leave_timeout_to_caller(Slot peer) { timed_by_caller_ = peer; }
+  // For later connections: the system does not end them early, as the caller has its own timeouts.
+  void leave_timeouts_to_caller() { timed_by_caller_ = true; }
   // For each peer that was ever dialled, the host of the last attempt.
   std::vector<std::string> dialled_hosts() const;
 
@@ -97,7 +97,7 @@ class PeerConnections : public Dialler {
   std::string source_;
   bool offers_protocol_ = true;
   bool accepts_nested_names_ = false;
-  std::optional<Slot> timed_by_caller_;
+  bool timed_by_caller_ = false;
   std::array<char, 64 * 1024> buffer_;      // what one read brings
   std::vector<std::string_view> gathered_;  // what one write takes
   uint64_t sent_bytes_ = 0, received_bytes_ = 0;
