@@ -218,6 +218,21 @@ class Orders(SourceTest):
         self.assertRegex(value_of(sentinel.command("INFO")), b"(?s)role:slave.*slave_priority:0")
         self.assertEqual(replication(wiped)["role"], "master")
 
+    def test_a_sentinel_that_has_not_subscribed_at_the_new_master_yet_holds_up_the_switch(self):
+        source, heir, node = self.peer(*QUIET), self.peer(), self.node()
+        self.follow(heir, source)
+        self.follow(node, source)
+        self.check_follows(heir, source)
+        heir.ask("REPLICAOF", "NO", "ONE")
+        reconfigure(self.connect(node), "127.0.0.1", heir.port)
+        wait_for(lambda: replication(node)["master_port"] == str(heir.port)
+                 and "source_clock_behind_ms" in replication(node), "it has asked the heir")
+        self.assertEqual(replication(node)["source_sentinels"], "1")
+        with self.assertRaisesRegex(Refused, "Sentinels watch the source"):
+            node.ask("REPLICAOF", "NO", "ONE")
+        self.check_switch_is_refused(heir, node, "Sentinels watch the source")
+        self.switch(heir, node)
+
     def promote_early(self, *last_command):
         """The heir misses this command, and the node gets it."""
         source, heir, node = self.peer(), self.peer(), self.node()

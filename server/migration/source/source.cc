@@ -261,6 +261,7 @@ void Source::obey_sentinels() {
     return;
   node_.host().log(LogLevel::kInfo, "a Sentinel has named another source");
   follow(*address);
+  check_.note_sentinel();
   node_.keys().changes().seal();
 }
 

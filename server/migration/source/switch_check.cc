@@ -25,6 +25,12 @@ void SwitchCheck::heard_hello(std::string_view message) {
   if (heard_us_.size() == kMostSentinels && !heard_us_.contains(address)) return;
   heard_us_[std::move(address)] = listened_us_;
   master_name_ = shown_text(words[4]);
+  ever_watched_ = true;
+}
+
+void SwitchCheck::note_sentinel() {
+  noted_us_ = listened_us_;
+  ever_watched_ = true;
 }
 
 void SwitchCheck::tick(const std::string& address, bool listens) {
@@ -35,6 +41,7 @@ void SwitchCheck::tick(const std::string& address, bool listens) {
   listened_us_ += passed_us;
   std::erase_if(heard_us_,
                 [&](const auto& row) { return listened_us_ - row.second > kTwoHellosUs; });
+  if (noted_us_.has_value() && listened_us_ - *noted_us_ > kTwoHellosUs) noted_us_.reset();
   // Each denial would be a line in the source's ACL LOG.
   if (answers_.denied && !answers_.sentinels && !answers_.time_of_day_us) return;
   // An operator may be waiting for the obstacle to go.
@@ -47,6 +54,7 @@ void SwitchCheck::forget() {
   answers_ = {};
   asked_us_ = listened_us_ = 0;
   heard_us_.clear();
+  noted_us_.reset();
 }
 
 void SwitchCheck::ask(const std::string& address) {
@@ -57,12 +65,14 @@ void SwitchCheck::ask(const std::string& address) {
 bool SwitchCheck::finish_probe() {
   if (!probe_.has_value() || !probe_->over()) return false;
   answers_ = probe_->answers();
+  if (answers_.sentinels.value_or(0) > 0) note_sentinel();
   probe_.reset();
   return true;
 }
 
 size_t SwitchCheck::sentinels() const {
-  return std::max<size_t>(heard_us_.size(), answers_.sentinels.value_or(0));
+  const size_t counted = std::max<size_t>(heard_us_.size(), answers_.sentinels.value_or(0));
+  return counted == 0 && noted_us_.has_value() ? 1 : counted;
 }
 
 // The answer gets old, so that a source that has died with a wrong clock prevents nothing for ever.
@@ -94,6 +104,11 @@ std::string SwitchCheck::sentinel_obstacle() const {
 
 std::string SwitchCheck::obstacle() const {
   if (sentinels() > 0) return sentinel_obstacle();
+  // Around a failover, Sentinels reconnect, and for a moment the new master counts none.
+  const bool expected = ever_watched_ || !task_.options.sentinel_name.empty();
+  if (expected && listened_us_ < kTwoHellosUs) {
+    return "it is not known yet whether Sentinels watch the source: wait 5 s";
+  }
   if (!answers_.sentinels.has_value() && listened_us_ < kOneHelloUs) {
     return "it is not known yet whether Sentinels watch the source: wait 3 s";
   }

@@ -20,6 +20,8 @@ class SwitchCheck {
 
   // A message on kSentinelHelloChannel has come with the source's commands.
   void heard_hello(std::string_view message);
+  // Other proof of a Sentinel. Like a hello, it counts until the next hellos are overdue.
+  void note_sentinel();
   // `listens`: the source's commands are arriving and being run, so its Sentinels would be heard.
   void tick(const std::string& address, bool listens);
   // Resets all findings. Call it when this node does not lead, or follows no source.
@@ -48,7 +50,9 @@ class SwitchCheck {
   // A clock that runs only while Sentinels would be heard.
   int64_t listened_us_ = 0;
   std::map<std::string, int64_t> heard_us_;  // by that clock, for each Sentinel's address
+  std::optional<int64_t> noted_us_;          // by that clock: the last note_sentinel()
   std::string master_name_;
+  bool ever_watched_ = false;  // by Sentinels, also an earlier source; forget() keeps it
 };
 
 }  // namespace kvorum::server
