@@ -1,6 +1,7 @@
-// SENTINEL: every node answers as a Sentinel whose master is the leader. A node without a leader
-// answers in the form that makes client libraries ask the next node. That form differs from one
-// subcommand to the next: docs/develop/sentinel.md, Without a leader.
+// SENTINEL: every node answers as a Sentinel whose master is the leader, or the source that the
+// cluster follows. A node without a master answers in the form that makes client libraries ask the
+// next node. That form differs from one subcommand to the next: docs/develop/sentinel.md, Without a
+// leader.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -62,7 +63,8 @@ bool leader_is_expected(Node& node) {
 // an election a pause for them, as it is for other commands.
 void answer_after_election(CommandContext& context, void (*answer)(Node&, Session&)) {
   Node& node = context.node;
-  if (!leader_is_expected(node) || context.session.inside.any()) {
+  const bool follows = node.migration_status().follows_source();
+  if (follows || !leader_is_expected(node) || context.session.inside.any()) {
     return answer(node, context.session);
   }
   auto blocked = std::make_unique<Blocked>();
@@ -78,6 +80,20 @@ void answer_after_election(CommandContext& context, void (*answer)(Node&, Sessio
 void answer_no_leader(Node& node, Session& session) {
   const Cluster& cluster = cluster_of(node);
   session.writer().error(cluster.removed() ? kNoMember : why_not_sent(cluster));
+}
+
+void answer_no_master(Node& node, Session& session) {
+  if (!node.migration_status().follows_source()) return answer_no_leader(node, session);
+  session.writer().error("ERR this cluster follows a source, which is not known to take writes");
+}
+
+// While the cluster follows a source, its leader is a replica too, but none serves half a copy.
+bool is_listed_as_replica(Node& node, NodeId id) {
+  const Cluster& cluster = cluster_of(node);
+  if (!cluster.standings().is_announced(id)) return false;
+  if (!node.migration_status().follows_source()) return id != cluster.leader();
+  return node.migration_status().source == SourcePhase::kFollowing &&
+         !cluster.membership().find(id)->address.empty();
 }
 
 void write_members_but(Node& node, Session& session, const std::function<bool(NodeId)>& left_out,
@@ -161,11 +177,12 @@ void sentinel_get_master_addr_command(CommandContext& context) {
   if (!asks_for_own_name(context)) return context.reply.null_array();
   answer_after_election(context, [](Node& node, Session& session) {
     resp::ReplyWriter reply = session.writer();
-    if (!names_leader(node)) return reply.null_array();  // redis-rb gives up at an error
-    const HostAndPort leader = address_for_client(node, session, cluster_of(node).leader_address());
+    // redis-rb gives up at an error.
+    if (!names_sentinel_master(node)) return reply.null_array();
+    const HostAndPort master = sentinel_master_address(node, session);
     reply.array(2);
-    reply.bulk(leader.host);
-    reply.bulk_integer(leader.port);
+    reply.bulk(master.host);
+    reply.bulk_integer(master.port);
   });
 }
 
@@ -174,7 +191,7 @@ void sentinel_master_command(CommandContext& context) {
   if (!may_speak_of_master(context)) return;
   answer_after_election(context, [](Node& node, Session& session) {
     // Told of a master that is down, node-redis would ask this node again, for ever.
-    if (!names_leader(node)) return answer_no_leader(node, session);
+    if (!names_sentinel_master(node)) return answer_no_master(node, session);
     write_sentinel_master(node, session);
   });
 }
@@ -183,7 +200,8 @@ void sentinel_master_command(CommandContext& context) {
 void sentinel_masters_command(CommandContext& context) {
   if (!has_sentinel_name(context)) return;
   answer_after_election(context, [](Node& node, Session& session) {
-    if (!names_leader(node)) return session.writer().array(0);  // redis-py gives up at an error
+    // redis-py gives up at an error.
+    if (!names_sentinel_master(node)) return session.writer().array(0);
     session.writer().array(1);
     write_sentinel_master(node, session);
   });
@@ -198,10 +216,8 @@ void sentinel_myid_command(CommandContext& context) {
 void sentinel_replicas_command(CommandContext& context) {
   if (!may_speak_of_master(context)) return;
   answer_after_election(context, [](Node& node, Session& session) {
-    if (!names_leader(node)) return answer_no_leader(node, session);
-    const auto left_out = [&cluster = cluster_of(node)](NodeId id) {
-      return id == cluster.leader() || !cluster.standings().is_announced(id);
-    };
+    if (!names_sentinel_master(node)) return answer_no_master(node, session);
+    const auto left_out = [&node](NodeId id) { return !is_listed_as_replica(node, id); };
     write_members_but(node, session, left_out, write_sentinel_replica);
   });
 }

@@ -40,9 +40,10 @@ class SentinelFields {
 };
 
 // What all three kinds begin with. There are no pings: a member that is up counts as just heard.
+// `id` is 0 for the source.
 SentinelFields instance_fields(Node& node, NodeId id, std::string_view kind, std::string_view name,
                                const HostAndPort& address) {
-  const bool up = member_is_up(node, id);
+  const bool up = id == NodeId{0} || member_is_up(node, id);
   const int64_t down_ms = up ? 0 : sentinel_watch_of(node).down_for_us(id) / 1000;
   SentinelFields fields;
   fields.add("name", name);
@@ -76,34 +77,49 @@ storage::Lsn offset_of_replica(Node& node, NodeId id) {
 
 }  // namespace
 
+bool names_sentinel_master(Node& node) {
+  if (node.migration_status().follows_source()) {
+    return !sentinel_watch_of(node).source_for_clients().empty();
+  }
+  return leader_for_clients(cluster_of(node)) != NodeId{0};
+}
+
+HostAndPort sentinel_master_address(Node& node, const Session& session) {
+  SentinelWatch& watch = sentinel_watch_of(node);
+  watch.note_asked_at(address_for_client(node, session, {}));
+  if (node.migration_status().follows_source()) return address_of(watch.source_for_clients());
+  return address_for_client(node, session, cluster_of(node).leader_address());
+}
+
 void write_sentinel_master(Node& node, Session& session) {
   const Cluster& cluster = cluster_of(node);
+  const NodeId master = node.migration_status().follows_source() ? NodeId{0} : cluster.leader();
   const replication::Membership& membership = cluster.membership();
   const auto members_but = [&](NodeId id) {
     return membership.members.size() - (membership.find(id) != nullptr ? 1 : 0);
   };
   SentinelFields fields =
-      instance_fields(node, cluster.leader(), "master", sentinel_name(node.options().values()),
-                      address_for_client(node, session, cluster.leader_address()));
+      instance_fields(node, master, "master", sentinel_name(node.options().values()),
+                      sentinel_master_address(node, session));
   fields.add("config-epoch", cluster.term().value());
-  fields.add("num-slaves", members_but(cluster.leader()));
+  fields.add("num-slaves", members_but(master));
   fields.add("num-other-sentinels", members_but(cluster.identity().node));
   fields.add("quorum", cluster.voters() / 2 + 1);
   fields.add("failover-timeout", membership.election_timeout_ms);
-  fields.add("parallel-syncs", std::max<size_t>(1, members_but(cluster.leader())));
+  fields.add("parallel-syncs", std::max<size_t>(1, members_but(master)));
   fields.write(session);
 }
 
 void write_sentinel_replica(Node& node, Session& session, const replication::Member& member) {
   const bool up = member_is_up(node, member.id);
-  const HostAndPort leader = address_for_client(node, session, cluster_of(node).leader_address());
+  const HostAndPort master = sentinel_master_address(node, session);
   SentinelFields fields =
       instance_fields(node, member.id, "slave", member.address, address_of(member.address));
   fields.add("master-link-down-time",
              up ? 0 : sentinel_watch_of(node).down_for_us(member.id) / 1000);
   fields.add("master-link-status", up ? "ok" : "err");
-  fields.add("master-host", leader.host);
-  fields.add("master-port", leader.port);
+  fields.add("master-host", master.host);
+  fields.add("master-port", master.port);
   fields.add("slave-priority", member.voter ? cluster_of(node).replica().priority(member.id) : 0);
   fields.add("slave-repl-offset", offset_of_replica(node, member.id).value());
   fields.add("replica-announced", 1);

@@ -7,6 +7,7 @@
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/node.h"
+#include "server/engine/options/tls_options.h"
 #include "server/engine/replies/pubsub.h"
 
 namespace kvorum::server {
@@ -33,11 +34,29 @@ void SentinelWatch::look() {
   believed_leader_ = cluster_.leader();
   next_look_us_ = now_us + kSentinelLookIntervalUs;
   if (promotion_ == Promotion::kAsked && cluster_.leads()) promotion_ = Promotion::kDone;
-  const bool announce = master_ != NodeId{0};  // the members that a node starts with are no news
-  look_at_leader();
+  const bool announce = has_named_master();  // the members that a node starts with are no news
+  node_.migration_status().follows_source() ? look_at_source() : look_at_leader();
   look_at_members(announce);
   send_due_events();
   look_at_outage();
+}
+
+std::string_view SentinelWatch::source_for_clients() const {
+  if (!node_.migration_status().follows_source() || !cluster_.started() || cluster_.removed()) {
+    return {};
+  }
+  return writable_source_;
+}
+
+void SentinelWatch::note_asked_at(const HostAndPort& local) {
+  const bool loopback = local.host.starts_with("127.") || local.host == "::1";
+  if (loopback && !asked_at_.empty()) return;  // the other address serves more clients
+  asked_at_ = join_address(local.host, std::to_string(local.port)).value_or(asked_at_);
+}
+
+std::string SentinelWatch::standalone_address() const {
+  if (!asked_at_.empty()) return asked_at_;
+  return base::concat("127.0.0.1:", main_port(node_.options().values()));
 }
 
 int64_t SentinelWatch::down_for_us(NodeId member) const {
@@ -58,37 +77,62 @@ void SentinelWatch::look_at_outage() {
 }
 
 void SentinelWatch::look_at_leader() {
-  const std::string_view name = sentinel_name(node_.options().values());
-  const auto publish_about_master = [&](std::string_view event) {
-    publish(event, base::concat("master ", name, " ", host_and_port_words(master_address_)));
-  };
   const NodeId leader = leader_for_clients(cluster_);
   if (master_ != NodeId{0} && !member_is_up(node_, master_)) master_failed_ = true;
-  if (leader == NodeId{0}) {
-    if (master_ != NodeId{0} && !std::exchange(master_down_, true)) publish_about_master("+sdown");
-    return;
-  }
+  if (leader == NodeId{0}) return note_no_master();
+  const bool switched = followed_source_;
   std::string address = cluster_.leader_address();
   // Empty at a leader that is removing itself, and at a standalone node until it gets an address.
   if (address.empty() && leader == master_) address = master_address_;
+  if (address.empty() && switched) address = standalone_address();
   const bool same = leader == master_ && (address == master_address_ || master_address_.empty());
-  const bool first = master_ == NodeId{0};
+  note_master(leader, address, same && !switched);
+  followed_source_ = false;
+}
+
+void SentinelWatch::look_at_source() {
+  followed_source_ = true;
+  const std::string address(source_for_clients());
+  if (address.empty()) {
+    master_failed_ |= master_is_source_;
+    return note_no_master();
+  }
+  if (master_ != NodeId{0} && master_address_.empty()) master_address_ = standalone_address();
+  note_master(NodeId{0}, address, master_is_source_ && address == master_address_);
+}
+
+void SentinelWatch::note_no_master() {
+  if (has_named_master() && !std::exchange(master_down_, true)) publish_about_master("+sdown");
+}
+
+// `member`: 0 for the source.
+void SentinelWatch::note_master(NodeId member, const std::string& address, bool same) {
+  const bool first = !has_named_master();
+  const bool was_source = std::exchange(master_is_source_, member == NodeId{0});
   const std::string before = std::exchange(master_address_, address);
   const bool was_down = std::exchange(master_down_, false);
   const bool failed = std::exchange(master_failed_, false) || first;
-  master_ = leader;
+  master_ = member;
   if (same) {
     if (was_down) publish_about_master("-sdown");
-  } else if (!first || had_outage_) {
-    // Subscriptions wait for a node's first leader, unless there is an outage. Those made then may
-    // remember any master.
-    // After a failure, clients are waiting for an answer, and get that first: ioredis closes for
-    // good if the event reaches it while it asks for the master.
-    publish("+switch-master",
-            base::concat(name, " ", host_and_port_words(before.empty() ? address : before), " ",
-                         host_and_port_words(address)),
-            failed ? cluster_.election_timeout_us() : 0);
+    return;
   }
+  // Subscriptions wait for a node's first leader, unless there is an outage or a source. Those made
+  // then may remember any master.
+  if (first && !had_outage_ && (master_is_source_ || !followed_source_)) return;
+  // After a failure, clients are waiting for an answer, and get that first: ioredis closes for
+  // good if the event reaches it while it asks for the master.
+  publish("+switch-master",
+          base::concat(sentinel_name(node_.options().values()), " ",
+                       host_and_port_words(before.empty() ? address : before), " ",
+                       host_and_port_words(address)),
+          failed ? cluster_.election_timeout_us() : 0);
+  if (was_source) publish_about_replica("+slave", before);  // for node-redis
+}
+
+void SentinelWatch::publish_about_master(std::string_view event) {
+  publish(event, base::concat("master ", sentinel_name(node_.options().values()), " ",
+                              host_and_port_words(master_address_)));
 }
 
 // node-redis asks again after these events, and has no use for +switch-master.
@@ -107,7 +151,10 @@ void SentinelWatch::look_at_members(bool announce) {
       if (down && promotion_ == Promotion::kDone) promotion_ = Promotion::kNone;
     }
     if (is_master || !announce) continue;
-    if (is_new) publish_about_replica("+slave", member.address);
+    if (is_new) {
+      publish_about_replica("+slave",
+                            member.address.empty() ? standalone_address() : member.address);
+    }
     if (is_new ? down : changed) publish_about_replica(down ? "+sdown" : "-sdown", member.address);
   }
 }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "storage/disk/types.h"
 
@@ -15,6 +16,7 @@ namespace kvorum::server {
 
 class ClusterView;
 class Node;
+struct HostAndPort;
 
 class SentinelWatch {
  public:
@@ -22,6 +24,13 @@ class SentinelWatch {
 
   // Call at the end of each event loop iteration, so that no leader change is missed.
   void look();
+
+  // The address of the source that the cluster follows, while that is a master; otherwise empty.
+  void set_writable_source(std::string address) { writable_source_ = std::move(address); }
+  // The same, but also empty if this node must not send clients there.
+  std::string_view source_for_clients() const;
+  // A standalone node has no address of its own. Its events name one at which it has been asked.
+  void note_asked_at(const HostAndPort& local);
 
   // For how long this node has found the member down.
   int64_t down_for_us(storage::NodeId member) const;
@@ -46,6 +55,12 @@ class SentinelWatch {
 
   void look_at_outage();
   void look_at_leader();
+  void look_at_source();
+  bool has_named_master() const { return master_ != storage::NodeId{0} || master_is_source_; }
+  std::string standalone_address() const;
+  void note_no_master();
+  void note_master(storage::NodeId member, const std::string& address, bool same);
+  void publish_about_master(std::string_view event);
   void look_at_members(bool announce);
   void publish_about_replica(std::string_view event, std::string_view address);
   void publish(std::string_view event, std::string message, int64_t delay_us = 0);
@@ -56,8 +71,12 @@ class SentinelWatch {
   int64_t next_look_us_ = 0;
   storage::NodeId believed_leader_{0};  // ClusterView::leader() at the last look
   storage::NodeId master_{0};           // the last leader that clients were sent to
+  bool master_is_source_ = false;       // they were last sent to the source, and master_ is 0
+  bool followed_source_ = false;        // since they were last sent to a leader
   std::string master_address_;
-  bool master_down_ = false;    // there is no leader to send clients to
+  std::string writable_source_;
+  std::string asked_at_;
+  bool master_down_ = false;    // there is no master to send clients to
   bool master_failed_ = false;  // master_ was unreachable: a failover, not a planned transfer
   bool outage_ = false;
   bool had_outage_ = false;

@@ -226,6 +226,9 @@ void Source::tick() {
         },
         [] {});
   }
+  const bool names_source =
+      node_.migration_status().follows_source() && !node_.options().values().sentinel_name.empty();
+  role_.tick(names_source ? std::string_view(state_->address) : std::string_view());
   if (!state_.has_value()) return start_by_option();
   obey_sentinels();
   if (!node_.log().leading()) trouble_.clear();

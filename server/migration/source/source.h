@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/migration/source/role_watch.h"
 #include "server/migration/source/room_search.h"
 #include "server/migration/source/source_link.h"
 #include "server/migration/source/switch_check.h"
@@ -19,7 +20,7 @@ inline constexpr std::string_view kSourceIsMember =
 
 class Source {
  public:
-  explicit Source(Node& node) : node_(node), check_(node.tasks()), visitors_(node) {}
+  explicit Source(Node& node) : node_(node), check_(node.tasks()), visitors_(node), role_(node) {}
 
   // nullopt: the cluster has never had a source.
   [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }
@@ -69,6 +70,7 @@ class Source {
   std::optional<SourceState> state_;
   SwitchCheck check_;
   VisitingSentinels visitors_;
+  RoleWatch role_;
   // Asks the server that a Sentinel has named.
   std::optional<SourceProbe> new_master_probe_;
   std::string new_master_address_;

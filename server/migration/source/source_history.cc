@@ -52,6 +52,8 @@ SourceHistory judge_source_history(std::string_view info, const SourcePosition& 
   return same ? kBacklogGone : kPromoted;
 }
 
+bool shows_master_role(std::string_view info) { return field_of_info(info, "role") == "master"; }
+
 std::string_view replication_id_in(std::string_view info) {
   return is_kvorum(info) ? std::string_view() : field_of_info(info, "master_replid");
 }

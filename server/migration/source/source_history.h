@@ -41,6 +41,7 @@ struct SourcePosition {
 // told.
 [[nodiscard]] std::optional<bool> shares_history(std::string_view info,
                                                  const SourcePosition& position);
+[[nodiscard]] bool shows_master_role(std::string_view info);
 // Empty: INFO does not tell.
 [[nodiscard]] std::string_view replication_id_in(std::string_view info);
 

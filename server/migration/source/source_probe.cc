@@ -26,7 +26,7 @@ void SourceProbe::connected() {
     resp::append_request(commands, words);
     ++replies_due_;
   };
-  if (slot_ == kNewMasterProbeSlot) {
+  if (slot_ != kSwitchProbeSlot) {
     ask({"INFO", "replication"});
   } else {
     ask({"TIME"});
@@ -44,7 +44,7 @@ void SourceProbe::received(std::string_view bytes) {
 void SourceProbe::take(const resp::Reply& reply) {
   if (--replies_due_ == 0) channel_.hang_up();
   answers_.denied |= reply.type == resp::Reply::Type::kError && reply.text.starts_with("NOPERM");
-  if (slot_ == kNewMasterProbeSlot) answers_.replication_info = reply.text;
+  if (slot_ != kSwitchProbeSlot) answers_.replication_info = reply.text;
   if (reply.elements.size() != 2) return;
   if (replies_due_ == 0) {
     const int64_t count = reply.elements[1].integer;

@@ -1,5 +1,5 @@
 // A short-lived extra connection. It asks the source for its time and its number of Sentinels, or
-// asks a new master that a Sentinel has named for its replication history. Belongs to the loop.
+// asks a server for its role and replication history. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 
 namespace kvorum::server {
 
-inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4;
+inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4, kRoleProbeSlot = 5;
 
 class SourceProbe final : public ChannelListener {
  public:
@@ -22,7 +22,7 @@ class SourceProbe final : public ChannelListener {
     std::optional<int64_t> time_of_day_us;  // the source's
     int64_t time_read_us = 0;               // monotonic: when time_of_day_us arrived
     std::optional<uint64_t> sentinels;
-    std::string replication_info;  // only on kNewMasterProbeSlot, which asks for nothing else
+    std::string replication_info;  // all slots but kSwitchProbeSlot ask only for this
     bool denied = false;           // masteruser lacks a right
   };
 

@@ -1,0 +1,131 @@
+"""Applications that have the nodes as their Sentinels follow a move. See migration_fixture.py, and
+redis-tests/sentinel/programs/README.md."""
+
+import json
+import os
+import subprocess
+import tempfile
+import unittest
+
+from migration_fixture import Refused, as_map, replication, value_of, wait_for
+from source_test import SourceTest
+
+from clients.client_programs import install_node_packages
+from harness.processes import spawn
+from sentinel.libraries_test import LIBRARIES, PROGRAMS, WORKER
+
+NAME = "app"
+NAMED = ("--sentinel-name", NAME)
+RECOVERY_S = 5
+
+
+def named_port(sentinel):
+    address = sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", NAME)
+    return int(address[1]) if address else None
+
+
+class MoveTest(SourceTest):
+    def wait_until_named(self, nodes, master):
+        for node in nodes:
+            wait_for(lambda: named_port(node) == (master and master.port), "it names the master")
+
+    def disconnect_clients(self, server):
+        server.ask_all(["CLIENT", "KILL", "TYPE", "normal"], ["CLIENT", "KILL", "TYPE", "pubsub"])
+
+
+class Answers(MoveTest):
+    def subscribe(self, node):
+        connection = self.connect(node)
+        connection.command("SUBSCRIBE", "+switch-master")
+        return connection
+
+    def check_told(self, subscribers, old, new):
+        for each in subscribers:
+            self.assertEqual(value_of(each.read())[2].decode(),
+                             f"{NAME} 127.0.0.1 {old.port} 127.0.0.1 {new.port}")
+
+    def check_move(self, size):
+        source, cluster = self.peer(), self.cluster(size, *NAMED)
+        leader = cluster.leader()
+        source.ask("SET", "k", "v")
+        self.follow(leader, source)
+        self.wait_until_named(cluster.nodes, source)
+        for node in cluster.nodes:
+            (master,) = map(as_map, node.ask("SENTINEL", "MASTERS"))
+            self.assertEqual((master["port"], master["flags"]), (b"%d" % source.port, b"master"))
+        wait_for(lambda: "source_switch_obstacle" not in replication(leader), "it may switch")
+        subscribers = [self.subscribe(node) for node in cluster.nodes]
+        self.switch(source, leader)
+        self.check_told(subscribers, source, leader)
+        self.wait_until_named(cluster.nodes, leader)
+
+    def test_a_cluster_names_the_master_that_takes_writes(self):
+        self.check_move(3)
+
+    def test_a_standalone_node_names_the_master_that_takes_writes(self):
+        self.check_move(1)
+
+    def test_a_source_that_is_a_replica_or_dead_is_not_named(self):
+        master, source, node = self.peer(), self.peer(), self.node(*NAMED)
+        self.follow(source, master)
+        self.follow(node, source)
+        self.assertIsNone(named_port(node))
+        self.assertEqual(node.ask("SENTINEL", "MASTERS"), [])
+        with self.assertRaisesRegex(Refused, "follows a source"):
+            node.ask("SENTINEL", "MASTER", NAME)
+        source.ask("REPLICAOF", "NO", "ONE")
+        self.wait_until_named([node], source)
+        source.kill()
+        self.wait_until_named([node], None)
+
+
+class Libraries(MoveTest):
+    def start_program(self, key, command, nodes):
+        process = self.enterContext(spawn(
+            command.split(), cwd=PROGRAMS, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=self.enterContext(tempfile.TemporaryFile()), text=True,
+            env={"PATH": os.environ["PATH"], "SENTINEL_NAME": NAME, "KEY": key,
+                 "SENTINELS": ",".join(f"127.0.0.1:{node.port}" for node in nodes)}))
+        self.addCleanup(process.kill)
+        return process
+
+    def wait_for_writes(self, master, *timeout_s):
+        def counts():
+            return {key: master.ask("LLEN", "queue:sidekiq-kept") if key == "sidekiq"
+                    else master.ask("SCARD", key) for key in LIBRARIES}
+
+        def stalled():
+            return [key for key, count in counts().items() if count < before[key] + 5]
+
+        before = counts()
+        wait_for(lambda: not stalled(), "all libraries write", *timeout_s)
+
+    def check_nothing_is_lost(self, programs, master):
+        for key, process in programs.items():
+            result = json.loads(process.communicate(timeout=60)[0].splitlines()[-1])
+            self.assertEqual([each for each in result["errors"] if "READONLY" not in each], [], key)
+            if key == "sidekiq":
+                jobs = master.ask("LRANGE", "queue:sidekiq-kept", 0, -1)
+                stored = {json.loads(job)["args"][0] for job in jobs}
+            else:
+                stored = set(map(int, master.ask("SMEMBERS", key)))
+            self.assertEqual(set(range(result["answered"])) - stored, set(), key)
+
+    def test_they_write_again_soon_after_each_switch(self):
+        self.assertIsNone(install_node_packages())
+        source, cluster = self.peer(), self.cluster(3, *NAMED)
+        leader = cluster.leader()
+        self.follow(leader, source)
+        self.wait_until_named(cluster.nodes, source)
+        programs = {key: self.start_program(key, command, cluster.nodes)
+                    for key, command in LIBRARIES.items()}
+        self.start_program("sidekiq", WORKER, cluster.nodes)
+        self.wait_for_writes(source)
+        self.switch(source, leader)
+        self.wait_for_writes(leader, RECOVERY_S)
+        self.disconnect_clients(source)
+        self.check_nothing_is_lost(programs, leader)
+
+
+if __name__ == "__main__":
+    unittest.main(buffer=True)
