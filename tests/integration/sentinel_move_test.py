@@ -7,8 +7,8 @@ import subprocess
 import tempfile
 import unittest
 
-from migration_fixture import Refused, as_map, replication, value_of, wait_for
-from source_test import SourceTest
+from migration_fixture import Refused, as_map, contents, replication, value_of, wait_for
+from source_test import SourceTest, syncs
 
 from clients.client_programs import install_node_packages
 from harness.processes import spawn
@@ -28,6 +28,18 @@ class MoveTest(SourceTest):
     def wait_until_named(self, nodes, master):
         for node in nodes:
             wait_for(lambda: named_port(node) == (master and master.port), "it names the master")
+
+    def go_back(self, leader, old):
+        """The steps of docs/migrate/migrating.md."""
+        leader.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        wait_for(lambda: any(
+            f"port={old.port},state=online,offset={state['master_repl_offset']}," in str(state)
+            for state in [replication(leader)]), "the old server has all writes")
+        self.check_same(contents(old), contents(leader))
+        with self.assertRaisesRegex(Refused, "to go back"):
+            leader.ask("REPLICAOF", "127.0.0.1", old.port)
+        old.ask("REPLICAOF", "NO", "ONE")
+        leader.ask_all(["REPLICAOF", "127.0.0.1", old.port], ["CLIENT", "UNPAUSE"])
 
     def disconnect_clients(self, server):
         server.ask_all(["CLIENT", "KILL", "TYPE", "normal"], ["CLIENT", "KILL", "TYPE", "pubsub"])
@@ -58,12 +70,36 @@ class Answers(MoveTest):
         self.switch(source, leader)
         self.check_told(subscribers, source, leader)
         self.wait_until_named(cluster.nodes, leader)
+        leader.ask("INCR", "n")
+        self.go_back(leader, source)
+        self.check_told(subscribers, leader, source)
+        source.ask("INCR", "n")
+        self.check_follows(leader, source)
+        self.assertEqual(syncs(source), 1)
+        self.switch(source, leader)
+        self.check_told(subscribers, source, leader)
+        self.assertEqual(leader.ask("INCR", "n"), 3)
 
     def test_a_cluster_names_the_master_that_takes_writes(self):
         self.check_move(3)
 
     def test_a_standalone_node_names_the_master_that_takes_writes(self):
         self.check_move(1)
+
+    def test_there_is_no_way_back_without_a_pause_or_to_another_server(self):
+        source, other, node = self.peer(), self.peer(), self.node()
+        source.ask("SET", "k", "v")
+        self.follow(node, source)
+        self.switch(source, node)
+        source.ask("REPLICAOF", "NO", "ONE")
+        with self.assertRaisesRegex(Refused, "^ERR only a cluster without keys"):
+            node.ask("REPLICAOF", "127.0.0.1", source.port)
+        node.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        for _ in ("running", "dead"):
+            with self.assertRaisesRegex(Refused, "to go back"):
+                node.ask("REPLICAOF", "127.0.0.1", other.port)
+            other.kill()
+        self.assertEqual(replication(node)["source_phase"], "none")
 
     def test_a_source_that_is_a_replica_or_dead_is_not_named(self):
         master, source, node = self.peer(), self.peer(), self.node(*NAMED)
@@ -124,7 +160,9 @@ class Libraries(MoveTest):
         self.switch(source, leader)
         self.wait_for_writes(leader, RECOVERY_S)
         self.disconnect_clients(source)
-        self.check_nothing_is_lost(programs, leader)
+        self.go_back(leader, source)
+        self.wait_for_writes(source, RECOVERY_S)
+        self.check_nothing_is_lost(programs, source)
 
 
 if __name__ == "__main__":

@@ -147,6 +147,12 @@ class Sentinels(SourceTest):
         leader.ask("CLIENT", "PAUSE", 600_000, "WRITE")
         heir.ask("REPLICAOF", "NO", "ONE")
         self.check_same(contents(heir), contents(leader))
+        leader.ask_all(["REPLICAOF", "127.0.0.1", heir.port], ["CLIENT", "UNPAUSE"])
+        sentinel.ask("SENTINEL", "MONITOR", "app", "127.0.0.1", heir.port, 1)
+        self.check_follows(leader, heir)
+        wait_for(lambda: b"%d" % source.port in [
+            as_map(each)["port"] for each in sentinel.ask("SENTINEL", "REPLICAS", "app")],
+            "the Sentinel knows the replica again")
 
     def test_a_user_that_may_only_replicate_finds_the_sentinels_too(self):
         source = self.peer("--user", "mover", "on", ">secret", "+psync", "+replconf")

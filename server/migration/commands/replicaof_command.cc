@@ -1,5 +1,7 @@
 // REPLICAOF: begins and ends following a source. The leader decides.
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -12,10 +14,21 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
+#include "server/migration/feed/feed_id.h"
 
 namespace kvorum::server {
 
 namespace {
+
+// Runs the command again once `ready`, at the node that leads then.
+void repeat_replicaof_when(CommandContext& context, std::function<bool(Session&)> ready) {
+  auto blocked = std::make_unique<Blocked>();
+  blocked->command = &context.command;
+  blocked->elsewhere.assign(context.arguments.begin(), context.arguments.end());
+  blocked->unblockable = false;
+  blocked->try_finish = std::move(ready);
+  context.node.waits().block(context.session, std::move(blocked));
+}
 
 // False: this node cannot log it now, and has seen to the reply.
 bool may_change_source(CommandContext& context) {
@@ -27,16 +40,32 @@ bool may_change_source(CommandContext& context) {
   if (node.log().leading() && node.log().disk().full()) {
     return fail_with(context, "TRYAGAIN This node cannot write its log now. Ask again.");
   }
-  auto blocked = std::make_unique<Blocked>();
-  blocked->command = &context.command;
-  blocked->elsewhere.assign(context.arguments.begin(), context.arguments.end());
-  blocked->unblockable = false;
-  blocked->try_finish = [&node](Session& /*session*/) {
+  repeat_replicaof_when(context, [&node](Session& /*session*/) {
     return !node.log().leading() || node.log().disk().full() ||
            node.tasks().may_write({.despite_pause = true});
-  };
-  node.waits().block(context.session, std::move(blocked));
+  });
   return false;
+}
+
+// `obstacle`: why the cluster cannot follow just any server.
+void follow_old_server(CommandContext& context, const std::string& address,
+                       std::string_view obstacle) {
+  Source& source = migration_of(context.node).source();
+  const std::optional<std::string> info = source.way_back().ask(address);
+  if (!info.has_value()) {
+    return repeat_replicaof_when(
+        context, [&source](Session& /*session*/) { return !source.way_back().asking(); });
+  }
+  const std::optional<SourcePosition> position =
+      position_at_promotion(*info, own_feed_prefix(context.node));
+  if (!position.has_value()) {
+    return context.reply.error(base::concat(
+        "ERR to go back, that server must answer INFO, and have been this cluster's replica until "
+        "REPLICAOF NO ONE. Otherwise ",
+        obstacle));
+  }
+  source.go_back(address, *position);
+  context.reply.ok();
 }
 
 void stop_following(CommandContext& context) {
@@ -88,6 +117,7 @@ void replicaof_command(CommandContext& context) {
     return context.reply.ok();
   }
   if (const std::string why = source.obstacle(*address); !why.empty()) {
+    if (source.may_go_back(*address)) return follow_old_server(context, *address, why);
     return context.reply.error(base::concat("ERR ", why));
   }
   if (source.link() != nullptr && source.state()->address == *address) {

@@ -79,9 +79,32 @@ std::string Source::obstacle_to_ending() const {
   return why + ". To give the move up instead, see docs/migrate/migrating.md";
 }
 
+// Without a pause, the cluster would have taken writes since the promotion.
+bool Source::may_go_back(std::string_view address) const {
+  return state_.has_value() && state_->phase == SourcePhase::kNone &&
+         node_.cluster_status().version >= storage::kMigrationVersion &&
+         !node_.region_status().active && !member_at(address).has_value() &&
+         node_.client_pause().mode(node_.clock().monotonic_us()) != ClientPause::Mode::kNone;
+}
+
 void Source::follow(const std::string& address) {
+  SourceState state = node_.migration_status().follows_source() ? *state_ : SourceState();
+  state.address = address;
+  begin_following(state);
+}
+
+void Source::go_back(const std::string& address, const SourcePosition& position) {
+  begin_following({.phase = SourcePhase::kFollowing,
+                   .address = address,
+                   .id = position.id,
+                   .offset = position.offset,
+                   .last_write_offset = position.last_write_offset,
+                   .id_address = address});
+}
+
+void Source::begin_following(const SourceState& state) {
   if (link() != nullptr && link_->has_whole_copy()) {
-    link_->change_address(address);
+    link_->change_address(state.address);
   } else {
     link_.reset();
   }
@@ -95,11 +118,10 @@ void Source::follow(const std::string& address) {
   node_.waits().refuse_writers(
       "UNBLOCKED force unblock from blocking operation, instance state changed (master -> "
       "replica?)");
-  SourceState state = node_.migration_status().follows_source() ? *state_ : SourceState();
-  state.address = address;
   has_logged_in_ = false;
   save_source_state(node_, state);
-  node_.host().log(LogLevel::kInfo, base::concat("this cluster follows the source ", address));
+  node_.host().log(LogLevel::kInfo,
+                   base::concat("this cluster follows the source ", state.address));
 }
 
 void Source::end() {
@@ -229,6 +251,7 @@ void Source::tick() {
   const bool names_source =
       node_.migration_status().follows_source() && !node_.options().values().sentinel_name.empty();
   role_.tick(names_source ? std::string_view(state_->address) : std::string_view());
+  way_back_.tick();
   if (!state_.has_value()) return start_by_option();
   obey_sentinels();
   if (!node_.log().leading()) trouble_.clear();

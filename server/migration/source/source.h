@@ -9,9 +9,11 @@
 
 #include "server/migration/source/role_watch.h"
 #include "server/migration/source/room_search.h"
+#include "server/migration/source/source_history.h"
 #include "server/migration/source/source_link.h"
 #include "server/migration/source/switch_check.h"
 #include "server/migration/source/visiting_sentinels.h"
+#include "server/migration/source/way_back.h"
 
 namespace kvorum::server {
 
@@ -20,7 +22,8 @@ inline constexpr std::string_view kSourceIsMember =
 
 class Source {
  public:
-  explicit Source(Node& node) : node_(node), check_(node.tasks()), visitors_(node), role_(node) {}
+  explicit Source(Node& node)
+      : node_(node), check_(node.tasks()), visitors_(node), role_(node), way_back_(node) {}
 
   // nullopt: the cluster has never had a source.
   [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }
@@ -29,6 +32,7 @@ class Source {
   SourceLink* link();
   SwitchCheck& switch_check() { return check_; }
   VisitingSentinels& visitors() { return visitors_; }
+  WayBack& way_back() { return way_back_; }
   // Why the migration is stopped or delayed; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
@@ -38,9 +42,13 @@ class Source {
   [[nodiscard]] std::string obstacle(std::string_view address) const;
   // Why an operator must not end following now; empty: it may end.
   [[nodiscard]] std::string obstacle_to_ending() const;
-  // follow() and end() add to the open record, or open one. REQUIRES: this node leads.
+  // Whether the cluster may follow a promoted replica of its own at `address`, despite its data.
+  [[nodiscard]] bool may_go_back(std::string_view address) const;
+  // The next three add to the open record, or open one. REQUIRES: this node leads.
   // Starts following, or changes the source's address. REQUIRES: no obstacle().
   void follow(const std::string& address);
+  // Starts following with the present data, which matches `position`. REQUIRES: may_go_back().
+  void go_back(const std::string& address, const SourcePosition& position);
   // Stops following, and removes a partly loaded copy. REQUIRES: the cluster follows a source.
   void end();
 
@@ -54,6 +62,7 @@ class Source {
   void tick();
 
  private:
+  void begin_following(const SourceState& state);
   void start_by_option();
   void dial();
   void drop_link();
@@ -71,6 +80,7 @@ class Source {
   SwitchCheck check_;
   VisitingSentinels visitors_;
   RoleWatch role_;
+  WayBack way_back_;
   // Asks the server that a Sentinel has named.
   std::optional<SourceProbe> new_master_probe_;
   std::string new_master_address_;
