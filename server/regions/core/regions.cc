@@ -134,8 +134,18 @@ std::string Regions::loss_in_words() const {
 
 // --- What the log says.
 
+namespace {
+
+std::string left_mark(Node& node) {
+  return "1 " + node.options().get(*OptionTable::find("region-join"));
+}
+
+}  // namespace
+
 bool Regions::has_left() const {
-  return !system_string(node_.keyspace(), storage::kRegionLeftKey).empty();
+  const std::string_view mark = system_string(node_.keyspace(), storage::kRegionLeftKey);
+  return !mark.empty() &&
+         (node_.options().values().region_join.empty() || mark == left_mark(node_));
 }
 
 // An empty cluster that has left differs from a wiped region only by what its log says.
@@ -232,6 +242,8 @@ void Regions::create() {
 }
 
 void Regions::leave() {
+  // Any other region leaves others behind, and rejoins them once it is empty.
+  const bool is_last = table_->stage == RegionStage::kMember && !restored_;
   KeyChanges& changes = node_.keys().changes();
   leader_ = nullptr;
   if (table_->stage < RegionStage::kMember) changes.remove_all_data();  // only part of a copy
@@ -244,8 +256,9 @@ void Regions::leave() {
   for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
     changes.apply_here({.kind = EffectKind::kFlush, .database = table});
   }
-  if (node_.cluster_status().version >= storage::kRegionLeftVersion) {
-    changes.set_system_key(storage::kRegionLeftKey, "1");
+  const bool marks = is_last && node_.cluster_status().version >= storage::kRegionLeftVersion;
+  if (marks || !system_string(node_.keyspace(), storage::kRegionLeftKey).empty()) {
+    changes.set_system_key(storage::kRegionLeftKey, marks ? left_mark(node_) : "");
   }
   refresh();
 }

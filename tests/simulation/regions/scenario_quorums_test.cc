@@ -135,7 +135,6 @@ TEST(RegionTurnoverTest, ARemovedPrimaryWithAFunctionSaysWhyItDoesNotJoin) {
   EXPECT_THAT(story.await(kA, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
   EXPECT_EQ(story.ask(kA, join_at(kB)), "OK");
   EXPECT_EQ(story.ask(kA, "REGION LEAVE"), "OK");
-  EXPECT_EQ(story.ask(kA, "REGION JOIN"), "OK");
   RegionClient client = story.client(kA);
   client.send({"FLUSHALL"});
   client.send({"SET", "key", "2"});
@@ -157,8 +156,6 @@ TEST(RegionTurnoverTest, ARemovedNodeThatHasLeftServesOnlyThoseWhoWantNoQuorum) 
   EXPECT_EQ(story.ask(kC, "REGION LEAVE"), "OK");
   EXPECT_EQ(story.ask(kC, join_at(kA)), "OK");
   RegionClient client = story.client(kC);
-  EXPECT_THAT(client.ask("GET key"), HasSubstr("has left its region"));
-  EXPECT_EQ(story.ask(kC, "REGION JOIN"), "OK");
   EXPECT_THAT(client.ask("GET key"), HasSubstr("database 0 has keys"));
   EXPECT_EQ(client.ask("CLIENT REGIONS 1 1"), "OK");
   EXPECT_EQ(client.ask("GET key"), "1");

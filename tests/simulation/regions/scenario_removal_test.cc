@@ -81,10 +81,12 @@ TEST(RegionRemovalTest, AClusterThatHasLeftJoinsOnlyWhenItIsToldToOrWiped) {
     story.form();
     for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
     EXPECT_THAT(story.ask(kB, "REGION JOIN"), StartsWith("-ERR this cluster is a region"));
-    EXPECT_EQ(story.ask(kA, "REGION REMOVE b"), "OK");
-    EXPECT_THAT(story.await(kB, "GET key", "-REMOVED"), StartsWith("-REMOVED"));
+    story.node(kA).crash();
+    EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+    EXPECT_EQ(story.await(kB, "REGION LEAVE", "OK"), "OK");
+    story.restart_with(kA, {});
+    EXPECT_EQ(story.await(kA, "REGION CREATE", "OK"), "OK");
     EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
-    EXPECT_EQ(story.ask(kB, "REGION LEAVE"), "OK");
     EXPECT_EQ(story.ask(kB, "FLUSHALL"), "OK");
     story.run_ms(5000);
     EXPECT_EQ(story.ask(kB, "GET key"), "nil");
