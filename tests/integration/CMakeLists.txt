@@ -78,7 +78,7 @@ foreach(class IN ITEMS Tls Rights ClusterInUse Join Garbage Misconfiguration)
 endforeach()
 
 set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>
-             KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare>
+             KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare> KVORUM_SANITIZED=${sanitized}
              KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>
              KVORUM_SYSLOG_LIBRARY=$<TARGET_FILE:kvorum_syslog>
              KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)

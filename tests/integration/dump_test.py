@@ -128,11 +128,15 @@ class Standalone(Dumps):
         self.expect_failure(node, "dbfilename must be")
 
 
+SANITIZED = os.environ.get("KVORUM_SANITIZED") == "1"
+
+
 def repeated(count, *calls):
     """A script that makes these calls for each i up to `count`."""
     body = " ".join(f"redis.call({call})" for call in calls)
-    return [("EVAL", f"local pad = string.rep('x', 40) for i = {first}, {first + 49_999} do "
-             f"{body} end", 1, "k") for first in range(1, count, 50_000)]
+    count, step = (count // 50, 1000) if SANITIZED else (count, 50_000)  # these take as long
+    return [("EVAL", f"local pad = string.rep('x', 40) for i = {first}, {first + step - 1} do "
+             f"{body} end", 1, "k") for first in range(1, count, step)]
 
 
 class LargeKeys(Dumps):
@@ -178,7 +182,7 @@ class LargeKeys(Dumps):
             ["redis-cli", "-p", str(node.port), "--rdb", copy],
             check=True, capture_output=True, timeout=120))
         # A sanitizer keeps freed memory.
-        if "jemalloc" in node.info("memory")["mem_allocator"]:
+        if not SANITIZED:
             self.assertLess(max(save, sync), snapshot + self.MOST_MORE_BYTES)
             self.assertLess(export_peak, restore_peak + self.MOST_MORE_BYTES)
         self.assertEqual(list(self.root.glob("export.rdb?*")), [])

@@ -19,7 +19,7 @@ from harness.regions import Node, Region, value_of, wait_for  # noqa: E402
 
 SERVER = os.environ["KVORUM_SERVER"] + " --port {port} --data-dir {dir}"
 SMALL_FILES = " --segment-size 64kb --snapshot-wal-size 512kb"
-RUNS = 100
+RUNS = 5 if os.environ.get("KVORUM_SANITIZED") == "1" else 100  # these take as long
 SECTOR = 4096
 
 

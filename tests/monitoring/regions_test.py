@@ -37,6 +37,7 @@ class Regions(unittest.TestCase):
         self.assertEqual([(each["name"], each["link"]) for each in region["others"]],
                          [("us", "up")])
 
+        us.command("SET", "key", "without it, the region would join anew after REGION LEAVE")
         self.assertEqual(us.stop(), 0)
         for _ in range(20):
             eu.command("SET", SECRET, "x" * 10_000)
