@@ -48,7 +48,11 @@ class SourceTest(MigrationTest):
         source.ask("FAILOVER", "TO", "127.0.0.1", node.port)
 
     def switch(self, source, node):
-        wait_for(lambda: "source_switch_obstacle" not in replication(node), "nothing is in the way")
+        def is_clear():
+            fields = replication(node)  # it names no obstacle while the link is down
+            return fields["master_link_status"] == "up" and "source_switch_obstacle" not in fields
+
+        wait_for(is_clear, "nothing is in the way")
         self.fail_over(source, node)
         wait_for(lambda: replication(node)["source_phase"] == "none", "it has switched")
         self.wait_for_link(source)

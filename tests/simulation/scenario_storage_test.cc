@@ -328,9 +328,10 @@ TEST(ScenarioStorageTest, ANodeThatBelievesToBeTheOnlyVoterInstallsASnapshot) {
 // Figure 8 of the Raft paper. A leader brings a record of its earlier term to a majority and dies
 // before a record of its new term follows. A rival with a record of the term between is elected: so
 // what the majority had was not committed.
-TEST(ScenarioStorageTest, ARecordOfAnOldTermIsNotCommittedByAMajorityAlone) {
-  Scenario story(3, [](Parameters& parameters) {
-    parameters.seed = 4;  // the leader fails before its own record has left
+// `played` stays false if, with this seed, the leader's own record leaves before the leader fails.
+void play_record_of_an_old_term(uint64_t seed, bool& played) {
+  Scenario story(3, [seed](Parameters& parameters) {
+    parameters.seed = seed;
     parameters.segment_bytes = 1 << 20;
     parameters.snapshot_wal_bytes = 64 << 20;
   });
@@ -368,12 +369,23 @@ TEST(ScenarioStorageTest, ARecordOfAnOldTermIsNotCommittedByAMajorityAlone) {
   ASSERT_TRUE(step_until(story, acknowledged, 10 * kSecondUs));
   EXPECT_LT(log_of(story, first).commit().lsn, record.lsn);
   story.power_cut(first);
+  story.run_ms(50);
+  if (log_of(story, third).last() != record) return;
 
+  played = true;
   story.start(rival);
   ASSERT_TRUE(step_until(
       story, [&] { return story.leader() == rival; }, 10 * kSecondUs));
   story.run_ms(1000);
   story.expect_recovery();
+}
+
+TEST(ScenarioStorageTest, ARecordOfAnOldTermIsNotCommittedByAMajorityAlone) {
+  bool played = false;
+  for (uint64_t seed = 1; seed <= 30 && !played && !HasFailure(); ++seed) {
+    play_record_of_an_old_term(seed, played);
+  }
+  EXPECT_TRUE(played);
 }
 
 // Sends a snapshot over the leader's own link, as if it had still been sending it.

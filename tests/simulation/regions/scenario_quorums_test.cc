@@ -81,6 +81,8 @@ TEST(RegionTurnoverTest, AWipedFirstRegionWithoutQuorumsLearnsFromTheOthersThatI
     EXPECT_EQ(story.await(kA, "SET stray 1", "OK"), "OK");
     story.reconnect();
     EXPECT_THAT(story.await(kA, "GET key", "-LOADING"), HasSubstr("lost the data of region 'a'"));
+    // Region b dials the nodes in turn, and writes stop once it has told the leader.
+    EXPECT_THAT(story.await(kA, "SET stray 2", "-LOADING"), HasSubstr("lost the data"));
     EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
     story.run_ms(3000);
     EXPECT_THAT(story.ask(kA, "SET key 2"), StartsWith("-LOADING"));
