@@ -145,7 +145,7 @@ void Site::check_time(SimulatedNode& machine) {
       {machine.generation(), true_us, log.leading() ? log.last() : storage::Position()});
   if (before.process != machine.generation()) last_start_us_ = world_.now_us();
   const bool wrote =
-      log.leading() && before.led_to.term == log.last().term && before.led_to != log.last();
+      log.leading() && before.led_to.term == log.last().term && before.led_to.lsn < log.last().lsn;
   if (!wrote || book_.clock_was_wrong || !node.region_status().active) return;
   const auto time_ms = static_cast<int64_t>(log.time_ms());
   const auto stamp_ms = static_cast<int64_t>(storage::HybridLogicalClock::wall_ms(log.last_hlc()));
