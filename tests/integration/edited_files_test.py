@@ -203,6 +203,39 @@ class Users(Files):
         self.restart(first, acl=EDITED)
         self.assertTrue(accepts(second, "d"))
 
+    def test_no_typing_error_gives_strangers_more_or_locks_everybody_out(self):
+        first, second, _ = self.begin(3)
+        closed = USERS + "user default on nopass -@all +ping\n"
+        for node in self.nodes:
+            self.edit(node, acl=closed)
+        self.restart(first, acl=closed)
+        wait_for(lambda: not any(map(differences, self.nodes)), "all have the edit")
+        users = admin(second, "ACL", "LIST")
+        for count, text in enumerate([USERS, closed.replace(">old", ">"),
+                                      "user default on nopass ~* +@all\n",
+                                      "user default on ~* +@all\n"]):
+            self.edit(first, acl=text)
+            self.restart(first)
+            wait_for(lambda count=count: first.log().count("majority of the nodes") > count, text)
+            self.assertEqual(admin(second, "ACL", "LIST"), users)
+
+    def test_a_node_that_has_lost_its_requirepass_raises_the_alarm(self):
+        first, _, _ = self.begin(3, "requirepass d\n")
+        self.edit(first, conf="")
+        self.restart(first)
+        wait_for(lambda: differences(first) == ["requirepass"], "it is reported")
+
+    def test_requirepass_replaces_the_last_line_of_a_standalone_node(self):
+        node = self.node("a")
+        plain = node.command
+        for password, flags in (("old", ["--user", "default on >old ~* &* +@all"]),
+                                ("new", ["--requirepass", "new"])):
+            node.command = plain + flags
+            node.start()
+            commands = [("AUTH", password), ("ACL", "SETUSER", "x")]
+            wait_for(lambda commands=commands: node.ask_all(*commands), password)
+            node.stop()
+
     def test_a_user_goes_with_the_last_file_that_has_it(self):
         first, second, _ = self.begin(3)
         for node in self.nodes:

@@ -101,6 +101,11 @@ void SimulatedNode::start() {
   ++generation_;
   process_ = std::make_unique<Process>(world_, *this, world_.random.next());
   set_options(process_->options);
+  process_->host.read_files = [this] {
+    server::OptionTable options;
+    set_options(options);
+    return options;
+  };
   process_->node =
       std::make_unique<server::Node>(process_->options, process_->host, server::whole_node());
   const uint64_t writes = disk_->calls(storage::DiskOperation::kWrite);

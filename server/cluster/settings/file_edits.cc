@@ -50,7 +50,8 @@ void FileEdits::start() {
   note_own_options();  // without the held ones
   // Peers read their files again when they hear of this start, and may then confirm a held edit.
   constexpr int64_t kConfirmationUs = 2'000'000;
-  warn_us_ = node_.clock().monotonic_us() + kConfirmationUs;
+  started_us_ = node_.clock().monotonic_us();
+  warn_us_ = started_us_ + kConfirmationUs;
   if (due_[kUserSettings].empty()) return;
   users.set_edited(due_[kUserSettings]);
   if (users.known() && !users.in_log()) return;  // the files hold already
@@ -153,7 +154,8 @@ void FileEdits::tick() {
   for (const SettingKind kind : kSettingKinds) {
     if (reviews && !reports_[kind] && !(due_[kind].empty() && held_[kind].empty())) {
       review(kind);
-      if (has_pending(kind)) begin_report(kind, without(kind, held_[kind]), /*only_note=*/false);
+      if (has_pending(kind) && (kind == kUserSettings || knows_other_files()))
+        begin_report(kind, without(kind, held_[kind]), /*only_note=*/false);
     }
     if (reports_[kind].has_value()) pursue(kind, *reports_[kind]);
   }
@@ -275,6 +277,13 @@ FilesOfNodes FileEdits::files_of_linked_nodes() const {
   return files;
 }
 
+// Whether an option may be removed depends on them. A node that is down is not waited for long.
+bool FileEdits::knows_other_files() const {
+  constexpr int64_t kPatienceUs = 1'000'000;
+  return files_of_linked_nodes().size() >= node_.cluster_status().members ||
+         node_.clock().monotonic_us() >= started_us_ + kPatienceUs;
+}
+
 void FileEdits::serve_others() {
   for (const auto& [sender, edits] : std::exchange(received_, {})) {
     const auto answer = apply_edits(node_, cluster_, propose_, sender.first, edits);
@@ -337,7 +346,7 @@ absl::Status FileEdits::rewrite_configuration() {
 // --- The rest.
 
 std::vector<SettingDifference> FileEdits::differences() const {
-  return find_differences(node_, cluster_, settings_, files_);
+  return find_differences(node_, cluster_, settings_, files_of_linked_nodes());
 }
 
 void FileEdits::warn_of_differences() {

@@ -71,6 +71,7 @@ class FileEdits {
   void tell_peers();
   void serve_others();
   FilesOfNodes files_of_linked_nodes() const;
+  bool knows_other_files() const;
   void warn_of_differences();
   void admit_logins();
   std::string path() const;
@@ -86,7 +87,7 @@ class FileEdits {
   ByKind<Names> due_, held_;  // together, the edits between read_ and settings_
   ByKind<std::optional<Report>> reports_;
   uint64_t user_file_updates_ = 0;
-  int64_t review_us_ = 0;  // monotonic, like the times below
+  int64_t started_us_ = 0, review_us_ = 0;  // monotonic, like the times below
 
   FilesOfNodes files_;  // of this node too
   std::map<storage::NodeId, uint64_t> starts_;

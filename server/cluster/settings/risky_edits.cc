@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "server/cluster/settings/edit_history.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/keyspace/system_string.h"
 
 namespace kvorum::server {
 namespace {
@@ -16,13 +19,27 @@ enum class Risk : uint8_t {
   kNone,
   kOfValue,
   kOfOmission,  // a forgotten flag or an emptied file: a node alone cannot confirm that
-  kTooEarly,    // the cluster's version cannot store it
+  kTooEarly,    // no majority helps: the cluster's version or other nodes have to change first
 };
 
 // 1: anybody can log in at the nodes that have no requirepass. 2: at all nodes.
 int openness(const User& user) {
-  if (!user.enabled() || user.needs_password("")) return 0;
+  if (!user.accepts({Evidence::kPassword, hash_password("")}, "")) return 0;
   return user.follows_requirepass() ? 1 : 2;
+}
+
+// `before`: empty if there is no such user.
+bool lets_more_in(std::string_view before, std::string_view after) {
+  const int was = before.empty() ? 0 : openness(User::from_stored(before));
+  const int is = openness(User::from_stored(after));
+  const auto may_do_all = [](std::string_view rules) { return rules.find("+@all") != rules.npos; };
+  return is > was || (is > 0 && may_do_all(after) && !may_do_all(before));
+}
+
+bool can_log_in(const Options& options, std::string_view rules) {
+  const User user = User::from_stored(rules);
+  return user.enabled() && (!user.needs_password("") || !user.passwords().empty() ||
+                            options.tls_auth_clients_user != "off");
 }
 
 bool has_lost_its_users(Node& node, const FileSettings& users,
@@ -39,10 +56,31 @@ Risk risk_of_user(Node& node, const FileSettings& users, const std::string& name
   const auto line = users.find(name);
   if (line == users.end()) return account == nullptr ? Risk::kNone : of_file;
   if (account != nullptr && account->stored_rules() == line->second.value) return Risk::kNone;
-  const int before = account != nullptr ? openness(account->user()) : name == kDefaultUser ? 1 : 0;
-  if (openness(User::from_stored(line->second.value)) <= before) return of_file;
-  const bool omitted = line->second.written.empty() && node.options().values().requirepass.empty();
+  const Options& options = node.options().values();
+  std::string before = name == kDefaultUser ? User::unchanged_default().stored_text() : "";
+  if (account != nullptr) before = account->stored_rules();
+  // requirepass has taken the place of the last line.
+  if (name == kDefaultUser && options.aclfile.empty() && !options.requirepass.empty() &&
+      User::from_stored(before).enabled()) {
+    of_file = std::min(of_file, Risk::kOfValue);
+  }
+  if (!lets_more_in(before, line->second.value)) return of_file;
+  const bool omitted = line->second.written.empty() && options.requirepass.empty();
   return std::max(of_file, omitted ? Risk::kOfOmission : Risk::kOfValue);
+}
+
+// While a line is removed from one node after another, the remaining ones must not bring back a
+// value that a command has replaced.
+bool brings_back_own_value(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                           const std::string& name) {
+  if (!node.shared_options().has_clusters_value(name)) return false;
+  const std::string in_force = digest_of_setting(node.options().get(*OptionTable::find(name)));
+  const EditHistory history(system_string(node.keyspace(), kEditsKey));
+  return history.newest(kOptionSettings, name) != in_force &&
+         std::ranges::any_of(files, [&](const auto& each) {
+           const std::string_view own = digest_in(each.second.own_options, name);
+           return each.first != cluster.identity().node && own != kNoSetting && own != in_force;
+         });
 }
 
 // Whether the nodes would refuse all commands on keys, or all writes.
@@ -64,15 +102,17 @@ bool stops_service(Node& node, const ClusterView& cluster, const Option& option,
          (wanted.maxmemory != 0 && wanted.maxmemory < kLeastMemory);
 }
 
-Risk risk_of_option(Node& node, const ClusterView& cluster, const FileSettings& options,
-                    const std::string& name) {
+Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                    const FileSettings& options, const std::string& name) {
   if (is_membership_option(name)) {
     const bool fixed = node.cluster_interface().storage().has_peers() &&
                        cluster.version() < storage::kMembershipOptionsVersion;
     return fixed ? Risk::kTooEarly : Risk::kNone;  // the leader refuses what cannot work
   }
   const auto line = options.find(name);
-  if (line == options.end()) return Risk::kNone;
+  if (line == options.end()) {
+    return brings_back_own_value(node, cluster, files, name) ? Risk::kTooEarly : Risk::kNone;
+  }
   const Option& option = *OptionTable::find(name);
   const bool confirmed = node.shared_options().has_clusters_value(name) &&
                          node.options().get(option) == line->second.value;
@@ -103,21 +143,26 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
   Risk of_file = Risk::kNone;
   if (kind == kUserSettings) {
     if (cluster.version() < storage::kUsersVersion) return {};  // they hold only at this node
-    const auto is_on = [](const auto& each) {
-      return User::from_stored(each.second.value).enabled();
+    const auto logs_in = [&](const auto& each) {
+      return can_log_in(node.options().values(), each.second.value);
     };
-    if (std::ranges::none_of(settings, is_on)) of_file = Risk::kOfValue;
+    if (std::ranges::none_of(settings, logs_in)) of_file = Risk::kOfValue;
     if (has_lost_its_users(node, settings, edited)) of_file = Risk::kOfOmission;
   }
   std::vector<std::string> held;
   for (const std::string& name : edited) {
     const Risk risk = kind == kUserSettings ? risk_of_user(node, settings, name, of_file)
-                                            : risk_of_option(node, cluster, settings, name);
+                                            : risk_of_option(node, cluster, files, settings, name);
     if (risk == Risk::kNone) continue;
     const size_t agreeing = voters_that_agree(node, cluster, files, kind, settings, name);
     const size_t needed =
         std::max<size_t>(cluster.voters() / 2 + 1, risk == Risk::kOfOmission ? 2 : 1);
     if (risk == Risk::kTooEarly || agreeing < needed) held.push_back(name);
+  }
+  if (kind == kOptionSettings || held.empty()) return held;
+  // A held user may be meant to replace the removed ones.
+  for (const std::string& name : edited) {
+    if (!settings.contains(name) && of_file == Risk::kNone) held.push_back(name);
   }
   return held;
 }

@@ -64,8 +64,18 @@ void FileComparison::compare_options() {
   }
   const std::string& password = node.options().values().requirepass;
   const std::shared_ptr<Account> account = node.access().users().find(kDefaultUser);
-  if (password.empty() || account == nullptr) return;
+  if (account == nullptr) return;
   const User& user = account->user();
+  if (password.empty()) {
+    const auto has_one = [](const auto& each) {
+      return each.second.own_options.contains("requirepass");
+    };
+    if (user.enabled() && user.follows_requirepass() && files.size() > 1 &&
+        std::ranges::any_of(files, has_one)) {
+      add(kOptionSettings, "requirepass", "default", true);
+    }
+    return;
+  }
   if (user.needs_password(password) &&
       user.accepts({Evidence::kPassword, hash_password(password)}, password))
     return;

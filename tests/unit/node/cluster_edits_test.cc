@@ -82,6 +82,7 @@ class EditedFiles : public ThreeNodes {
     story += base::concat("stop ", i, "\n");
     if (model.nodes[i].up) kill(*members[i]);
     model.nodes[i].up = false;
+    model.settle();
     if (alive().size() > 1) compare();
   }
   void run(size_t i) {
@@ -104,7 +105,7 @@ class EditedFiles : public ThreeNodes {
       members[i]->host.disk.remove("./data/settings-read").IgnoreError();
       run(i);
       for (const std::string& name : model.names) model.read(model.nodes[i], name);
-      model.nodes[i].noted = model.nodes[i].disk;
+      model.nodes[i].noted = model.nodes[i].seen = model.nodes[i].disk;
       model.nodes[i].up = true;
     }
     model.settle();
@@ -153,7 +154,7 @@ class EditedFiles : public ThreeNodes {
                return cluster_of(*each->node).replica().doubtful();
              });
     })) << story;
-    run_ms(400);
+    run_ms(alive().size() == 3 ? 400 : 1200);
     for (size_t i = 0; i < 3; ++i) {
       EditsModel::Machine& node = model.nodes[i];
       if (!node.up) continue;
@@ -190,6 +191,16 @@ TEST_F(EditedFiles, ARemovedLimitDoesNotReturnToAnOwnValueThatNoFileHas) {
   for (int step = 0; step < 200; ++step, run_ms(5))
     ASSERT_NE(value_at(leads_now, "maxmemory"), "100000000");
   EXPECT_EQ(value_at(leads_now, "maxmemory"), "");
+}
+
+TEST_F(EditedFiles, ALimitThatIsRemovedNodeByNodeKeepsTheValueOfTheCommandMeanwhile) {
+  begin({{"maxmemory", "100000000"}});
+  command(0, "maxmemory", "200000000");
+  for (size_t i = 0; i < 3; ++i) {
+    edit(i, "maxmemory", "");
+    restart(i);
+    EXPECT_EQ(value_at(2, "maxmemory"), i < 2 ? "200000000" : "");
+  }
 }
 
 TEST_F(EditedFiles, ALineThatOnlyReadsDifferentlyIsNoEdit) {

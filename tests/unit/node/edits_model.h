@@ -15,6 +15,7 @@ struct EditsModel {
   struct Machine {
     bool up = true;
     Files disk, running, noted;
+    Files seen;     // on the disk, when a node last started
     Files meaning;  // of the running lines, when they were read
     // The values that other nodes have brought since its files last had the newest, oldest first.
     std::map<std::string, std::vector<std::string>> missed;
@@ -35,6 +36,7 @@ struct EditsModel {
   // A node starts with its files, and so do the edits of running nodes that agree with it.
   void start(Machine& started, bool empty) {
     started.up = true;
+    for (Machine& node : nodes) node.seen = node.disk;
     if (empty) started.noted = started.disk;
     for (const std::string& name : names) {
       read(started, name);
@@ -46,13 +48,16 @@ struct EditsModel {
     settle();
   }
   bool is_held(Machine& node, const std::string& name) {
-    const std::string& value = node.meaning[name];
-    const auto agrees = [&](Machine& each) {
-      return each.up && meaning_of(each.disk, name) == value;
+    if (node.running[name] == node.noted[name]) return false;
+    const std::string &value = node.meaning[name], &now = in_force[name];
+    const auto agrees = [&](Machine& n) { return n.up && meaning_of(n.seen, name) == value; };
+    const auto has_older = [&](Machine& n) {
+      return &n != &node && n.up && !n.running[name].empty() && n.running[name] != now &&
+             !(is_risky(n.running[name]) && n.running[name] != n.noted[name]);
     };
-    const bool open_already = name == "app" && is_risky(in_force[name]);
-    return node.running[name] != node.noted[name] && is_risky(value) && in_force[name] != value &&
-           !open_already && std::ranges::count_if(nodes, agrees) < 2;
+    if (value.empty() && name != "app" && name != "max-clock-drift-ms")
+      return !now.empty() && now != newest[name] && std::ranges::any_of(nodes, has_older);
+    return is_risky(value) && !is_risky(now) && std::ranges::count_if(nodes, agrees) < 2;
   }
   void apply(Machine& node, const std::string& name) {
     const std::string value = node.meaning[name];
