@@ -80,7 +80,7 @@ bool change_users(Node& node, Names names, const SettingValues& values) {
 absl::Status change_options(Node& node, const ClusterView& cluster,
                             const ProposeMembership& propose, const Names& names,
                             const SettingValues& values) {
-  const absl::Status not_now = absl::UnavailableError("");
+  absl::Status not_now = absl::UnavailableError("");
   OptionTable wanted = node.options();
   OptionValues shared;
   for (const std::string& name : names) {

@@ -310,7 +310,7 @@ void FileEdits::look_at_user_file() {
 
 absl::Status FileEdits::rewrite_configuration() {
   if (!cluster_.started()) {
-    const absl::Status status = node_.host().rewrite_configuration();
+    absl::Status status = node_.host().rewrite_configuration();
     const std::optional<OptionTable> table = node_.host().read_configuration();
     if (status.ok() && table.has_value()) settings_[kOptionSettings] = settings_in(*table);
     return status;
