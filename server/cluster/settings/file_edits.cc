@@ -61,7 +61,7 @@ void FileEdits::start() {
       node_.clock().monotonic_us() + 1000 * node_.options().values().write_timeout_ms;
 }
 
-// Blocks on the disk. A file that cannot be read, or is half edited, counts as unchanged.
+// Blocks on the disk. A file that cannot be read or parsed counts as unchanged.
 ByKind<FileSettings> FileEdits::read_files_again() {
   ByKind<FileSettings> now = settings_;
   if (const std::optional<OptionTable> table = node_.host().read_configuration()) {
@@ -343,7 +343,7 @@ absl::Status FileEdits::rewrite_configuration() {
   return absl::OkStatus();
 }
 
-// --- The rest.
+// --- Warnings, logins and the file settings-read.
 
 std::vector<SettingDifference> FileEdits::differences() const {
   return find_differences(node_, cluster_, settings_, files_of_linked_nodes());

@@ -140,6 +140,7 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
                                        const FilesOfNodes& files, SettingKind kind,
                                        const FileSettings& settings,
                                        const std::vector<std::string>& edited) {
+  if (edited.empty()) return {};
   Risk of_file = Risk::kNone;
   if (kind == kUserSettings) {
     if (cluster.version() < storage::kUsersVersion) return {};  // they hold only at this node
