@@ -181,4 +181,9 @@ class RegionScenario {
   RegionOperator operator_{federation_};
 };
 
+// -3 if the reply is no number.
+inline int64_t number_in(const std::string& reply) {
+  return base::parse_integer<int64_t>(reply).value_or(-3);
+}
+
 }  // namespace kvorum::simulation
