@@ -2,7 +2,7 @@
 #include "server/cluster/members/membership_change.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/shut_down.h"
-#include "tests/unit/node/cluster_fixture.h"
+#include "tests/unit/node/members_fixture.h"
 
 namespace kvorum::server {
 namespace {
@@ -15,46 +15,8 @@ using testing::StartsWith;
 constexpr char kNoMember[] =
     "-CLUSTERDOWN This node is no member of the cluster any more: ask another one\r\n";
 
-std::string address(uint16_t id) { return base::concat("127.0.0.1:", 7000 + id); }
-
-class MembersTest : public ClusterFixture {
+class MembersTest : public MembersFixture {
  protected:
-  void start_three(const std::vector<std::pair<std::string, std::string>>& settings = {}) {
-    start(3, settings);
-    ASSERT_TRUE(wait_for([&] { return settled(); }));
-  }
-  // One voter, which leads, and a learner.
-  void start_with_learner(const std::vector<std::pair<std::string, std::string>>& settings = {}) {
-    start(2, settings);
-    ASSERT_TRUE(wait_for([&] { return settled(); }));
-    const auto id = static_cast<uint16_t>(follower().id.value());
-    EXPECT_EQ(say(*leader(), {"MEMBER", "REMOVE", std::to_string(id)}), "+OK\r\n");
-    EXPECT_EQ(say(*leader(), {"MEMBER", "ADD", std::to_string(id), address(id), "LEARNER"}),
-              "+OK\r\n");
-    ASSERT_TRUE(wait_for([&] { return settled(); }));
-  }
-  // Starts a node that no member knows; `peers`: the members that its configuration names.
-  Member& start_new(uint16_t id, const std::vector<uint16_t>& peers) {
-    const ClusterHost& other = alive().front()->host;
-    Member& member = *members.emplace_back(std::make_unique<Member>(id));
-    member.host.wall_now_us = other.wall_now_us;
-    member.host.monotonic_now_us = other.monotonic_now_us;
-    set(member, "id", std::to_string(id));
-    set(member, "port", std::to_string(7000 + id));
-    set(member, "cluster-id", "test");
-    set(member, "cluster-secret", "secret");
-    std::string list = base::concat(id, "=", address(id));
-    for (const uint16_t peer : peers) list += base::concat(",", peer, "=", address(peer));
-    set(member, "peers", list);
-    open(member);
-    return member;
-  }
-  std::string say(Member& member, const std::vector<std::string>& words) {
-    return ask(connect(member), words);
-  }
-  bool is_voter(Member& member) {
-    return member.node->loaded() && cluster_of(*member.node).replica().is_voter();
-  }
   // A removed node says that it is removed, closes the connections of clients that ask for more,
   // and shows no outdated facts.
   void expect_no_member(Member& removed) {
@@ -69,19 +31,6 @@ class MembersTest : public ClusterFixture {
     EXPECT_THAT(say(removed, {"INFO", "quorum"}),
                 AllOf(HasSubstr("node_role:removed\r\n"), Not(HasSubstr("voters"))));
   }
-  static size_t peers_warnings(const Member& member) {
-    return static_cast<size_t>(std::ranges::count_if(
-        member.host.log_lines,
-        [](const std::string& line) { return line.find("peers differs") != std::string::npos; }));
-  }
-  static std::string peers_up_to(uint16_t last) {
-    std::string list;
-    for (uint16_t id = 1; id <= last; ++id)
-      list += base::concat(id == 1 ? "" : ",", id, "=", address(id));
-    return list;
-  }
-  Member& node(uint16_t id) { return *find(NodeId{id}); }
-  const replication::Membership& membership() { return cluster_of(*leader()->node).membership(); }
 };
 
 TEST_F(MembersTest, ANewNodeIsFedWhileWritesGoOnAndBecomesAVoter) {
@@ -532,22 +481,6 @@ TEST_F(MembersTest, AVoterThatIsNeededIsNotRemoved) {
   EXPECT_EQ(say(*leader(), {"SET", "k", "v"}), "+OK\r\n");
 }
 
-TEST_F(MembersTest, OutdatedPeersInTheConfigurationDoNotMatterAfterTheBirth) {
-  start_three();
-  EXPECT_EQ(say(*leader(), {"MEMBER", "ADD", "4", address(4)}), "+OK\r\n");
-  Member& added = start_new(4, {1});
-  ASSERT_TRUE(wait_for([&] { return is_voter(added); }));
-  EXPECT_EQ(say(*leader(), {"SET", "k", "v"}), "+OK\r\n");
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  for (Member* member : everyone()) kill(*member);
-  for (Member* member : everyone()) open(*member);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  for (Member* member : alive()) {
-    EXPECT_TRUE(is_voter(*member));
-    EXPECT_EQ(say(*member, {"GET", "k"}), "$1\r\nv\r\n");
-  }
-}
-
 TEST_F(MembersTest, ASecondClusterRefusesClientsOnceItHearsTheFirst) {
   start(2);
   ASSERT_TRUE(wait_for([&] { return settled(); }));
@@ -578,53 +511,6 @@ TEST_F(MembersTest, ASecondClusterRefusesClientsOnceItHearsTheFirst) {
   wipe_founders();
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   EXPECT_EQ(say(node(1), {"GET", "k"}), "$1\r\nv\r\n");
-}
-
-TEST_F(MembersTest, OnlyNodesWithAnOutdatedListWarnOfPeersAndOnlyOnce) {
-  start_three();
-  EXPECT_EQ(say(*leader(), {"MEMBER", "ADD", "4", address(4)}), "+OK\r\n");
-  Member& added = start_new(4, {1, 2, 3});
-  ASSERT_TRUE(wait_for([&] { return is_voter(added); }));
-  run_ms(5000);
-  EXPECT_EQ(peers_warnings(added), 0u);
-  for (const uint16_t id : {1, 2, 3}) EXPECT_EQ(peers_warnings(node(id)), 1u) << id;
-  EXPECT_THAT(node(1).host.log_lines,
-              testing::Contains(HasSubstr("put " + peers_up_to(4) + " into")));
-
-  // A current list gives no warning after a restart, nor while a wiped node replays the log.
-  Member& updated = follower();
-  EXPECT_EQ(say(updated, {"CONFIG", "SET", "peers", peers_up_to(4)}), "+OK\r\n");
-  for (const bool wiped : {false, true}) {
-    kill(updated);
-    if (wiped) empty_disk(updated);
-    open(updated);
-    ASSERT_TRUE(wait_for([&] { return is_voter(updated); }));
-    run_ms(4000);
-    EXPECT_EQ(peers_warnings(updated), 1u) << wiped;
-  }
-}
-
-TEST_F(MembersTest, ANewNodeMayListNodesYetToBeAddedButNotRemovedOnes) {
-  start_three();
-  EXPECT_EQ(say(*leader(), {"MEMBER", "ADD", "4", address(4)}), "+OK\r\n");
-  Member& added = start_new(4, {1, 2, 3, 5});
-  ASSERT_TRUE(wait_for([&] { return is_voter(added); }));
-  run_ms(4000);
-  EXPECT_EQ(peers_warnings(added), 0u);
-  EXPECT_EQ(say(*leader(), {"MEMBER", "REMOVE", std::to_string(follower().id.value())}), "+OK\r\n");
-  run_ms(4000);
-  EXPECT_EQ(peers_warnings(added), 1u);
-}
-
-TEST_F(MembersTest, SettingPeersChangesNeitherTheMembersNorOtherNodes) {
-  start_three();
-  Member& changed = follower();
-  EXPECT_EQ(say(changed, {"CONFIG", "SET", "peers", peers_up_to(4)}), "+OK\r\n");
-  run_ms(4000);
-  EXPECT_EQ(membership().members.size(), 3u);
-  EXPECT_EQ(cluster_of(*changed.node).links().size(), 2u);
-  EXPECT_EQ(leader()->options.values().peers.size(), 3u);
-  EXPECT_EQ(peers_warnings(changed), 1u);
 }
 
 }  // namespace
