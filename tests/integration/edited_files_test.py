@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import subprocess
 import unittest
 
 from lost_records_test import Region, Servers, wait_for, wal_tool
@@ -162,6 +163,21 @@ class Users(Files):
             self.assertTrue(accepts(node, "app", "newer"))
         self.restart(third, acl=EDITED)
         self.assertTrue(accepts(third, "app", "newer"))
+
+    def test_a_load_at_one_node_raises_no_alarm_where_the_file_is_the_same(self):
+        for node in self.begin(3):
+            self.edit(node, acl=EDITED)
+        admin(self.nodes[0], "ACL", "LOAD")
+        for node in self.nodes:
+            self.serves(node)
+            wait_for(lambda each=node: not differences(each), "the file is read again")
+
+    def test_a_pipe_is_not_taken_for_an_empty_file(self):
+        command = [*self.node("a").command, "--aclfile", "/dev/stdin"]
+        run = subprocess.run(command, input=USERS, capture_output=True, text=True, timeout=60,
+                             check=False)
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("/dev/stdin: it is not a regular file", run.stdout + run.stderr)
 
     def test_a_saved_default_user_does_not_undo_a_later_requirepass(self):
         node, = self.begin(1)
@@ -330,6 +346,18 @@ class Options(Files):
         wait_for(lambda: b"role:master" in admin(first, "INFO", "replication"), "that node leads")
         self.serves(second)
         self.assertEqual(differences(first), ["region-write-quorum"])
+
+    def test_a_typing_error_at_a_wiped_node_evicts_nothing_when_it_leads(self):
+        first, second, _ = self.begin(3, "maxmemory 100mb\nmaxmemory-policy allkeys-lru\n")
+        admin(second, "SET", "kept", "v")
+        first.stop()
+        shutil.rmtree(self.root / first.name)
+        self.edit(first, conf="maxmemory 100\nmaxmemory-policy allkeys-lru\nreplica-priority 1\n")
+        first.start()
+        wait_for(lambda: b"role:master" in admin(first, "INFO", "replication"), "that node leads")
+        self.serves(second)
+        self.assertEqual(admin(second, "GET", "kept"), b"v")
+        self.assertEqual(differences(first), ["maxmemory"])
 
     def test_a_restore_keeps_the_settings_and_later_edits_apply(self):
         first, second, _ = self.begin(3, "maxmemory 40000000\n")

@@ -373,7 +373,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   versions_.link_ready(peer);
   standings_.link_ready(peer);
   orphan_offer_.link_ready(peer);
-  file_edits_.link_ready(peer);
+  file_edits_.peer_files().link_ready(peer);
   subscriber_reports_->link_ready(peer);
   message_sender_.link_ready(peer);
   message_receiver_.link_ready(peer);
@@ -497,7 +497,7 @@ void Cluster::dispatch(Session& session, peer::Message& message) {
       },
       [&](const peer::Standing& standing) { standings_.receive(session.peer, standing); },
       [&](const peer::Leaderless& report) { leader_watch_.receive(session.peer, report); },
-      [&](const peer::Files& files) { file_edits_.receive(session.peer, files); },
+      [&](const peer::Files& files) { file_edits_.peer_files().receive(session.peer, files); },
       [&](const peer::Edits& edits) { file_edits_.receive(session.peer, edits); },
       [&](const peer::Edited& answer) { file_edits_.receive(answer); },
       [&](const peer::Messages& messages) { message_receiver_.receive(session, messages); },

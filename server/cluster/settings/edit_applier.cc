@@ -127,9 +127,8 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
 
   EditHistory history(system_string(node.keyspace(), kEditsKey));
   Names fresh, repeated;
-  EditHistory trial = history;
   for (const auto& [name, digest] : digests) {
-    (trial.report(kind, name, digest, from, edits.serial) ? fresh : repeated).push_back(name);
+    (history.is_new(kind, name, digest, from, edits.serial) ? fresh : repeated).push_back(name);
   }
   absl::Status status;
   if (edits.of_users && !edits.only_note && !change_users(node, fresh, *values))
@@ -156,7 +155,7 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
 bool note_files_in_history(Node& node, const FilesOfNodes& files) {
   if (!may_write_settings(node)) return false;
   EditHistory history(system_string(node.keyspace(), kEditsKey));
-  for (const auto& [id, each] : files) history.note_files(id, each.on_disk);
+  for (const auto& [id, each] : files) history.note_files(id, each->on_disk);
   store_history(node, history);
   node.keys().changes().seal();
   return true;

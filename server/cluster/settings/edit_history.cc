@@ -49,21 +49,35 @@ std::string_view EditHistory::newest(SettingKind kind, std::string_view name) co
   return row == edits_[kind].end() ? std::string_view() : row->second.front().digest;
 }
 
-bool EditHistory::report(SettingKind kind, std::string_view name, std::string_view digest,
+size_t EditHistory::find_repeated(const std::deque<Edit>& edits, std::string_view digest,
+                                  storage::NodeId node, uint64_t serial) {
+  for (size_t i = 0; i < edits.size(); ++i) {
+    const auto had = edits[i].nodes.find(node.value());
+    const bool known = had != edits[i].nodes.end();
+    // After a report with another serial, the node's files have said something else.
+    if (edits[i].digest == digest && (!known || had->second == 0 || had->second == serial))
+      return i;
+    if (known) break;
+  }
+  return edits.size();
+}
+
+bool EditHistory::is_new(SettingKind kind, std::string_view name, std::string_view digest,
+                         storage::NodeId node, uint64_t serial) const {
+  const auto row = edits_[kind].find(name);
+  return row == edits_[kind].end() ||
+         find_repeated(row->second, digest, node, serial) == row->second.size();
+}
+
+void EditHistory::report(SettingKind kind, std::string_view name, std::string_view digest,
                          storage::NodeId node, uint64_t serial) {
   std::deque<Edit>& edits = edits_[kind][std::string(name)];
-  for (Edit& edit : edits) {
-    if (edit.digest == digest) {
-      uint64_t& reported = edit.nodes[node.value()];
-      if (reported != 0 && reported != serial) break;  // its files have said something else since
-      reported = serial;
-      return false;
-    }
-    if (edit.nodes.contains(node.value())) break;
+  if (const size_t i = find_repeated(edits, digest, node, serial); i < edits.size()) {
+    edits[i].nodes[node.value()] = serial;
+    return;
   }
   edits.push_front({std::string(digest), {{node.value(), serial}}});
   if (edits.size() > kKeptEdits) edits.pop_back();
-  return true;
 }
 
 void EditHistory::note_files(storage::NodeId node, const ByKind<SettingValues>& digests) {

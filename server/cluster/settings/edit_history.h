@@ -22,9 +22,12 @@ class EditHistory {
 
   // The digest of the newest value. Empty if the setting was never edited.
   [[nodiscard]] std::string_view newest(SettingKind kind, std::string_view name) const;
-  // Notes that `node` has found this value in its files. False if the edit is not new: it was
-  // brought earlier, after the last value that the node's files are known to have had.
-  bool report(SettingKind kind, std::string_view name, std::string_view digest,
+  // False if this value was brought earlier, after the last one that the node's files are known to
+  // have had.
+  [[nodiscard]] bool is_new(SettingKind kind, std::string_view name, std::string_view digest,
+                            storage::NodeId node, uint64_t serial) const;
+  // Notes that `node` has found this value in its files.
+  void report(SettingKind kind, std::string_view name, std::string_view digest,
               storage::NodeId node, uint64_t serial);
   // Notes which of the newest values the node's files have.
   void note_files(storage::NodeId node, const ByKind<SettingValues>& digests);
@@ -37,6 +40,10 @@ class EditHistory {
     // The nodes whose files have had it, with the serial of their report. 0: it has not reported.
     std::map<uint16_t, uint64_t> nodes;
   };
+
+  // The index of the edit that this report repeats, or edits.size().
+  static size_t find_repeated(const std::deque<Edit>& edits, std::string_view digest,
+                              storage::NodeId node, uint64_t serial);
 
   ByKind<std::map<std::string, std::deque<Edit>, std::less<>>> edits_;  // newest first; not empty
 };

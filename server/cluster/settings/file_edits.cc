@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/text.h"
@@ -19,7 +20,7 @@ namespace kvorum::server {
 
 FileEdits::FileEdits(Node& node, const ClusterView& cluster, uint64_t start,
                      ProposeMembership propose)
-    : node_(node), cluster_(cluster), start_(start), propose_(std::move(propose)) {
+    : node_(node), cluster_(cluster), propose_(std::move(propose)), peer_files_(cluster, start) {
   settings_[kOptionSettings] = settings_in(node.options());
 }
 
@@ -39,15 +40,14 @@ void FileEdits::start() {
   for (const SettingKind kind : kSettingKinds) {
     read_[kind] = stored ? (*stored)[kind] : SettingsRead{node_.host().random(), settings_[kind]};
   }
-  note_on_disk(settings_);
-  note_own_options();
+  on_disk_ = settings_;
+  tell_own_files();
   for (const SettingKind kind : kSettingKinds) {
     // Lines that only read differently are noted anew. The serial stays: it may be in the log.
     read_[kind].settings = without(kind, edited_names(kind, read_[kind].settings, settings_[kind]));
     review(kind);
   }
   unsaved_ = bytes.value_or("") != encode_settings_read(read_, cluster_.identity().instance);
-  note_own_options();  // without the held ones
   // Peers read their files again when they hear of this start, and may then confirm a held edit.
   constexpr int64_t kConfirmationUs = 2'000'000;
   started_us_ = node_.clock().monotonic_us();
@@ -62,35 +62,34 @@ void FileEdits::start() {
 }
 
 // Blocks on the disk. A file that cannot be read or parsed counts as unchanged.
-ByKind<FileSettings> FileEdits::read_files_again() {
-  ByKind<FileSettings> now = settings_;
+const ByKind<FileSettings>& FileEdits::read_files_again() {
+  on_disk_ = settings_;
   if (const std::optional<OptionTable> table = node_.host().read_configuration()) {
-    now[kOptionSettings] = settings_in(*table);
+    on_disk_[kOptionSettings] = settings_in(*table);
     RuleContext context = node_.access().users().rule_context();
     context.all_channels = table->values().acl_pubsub_default == "allchannels";
     const auto users = configured_users(node_.host().file_system(), table->values(), context);
-    if (users.ok()) now[kUserSettings] = settings_in(*users);
+    if (users.ok()) on_disk_[kUserSettings] = settings_in(*users);
   }
-  note_on_disk(now);
-  return now;
+  tell_own_files();
+  return on_disk_;
 }
 
 // The node that starts may see no edit itself: a line was added and removed since its last start.
 // And a removed option must not return to an own value that no file has any more.
-void FileEdits::take_edits_of_started_peers() {
-  const ByKind<FileSettings> now = read_files_again();
+void FileEdits::take_edits_of(const FilesOfNodes& started) {
+  const ByKind<FileSettings>& now = read_files_again();
   for (const SettingKind kind : kSettingKinds) {
     for (const std::string& name : edited_names(kind, settings_[kind], now[kind])) {
-      const auto agrees = [&](storage::NodeId peer) {
-        return digest_in(files_[peer].on_disk[kind], name) == digest_in(now[kind], name);
+      const auto agrees = [&](const auto& peer) {
+        return digest_in(peer.second->on_disk[kind], name) == digest_in(now[kind], name);
       };
-      if (std::ranges::none_of(started_, agrees)) continue;
+      if (std::ranges::none_of(started, agrees)) continue;
       copy_setting(now[kind], name, settings_[kind]);
       use_own_value(kind, name, /*held=*/false);
     }
     review(kind);
   }
-  started_.clear();
 }
 
 // A held edit is not in force at this node either, because the node may become the leader.
@@ -111,13 +110,14 @@ void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool he
 void FileEdits::review(SettingKind kind) {
   due_[kind] = edited_names(kind, read_[kind].settings, settings_[kind]);
   const Names held =
-      edits_to_hold(node_, cluster_, files_of_linked_nodes(), kind, settings_[kind], due_[kind]);
+      edits_to_hold(node_, cluster_, peer_files_.linked(), kind, settings_[kind], due_[kind]);
   const std::set<std::string> is_held(held.begin(), held.end());
   std::erase_if(due_[kind], [&](const std::string& name) { return is_held.contains(name); });
   for (const std::string& name : std::exchange(held_[kind], held)) {
     if (!is_held.contains(name)) use_own_value(kind, name, /*held=*/false);
   }
   for (const std::string& name : held) use_own_value(kind, name, /*held=*/true);
+  if (kind == kOptionSettings) tell_own_files();
   if (kind == kUserSettings && due_[kind].empty()) {
     node_.access().users().set_edited({});
     if (logins_wait_until_us_.has_value()) admit_logins();
@@ -134,29 +134,32 @@ FileSettings FileEdits::without(SettingKind kind, const Names& edits) const {
 void FileEdits::tick() {
   const int64_t now_us = node_.clock().monotonic_us();
   look_at_user_file();
-  if (!started_.empty()) take_edits_of_started_peers();
+  if (const FilesOfNodes started = peer_files_.take_started(); !started.empty())
+    take_edits_of(started);
   const storage::Entry* history = node_.keyspace().find(storage::kSystemDatabase, kEditsKey);
   if (history != nullptr && std::exchange(history_stamp_, history->stamp()) != history->stamp()) {
     history_outdated_ = true;
-    std::ignore = read_files_again();
+    read_files_again();
   }
-  tell_peers();
+  peer_files_.tell_peers();
+  if (peer_files_.take_changed()) {
+    history_outdated_ = true;
+    review_us_ = 0;
+  }
   // Only then does this node know which users and options are in force.
   const bool caught_up = cluster_.leader() != storage::kNobody &&
                          node_.log().applied().term == cluster_.term() &&
                          node_.log().applied() >= node_.log().commit();
-  constexpr int64_t kReviewEveryUs = 50'000;
   const bool reviews = caught_up && now_us >= review_us_;
-  if (reviews) {
-    review_us_ = now_us + kReviewEveryUs;
-    note_own_options();
-  }
+  if (reviews) review_us_ = now_us + 500'000;  // a command or a link may have changed what is held
   for (const SettingKind kind : kSettingKinds) {
-    if (reviews && !reports_[kind] && !(due_[kind].empty() && held_[kind].empty())) {
+    const bool ready = caught_up && !reports_[kind];
+    const bool begins =
+        ready && has_pending(kind) && (kind == kUserSettings || knows_other_files());
+    if (begins || (ready && reviews && (kind == kOptionSettings || !held_[kind].empty())))
       review(kind);
-      if (has_pending(kind) && (kind == kUserSettings || knows_other_files()))
-        begin_report(kind, without(kind, held_[kind]), /*only_note=*/false);
-    }
+    if (begins && has_pending(kind))
+      begin_report(kind, without(kind, held_[kind]), /*only_note=*/false);
     if (reports_[kind].has_value()) pursue(kind, *reports_[kind]);
   }
   serve_others();
@@ -205,7 +208,7 @@ void FileEdits::pursue(SettingKind kind, Report& report) {
     report.answer = apply_edits(node_, cluster_, propose_, cluster_.identity().node, report.edits);
   } else {
     PeerLink* link = cluster_.link_since(cluster_.leader(), peer::Edits::kSince);
-    if (link == nullptr || link->full() || untold_.contains(cluster_.leader())) return;
+    if (link == nullptr || link->full() || !peer_files_.has_told(cluster_.leader())) return;
     link->send_bulk(report.edits);
   }
   report.ask_us = now_us + report.pause_us;
@@ -226,61 +229,19 @@ void FileEdits::note_as_read(SettingKind kind, FileSettings settings) {
 
 // --- The files of other nodes.
 
-void FileEdits::note_on_disk(const ByKind<FileSettings>& settings) {
-  for (const SettingKind kind : kSettingKinds) {
-    SettingValues& known = files_[cluster_.identity().node].on_disk[kind];
-    const SettingValues digests = fields_of(settings[kind], &FileSetting::digest);
-    if (std::exchange(known, digests) != digests) own_files_changed();
-  }
-}
-
-void FileEdits::note_own_options() {
-  SettingValues own = fields_of(settings_[kOptionSettings], &FileSetting::digest);
-  for (const std::string& name : held_[kOptionSettings]) own.erase(name);
-  if (!node_.options().values().requirepass.empty()) own["requirepass"] = "";
-  if (std::exchange(files_[cluster_.identity().node].own_options, own) != own) own_files_changed();
-}
-
-void FileEdits::own_files_changed() {
-  history_outdated_ = true;
-  for (const auto& [peer, link] : cluster_.links()) untold_.insert(peer);
-}
-
-void FileEdits::tell_peers() {
-  std::erase_if(untold_, [&](storage::NodeId peer) {
-    PeerLink* link = cluster_.link_since(peer, peer::Files::kSince);
-    if (link == nullptr) return true;  // link_ready() follows, unless its build is too old
-    if (link->full()) return false;
-    const NodeFiles& own = files_[cluster_.identity().node];
-    link->send_bulk(peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
-                                pack_settings(own.on_disk[kOptionSettings]),
-                                pack_settings(own.own_options)});
-    return true;
-  });
-}
-
-void FileEdits::receive(storage::NodeId from, const peer::Files& files) {
-  auto users = unpack_settings(files.users), options = unpack_settings(files.options),
-       own = unpack_settings(files.own_options);
-  if (!users.has_value() || !options.has_value() || !own.has_value()) return;
-  files_[from] = {{*std::move(users), *std::move(options)}, *std::move(own)};
-  if (std::exchange(starts_[from], files.start) != files.start) started_.insert(from);
-  history_outdated_ = true;
-}
-
-// The files of a node that is down may have changed.
-FilesOfNodes FileEdits::files_of_linked_nodes() const {
-  FilesOfNodes files;
-  for (const auto& [id, digests] : files_) {
-    if (id == cluster_.identity().node || cluster_.ready_link(id) != nullptr) files[id] = digests;
-  }
-  return files;
+void FileEdits::tell_own_files() {
+  NodeFiles own{{fields_of(on_disk_[kUserSettings], &FileSetting::digest),
+                 fields_of(on_disk_[kOptionSettings], &FileSetting::digest)},
+                fields_of(settings_[kOptionSettings], &FileSetting::digest),
+                !node_.options().values().requirepass.empty()};
+  for (const std::string& name : held_[kOptionSettings]) own.own_options.erase(name);
+  peer_files_.set_own(std::move(own));
 }
 
 // Whether an option may be removed depends on them. A node that is down is not waited for long.
 bool FileEdits::knows_other_files() const {
   constexpr int64_t kPatienceUs = 1'000'000;
-  return files_of_linked_nodes().size() >= node_.cluster_status().members ||
+  return peer_files_.linked().size() >= node_.cluster_status().members ||
          node_.clock().monotonic_us() >= started_us_ + kPatienceUs;
 }
 
@@ -291,7 +252,7 @@ void FileEdits::serve_others() {
   }
   if (!cluster_.leads()) history_outdated_ = true;
   if (cluster_.leads() && history_outdated_ && history_stamp_.has_value()) {
-    history_outdated_ = !note_files_in_history(node_, files_of_linked_nodes());
+    history_outdated_ = !note_files_in_history(node_, peer_files_.linked());
   }
 }
 
@@ -305,7 +266,7 @@ void FileEdits::look_at_user_file() {
   held_[kUserSettings].clear();
   begin_report(kUserSettings, settings_[kUserSettings], /*only_note=*/true);
   note_as_read(kUserSettings, settings_[kUserSettings]);
-  std::ignore = read_files_again();
+  read_files_again();
 }
 
 absl::Status FileEdits::rewrite_configuration() {
@@ -346,7 +307,7 @@ absl::Status FileEdits::rewrite_configuration() {
 // --- Warnings, logins and the file settings-read.
 
 std::vector<SettingDifference> FileEdits::differences() const {
-  return find_differences(node_, cluster_, settings_, files_of_linked_nodes());
+  return find_differences(node_, cluster_, settings_, peer_files_.linked());
 }
 
 void FileEdits::warn_of_differences() {

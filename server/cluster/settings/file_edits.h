@@ -7,13 +7,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "server/cluster/settings/edit_applier.h"
 #include "server/cluster/settings/file_settings.h"
+#include "server/cluster/settings/peer_files.h"
 #include "server/cluster/settings/setting_differences.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
@@ -31,9 +31,8 @@ class FileEdits {
   // Looks for edits. Call once the data is loaded. Blocks on the disk.
   void start();
   void tick();
-  void link_ready(storage::NodeId peer) { untold_.insert(peer); }
+  PeerFiles& peer_files() { return peer_files_; }
   // Messages are only stored here, so that their effects happen outside a command.
-  void receive(storage::NodeId from, const peer::Files& files);
   void receive(storage::NodeId from, const peer::Edits& edits) {
     received_[{from, edits.of_users}] = edits;
   }
@@ -57,20 +56,16 @@ class FileEdits {
     std::optional<peer::Edited> answer = {};
   };
 
-  ByKind<FileSettings> read_files_again();
-  void take_edits_of_started_peers();
+  const ByKind<FileSettings>& read_files_again();
+  void take_edits_of(const FilesOfNodes& started);
   void use_own_value(SettingKind kind, const std::string& name, bool held);
   void review(SettingKind kind);
   FileSettings without(SettingKind kind, const Names& edits) const;
   void begin_report(SettingKind kind, FileSettings settings, bool only_note);
   void pursue(SettingKind kind, Report& report);
   void note_as_read(SettingKind kind, FileSettings settings);
-  void note_on_disk(const ByKind<FileSettings>& settings);
-  void note_own_options();
-  void own_files_changed();
-  void tell_peers();
+  void tell_own_files();
   void serve_others();
-  FilesOfNodes files_of_linked_nodes() const;
   bool knows_other_files() const;
   void warn_of_differences();
   void admit_logins();
@@ -79,22 +74,20 @@ class FileEdits {
 
   Node& node_;
   const ClusterView& cluster_;
-  const uint64_t start_;
   const ProposeMembership propose_;
 
   ByKind<FileSettings> settings_;  // as read at the start, with the edits that were taken since
+  ByKind<FileSettings> on_disk_;   // as last read
   ByKind<SettingsRead> read_;
-  ByKind<Names> due_, held_;  // together, the edits between read_ and settings_
+  ByKind<Names> due_, held_;  // each edit between read_ and settings_ is in one of them
   ByKind<std::optional<Report>> reports_;
   uint64_t user_file_updates_ = 0;
   int64_t started_us_ = 0, review_us_ = 0;  // monotonic, like the times below
 
-  FilesOfNodes files_;  // of this node too
-  std::map<storage::NodeId, uint64_t> starts_;
-  std::set<storage::NodeId> started_, untold_;
+  PeerFiles peer_files_;
   std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
   std::optional<storage::Stamp> history_stamp_;
-  bool history_outdated_ = true;  // it may lack what files_ says
+  bool history_outdated_ = true;  // it may lack what peer_files_ says
 
   std::optional<int64_t> logins_wait_until_us_, warn_us_;
   bool unsaved_ = false;

@@ -36,9 +36,11 @@ using FileSettings = std::map<std::string, FileSetting, std::less<>>;
 // What a node tells the others, as digests.
 struct NodeFiles {
   ByKind<SettingValues> on_disk;  // when it last read its files
-  SettingValues own_options;      // that it runs with; also "requirepass", without a digest
+  SettingValues own_options;      // that it runs with
+  bool has_requirepass = false;
+  bool operator==(const NodeFiles&) const = default;
 };
-using FilesOfNodes = std::map<storage::NodeId, NodeFiles>;
+using FilesOfNodes = std::map<storage::NodeId, const NodeFiles*>;
 
 [[nodiscard]] FileSettings settings_in(const UserFile& users);
 [[nodiscard]] FileSettings settings_in(const OptionTable& options);

@@ -78,7 +78,7 @@ bool brings_back_own_value(Node& node, const ClusterView& cluster, const FilesOf
   const EditHistory history(system_string(node.keyspace(), kEditsKey));
   return history.newest(kOptionSettings, name) != in_force &&
          std::ranges::any_of(files, [&](const auto& each) {
-           const std::string_view own = digest_in(each.second.own_options, name);
+           const std::string_view own = digest_in(each.second->own_options, name);
            return each.first != cluster.identity().node && own != kNoSetting && own != in_force;
          });
 }
@@ -129,9 +129,20 @@ size_t voters_that_agree(Node& node, const ClusterView& cluster, const FilesOfNo
   return static_cast<size_t>(std::ranges::count_if(files, [&](const auto& each) {
     const replication::Member* member = cluster.membership().find(each.first);
     return member != nullptr && member->voter &&
-           digest_in(each.second.on_disk[kind], name) == digest_in(settings, name) &&
-           (!follows || each.second.own_options.contains("requirepass") == has_requirepass);
+           digest_in(each.second->on_disk[kind], name) == digest_in(settings, name) &&
+           (!follows || each.second->has_requirepass == has_requirepass);
   }));
+}
+
+// The files of a new, wiped or restored node are no edit, but its own values apply while it leads.
+bool is_stray_own_value(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                        const std::string& name, const FileSetting& line) {
+  const auto others = std::ranges::count_if(files, [&](const auto& each) {
+    return digest_in(each.second->on_disk[kOptionSettings], name) != line.digest;
+  });
+  return others != 0 && 2 * others >= std::ssize(files) && !is_membership_option(name) &&
+         !node.shared_options().has_clusters_value(name) &&
+         stops_service(node, cluster, *OptionTable::find(name), line.value);
 }
 
 }  // namespace
@@ -140,7 +151,7 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
                                        const FilesOfNodes& files, SettingKind kind,
                                        const FileSettings& settings,
                                        const std::vector<std::string>& edited) {
-  if (edited.empty()) return {};
+  if (kind == kUserSettings && edited.empty()) return {};
   Risk of_file = Risk::kNone;
   if (kind == kUserSettings) {
     if (cluster.version() < storage::kUsersVersion) return {};  // they hold only at this node
@@ -160,7 +171,16 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
         std::max<size_t>(cluster.voters() / 2 + 1, risk == Risk::kOfOmission ? 2 : 1);
     if (risk == Risk::kTooEarly || agreeing < needed) held.push_back(name);
   }
-  if (kind == kOptionSettings || held.empty()) return held;
+  if (kind == kOptionSettings) {
+    for (const auto& [name, line] : settings) {
+      if (std::ranges::count(edited, name) == 0 &&
+          is_stray_own_value(node, cluster, files, name, line)) {
+        held.push_back(name);
+      }
+    }
+    return held;
+  }
+  if (held.empty()) return held;
   // A held user may be meant to replace the removed ones.
   for (const std::string& name : edited) {
     if (!settings.contains(name) && of_file == Risk::kNone) held.push_back(name);

@@ -13,7 +13,8 @@ namespace kvorum::server {
 class Node;
 
 // Those of the `edited` settings that have to wait: until the files of a majority of the voters
-// have the same value, or a command has set it. `settings`: what this node's files have now.
+// have the same value, or a command has set it. Also unedited options of that kind, if half of the
+// nodes have another value. `settings`: what this node's files have now.
 [[nodiscard]] std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
                                                      const FilesOfNodes& files, SettingKind kind,
                                                      const FileSettings& settings,

@@ -22,7 +22,7 @@ struct FileComparison {
   bool comes_from_files(SettingKind kind, std::string_view name, std::string_view digest) const {
     return history.newest(kind, name) == digest ||
            (digest != kNoSetting && std::ranges::any_of(files, [&](const auto& each) {
-              return digest_in(each.second.on_disk[kind], name) == digest;
+              return digest_in(each.second->on_disk[kind], name) == digest;
             }));
   }
   void add(SettingKind kind, std::string_view name, std::string_view source, bool mentioned) {
@@ -53,7 +53,7 @@ void FileComparison::compare_options() {
     const std::string in_force =
         logged || leader == files.end()
             ? digest_of_setting(node.options().get(option))
-            : or_default(digest_in(leader->second.own_options, option.name));
+            : or_default(digest_in(leader->second->own_options, option.name));
     if (in_force == or_default(digest_in(own[kOptionSettings], option.name))) continue;
     const bool unset = in_force == usual && !node.shared_options().has_clusters_value(option.name);
     add(kOptionSettings, option.name,
@@ -67,9 +67,7 @@ void FileComparison::compare_options() {
   if (account == nullptr) return;
   const User& user = account->user();
   if (password.empty()) {
-    const auto has_one = [](const auto& each) {
-      return each.second.own_options.contains("requirepass");
-    };
+    const auto has_one = [](const auto& each) { return each.second->has_requirepass; };
     if (user.enabled() && user.follows_requirepass() && files.size() > 1 &&
         std::ranges::any_of(files, has_one)) {
       add(kOptionSettings, "requirepass", "default", true);
@@ -111,6 +109,15 @@ void FileComparison::compare_users() {
     add(kUserSettings, name, seeded ? "files" : source_of(name, digest_of_setting(rules)),
         lists_all);
   }
+  // After ACL LOAD at one node, the others usually have the same file without having started on it.
+  const auto self = files.find(cluster.identity().node);
+  std::erase_if(found, [&](const SettingDifference& each) {
+    if (each.kind != kUserSettings || self == files.end()) return false;
+    const std::shared_ptr<Account> account = users.find(each.name);
+    return digest_in(self->second->on_disk[kUserSettings], each.name) ==
+           (account == nullptr ? std::string(kNoSetting)
+                               : digest_of_setting(account->stored_rules()));
+  });
 }
 
 }  // namespace

@@ -143,6 +143,7 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   files.users = fields.bytes("users");
   files.options = fields.bytes("options");
   files.own_options = fields.bytes("own options");
+  files.has_requirepass = fields.flag("has requirepass");
   return files;
 }
 

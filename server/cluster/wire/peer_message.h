@@ -114,6 +114,7 @@ struct Files {
   static constexpr uint32_t kSince = 14;
   uint64_t start = 0;                       // as in Hello
   std::string users, options, own_options;  // see pack_settings
+  bool has_requirepass = false;
 };
 
 // A node's files have changed since it last read them (file_edits.h).

@@ -181,7 +181,8 @@ struct Encode {
                          state.claim_unknown, state.waives_doubt);
   }
   std::string operator()(const Files& files) const {
-    return encode_fields(kFiles, files.start, files.users, files.options, files.own_options);
+    return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
+                         files.has_requirepass);
   }
   std::string operator()(const Edits& edits) const {
     return encode_fields(kEdits, edits.of_users, edits.serial, edits.digests_before, edits.values,

@@ -129,10 +129,15 @@ absl::StatusOr<UserFile> read_user_file(storage::FileSystem& files, const Option
     return absl::InvalidArgumentError(
         base::concat(options.aclfile, ": it is longer than ", kMaxUserFileBytes >> 20, " MiB."));
   }
-  std::string text(*size, '\0');
+  std::string text(*size + 1, '\0');
   const absl::StatusOr<size_t> read = (*file)->read_at(0, text.data(), text.size());
   if (!read.ok()) return read.status();
-  text.resize(*read);
+  // A pipe would be empty the next time, as if all users had been removed.
+  if (*size == 0 && *read != 0) {
+    return absl::InvalidArgumentError(
+        base::concat(options.aclfile, ": it is not a regular file, so it cannot be read again."));
+  }
+  text.resize(std::min<size_t>(*read, *size));
   return parse_user_file(text, options, context);
 }
 

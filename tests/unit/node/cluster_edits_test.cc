@@ -41,6 +41,7 @@ class EditedFiles : public ThreeNodes {
   }
   OptionTable read_files(size_t i, OptionTable table) {
     EXPECT_TRUE(table.set(*OptionTable::find("aclfile"), "users.acl").ok());
+    last_read[i] = model.nodes[i].disk;
     for (const auto& [name, value] : model.nodes[i].disk) {
       if (name == "app" || value.empty()) continue;
       EXPECT_TRUE(table.set(option(name), value).ok());
@@ -170,7 +171,9 @@ class EditedFiles : public ThreeNodes {
         };
         if (std::ranges::all_of(model.nodes, has_it)) {
           ASSERT_FALSE(has_alarm(i, name)) << name << " at " << i << "\n" << story;
-        } else if (node.meaning[name] != value && (name == "app" || !node.running[name].empty())) {
+        } else if (node.meaning[name] != value &&
+                   (name == "app" ? EditsModel::meaning_of(last_read[i], name) != value
+                                  : !node.running[name].empty())) {
           ASSERT_TRUE(has_alarm(i, name)) << name << " at " << i << "\n" << story;
         }
       }
@@ -178,6 +181,7 @@ class EditedFiles : public ThreeNodes {
   }
 
   EditsModel model;
+  std::array<Files, 3> last_read;
   std::string story;
 };
 

@@ -48,13 +48,14 @@ struct EditsModel {
     settle();
   }
   bool is_held(Machine& node, const std::string& name) {
-    if (node.running[name] == node.noted[name]) return false;
     const std::string &value = node.meaning[name], &now = in_force[name];
     const auto agrees = [&](Machine& n) { return n.up && meaning_of(n.seen, name) == value; };
     const auto has_older = [&](Machine& n) {
-      return &n != &node && n.up && !n.running[name].empty() && n.running[name] != now &&
-             !(is_risky(n.running[name]) && n.running[name] != n.noted[name]);
+      const std::string& own = n.running[name];
+      return &n != &node && n.up && !own.empty() && own != now && !is_held(n, name);
     };
+    if (node.running[name] == node.noted[name])
+      return value == "7" && now.empty() && std::ranges::count_if(nodes, agrees) < 2;
     if (value.empty() && name != "app" && name != "max-clock-drift-ms")
       return !now.empty() && now != newest[name] && std::ranges::any_of(nodes, has_older);
     return is_risky(value) && !is_risky(now) && std::ranges::count_if(nodes, agrees) < 2;
