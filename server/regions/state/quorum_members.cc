@@ -32,6 +32,18 @@ bool removal_is_known(const Region& removed, const QuorumMembers& members) {
   return 2 * static_cast<size_t>(knowing) > members.size() - 1;
 }
 
+// Drops one removed region whose removal is known among the members before the newest one, and
+// also among all: other regions may go by either. False if there is none.
+bool drop_removal_known_before_join(QuorumMembers& members) {
+  const QuorumMembers earlier(members.begin(), members.end() - 1);
+  const auto* const known = std::find_if(earlier.begin(), earlier.end(), [&](const Region* each) {
+    return each->removed && removal_is_known(*each, earlier) && removal_is_known(*each, members);
+  });
+  if (known == earlier.end()) return false;
+  members.erase(members.begin() + (known - earlier.begin()));
+  return true;
+}
+
 }  // namespace
 
 bool counts_for_quorums(const RegionTable& table, const RegionProgress& progress, RegionId region) {
@@ -56,9 +68,9 @@ size_t quorum_members(const RegionTable& table, const RegionProgress& progress) 
   }
   const auto is_removed = [](const Region* each) { return each->removed; };
   if (members.size() <= 1) return 1;
-  if (std::ranges::none_of(members, is_removed) ||
-      !newest_join_is_known(table, progress, members)) {
-    return members.size();
+  // Regions that were removed before the join never report it, so it must not wait for them.
+  while (!newest_join_is_known(table, progress, members)) {
+    if (!drop_removal_known_before_join(members)) return members.size();
   }
   while (true) {
     auto* const known = std::ranges::find_if(members, [&](const Region* each) {
