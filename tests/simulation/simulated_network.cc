@@ -120,6 +120,7 @@ void SimulatedNetwork::syn(ConnectionId id) {
       connection->handlers[0].connected();
     }
   });
+  release_held(id, Side::kDialler);
 }
 
 // --- Bytes.
@@ -241,11 +242,19 @@ void SimulatedNetwork::schedule(Connection& connection, Side side, Chunk chunk, 
 void SimulatedNetwork::arrive(ConnectionId id, Side side, Chunk chunk) {
   Connection* connection = find(id);
   if (connection == nullptr) return;
-  if (blocked(connection->ends[index(side)], connection->ends[index(other(side))])) {
+  if (!connection->established ||
+      blocked(connection->ends[index(side)], connection->ends[index(other(side))])) {
     connection->streams[index(side)].held.push_back(std::move(chunk));
     return;
   }
   deliver(*connection, side, std::move(chunk));
+}
+
+void SimulatedNetwork::release_held(ConnectionId id, Side side) {
+  Connection* connection = find(id);
+  if (connection == nullptr) return;
+  std::deque<Chunk> held = std::exchange(connection->streams[index(side)].held, {});
+  for (Chunk& chunk : held) arrive(id, side, std::move(chunk));
 }
 
 void SimulatedNetwork::deliver(Connection& connection, Side side, Chunk chunk) {
@@ -334,7 +343,10 @@ void SimulatedNetwork::power_off(Endpoint endpoint) {
     Connection& connection = *(entry++)->second;
     for (const Side side : {Side::kDialler, Side::kAcceptor}) {
       if (connection.ends[index(side)] != endpoint) continue;
-      for (Stream& stream : connection.streams) stream.held.clear();
+      // A connection that is not open yet may still reach the machine's next start.
+      if (connection.established) {
+        for (Stream& stream : connection.streams) stream.held.clear();
+      }
       if (connection.attached[index(side)]) detach(connection, side);
       break;
     }
@@ -366,12 +378,7 @@ void SimulatedNetwork::partition_anew(const std::function<void()>& block) {
   std::vector<ConnectionId> ids;
   for (const auto& [id, connection] : connections_) ids.push_back(id);
   for (const ConnectionId id : ids) {
-    for (const Side side : {Side::kDialler, Side::kAcceptor}) {
-      Connection* connection = find(id);
-      if (connection == nullptr) break;
-      std::deque<Chunk> held = std::exchange(connection->streams[index(side)].held, {});
-      for (Chunk& chunk : held) arrive(id, side, std::move(chunk));
-    }
+    for (const Side side : {Side::kDialler, Side::kAcceptor}) release_held(id, side);
   }
 }
 

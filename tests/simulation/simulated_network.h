@@ -98,7 +98,7 @@ class SimulatedNetwork {
     size_t front_taken = 0;  // bytes of the first of unsent that are on their way
     size_t unsent_bytes = 0, in_flight = 0;
     int64_t last_arrival_us = 0;
-    std::deque<Chunk> held;  // by a partition
+    std::deque<Chunk> held;  // by a partition, or until the connection opens
     std::string partial;     // of a message
   };
   struct Connection {
@@ -122,6 +122,7 @@ class SimulatedNetwork {
   // In order with the others, or `extra_us` late and overtaken.
   void schedule(Connection& connection, Side side, Chunk chunk, int64_t extra_us = -1);
   void arrive(ConnectionId id, Side side, Chunk chunk);
+  void release_held(ConnectionId id, Side side);
   void deliver(Connection& connection, Side side, Chunk chunk);
   // Tells this side after a while that the connection is lost; nothing on its way arrives any more.
   void reset(Connection& connection, Side side, std::string_view reason);
