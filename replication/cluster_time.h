@@ -46,6 +46,8 @@ class ClusterTime {
   int64_t announced_at(int64_t monotonic_us) const {
     return monotonic_us + announced_offset_us_.value_or(offset_us_);
   }
+  // This node is no longer the leader. It goes on with the time that it has told its followers.
+  void stop_leading() { offset_us_ = announced_offset_us_.value_or(offset_us_); }
 
   // --- Follower: the leader says what time it is. A long step back is taken only when this node's
   // wall clock or later heartbeats confirm it: the heartbeat may have waited in a socket.

@@ -261,7 +261,10 @@ void Replica::enter_term(Term term, NodeId vote) {
 }
 
 void Replica::become_follower(Term term, NodeId leader) {
-  if (leading()) restart_election_timer();
+  if (leading()) {
+    restart_election_timer();
+    time_.stop_leading();
+  }
   if (term > hard_.term) enter_term(term, kNobody);
   role_ = Role::kFollower;
   leader_ = leader;

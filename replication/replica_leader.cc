@@ -37,7 +37,10 @@ void Replica::become_leader() {
   role_ = Role::kLeader;
   leader_ = id_;
   time_.lead(now_us_ + election_timeout_us());
-  time_.correct(membership(), is_voter() ? id_ : NodeId{0}, election_timeout_us());
+  // A known time is corrected when the clocks are next read, where a region can overrule them.
+  if (!time_.known()) {
+    time_.correct(membership(), is_voter() ? id_ : NodeId{0}, election_timeout_us());
+  }
   for (const Member& member : membership().members) {
     if (member.id == id_) continue;
     Progress progress = new_progress(member.id);

@@ -198,7 +198,10 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
   const int64_t own_us = replica().time().now_us();
   if (!node_.region_status().active) return own_us;
   const int64_t time_us = node_.regions().judge_time(monotonic_us, own_us);
-  if (leads()) driver_.replica().announce_time(time_us);
+  // A follower's clock is what its leader tells it. leads() would be too late: a new leader reads
+  // the clocks for its first record.
+  if (!replica().leading()) return only_voter() ? time_us : own_us;
+  driver_.replica().announce_time(time_us);
   return time_us;
 }
 

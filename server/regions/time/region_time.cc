@@ -68,9 +68,7 @@ int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
   vote_.read(monotonic_us, own_us, alone_ && !stays_in_doubt);
   pace_stamps();
   doubt_keys();
-  // A follower's clock is what its leader tells it.
-  const bool decides = task_.log.leading() || task_.cluster.status.only_voter;
-  return decides ? vote_.now_us() : own_us;
+  return vote_.now_us();
 }
 
 bool RegionTime::in_doubt() const { return vote_.now_us() - vote_.earliest_us() > kBelievedGapUs; }

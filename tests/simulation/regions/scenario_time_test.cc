@@ -1,6 +1,9 @@
 // The time of day in regions, with right and with wrong clocks.
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
+#include "server/cluster/core/cluster_of.h"
 #include "tests/simulation/regions/region_scenario.h"
 
 namespace kvorum::simulation {
@@ -103,6 +106,27 @@ TEST(RegionTimeTest, ARegionInDoubtRefusesOnlyTheKeysThatItCannotJudge) {
 
 int64_t true_ms(RegionScenario& story) {
   return (VirtualClock::kEpochUs + story.federation().world().now_us()) / 1000;
+}
+
+TEST(RegionTimeTest, NoNodeGoesByTheWrongClocksDuringAHandOver) {
+  RegionScenario story({1, 3, 1});
+  story.form();
+  write_sessions(story, kA);
+  story.site(kB).set_clocks(2 * kHourUs);
+  story.run_ms(2000);
+  SimulatedNode* const former = story.site(kB).leader();
+  ASSERT_NE(former, nullptr);
+  former->post([former] { cluster_of(*former->node()).transfer(storage::NodeId{0}); });
+  const auto goes_by_wrong_clock = [&story](const auto& each) {
+    return each->node()->clock().now_ms() > true_ms(story) + 60'000;
+  };
+  const auto any_is_wrong = [&] {
+    return std::ranges::any_of(story.site(kB).nodes(), goes_by_wrong_clock);
+  };
+  EXPECT_FALSE(story.federation().run_until(any_is_wrong, 1'000'000, /*poll_us=*/0));
+  EXPECT_FALSE(former->leads());
+  expect_about_an_hour(story.ask(kB, "TTL n"));
+  correct_clock(story, kB);
 }
 
 TEST(RegionTimeTest, AfterALongAbsenceStampsDoNotRunAhead) {
