@@ -106,6 +106,32 @@ TEST(ScenarioChangesTest, PositionThatIsGoneIsAnErrorAndASnapshotGoesOn) {
   story.expect_recovery();
 }
 
+// A server refuses a library while another one still has a function of the same name.
+TEST(ScenarioChangesTest, LibrariesThatExchangeFunctionsAreDeletedFirst) {
+  Scenario story(3);
+  story.elect();
+  ScenarioClient client = story.client(story.leader());
+  const auto load = [&client](const std::string& library, const std::string& function) {
+    const std::string code = base::concat("#!lua name=", library, "\nredis.register_function('",
+                                          function, "', function() return 1 end)");
+    EXPECT_EQ(client.ask({"FUNCTION", "LOAD", code}), library);
+  };
+  load("a", "f");
+  load("b", "g");
+  const std::string dump = client.ask({"FUNCTION", "DUMP"});
+  ASSERT_EQ(client.ask({"FUNCTION", "FLUSH"}), "OK");
+  load("a", "g");
+  load("b", "f");
+  const std::string position = next_position_in(client.ask({"CHANGES", "NOW"}));
+  ASSERT_EQ(client.ask({"FUNCTION", "RESTORE", dump, "REPLACE"}), "OK");
+  const std::string reply = client.ask({"CHANGES", position, "BLOCK", "1000", "FOR", "SERVER"});
+  const size_t first_load = reply.find("[FUNCTION LOAD ");
+  ASSERT_NE(first_load, std::string::npos) << reply;
+  EXPECT_LT(reply.find("[FUNCTION DELETE a]"), first_load) << reply;
+  EXPECT_LT(reply.find("[FUNCTION DELETE b]"), first_load) << reply;
+  story.expect_well();
+}
+
 // The leader of a cluster that takes a snapshot after every few writes.
 class ScenarioPositionsTest : public testing::Test {
  protected:

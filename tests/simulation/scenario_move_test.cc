@@ -136,6 +136,37 @@ TEST(ScenarioMoveTest, ASwitchWhoseAnswerIsLostLeavesTheSourceTheMaster) {
   EXPECT_EQ(story.ask({"INCR", "n"}).substr(0, 9), "-READONLY");
 }
 
+TEST(ScenarioMoveTest, SentinelClientsAreSentToTheSourceUntilTheSwitch) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"CONFIG", "SET", "sentinel-name", "m"}), "OK");
+  story.follow_redis();
+  story.catch_up();
+  story.run_ms(6000);
+  const std::string source = base::concat(SimulatedRedis::kHost, " 7000");
+  const std::string leader = base::concat("node-", story.leader(), " 7000");
+  EXPECT_EQ(story.ask({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", "m"}), "[" + source + "]");
+  ScenarioClient subscriber = story.client(story.leader());
+  subscriber.ask({"HELLO", "3"});
+  ASSERT_EQ(subscriber.ask({"SUBSCRIBE", "+switch-master"}), "[subscribe +switch-master 1]");
+  story.redis.fail_over();
+  EXPECT_EQ(subscriber.answer(),
+            base::concat("[message +switch-master m ", source, " ", leader, "]"));
+  EXPECT_EQ(story.ask({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", "m"}), "[" + leader + "]");
+}
+
+// The source counts no Sentinel, as it does while they reconnect after a failover.
+TEST(ScenarioMoveTest, ASwitchIsRefusedUntilExpectedSentinelsCouldHaveSaidHello) {
+  MoveStory story;
+  ASSERT_EQ(story.ask({"CONFIG", "SET", "sentinel-name", "m"}), "OK");
+  story.follow_redis();
+  story.catch_up();
+  story.run_ms(1000);
+  story.redis.fail_over();
+  story.run_ms(1000);
+  EXPECT_EQ(story.redis.role(), MoveStory::Role::kMaster);
+  EXPECT_EQ(story.ask({"INCR", "n"}).substr(0, 9), "-READONLY");
+}
+
 TEST(ScenarioMoveTest, AReplicaGetsWhatIsCommittedAndNothingElse) {
   for_each_move([](MoveStory& story) {
     ASSERT_EQ(story.ask({"SET", "first", "v"}), "OK");
