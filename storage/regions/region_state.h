@@ -25,8 +25,8 @@ inline constexpr std::string_view kConflictsKey = "regions-conflicts";
 inline constexpr std::string_view kConflictCountKey = "regions-conflict-count";
 // In decimal, a format version that all regions have. The primary writes it for all.
 inline constexpr std::string_view kRegionVersionKey = "regions-version";
-// The region-join that the last region had at REGION LEAVE. That value is ignored until REGION JOIN
-// or CREATE.
+// Exists from the last region's REGION LEAVE until it is told to join, or gets REGION CREATE. The
+// option region-join is ignored meanwhile.
 inline constexpr std::string_view kRegionLeftKey = "regions-left";
 
 // 1 to 64 letters, digits, dots, dashes and underscores.

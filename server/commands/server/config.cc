@@ -12,6 +12,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/glob.h"
 #include "server/engine/shared_options.h"
+#include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {
 namespace {
@@ -110,6 +111,7 @@ void config_set_command(CommandContext& context) {
   const std::string error = node.shared_options().set_own(changes.own);
   if (!error.empty()) return context.reply.error(error);
   warn_without_meaning(node.host(), changes);
+  if (changes.own.contains("region-join")) note_region_join_set(node);
   if (logged) {
     node.shared_options().change(changes.shared);
     const auto password = node.shared_options().logged_password(context.arguments);

@@ -64,6 +64,11 @@ std::unique_ptr<RegionInterface> make_regions(Node& node) {
   return std::make_unique<Regions>(node);
 }
 
+void note_region_join_set(Node& node) {
+  if (node.keys().changes().regions().implementation == nullptr) return;
+  regions_of(node).note_join_option_set();
+}
+
 // REGION CREATE
 void region_create_command(CommandContext& context) {
   Regions& regions = regions_of(context.node);

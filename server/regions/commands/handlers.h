@@ -15,6 +15,8 @@ class InfoLines;
 std::unique_ptr<RegionInterface> make_regions(Node& node);
 
 void write_regions_section(Node& node, InfoLines& lines);
+// For CONFIG SET, after it has set region-join. Also works in a node made without regions.
+void note_region_join_set(Node& node);
 
 void region_create_command(CommandContext& context);
 void region_home_command(CommandContext& context);

@@ -134,19 +134,11 @@ std::string Regions::loss_in_words() const {
 
 // --- What the log says.
 
-namespace {
-
-std::string left_mark(Node& node) {
-  return "1 " + node.options().get(*OptionTable::find("region-join"));
+bool Regions::log_says_left() const {
+  return !system_string(node_.keyspace(), storage::kRegionLeftKey).empty();
 }
 
-}  // namespace
-
-bool Regions::has_left() const {
-  const std::string_view mark = system_string(node_.keyspace(), storage::kRegionLeftKey);
-  return !mark.empty() &&
-         (node_.options().values().region_join.empty() || mark == left_mark(node_));
-}
+bool Regions::has_left() const { return log_says_left() && !asked_to_join_; }
 
 // An empty cluster that has left differs from a wiped region only by what its log says.
 bool Regions::wants_to_join() const {
@@ -172,6 +164,7 @@ void Regions::refresh() {
     table_ = storage::decode_region_table(table_bytes_);
     was_region_ = true;
     lost_name_.clear();
+    if (table_.has_value() && table_->stage >= RegionStage::kMember) asked_to_join_ = false;
   }
   const storage::Region* const self = table_ ? table_->find(table_->self) : nullptr;
   const bool restored =
@@ -241,9 +234,23 @@ void Regions::create() {
   allow_joining();
 }
 
+// Any other region leaves others behind, and rejoins them once it is empty.
+bool Regions::leaves_for_good() const {
+  if (table_->stage != RegionStage::kMember || asked_to_join_) return false;
+  // A backup of the first region may be older than all others. That region did not need
+  // region-join to get in, so the option has been set for rejoining.
+  if (restored_ && table_->self == storage::RegionId{1} &&
+      !node_.options().values().region_join.empty()) {
+    return false;
+  }
+  return std::ranges::all_of(table_->regions, [this](const storage::Region& each) {
+    return each.removed || each.id == table_->self;
+  });
+}
+
 void Regions::leave() {
-  // Any other region leaves others behind, and rejoins them once it is empty.
-  const bool is_last = table_->stage == RegionStage::kMember && !restored_;
+  const bool marks =
+      leaves_for_good() && node_.cluster_status().version >= storage::kRegionLeftVersion;
   KeyChanges& changes = node_.keys().changes();
   leader_ = nullptr;
   if (table_->stage < RegionStage::kMember) changes.remove_all_data();  // only part of a copy
@@ -256,15 +263,12 @@ void Regions::leave() {
   for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
     changes.apply_here({.kind = EffectKind::kFlush, .database = table});
   }
-  const bool marks = is_last && node_.cluster_status().version >= storage::kRegionLeftVersion;
-  if (marks || !system_string(node_.keyspace(), storage::kRegionLeftKey).empty()) {
-    changes.set_system_key(storage::kRegionLeftKey, marks ? left_mark(node_) : "");
-  }
+  if (marks || log_says_left()) changes.set_system_key(storage::kRegionLeftKey, marks ? "1" : "");
   refresh();
 }
 
 void Regions::allow_joining() {
-  if (has_left()) node_.keys().changes().set_system_key(storage::kRegionLeftKey, {});
+  if (log_says_left()) node_.keys().changes().set_system_key(storage::kRegionLeftKey, {});
   refresh();
 }
 
@@ -505,6 +509,10 @@ void Regions::record_ends(bool sealed) {
 
 bool Regions::tick() {
   const Options& options = node_.options().values();
+  if (asked_to_join_ && log_says_left() && node_.tasks().may_write({})) {
+    allow_joining();
+    node_.keys().changes().seal();
+  }
   // The options may have changed, or the log may have turned out to be too short.
   if (node_.loaded() && (table_.has_value() || !options.region_join.empty())) refresh();
   if (!table_.has_value() && wants_to_join() && node_.log().leading()) {

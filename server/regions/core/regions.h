@@ -29,7 +29,8 @@ class Regions final : public RegionInterface {
   RegionLeader* leader();
   [[nodiscard]] const RegionAlarms& alarms() const { return alarms_; }
   RegionConnections& connections() { return *connections_; }
-  // True from REGION LEAVE until REGION JOIN or CREATE.
+  // True from the last region's REGION LEAVE until REGION JOIN, REGION CREATE or a CONFIG SET of
+  // region-join.
   [[nodiscard]] bool has_left() const;
   // Why region-join cannot take effect; empty: it can, or the option is not set or ignored.
   [[nodiscard]] std::string obstacle_to_joining() const;
@@ -43,6 +44,10 @@ class Regions final : public RegionInterface {
   void leave();
   // Lets region-join take effect again after leave().
   void allow_joining();
+
+  // Call it when a client has set region-join at this node. Unlike a value that was left in a file,
+  // that asks for a join. It enters the log when this node leads.
+  void note_join_option_set() { asked_to_join_ = !node_.options().values().region_join.empty(); }
 
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
   std::string_view refusal(const Session& session, const Command& command,
@@ -65,6 +70,8 @@ class Regions final : public RegionInterface {
   [[nodiscard]] RegionConnections::Events connection_events();
   [[nodiscard]] std::string other_members() const;
   void note_counted_as_member(std::string_view by);
+  [[nodiscard]] bool log_says_left() const;
+  [[nodiscard]] bool leaves_for_good() const;
   [[nodiscard]] bool wants_to_join() const;
   [[nodiscard]] bool has_lost_its_region() const;
   [[nodiscard]] std::string loss_in_words() const;
@@ -94,7 +101,8 @@ class Regions final : public RegionInterface {
   uint64_t round_ = 0;
   // Set if region lost_name_told_by_ lists this cluster's region-name, though it is not a region.
   std::string lost_name_, lost_name_told_by_;
-  bool was_region_ = false;  // since this process started
+  bool was_region_ = false;     // since this process started
+  bool asked_to_join_ = false;  // by CONFIG SET, since the table of regions last changed
   std::unique_ptr<RegionLeader> leader_;
 };
 

@@ -74,6 +74,74 @@ TEST(RegionRemovalTest, AClusterThatHasLeftIgnoresRegionJoinWhenItIsEmpty) {
   }
 }
 
+// Region b, whose files name a in region-join, becomes the last region. It has one job.
+void remove_dead_primary(RegionScenario& story) {
+  story.site(kB).keeps_primary = true;
+  story.form();
+  EXPECT_EQ(story.ask(kA, "RPUSH jobs last"), "1");
+  EXPECT_EQ(story.await(kB, "LLEN jobs", "1"), "1");
+  for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
+  story.node(kA).crash();
+  EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+  story.run_ms(2000);
+}
+
+void expect_to_serve_when_empty(RegionScenario& story) {
+  EXPECT_EQ(story.await(kB, "LPOP jobs", "last"), "last");
+  story.run_ms(1000);
+  EXPECT_EQ(story.ask(kB, "RPUSH jobs next"), "1");
+}
+
+TEST(RegionRemovalTest, AClusterThatHasLeftIgnoresWhateverItsFilesSayOfRegionJoin) {
+  for (const bool cleared : {false, true}) {
+    RegionScenario story({1, 1});
+    remove_dead_primary(story);
+    if (cleared) {
+      EXPECT_EQ(story.client(kB).ask(Words{"CONFIG", "SET", "region-join", ""}), "OK");
+    } else {
+      story.site(kB).adjust = [](server::Options& options) {
+        options.region_join.push_back(address_of(endpoint_of(kA, 2)));
+      };
+    }
+    EXPECT_EQ(story.await(kB, "REGION LEAVE", "OK"), "OK");
+    story.fail_over(kB);
+    story.run_ms(3000);
+    expect_to_serve_when_empty(story);
+  }
+}
+
+TEST(RegionRemovalTest, TheLastRegionIgnoresRegionJoinAfterItWasRestoredAndHasLeft) {
+  RegionScenario story({1, 1});
+  remove_dead_primary(story);
+  EXPECT_EQ(story.ask(kB, "BACKUP /backup"), "OK");
+  story.restart_with(kB, story.copy_files(kB, "/backup"));
+  EXPECT_THAT(story.await(kB, "LLEN jobs", "-REMOVED"), StartsWith("-REMOVED"));
+  EXPECT_EQ(story.ask(kB, "REGION LEAVE"), "OK");
+  expect_to_serve_when_empty(story);
+}
+
+TEST(RegionRemovalTest, TheLastRegionJoinsIfRegionJoinIsSetAroundItsLeave) {
+  for (const bool before : {false, true}) {
+    RegionScenario story({1, 1});
+    remove_dead_primary(story);
+    const std::string set_option = "CONFIG SET region-join " + address_of(endpoint_of(kA, 1));
+    if (before) {
+      EXPECT_EQ(story.ask(kB, set_option), "OK");
+    }
+    EXPECT_EQ(story.await(kB, "REGION LEAVE", "OK"), "OK");
+    if (!before) {
+      EXPECT_EQ(story.ask(kB, set_option), "OK");
+    }
+    story.restart_with(kA, {});
+    EXPECT_EQ(story.await(kA, "REGION CREATE", "OK"), "OK");
+    EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+    story.run_ms(1000);
+    story.fail_over(kB);
+    EXPECT_EQ(story.await(kB, "FLUSHALL", "OK"), "OK");
+    EXPECT_EQ(story.await(kB, "GET key", "1"), "1");
+  }
+}
+
 TEST(RegionRemovalTest, AClusterThatHasLeftJoinsOnlyWhenItIsToldToOrWiped) {
   for (const bool wiped : {false, true}) {
     RegionScenario story({1, 1});
