@@ -44,7 +44,7 @@ void CounterWindows::age() {
 
 void CounterWindows::note_own(SharedChange& change, const storage::Entry* entry) {
   const storage::Effect& effect = change.effect;
-  forget_if_replaced(change);
+  forget_if_replaced(change, storage::Hlc::max());
   const bool creates = change.kind == ChangeKind::kAdd && entry == nullptr &&
                        effect.type == storage::ValueType::kString;
   const bool may_open =
@@ -62,37 +62,46 @@ void CounterWindows::note_own(SharedChange& change, const storage::Entry* entry)
 void CounterWindows::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
                                   bool counted_unseen) {
   const storage::Effect& effect = change.effect;
-  forget_if_replaced(change);
+  forget_if_replaced(change, record.stamp);
   if (counted_unseen && is_lasting_counter(task_.keyspace().find(effect.database, effect.key))) {
-    to_check_[storage::base_key(effect.database, effect.key)] = {
-        .length_ms = effect.expiry_ms - record.time_ms,
-        .noticed = task_.log.open(task_.clock.now_ms())};
+    const std::string name = storage::base_key(effect.database, effect.key);
+    to_check_[name] = {.length_ms = effect.expiry_ms - record.time_ms, .opened = record.stamp};
+    arrivals_.push_back({.name = name,
+                         .noticed = task_.log.open(task_.clock.now_ms()),
+                         .noticed_us = task_.clock.monotonic_us()});
   }
 }
 
-// Somebody has decided anew how long the key lives.
-void CounterWindows::forget_if_replaced(const SharedChange& change) {
+// Somebody has decided anew how long the key lives, unless that was before the window opened.
+void CounterWindows::forget_if_replaced(const SharedChange& change, storage::Hlc stamp) {
   if (to_check_.empty()) return;
   if (change.kind != ChangeKind::kOverwrite && change.kind != ChangeKind::kKeepExpiry &&
       change.kind != ChangeKind::kExpiry) {
     return;
   }
-  to_check_.erase(storage::base_key(change.effect.database, change.effect.key));
+  const auto window = to_check_.find(storage::base_key(change.effect.database, change.effect.key));
+  if (window != to_check_.end() && window->second.opened <= stamp) to_check_.erase(window);
 }
 
 // The new expiry is ordered after all that was written before it, so it would also apply to the
-// value of a SET that has not arrived yet.
+// value of a SET that has not arrived yet. The wait is long enough for the other links to return
+// after a partition. It ends, because the limiter's user is locked out meanwhile.
 bool CounterWindows::any_to_check() const {
-  if (to_check_.empty()) return false;
-  const storage::Hlc noticed = to_check_.begin()->second.noticed;
+  constexpr int64_t kLongestWaitUs = 3'000'000;
+  if (arrivals_.empty()) return false;
+  const Arrival& oldest = arrivals_.front();
+  if (task_.clock.monotonic_us() - oldest.noticed_us >= kLongestWaitUs) return true;
+  const storage::Hlc noticed = oldest.noticed;
   return std::ranges::all_of(ledger_.table().regions, [&](const storage::Region& each) {
     return each.id == ledger_.self() || each.gone || ledger_.progress().shown[each.id] >= noticed;
   });
 }
 
 std::optional<SharedChange> CounterWindows::check_one(std::string& name) {
-  auto checked = to_check_.extract(to_check_.begin());
-  name = checked.key();
+  name = std::move(arrivals_.front().name);
+  arrivals_.pop_front();
+  const auto checked = to_check_.extract(name);
+  if (checked.empty()) return std::nullopt;
   const auto database = static_cast<uint8_t>(name.front());
   const std::string_view key = std::string_view(name).substr(1);
   if (!is_lasting_counter(task_.keyspace().find(database, key))) return std::nullopt;

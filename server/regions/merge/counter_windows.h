@@ -6,10 +6,11 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "server/engine/keys/task_context.h"
 #include "server/regions/state/ledger.h"
@@ -33,7 +34,7 @@ class CounterWindows {
 
   // True if some counters may have lost their expiry. If a link fails between the increment and the
   // expiry, this region's increments after the window create a counter that never expires.
-  // False until every region has been heard from since: one of them may have overwritten the key.
+  // False for up to 3 s, until every region has been heard from: one may have overwritten the key.
   [[nodiscard]] bool any_to_check() const;
   // Checks one such key, and returns the change that opens a window for it, if it needs one. The
   // change points into `name`. REQUIRES: any_to_check(); clients see all that has arrived.
@@ -42,20 +43,26 @@ class CounterWindows {
  private:
   struct Window {
     int64_t length_ms = 0;
+    storage::Hlc opened{0};  // the stamp of the expiry
+  };
+  struct Arrival {
+    std::string name;         // in to_check_, unless the key has been replaced or checked since
     storage::Hlc noticed{0};  // the stamp of the log record in which the expiry has arrived
+    int64_t noticed_us = 0;   // monotonic
   };
 
   [[nodiscard]] bool all_regions_can_read() const;
   [[nodiscard]] uint64_t hash_of(const storage::Effect& effect) const;
   void age();
-  void forget_if_replaced(const storage::SharedChange& change);
+  void forget_if_replaced(const storage::SharedChange& change, storage::Hlc stamp);
 
   TaskContext& task_;
   const Ledger& ledger_;
   // Hashes of the counters that this region has created lately. The second set is the older one.
   std::array<absl::flat_hash_set<uint64_t>, 2> created_;
-  int64_t aged_us_ = 0;                            // monotonic
-  absl::btree_map<std::string, Window> to_check_;  // by base_key()
+  int64_t aged_us_ = 0;                                // monotonic
+  absl::flat_hash_map<std::string, Window> to_check_;  // by base_key()
+  std::deque<Arrival> arrivals_;                       // the oldest first
 };
 
 }  // namespace kvorum::server

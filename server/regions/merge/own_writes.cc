@@ -18,6 +18,7 @@ using storage::SharedChange;
 namespace {
 
 constexpr size_t kBytesPerOwnWrite = 48;  // with the table's free slots
+constexpr size_t kBytesPerReset = 28;
 
 // Expiry and eviction are nobody's writes.
 bool only_frees(const SharedChange& change) {
@@ -129,9 +130,19 @@ void OwnWrites::prefetch(uint8_t database, std::string_view key) {
 }
 
 void OwnWrites::note_reset(uint64_t hash, Hlc stamp) {
-  if (resets_.empty()) resets_.assign(kResetSlots, Hlc{0});
-  Hlc& newest = resets_[hash % kResetSlots];
-  newest = std::max(newest, stamp);
+  const auto [row, added] = shard_of(hash).resets.try_emplace(hash, stamp);
+  row->second = std::max(row->second, stamp);
+  if (added) ++resets_;
+}
+
+// A forgotten reset can only give a counter an expiry. A forgotten write of this region would leave
+// a rate limiter without one, so resets must not take their room.
+void OwnWrites::forget_resets(Shard& shard, Hlc horizon, size_t max_bytes) {
+  if (shard.resets.empty()) return;
+  const Hlc until = resets_ * kBytesPerReset > max_bytes ? Hlc::max() : horizon;
+  resets_ -=
+      absl::erase_if(shard.resets, [until](const auto& each) { return each.second <= until; });
+  if (shard.resets.size() <= shard.resets.capacity() / 8) shard.resets.rehash(0);
 }
 
 void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRecord& record,
@@ -172,7 +183,9 @@ bool OwnWrites::changed_in_part(uint8_t database, std::string_view key,
   enter_waiting();
   const uint64_t hash = hash_of(database, key);
   if (shard_of(hash_of_persist(hash)).stamps.contains(hash_of_persist(hash))) return false;
-  if (!resets_.empty() && resets_[hash % kResetSlots] >= record.stamp) return false;
+  const auto& resets = shard_of(hash).resets;
+  const auto reset = resets.find(hash);
+  if (reset != resets.end() && reset->second >= record.stamp) return false;
   const auto& stamps = shard_of(hash).stamps;
   const auto row = stamps.find(hash);
   const Hlc seen = record.seen[self_];
@@ -196,10 +209,10 @@ bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
   for (; !waiting_.empty() && waiting_.front().stamp <= horizon; waiting_.pop_front()) {
     dropped_until_ = std::max(dropped_until_, waiting_.front().stamp);
   }
-  if (entries_ == 0) return false;
-  const bool too_many = memory_bytes() > max_bytes;
   Shard& shard = shards_[next_shard_++ % kShards];
+  forget_resets(shard, horizon, max_bytes);
   if (shard.stamps.empty()) return false;
+  const bool too_many = bytes_of_own_writes() > max_bytes;
   Hlc until = horizon;
   if (too_many) {
     until =
@@ -218,6 +231,10 @@ bool OwnWrites::forget_some(Hlc horizon, size_t max_bytes) {
   return forgot_early;
 }
 
-size_t OwnWrites::memory_bytes() const { return (entries_ + waiting_.size()) * kBytesPerOwnWrite; }
+size_t OwnWrites::bytes_of_own_writes() const {
+  return (entries_ + waiting_.size()) * kBytesPerOwnWrite;
+}
+
+size_t OwnWrites::memory_bytes() const { return bytes_of_own_writes() + resets_ * kBytesPerReset; }
 
 }  // namespace kvorum::server

@@ -9,7 +9,6 @@
 #include <deque>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
@@ -38,14 +37,16 @@ class OwnWrites {
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
                     Lost lost);
   // True if this region has changed the key concurrently with `record`, without overwriting it, no
-  // region has recently run PERSIST on it, and none seems to have set or deleted it after `record`.
+  // region has recently run PERSIST on it, and none is known to have set or deleted it after
+  // `record`.
   bool changed_in_part(uint8_t database, std::string_view key, const storage::RegionRecord& record);
   // True if a change that failed in a replay is to be reported: it is remembered, not overwritten,
   // and not reported yet. All changes of the key so far then count as reported.
   bool take_refused(uint8_t database, std::string_view key, storage::Hlc stamp);
 
   // Forgets some of the writes up to `horizon`, which all regions have. Above `max_bytes` it also
-  // forgets the oldest writes after that, and returns true if it did.
+  // forgets the oldest writes after that, and returns true if it did. Other regions' overwrites
+  // have a limit of their own, of the same size.
   bool forget_some(storage::Hlc horizon, size_t max_bytes);
   [[nodiscard]] size_t memory_bytes() const;
 
@@ -63,14 +64,17 @@ class OwnWrites {
   struct Shard {
     absl::flat_hash_map<uint64_t, Stamps> stamps;
     storage::Hlc oldest = storage::Hlc::max();  // lower bound on the entries' `changed`
+    // The newest stamp at which another region has deleted the key, or set it to a number.
+    absl::flat_hash_map<uint64_t, storage::Hlc> resets;
   };
   static constexpr size_t kShards = 128;
-  static constexpr size_t kResetSlots = size_t{1} << 16;
 
   [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view key) const;
   Shard& shard_of(uint64_t hash) { return shards_[hash % kShards]; }
   void enter_waiting();
   void note_reset(uint64_t hash, storage::Hlc stamp);
+  void forget_resets(Shard& shard, storage::Hlc horizon, size_t max_bytes);
+  [[nodiscard]] size_t bytes_of_own_writes() const;
   // Notes an overwrite by `record`. Returns the stamp of this region's losing change, if any.
   std::optional<storage::Hlc> overwrite(uint64_t hash, const storage::RegionRecord& record);
 
@@ -82,10 +86,7 @@ class OwnWrites {
   // Writes not yet in shards_. They are inserted before a lookup, or when too many wait: in bulk,
   // so that the cache misses overlap.
   std::deque<Write> waiting_;
-  // By the key's hash, the newest stamp at which another region has deleted a key or set it to a
-  // number. Keys share slots, so a stamp may be too high, but never too low. Empty at first.
-  std::vector<storage::Hlc> resets_;
-  size_t entries_ = 0, next_shard_ = 0;
+  size_t entries_ = 0, resets_ = 0, next_shard_ = 0;
   storage::Hlc newest_{0};
 };
 

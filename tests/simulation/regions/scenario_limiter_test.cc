@@ -63,6 +63,23 @@ TEST(RegionLimiterTest, ACutBetweenTheIncrementAndTheExpiryLeavesAnExpiry) {
   }
 }
 
+TEST(RegionLimiterTest, AnAbsentThirdRegionDoesNotKeepACounterFromItsExpiry) {
+  RegionScenario story({1, 1, 1});
+  story.form();
+  story.isolate(kC);
+  EXPECT_EQ(story.ask(kA, "INCR limit"), "1");
+  EXPECT_EQ(story.await(kB, "GET limit", "1"), "1");
+  story.isolate(kA);
+  EXPECT_EQ(story.ask(kA, "PEXPIRE limit 1000"), "1");
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kB, "INCR limit"), "2");
+  story.reconnect();
+  story.isolate(kC);
+  story.run_ms(10'000);
+  for (const size_t site : {kA, kB}) EXPECT_EQ(story.ask(site, "GET limit"), "nil");
+  story.expect_agreement();
+}
+
 TEST(RegionLimiterTest, AKeyForEachWindowKeepsWindowsApartWhateverArrivesLate) {
   RegionScenario story({1, 1});
   story.form();

@@ -129,14 +129,38 @@ TEST(RegionMergingTest, ACounterThatAThirdRegionHasOverwrittenGetsNoExpiryOfAnEa
 TEST(RegionMergingTest, ACounterGetsNoExpiryWhileAnOverwriteMayBeOnItsWay) {
   RegionScenario story({1, 1, 1});
   open_unseen_window(story);
+  EXPECT_EQ(story.ask(kA, "SET arrived 1"), "OK");
   story.isolate(kB);
   EXPECT_EQ(story.ask(kB, "SET k 500"), "OK");
-  story.run_ms(3000);
+  story.run_ms(100);
   EXPECT_EQ(story.ask(kC, "INCR k"), "1");
   story.reconnect();
   story.isolate(kB);
-  story.run_ms(20'000);
+  EXPECT_EQ(story.await(kC, "GET arrived", "1"), "1");
+  story.run_ms(300);
   expect_lasting_counter(story, "501");
+}
+
+TEST(RegionMergingTest, OverwritesOfOtherKeysDoNotKeepACounterFromItsExpiry) {
+  using storage::ChangeKind;
+  using storage::Hlc;
+  server::OwnWrites writes(storage::RegionId{1}, /*hash_seed=*/0);
+  writes.stage({.kind = ChangeKind::kAdd, .effect = {.key = "k", .value = "1"}});
+  writes.add_staged(Hlc{30});
+  storage::RegionRecord window, later;
+  window.origin = storage::RegionId{2};
+  window.stamp = Hlc{10};
+  later.origin = storage::RegionId{3};
+  later.stamp = Hlc{20};
+  for (int i = 0; i < 500'000; ++i) {
+    const std::string key = std::to_string(i);
+    writes.note_arrived({.kind = ChangeKind::kOverwrite, .effect = {.key = key, .value = "1"}},
+                        later, [](const storage::Row*, Hlc) {});
+  }
+  EXPECT_TRUE(writes.changed_in_part(0, "k", window));
+  for (int i = 0; i < 1000; ++i) EXPECT_FALSE(writes.forget_some(Hlc{0}, /*max_bytes=*/1024));
+  EXPECT_LE(writes.memory_bytes(), 2048u);
+  EXPECT_TRUE(writes.changed_in_part(0, "k", window));
 }
 
 TEST(RegionMergingTest, ACounterThatHasMissedItsExpiryGetsOneAmongThreeRegions) {
