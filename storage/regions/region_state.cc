@@ -156,13 +156,22 @@ std::string encode(const StoredTime& time) {
   std::string out;
   append_varint(static_cast<uint64_t>(time.time_ms), out);
   append_varint(static_cast<uint64_t>(time.stamps_ahead_ms), out);
+  if (time.doubted_until != Hlc{0}) {
+    append_hlc(time.doubted_until, out);
+    append_varint(static_cast<uint64_t>(time.unconfirmed_ms), out);
+  }
   return out;
 }
 
 std::optional<StoredTime> decode_stored_time(std::string_view bytes) {
   constexpr int64_t kMostMs = int64_t{1} << 48;
   FieldReader fields(bytes);
-  const StoredTime time{fields.number(kMostMs), fields.number(kMostMs)};
+  StoredTime time{fields.number(kMostMs), fields.number(kMostMs)};
+  if (!fields.rest().empty()) {
+    time.doubted_until = fields.hlc();
+    time.unconfirmed_ms = fields.number(kMostMs);
+    fields.require(time.doubted_until != Hlc{0});
+  }
   return fields.done() ? std::optional(time) : std::nullopt;
 }
 

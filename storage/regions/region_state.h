@@ -133,7 +133,13 @@ struct StoredTime {
   int64_t time_ms = 0;
   // By how much stamps run ahead of the time of day.
   int64_t stamps_ahead_ms = 0;
+  // If the leader's clock is unconfirmed: it has gone by that clock since this stamp (0: it does
+  // not say), and the clock now shows `unconfirmed_ms`.
+  Hlc doubted_until{0};
+  int64_t unconfirmed_ms = 0;
 };
+// Since when StoredTime may have doubted_until.
+inline constexpr uint32_t kStoredDoubtVersion = 14;
 
 // The key of a base in its table. With `missing`, the key of the marker "did not exist".
 [[nodiscard]] std::string base_key(int database, std::string_view key, bool missing = false);

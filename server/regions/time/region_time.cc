@@ -41,6 +41,7 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
     if (each.removed) vote_.forget(each.id);
   }
   const int64_t monotonic_us = task_.clock.monotonic_us();
+  const int64_t own_us = own_offset_us_ ? monotonic_us + *own_offset_us_ : task_.clock.now_us();
   const std::string_view bytes = system_string(task_.keyspace(), storage::kRegionTimeKey);
   const bool is_news = bytes != stored_;
   if (is_news) stored_ = bytes;
@@ -51,12 +52,23 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
       vote_.remember(monotonic_us, 1000 * stored->time_ms);
       stamps_ahead_ms_ = stored->stamps_ahead_ms;
       stamp_base_ms_.reset();
+      adopt_doubt(*stored, monotonic_us, own_us);
     } else if (bytes.empty() && !log.leading() && log.time_ms() != 0) {
       vote_.remember(monotonic_us, 1000 * static_cast<int64_t>(log.time_ms()));
     }
   }
   // This node may begin to lead before the clocks are read again.
-  judge(monotonic_us, own_offset_us_ ? monotonic_us + *own_offset_us_ : task_.clock.now_us());
+  judge(monotonic_us, own_us);
+}
+
+// The keys that the leader has written by the same clock as this node's are not in doubt here
+// either, even if this node has started after they were written.
+void RegionTime::adopt_doubt(const storage::StoredTime& stored, int64_t monotonic_us,
+                             int64_t own_us) {
+  if (stored.doubted_until == storage::Hlc{0}) return;
+  if (std::abs(own_us - 1000 * stored.unconfirmed_ms) > ClockVote::kToleranceUs) return;
+  doubted_until_ = stored.doubted_until;
+  doubted_offset_us_ = own_us - monotonic_us;
 }
 
 int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
@@ -133,7 +145,14 @@ void RegionTime::save() {
   if (task_.cluster.status.version < storage::kRegionTimeVersion) return;
   if (!stored_.empty() && monotonic_us - saved_us_ < kIntervalUs) return;
   saved_us_ = monotonic_us;
-  stored_ = encode(storage::StoredTime{vote_.floor_us() / 1000, stamps_ahead_ms_});
+  storage::StoredTime time{vote_.floor_us() / 1000, stamps_ahead_ms_};
+  // Whether another region contradicts the clock is for each leader to find out.
+  if (doubted_until_.has_value() && *doubted_until_ != storage::Hlc::max() &&
+      task_.cluster.status.version >= storage::kStoredDoubtVersion) {
+    time.doubted_until = *doubted_until_;
+    time.unconfirmed_ms = vote_.now_us() / 1000;
+  }
+  stored_ = encode(time);
   task_.changes.set_system_key(storage::kRegionTimeKey, stored_);
 }
 

@@ -52,6 +52,7 @@ class RegionTime {
   void raise_alarms(const storage::RegionTable& table, RegionAlarms& alarms) const;
 
  private:
+  void adopt_doubt(const storage::StoredTime& stored, int64_t monotonic_us, int64_t own_us);
   void doubt_keys();
   void pace_stamps();
 
@@ -62,10 +63,10 @@ class RegionTime {
   bool alone_ = true, joining_ = false;
   std::string stored_;  // the value of kRegionTimeKey, as last read or written here
   int64_t saved_us_ = 0;
-  // While the clock is unconfirmed: keys stamped up to here were written before this node began to
+  // While the clock is unconfirmed: keys stamped up to here were written before the region began to
   // go by it, so they may only look expired.
   std::optional<storage::Hlc> doubted_until_;
-  int64_t doubted_offset_us_ = 0;  // own_offset_us_ when doubt_keys() set doubted_until_
+  int64_t doubted_offset_us_ = 0;  // own_offset_us_ when doubted_until_ was set
   bool wrote_in_doubt_ = false;
   // The stamps' lead over the time of day. They keep it once a wrong clock has moved them ahead.
   int64_t stamps_ahead_ms_ = 0;

@@ -186,6 +186,33 @@ TEST(RegionTimeTest, AKeyThatWasMadeAfterAStartIsNeverInDoubt) {
   EXPECT_EQ(story.ask(kA, "INCR other"), "1");
 }
 
+TEST(RegionTimeTest, ARollingRestartPutsNoKeyInDoubt) {
+  for (const int64_t stop_ms : {30'000, 90'000}) {
+    RegionScenario story({3, 1});
+    story.form();
+    EXPECT_EQ(story.ask(kA, "SET old 1 EX 80"), "OK");
+    story.run_ms(1500);
+    for (const size_t site : {kA, kB}) {
+      for (const auto& node : story.site(site).nodes()) node->crash();
+    }
+    story.run_ms(stop_ms);
+    for (const auto& node : story.site(kA).nodes()) node->start();
+    story.run_ms(5000);
+    EXPECT_EQ(story.await(kA, "SET lock 1 EX 3", "OK"), "OK");
+    for (const auto& node : story.site(kA).nodes()) {
+      node->crash();
+      story.run_ms(3000);
+      node->start();
+      story.run_ms(3000);
+    }
+    EXPECT_EQ(story.ask(kA, "SET lock 1 NX"), "OK");
+    // It was written before the stop, and its expiry may still be ahead.
+    if (stop_ms > 60'000) {
+      EXPECT_THAT(story.ask(kA, "GET old"), StartsWith("-TRYAGAIN"));
+    }
+  }
+}
+
 TEST(RegionTimeTest, AWrongClockIsOutvotedWhetherItJumpsOrStartsSo) {
   for (const int64_t ahead_us : {2 * kHourUs, -2 * kHourUs, 30 * kYearUs, -50 * kYearUs}) {
     for (const bool restarts : {false, true}) {

@@ -7,7 +7,9 @@
 
 #include "absl/strings/str_join.h"
 #include "server/cluster/core/cluster_of.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/log/wal.h"
+#include "storage/regions/region_state.h"
 
 namespace kvorum::simulation {
 
@@ -131,6 +133,25 @@ void Site::turn_ended(SimulatedNode& machine) {
   }
 }
 
+// A node has followed once it shows a recent time that a leader has logged after the node's start.
+void Site::note_start(SimulatedNode& machine) {
+  constexpr int64_t kRecentUs = 1'000'000;
+  Start& start = starts_[machine.id()];
+  if (start.process != machine.generation()) start = {machine.generation(), world_.now_us(), false};
+  if (start.has_followed) return;
+  server::Node& node = *machine.node();
+  if (node.log().leading() || node.cluster_status().only_voter) {
+    last_start_us_ = std::max(last_start_us_, start.loaded_us);
+    return;
+  }
+  const auto stored =
+      storage::decode_stored_time(system_string(node.keyspace(), storage::kRegionTimeKey));
+  if (!stored.has_value()) return;
+  const int64_t logged_us =
+      1000 * std::max(stored->time_ms, stored->unconfirmed_ms) - VirtualClock::kEpochUs;
+  start.has_followed = logged_us > std::max(start.loaded_us, world_.now_us() - kRecentUs);
+}
+
 // While all clocks are right, a record has the true time, and so has its stamp. Then the later of
 // two writes wins if they are more than twice the margin apart.
 void Site::check_time(SimulatedNode& machine) {
@@ -138,12 +159,11 @@ void Site::check_time(SimulatedNode& machine) {
   const int64_t true_us = VirtualClock::kEpochUs + world_.now_us();
   book_.clock_was_wrong |= std::abs(machine.clock().wall_us(world_.now_us()) - true_us) > kRightUs;
   if (!machine.loaded()) return;
+  note_start(machine);
   server::Node& node = *machine.node();
   const server::RecordLog& log = node.log();
-  const Turn before = std::exchange(
-      last_turns_[machine.id()],
-      {machine.generation(), true_us, log.leading() ? log.last() : storage::Position()});
-  if (before.process != machine.generation()) last_start_us_ = world_.now_us();
+  const Turn before = std::exchange(last_turns_[machine.id()],
+                                    {true_us, log.leading() ? log.last() : storage::Position()});
   const bool wrote =
       log.leading() && before.led_to.term == log.last().term && before.led_to.lsn < log.last().lsn;
   if (!wrote || book_.clock_was_wrong || !node.region_status().active) return;

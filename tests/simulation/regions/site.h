@@ -50,7 +50,8 @@ class Site {
   [[nodiscard]] std::vector<std::string> address_update() const;
   void set_clocks(int64_t ahead_us);
   [[nodiscard]] bool clocks_were_right() const { return !book_.clock_was_wrong; }
-  // When one of its nodes last finished loading.
+  // When the region last started: a node finished loading, and then led before it had followed
+  // another leader. A rolling restart is no start.
   [[nodiscard]] int64_t last_start_us() const { return last_start_us_; }
   [[nodiscard]] bool has_restarted() const { return has_restarted_; }
   // Every node has shown the committed contents since the last call of distrust_nodes().
@@ -77,6 +78,7 @@ class Site {
   void configure(int node, server::Options& options) const;
   void add_addresses(size_t site, std::vector<std::string>& addresses) const;
   void check_node(SimulatedNode& machine);
+  void note_start(SimulatedNode& machine);
   void check_time(SimulatedNode& machine);
 
   World& world_;
@@ -90,11 +92,16 @@ class Site {
   RegionChecker log_;
   std::map<Endpoint, int64_t> checked_us_;  // when each process was last compared with the log
   struct Turn {
-    uint64_t process = 0;
     int64_t true_us = 0;
     storage::Position led_to;  // the log's end, if the node was the leader
   };
   std::map<Endpoint, Turn> last_turns_;
+  struct Start {
+    uint64_t process = 0;
+    int64_t loaded_us = 0;
+    bool has_followed = false;
+  };
+  std::map<Endpoint, Start> starts_;
   int64_t last_start_us_ = 0;
 };
 
