@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from migration_fixture import Refused, as_map, contents, replication, value_of, wait_for
+from migration_fixture import LIBRARY, Refused, as_map, contents, replication, value_of, wait_for
 from source_test import SourceTest, syncs
 
 from clients.client_programs import install_node_packages
@@ -85,6 +85,30 @@ class Answers(MoveTest):
 
     def test_a_standalone_node_names_the_master_that_takes_writes(self):
         self.check_move(1)
+
+    def test_starting_over_sends_no_client_to_the_cluster(self):
+        source, cluster = self.peer("--dbfilename", "none"), self.cluster(3, *NAMED)
+        leader = cluster.leader()
+        follower = next(node for node in cluster.nodes if node is not leader)
+        with self.assertRaisesRegex(Refused, "follows no source"):
+            follower.ask("REPLICAOF", "START", "OVER")
+        source.ask_all(["SET", "old", "v"], ["FUNCTION", "LOAD", LIBRARY])
+        self.follow(leader, source)
+        self.wait_until_named(cluster.nodes, source)
+        subscribers = [self.subscribe(node) for node in cluster.nodes]
+        source.kill()
+        source.start()
+        self.wait_for_trouble(leader, "REPLICAOF START OVER")
+        for state in ("stopped", "following"):
+            source.ask("SET", state, "v")
+            follower.ask("REPLICAOF", "START", "OVER")
+            with self.assertRaisesRegex(Refused, "^(LOADING|READONLY)"):
+                leader.ask("SET", "k", "v")
+            self.check_follows(leader, source)
+        self.assertEqual(syncs(source), 2)
+        self.wait_until_named(cluster.nodes, source)
+        for each in subscribers:  # an event would come before the reply
+            self.assertEqual(value_of(each.command("PING"))[0], b"pong")
 
     def test_there_is_no_way_back_without_a_pause_or_to_another_server(self):
         source, other, node = self.peer(), self.peer(), self.node()

@@ -83,6 +83,15 @@ void stop_following(CommandContext& context) {
   context.reply.ok();
 }
 
+void start_over(CommandContext& context) {
+  if (!may_change_source(context)) return;
+  if (!context.node.migration_status().follows_source()) {
+    return context.reply.error("ERR this cluster follows no source");
+  }
+  migration_of(context.node).source().start_over();
+  context.reply.ok();
+}
+
 // Another node passes on what a Sentinel has told it, until it sees the address in the log.
 void take_sentinels_order(CommandContext& context) {
   const auto address = join_address(context.arguments[1], context.arguments[2]);
@@ -100,13 +109,14 @@ std::unique_ptr<LoopParticipant> make_migration(Node& node) {
   return std::make_unique<Migration>(node);
 }
 
-// REPLICAOF host port | REPLICAOF NO ONE
+// REPLICAOF host port | REPLICAOF NO ONE | REPLICAOF START OVER
 void replicaof_command(CommandContext& context) {
   const resp::Arguments arguments = context.arguments;
   if (cluster_of(context.node).requests().serves(context.session)) {
     return take_sentinels_order(context);
   }
   if (is_word(arguments[1], "no") && is_word(arguments[2], "one")) return stop_following(context);
+  if (is_word(arguments[1], "start") && is_word(arguments[2], "over")) return start_over(context);
   const std::optional<std::string> address = join_address(arguments[1], arguments[2]);
   if (!address.has_value()) return context.reply.error("ERR Invalid master host or port");
   if (!may_change_source(context)) return;

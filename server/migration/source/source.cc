@@ -102,6 +102,15 @@ void Source::go_back(const std::string& address, const SourcePosition& position)
                    .id_address = address});
 }
 
+void Source::start_over() {
+  CHECK(node_.migration_status().follows_source());
+  link_.reset();
+  descendant_.clear();
+  node_.keys().changes().remove_all_data();
+  node_.host().log(LogLevel::kInfo, "the move starts over: this cluster has removed its data");
+  begin_following({.address = state_->address});
+}
+
 void Source::begin_following(const SourceState& state) {
   if (link() != nullptr && link_->has_whole_copy()) {
     link_->change_address(state.address);

@@ -44,11 +44,14 @@ class Source {
   [[nodiscard]] std::string obstacle_to_ending() const;
   // Whether the cluster may follow a promoted replica of its own at `address`, despite its data.
   [[nodiscard]] bool may_go_back(std::string_view address) const;
-  // The next three add to the open record, or open one. REQUIRES: this node leads.
+  // The next four add to the open record, or open one. REQUIRES: this node leads.
   // Starts following, or changes the source's address. REQUIRES: no obstacle().
   void follow(const std::string& address);
   // Starts following with the present data, which matches `position`. REQUIRES: may_go_back().
   void go_back(const std::string& address, const SourcePosition& position);
+  // Removes the data and asks for a new copy. It keeps following, so no client is sent here and no
+  // write is taken meanwhile. REQUIRES: the cluster follows a source.
+  void start_over();
   // Stops following, and removes a partly loaded copy. REQUIRES: the cluster follows a source.
   void end();
 

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kIsOurReplica =
     "it is a replica of this cluster. If a switch was cut short: REPLICAOF NO ONE";
 constexpr std::string_view kHowToStartOver =
-    ". The data here is kept. To start over: REPLICAOF NO ONE, FLUSHALL, FUNCTION FLUSH, REPLICAOF";
+    ". The data here is kept. To replace it with a new copy: REPLICAOF START OVER";
 
 SourceWire::Greeting greeting_for_source(Node& node, const std::string& id, int64_t offset) {
   const Options& options = node.options().values();
