@@ -95,7 +95,7 @@ set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes
 foreach(test IN ITEMS ${operating_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer link_timeouts.Outage
-                      sentinel_move.Answers sentinel_move.Libraries
+                      sentinel_move.Answers sentinel_move.WayBack sentinel_move.Libraries
                       equal_copy.In equal_copy.Out equal_copy.Merged
                       copy_cases.FromSource copy_cases.ToReplica copy_cases.ForServer
                       migration.Following migration.Obstacles migration.Switch migration.Moves

@@ -29,12 +29,15 @@ class MoveTest(SourceTest):
         for node in nodes:
             wait_for(lambda: named_port(node) == (master and master.port), "it names the master")
 
+    def wait_for_all_writes(self, node, old):
+        wait_for(lambda: any(
+            f"port={old.port},state=online,offset={state['master_repl_offset']}," in str(state)
+            for state in [replication(node)]), "the old server has all writes")
+
     def go_back(self, leader, old):
         """The steps of docs/migrate/migrating.md."""
         leader.ask("CLIENT", "PAUSE", 600_000, "WRITE")
-        wait_for(lambda: any(
-            f"port={old.port},state=online,offset={state['master_repl_offset']}," in str(state)
-            for state in [replication(leader)]), "the old server has all writes")
+        self.wait_for_all_writes(leader, old)
         self.check_same(contents(old), contents(leader))
         with self.assertRaisesRegex(Refused, "to go back"):
             leader.ask("REPLICAOF", "127.0.0.1", old.port)
@@ -137,6 +140,57 @@ class Answers(MoveTest):
         self.wait_until_named([node], source)
         source.kill()
         self.wait_until_named([node], None)
+
+
+class WayBack(MoveTest):
+    def promote_old_server(self, size):
+        old, cluster = self.peer(), self.cluster(size)
+        leader = cluster.leader()
+        old.ask("SET", "k", "v")
+        self.follow(leader, old)
+        self.switch(old, leader)
+        leader.ask("INCR", "n")
+        self.wait_for_all_writes(leader, old)
+        old.ask("REPLICAOF", "NO", "ONE")
+        wait_for(lambda: f"port={old.port}," not in str(replication(leader)), "it has left")
+        return old, cluster, leader
+
+    def check_refused(self, leader, old, text):
+        with self.assertRaisesRegex(Refused, text) as refusal:
+            leader.ask("REPLICAOF", "127.0.0.1", old.port)
+        self.assertNotIn("FLUSHALL", str(refusal.exception))
+
+    def check_remedy(self, leader, old, count):
+        self.follow(old, leader)
+        self.go_back(leader, old)
+        self.check_follows(leader, old)
+        self.assertEqual(old.ask("GET", "n"), count)
+
+    def test_a_server_that_lacks_a_write_is_refused(self):
+        old, _, leader = self.promote_old_server(1)
+        leader.ask("INCR", "n")
+        self.check_refused(leader, old, "writes must be paused")
+        leader.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        self.check_refused(leader, old, "it lacks some")
+        self.check_remedy(leader, old, b"2")
+
+    def test_a_leader_that_has_not_fed_the_server_refuses_it(self):
+        old, cluster, leader = self.promote_old_server(3)
+        heir = next(node for node in cluster.nodes if node is not leader)
+        wait_for(lambda: heir.ask("REPLICAOF", "NO", "ONE"), "it leads")
+        heir.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        self.check_refused(heir, old, "cannot tell")
+        self.check_remedy(heir, old, b"1")
+
+    def test_records_without_writes_do_not_close_the_way_back(self):
+        old, cluster, leader = self.promote_old_server(3)
+        heir = next(node for node in cluster.nodes if node is not leader)
+        for node in (heir, leader):
+            wait_for(lambda: node.ask("REPLICAOF", "NO", "ONE"), "it leads")
+        leader.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        leader.ask_all(["REPLICAOF", "127.0.0.1", old.port], ["CLIENT", "UNPAUSE"])
+        self.check_follows(leader, old)
+        self.assertEqual(syncs(old), 1)
 
 
 class Libraries(MoveTest):

@@ -47,25 +47,40 @@ bool may_change_source(CommandContext& context) {
   return false;
 }
 
-// `obstacle`: why the cluster cannot follow just any server.
-void follow_old_server(CommandContext& context, const std::string& address,
-                       std::string_view obstacle) {
-  Source& source = migration_of(context.node).source();
+// The cluster resumes without a copy, so the server must have had every write when it was promoted.
+void follow_old_server(CommandContext& context, const std::string& address) {
+  Migration& migration = migration_of(context.node);
+  Source& source = migration.source();
+  const auto ask_again = [&] {
+    repeat_replicaof_when(context,
+                          [&source](Session& /*session*/) { return !source.way_back().asking(); });
+  };
+  const auto refuse = [&](std::string_view why) {
+    context.reply.error(base::concat(
+        "ERR to go back, that server needs all writes of this cluster, but ", why,
+        ". Keep the pause, make it a replica of this cluster's leader, which replaces its data, "
+        "and repeat the steps of docs/migrate/migrating.md, Go back"));
+  };
   const std::optional<std::string> info = source.way_back().ask(address);
-  if (!info.has_value()) {
-    return repeat_replicaof_when(
-        context, [&source](Session& /*session*/) { return !source.way_back().asking(); });
-  }
-  const std::optional<SourcePosition> position =
-      position_at_promotion(*info, own_feed_prefix(context.node));
-  if (!position.has_value()) {
-    return context.reply.error(base::concat(
+  if (!info.has_value()) return ask_again();
+  const std::optional<SourcePosition> position = position_at_promotion(*info);
+  const std::string_view feed_id = id_before_promotion(*info);
+  if (!position.has_value() || !is_own_feed_id(context.node, feed_id)) {
+    return context.reply.error(
         "ERR to go back, that server must answer INFO, and have been this cluster's replica until "
-        "REPLICAOF NO ONE. Otherwise ",
-        obstacle));
+        "REPLICAOF NO ONE: see docs/migrate/migrating.md, Go back");
   }
-  source.go_back(address, *position);
-  context.reply.ok();
+  switch (migration.replicas().writes_at(feed_id, position->offset)) {
+    case ReplicaWrites::kNotYetKnown:
+      return ask_again();
+    case ReplicaWrites::kLacksSome:
+      return refuse("it lacks some");
+    case ReplicaWrites::kUnknown:
+      return refuse("this leader cannot tell what it has");
+    case ReplicaWrites::kAll:
+      source.go_back(address, *position);
+      return context.reply.ok();
+  }
 }
 
 void stop_following(CommandContext& context) {
@@ -127,7 +142,7 @@ void replicaof_command(CommandContext& context) {
     return context.reply.ok();
   }
   if (const std::string why = source.obstacle(*address); !why.empty()) {
-    if (source.may_go_back(*address)) return follow_old_server(context, *address, why);
+    if (source.may_go_back(*address)) return follow_old_server(context, *address);
     return context.reply.error(base::concat("ERR ", why));
   }
   if (source.link() != nullptr && source.state()->address == *address) {

@@ -18,6 +18,7 @@ Feed::Feed(TaskContext& task, std::string id, storage::Lsn after, int64_t offset
       offset_(offset),
       acknowledged_(offset),
       resumed_(offset),
+      last_write_offset_(offset),
       shared_(task.regions().shared),
       pin_(task.log.pins().add(after)) {
   scan_.emplace(task.host, task.log, after);
@@ -77,6 +78,7 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
     if (!failure_.empty()) out.resize(begin);
     const int64_t had = std::max<int64_t>(0, resumed_ - offset_);
     offset_ += static_cast<int64_t>(out.size() - begin);
+    if (commands_ > 0) last_write_offset_ = offset_;
     out.erase(begin, static_cast<size_t>(had));
     if (offset_ - marks_.back().offset >= kBytesBetweenMarks) add_mark();
     return failure_.empty() && out.size() < enough && !sharing_changed() &&
@@ -106,6 +108,12 @@ storage::Lsn Feed::acknowledged_lsn() const {
   return acknowledged_ == offset_ ? scan_->position() : marks_.front().lsn;
 }
 
+ReplicaWrites Feed::writes_at(int64_t offset) const {
+  if (offset < last_write_offset_) return ReplicaWrites::kLacksSome;
+  if (!failure_.empty()) return ReplicaWrites::kUnknown;
+  return position() < task_.log.last().lsn ? ReplicaWrites::kNotYetKnown : ReplicaWrites::kAll;
+}
+
 bool Feed::resume(std::string_view id, int64_t offset, std::string new_id) {
   if (!failure_.empty() || offset < marks_.front().offset || offset > std::max(offset_, resumed_)) {
     return false;
@@ -121,7 +129,7 @@ bool Feed::resume(std::string_view id, int64_t offset, std::string new_id) {
   offset_ = mark.offset;
   database_ = mark.database;
   shared_ = mark.shared;
-  acknowledged_ = resumed_ = offset;
+  acknowledged_ = resumed_ = last_write_offset_ = offset;
   return true;
 }
 

@@ -17,6 +17,14 @@
 
 namespace kvorum::server {
 
+// Whether a replica has all writes of this node's log.
+enum class ReplicaWrites : uint8_t {
+  kAll,
+  kLacksSome,
+  kNotYetKnown,  // the log has not been read, or committed, to its end
+  kUnknown,      // this node has not fed it, or no longer has the log since
+};
+
 class Feed final : private storage::ChangeSink {
  public:
   // The replica has all records up to `after`, which is its replication offset `offset`.
@@ -34,6 +42,8 @@ class Feed final : private storage::ChangeSink {
   void acknowledged(int64_t offset);
   // The newest record that the replica has acknowledged.
   [[nodiscard]] storage::Lsn acknowledged_lsn() const;
+  // For a replica that has this stream up to `offset`. Counts uncommitted records too.
+  [[nodiscard]] ReplicaWrites writes_at(int64_t offset) const;
   // True if a replica's PSYNC means this stream.
   [[nodiscard]] bool matches(std::string_view id, int64_t offset) const {
     return id == id_ || (id == earlier_id_ && offset == resumed_);
@@ -64,7 +74,8 @@ class Feed final : private storage::ChangeSink {
   std::optional<std::string> earlier_id_;
   std::optional<LogScan> scan_;
   int64_t offset_, acknowledged_;
-  int64_t resumed_;  // the replica has the bytes up to here already
+  int64_t resumed_;            // the replica has the bytes up to here already
+  int64_t last_write_offset_;  // a replica that has reached it lacks no write up to position()
   std::optional<uint8_t> database_;
   uint32_t shared_;
   std::deque<Mark> marks_;  // never empty, by rising offset

@@ -1,11 +1,18 @@
 #include "server/migration/feed/outside_replicas.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "server/migration/feed/feed_id.h"
 
 namespace kvorum::server {
+
+namespace {
+
+constexpr int64_t kFeedSliceUs = 2000;
+
+}  // namespace
 
 OutsideReplica& OutsideReplicas::add(Session& session) {
   return replicas_.try_emplace(session.id, node_, session, options_of(session)).first->second;
@@ -36,6 +43,24 @@ std::shared_ptr<Feed> OutsideReplicas::take_feed(std::string_view id, int64_t of
   return feed != nullptr && feed->resume(id, offset, new_feed_id(node_)) ? feed : nullptr;
 }
 
+ReplicaWrites OutsideReplicas::writes_at(std::string_view id, int64_t offset) {
+  for (const auto& [session, replica] : replicas_) {
+    const std::shared_ptr<Feed> feed = replica.resumable_feed();
+    if (feed != nullptr && feed->matches(id, offset)) return feed->writes_at(offset);
+  }
+  for (const LeftFeed& each : left_) {
+    if (!each.feed->matches(id, offset)) continue;
+    if (each.feed->writes_at(offset) == ReplicaWrites::kNotYetKnown) {
+      // Reads on to the next write. If the replica returns, Feed::resume() generates it again.
+      std::string unsent;
+      TimeSlice time(node_.tasks().budget, kFeedSliceUs);
+      each.feed->write(unsent, /*bytes=*/1, time);
+    }
+    return each.feed->writes_at(offset);
+  }
+  return ReplicaWrites::kUnknown;
+}
+
 void OutsideReplicas::session_closed(const Session& session) {
   constexpr size_t kMostLeftFeeds = 16;
   options_.erase(session.id);
@@ -49,9 +74,8 @@ void OutsideReplicas::session_closed(const Session& session) {
 }
 
 void OutsideReplicas::write() {
-  constexpr int64_t kSliceUs = 2000;
   for (auto& [id, replica] : replicas_) {
-    TimeSlice time(node_.tasks().budget, kSliceUs);
+    TimeSlice time(node_.tasks().budget, kFeedSliceUs);
     replica.write(time);
   }
 }

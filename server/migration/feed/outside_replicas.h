@@ -26,6 +26,8 @@ class OutsideReplicas {
   // Returns the feed with this id, rewound to `offset`; null if it is unknown or cannot resume
   // there. Closes any connection that still uses the feed.
   std::shared_ptr<Feed> take_feed(std::string_view id, int64_t offset);
+  // For a replica that has the stream `id` up to `offset`. After kNotYetKnown, ask again later.
+  [[nodiscard]] ReplicaWrites writes_at(std::string_view id, int64_t offset);
   void session_closed(const Session& session);
 
   [[nodiscard]] bool any() const { return !replicas_.empty(); }

@@ -62,10 +62,14 @@ std::string Source::obstacle(std::string_view address) const {
   if (node_.region_status().active) return "a region cannot follow a source";
   const uint64_t keys = node_.keyspace().keys_of_clients();
   if (keys == 0 && !node_.keyspace().has_functions()) return {};
+  // After a switch, this may be the only copy of the writes since.
+  const bool has_switched = state_.has_value() && state_->id != "?";
   return base::concat(
       "only a cluster without keys and functions can follow a source, and this has ", keys,
       keys == 0 ? " keys, but functions" : " keys",
-      ": FLUSHALL and FUNCTION FLUSH, if nobody needs them");
+      has_switched ? ". To return to the old server with them, writes must be paused: see "
+                     "docs/migrate/migrating.md, Go back"
+                   : ": FLUSHALL and FUNCTION FLUSH, if nobody needs them");
 }
 
 // Once the move has stopped or its source is gone, the operator is giving it up, and the Sentinels
@@ -79,7 +83,7 @@ std::string Source::obstacle_to_ending() const {
   return why + ". To give the move up instead, see docs/migrate/migrating.md";
 }
 
-// Without a pause, the cluster would have taken writes since the promotion.
+// The pause shows that the operator means to go back, and keeps the old server from falling behind.
 bool Source::may_go_back(std::string_view address) const {
   return state_.has_value() && state_->phase == SourcePhase::kNone &&
          node_.cluster_status().version >= storage::kMigrationVersion &&

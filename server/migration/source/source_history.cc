@@ -54,18 +54,21 @@ SourceHistory judge_source_history(std::string_view info, const SourcePosition& 
 
 bool shows_master_role(std::string_view info) { return field_of_info(info, "role") == "master"; }
 
-std::optional<SourcePosition> position_at_promotion(std::string_view info,
-                                                    std::string_view own_prefix) {
+std::optional<SourcePosition> position_at_promotion(std::string_view info) {
   const std::string_view id = replication_id_in(info);
   const int64_t begins =
       base::parse_integer<int64_t>(field_of_info(info, "second_repl_offset")).value_or(0);
   // The id is stored between spaces.
   if (!shows_master_role(info) || id.size() != 40 || id.find(' ') != std::string_view::npos ||
-      begins < 1 || !field_of_info(info, "master_replid2").starts_with(own_prefix)) {
+      begins < 1) {
     return std::nullopt;
   }
   return SourcePosition{
       .id = std::string(id), .offset = begins - 1, .last_write_offset = begins - 1};
+}
+
+std::string_view id_before_promotion(std::string_view info) {
+  return field_of_info(info, "master_replid2");
 }
 
 std::string_view replication_id_in(std::string_view info) {

@@ -41,10 +41,11 @@ struct SourcePosition {
 // told.
 [[nodiscard]] std::optional<bool> shares_history(std::string_view info,
                                                  const SourcePosition& position);
-// Where the server's own history begins, if it is a master that was promoted from a replica of this
-// cluster; otherwise nullopt.
-[[nodiscard]] std::optional<SourcePosition> position_at_promotion(std::string_view info,
-                                                                  std::string_view own_prefix);
+// Where the server's own history begins, if it is a master that was promoted from a replica;
+// otherwise nullopt.
+[[nodiscard]] std::optional<SourcePosition> position_at_promotion(std::string_view info);
+// The id of the stream that the server followed until its promotion.
+[[nodiscard]] std::string_view id_before_promotion(std::string_view info);
 [[nodiscard]] bool shows_master_role(std::string_view info);
 // Empty: INFO does not tell.
 [[nodiscard]] std::string_view replication_id_in(std::string_view info);
