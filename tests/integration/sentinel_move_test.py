@@ -141,6 +141,25 @@ class Answers(MoveTest):
         source.kill()
         self.wait_until_named([node], None)
 
+    def test_the_death_of_the_source_is_noticed_at_once(self):
+        source, node = self.peer(), self.node(*NAMED)
+        self.follow(node, source)
+        self.wait_until_named([node], source)
+        source.kill()
+        node.ask("PING")  # the node may see this in the same turn as the closed connection
+        self.assertIsNone(named_port(node))
+
+    def test_a_source_with_too_few_replicas_is_not_named(self):
+        source, node = self.peer(), self.node(*NAMED)
+        self.follow(node, source)
+        for needed, master in ((2, None), (1, source), (2, None), (0, source)):
+            source.ask("CONFIG", "SET", "min-replicas-to-write", needed)
+            self.wait_until_named([node], master)
+        source.ask("CONFIG", "SET", "min-replicas-to-write", 1)
+        source.ask("ACL", "SETUSER", "default", "-config")
+        wait_for(lambda: source.ask("ACL", "LOG"), "the node is denied CONFIG GET")
+        self.wait_until_named([node], source)
+
 
 class WayBack(MoveTest):
     def promote_old_server(self, size):

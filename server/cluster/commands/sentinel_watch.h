@@ -25,7 +25,7 @@ class SentinelWatch {
   // Call at the end of each event loop iteration, so that no leader change is missed.
   void look();
 
-  // The address of the source that the cluster follows, while that is a master; otherwise empty.
+  // The address of the source that the cluster follows, while it takes writes; otherwise empty.
   void set_writable_source(std::string address) { writable_source_ = std::move(address); }
   // The same, but also empty if this node must not send clients there.
   std::string_view source_for_clients() const;

@@ -54,6 +54,10 @@ SourceHistory judge_source_history(std::string_view info, const SourcePosition& 
 
 bool shows_master_role(std::string_view info) { return field_of_info(info, "role") == "master"; }
 
+std::optional<int64_t> good_replicas_in(std::string_view info) {
+  return base::parse_integer<int64_t>(field_of_info(info, "min_slaves_good_slaves"));
+}
+
 std::optional<SourcePosition> position_at_promotion(std::string_view info) {
   const std::string_view id = replication_id_in(info);
   const int64_t begins =

@@ -47,6 +47,8 @@ struct SourcePosition {
 // The id of the stream that the server followed until its promotion.
 [[nodiscard]] std::string_view id_before_promotion(std::string_view info);
 [[nodiscard]] bool shows_master_role(std::string_view info);
+// The replicas that count for min-replicas-to-write; nullopt: the server needs none.
+[[nodiscard]] std::optional<int64_t> good_replicas_in(std::string_view info);
 // Empty: INFO does not tell.
 [[nodiscard]] std::string_view replication_id_in(std::string_view info);
 

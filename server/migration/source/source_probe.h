@@ -13,7 +13,7 @@
 
 namespace kvorum::server {
 
-inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4, kRoleProbeSlot = 5,
+inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4, kRoleWatchSlot = 5,
                                kOldServerProbeSlot = 6;
 
 class SourceProbe final : public ChannelListener {
