@@ -5,6 +5,7 @@ import json
 import os
 import subprocess
 import tempfile
+import time
 import unittest
 
 from migration_fixture import LIBRARY, Refused, as_map, contents, replication, value_of, wait_for
@@ -140,6 +141,43 @@ class Answers(MoveTest):
         self.wait_until_named([node], source)
         source.kill()
         self.wait_until_named([node], None)
+
+    def test_a_node_that_may_have_missed_the_switch_names_no_master(self):
+        source, cluster = self.peer(), self.cluster(3, *NAMED)
+        leader = cluster.leader()
+        self.follow(leader, source)
+        self.wait_until_named(cluster.nodes, source)
+        stale, other = (node for node in cluster.nodes if node is not leader)
+        for node in (leader, other):
+            node.kill()
+        self.wait_until_named([stale], None)
+        cluster.start()
+        self.wait_until_named(cluster.nodes, source)
+        stale.stop()
+        wait_for(lambda: leader.ask("REPLICAOF", "NO", "ONE"), "it has switched")
+        for node in (leader, other):
+            node.kill()
+        stale.start()
+        wait_for(lambda: stale.ask("SENTINEL", "SENTINELS", NAME), "it has loaded its log")
+        for _ in range(20):
+            self.assertIsNone(named_port(stale))
+            time.sleep(0.1)
+        cluster.start()
+        wait_for(lambda: named_port(stale) == cluster.leader().port, "it names the leader")
+
+    def test_the_source_is_named_throughout_an_election(self):
+        source, cluster = self.peer(), self.cluster(3, *NAMED, "--election-timeout-ms", "1500")
+        leader = cluster.leader()
+        self.follow(leader, source)
+        self.wait_until_named(cluster.nodes, source)
+        others = [node for node in cluster.nodes if node is not leader]
+        leader.kill()
+
+        def has_new_leader():
+            self.assertEqual([named_port(node) for node in others], [source.port] * 2)
+            return any("source_sentinels" in replication(node) for node in others)
+
+        wait_for(has_new_leader, "another node leads")
 
     def test_the_death_of_the_source_is_noticed_at_once(self):
         source, node = self.peer(), self.node(*NAMED)

@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/shown_members.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/node.h"
 #include "server/engine/options/tls_options.h"
@@ -33,6 +35,7 @@ void SentinelWatch::look() {
   }
   believed_leader_ = cluster_.leader();
   next_look_us_ = now_us + kSentinelLookIntervalUs;
+  if (!out_of_touch_us_.has_value() || cluster_.outage()) out_of_touch_us_ = now_us;
   if (promotion_ == Promotion::kAsked && cluster_.leads()) promotion_ = Promotion::kDone;
   const bool announce = has_named_master();  // the members that a node starts with are no news
   node_.migration_status().follows_source() ? look_at_source() : look_at_leader();
@@ -42,9 +45,12 @@ void SentinelWatch::look() {
 }
 
 std::string_view SentinelWatch::source_for_clients() const {
-  if (!node_.migration_status().follows_source() || !cluster_.started() || cluster_.removed()) {
+  if (!node_.migration_status().follows_source() || writable_source_.empty() ||
+      !out_of_touch_us_.has_value() || cluster_.removed() || cluster_.outage()) {
     return {};
   }
+  // The others may have switched while this node was stopped or cut off.
+  if (!cluster_of(node_).read_index().has_writes_until(*out_of_touch_us_)) return {};
   return writable_source_;
 }
 

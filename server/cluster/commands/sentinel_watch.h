@@ -75,6 +75,8 @@ class SentinelWatch {
   bool followed_source_ = false;        // since they were last sent to a leader
   std::string master_address_;
   std::string writable_source_;
+  // Monotonic: this node's start, or the end of its last outage. An election does not count.
+  std::optional<int64_t> out_of_touch_us_;
   std::string asked_at_;
   bool master_down_ = false;    // there is no master to send clients to
   bool master_failed_ = false;  // master_ was unreachable: a failover, not a planned transfer
