@@ -42,8 +42,11 @@ std::string state_text(const storage::RegionTable& table) {
 }
 
 std::string state_text(const storage::StoredTime& time) {
-  return base::concat("sure of ", time.time_ms, " ms, stamps ahead by ", time.stamps_ahead_ms,
-                      " ms");
+  std::string text =
+      base::concat("sure of ", time.time_ms, " ms, stamps ahead by ", time.stamps_ahead_ms, " ms");
+  if (time.doubted_until == storage::Hlc{0}) return text;
+  return base::concat(text, ", unconfirmed clock at ", time.unconfirmed_ms, " ms since hlc ",
+                      time.doubted_until.value());
 }
 
 std::string state_text(const storage::RegionProgress& progress) {

@@ -63,7 +63,7 @@ class ClusterAdapter final : public ClusterOwner {
                                              cluster_.forming_waits_for())
                               : "LOADING kvorum is loading the dataset in memory";
   }
-  std::string why_never_led() const override {
+  std::string why_cannot_elect() const override {
     return cluster_.why_cannot_elect().empty() ? "" : why_not_sent(cluster_);
   }
   std::string how_to_upgrade() override {

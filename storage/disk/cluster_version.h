@@ -33,6 +33,7 @@
 // |    | peers prove a secret on an open connection, and ask each other to dial again |
 // |    | nodes tell each other what their files say |
 // |    | the log says that a cluster has left its region |
+// |    | a region's leader logs which keys it doubts |
 #pragma once
 
 #include <cstdint>
@@ -97,6 +98,8 @@ inline constexpr uint32_t kGreetingMembersVersion = 13;
 inline constexpr uint32_t kDirectoryCheckVersion = 13;
 // Since when the log says that a cluster has left its region.
 inline constexpr uint32_t kRegionLeftVersion = 14;
+// Since when a region's leader logs which keys it doubts.
+inline constexpr uint32_t kStoredDoubtVersion = 14;
 // Since when a directory without an end mark has lost it. Older builds ignore the file.
 inline constexpr uint32_t kEndMarkVersion = 13;
 // Since when a follower tells the leader that its client's last write was lost.

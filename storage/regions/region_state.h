@@ -138,8 +138,6 @@ struct StoredTime {
   Hlc doubted_until{0};
   int64_t unconfirmed_ms = 0;
 };
-// Since when StoredTime may have doubted_until.
-inline constexpr uint32_t kStoredDoubtVersion = 14;
 
 // The key of a base in its table. With `missing`, the key of the marker "did not exist".
 [[nodiscard]] std::string base_key(int database, std::string_view key, bool missing = false);

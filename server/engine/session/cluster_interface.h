@@ -149,7 +149,7 @@ class ClusterInterface : protected ClusterQuorum,
   // The error that commands get until the cluster has started.
   virtual std::string why_not_started() const = 0;
   // The error for clients if the cluster can never elect a leader; otherwise empty.
-  virtual std::string why_never_led() const { return {}; }
+  virtual std::string why_cannot_elect() const { return {}; }
   // What an operator has to do for the newest version, and which members hold it back.
   virtual std::string how_to_upgrade() = 0;
 
