@@ -18,6 +18,10 @@ from sentinel.libraries_test import LIBRARIES, PROGRAMS, WORKER
 NAME = "app"
 NAMED = ("--sentinel-name", NAME)
 RECOVERY_S = 5
+# It asks for the master only when its connection breaks.
+PLAIN_IOREDIS = {"plain-ioredis": "node ioredis.mjs --no-failover-detector"}
+# Sidekiq's client fills this list, and its worker fills the set "sidekiq".
+JOBS = "queue:sidekiq-kept"
 
 
 def named_port(sentinel):
@@ -183,6 +187,7 @@ class Answers(MoveTest):
         source, node = self.peer(), self.node(*NAMED)
         self.follow(node, source)
         self.wait_until_named([node], source)
+        wait_for(lambda: source.ask("SAVE"), "the fork, which shares the sockets, has ended")
         source.kill()
         node.ask("PING")  # the node may see this in the same turn as the closed connection
         self.assertIsNone(named_port(node))
@@ -260,43 +265,70 @@ class Libraries(MoveTest):
         self.addCleanup(process.kill)
         return process
 
-    def wait_for_writes(self, master, *timeout_s):
+    def wait_for_writes(self, master, keys, *timeout_s):
         def counts():
-            return {key: master.ask("LLEN", "queue:sidekiq-kept") if key == "sidekiq"
-                    else master.ask("SCARD", key) for key in LIBRARIES}
+            sets = {key: master.ask("SCARD", key) for key in keys}
+            return sets | {JOBS: master.ask("LLEN", JOBS)}
 
-        def stalled():
-            return [key for key, count in counts().items() if count < before[key] + 5]
+        def all_write():
+            stalled = [key for key, count in counts().items() if count < before[key] + 5]
+            if stalled:
+                raise Refused(f"no writes to {stalled}")
+            return True
 
         before = counts()
-        wait_for(lambda: not stalled(), "all libraries write", *timeout_s)
+        wait_for(all_write, "all libraries write", *timeout_s)
 
     def check_nothing_is_lost(self, programs, master):
+        def numbers(key):
+            return set(map(int, master.ask("SMEMBERS", key)))
+
         for key, process in programs.items():
             result = json.loads(process.communicate(timeout=60)[0].splitlines()[-1])
             self.assertEqual([each for each in result["errors"] if "READONLY" not in each], [], key)
-            if key == "sidekiq":
-                jobs = master.ask("LRANGE", "queue:sidekiq-kept", 0, -1)
-                stored = {json.loads(job)["args"][0] for job in jobs}
-            else:
-                stored = set(map(int, master.ask("SMEMBERS", key)))
-            self.assertEqual(set(range(result["answered"])) - stored, set(), key)
+            answered = set(range(result["answered"]))
+            if key != "sidekiq":
+                self.assertEqual(answered - numbers(key), set(), key)
+                continue
+            queued = {json.loads(job)["args"][0] for job in master.ask("LRANGE", JOBS, 0, -1)}
+            self.assertEqual(answered - queued, set(), key)
+            # As with Redis, a job that the worker is fetching is lost with its connection.
+            wait_for(lambda: len(answered - numbers(key)) <= 1, "the worker has done the jobs")
 
-    def test_they_write_again_soon_after_each_switch(self):
-        self.assertIsNone(install_node_packages())
-        source, cluster = self.peer(), self.cluster(3, *NAMED)
+    def replace_source(self, source, heir, cluster):
+        """A failover in which Redis loses no write."""
         leader = cluster.leader()
-        self.follow(leader, source)
-        self.wait_until_named(cluster.nodes, source)
+        source.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        end = int(replication(source)["master_repl_offset"])
+        for replica in (heir, leader):
+            wait_for(lambda: int(replication(replica)["slave_repl_offset"]) >= end, "it has all")
+        source.kill()
+        self.wait_until_named(cluster.nodes, None)
+        heir.ask("REPLICAOF", "NO", "ONE")
+        self.follow(leader, heir)
+
+    def test_they_write_again_soon_after_a_failover_and_each_switch(self):
+        self.assertIsNone(install_node_packages())
+        first, source, cluster = self.peer(), self.peer(), self.cluster(3, *NAMED)
+        self.follow(source, first)
+        self.follow(cluster.leader(), first)
+        self.wait_until_named(cluster.nodes, first)
         programs = {key: self.start_program(key, command, cluster.nodes)
-                    for key, command in LIBRARIES.items()}
+                    for key, command in (LIBRARIES | PLAIN_IOREDIS).items()}
         self.start_program("sidekiq", WORKER, cluster.nodes)
-        self.wait_for_writes(source)
+        self.wait_for_writes(first, programs)
+        self.replace_source(first, source, cluster)
+        self.wait_for_writes(source, programs, RECOVERY_S)
+        leader = cluster.leader()
         self.switch(source, leader)
-        self.wait_for_writes(leader, RECOVERY_S)
+        self.wait_for_writes(leader, LIBRARIES, RECOVERY_S)
         self.disconnect_clients(source)
+        self.wait_for_writes(leader, programs, RECOVERY_S)
         self.go_back(leader, source)
-        self.wait_for_writes(source, RECOVERY_S)
+        self.wait_for_writes(source, LIBRARIES, RECOVERY_S)
+        for node in cluster.nodes:
+            self.disconnect_clients(node)
+        self.wait_for_writes(source, programs, RECOVERY_S)
         self.check_nothing_is_lost(programs, source)
 
 

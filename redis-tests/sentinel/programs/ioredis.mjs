@@ -7,7 +7,7 @@ const client = new Redis({
   sentinels,
   name,
   connectionName: key,
-  failoverDetector: true, // listens to +switch-master
+  failoverDetector: !process.argv.includes('--no-failover-detector'), // listens to +switch-master
   username,
   password,
   sentinelUsername: username,
