@@ -337,6 +337,13 @@ absl::StatusOr<std::vector<std::string>> SimulatedDisk::list(const std::string& 
   for (const auto& [path, inode] : names_) {
     if (parent_of(path) == directory) names.push_back(path.substr(directory.size() + 1));
   }
+  const std::string prefix = directory + "/";
+  for (const std::string& path : directories_) {
+    if (path.starts_with(prefix) && parent_of(path) == directory) {
+      names.push_back(path.substr(prefix.size()));
+    }
+  }
+  std::sort(names.begin(), names.end());
   return names;
 }
 
