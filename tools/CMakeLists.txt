@@ -2,7 +2,7 @@ file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(FILTER parts EXCLUDE REGEX "/kvorum_wal\\.cc$")
 add_library(kvorum_wal_parts STATIC ${parts})
 kvorum_build_together(kvorum_wal_parts ${parts})
-target_link_libraries(kvorum_wal_parts PUBLIC kvorum_import nlohmann_json::nlohmann_json
+target_link_libraries(kvorum_wal_parts PUBLIC kvorum_import kvorum_restore nlohmann_json::nlohmann_json
                       PRIVATE CLI11::CLI11)
 kvorum_program(kvorum-wal kvorum_wal.cc kvorum_wal_parts)
 

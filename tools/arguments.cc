@@ -26,9 +26,10 @@ void add_options(CLI::App& app, Arguments& arguments) {
   app.add_flag("--json", arguments.json);
   add_value("--from", [&](const std::string& value) { arguments.from = value; });
   add_value("--to", [&](const std::string& value) { arguments.to = value; });
+  add_value("--history", [&](const std::string& value) { arguments.history = value; });
   add_value("--snapshot", [&](const std::string& value) { arguments.snapshots.push_back(value); });
   add_value("--until", [&](const std::string& value) {
-    const auto point = parse_point(value);
+    const auto point = storage::parse_point(value);
     if (!point.ok()) throw CLI::ValidationError(std::string(point.status().message()));
     arguments.until = *point;
   });
@@ -83,6 +84,10 @@ absl::Status check(const Arguments& arguments) {
   }
   if (arguments.valkey && command != "export") {
     return wrong(base::concat(command, " has no option --valkey: that is export's"));
+  }
+  const bool reads_archives = command != "dump" && command != "diff" && command != "import";
+  if (!arguments.history.empty() && !reads_archives) {
+    return wrong(base::concat(command, " has no option --history: it reads no archive"));
   }
   if (command == "export") {
     if (!arguments.from.empty() || !arguments.to.empty() || arguments.rejoin) {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "tools/point.h"
+#include "storage/restore/point.h"
 
 namespace kvorum::tools {
 
@@ -15,10 +15,11 @@ struct Arguments {
   std::string command;
   std::vector<std::string> paths;
   bool json = false;
+  std::string history;  // of an archive
   // restore
   std::string from, to;
   std::vector<std::string> snapshots;
-  Point until;
+  storage::Point until;
   bool rejoin = false;
   // export, with `snapshots` and `until`
   bool valkey = false;

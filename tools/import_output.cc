@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/text.h"
+#include "storage/restore/point.h"
 #include "tools/json.h"
-#include "tools/point.h"
 
 namespace kvorum::tools {
 namespace {
@@ -20,7 +20,8 @@ std::string origin_text(const ImportReport& report) {
   const storage::RdbFacts& facts = report.facts;
   if (facts.version.number == 0) return "from an append-only file";
   std::string text = base::concat("from ", facts.server, ", format ", facts.version.number);
-  if (facts.saved_s != 0) text += base::concat(", saved ", time_text(facts.saved_s * 1000));
+  if (facts.saved_s != 0)
+    text += base::concat(", saved ", storage::time_text(facts.saved_s * 1000));
   if (facts.unchecked) text += ", without a checksum";
   return text;
 }

@@ -19,6 +19,10 @@
 #include "storage/disk/posix_file_system.h"
 #include "storage/log/orphan_file.h"
 #include "storage/log/segment.h"
+#include "storage/restore/archive_point.h"
+#include "tools/archive_check.h"
+#include "tools/archive_input.h"
+#include "tools/archive_stats.h"
 #include "tools/arguments.h"
 #include "tools/directory_check.h"
 #include "tools/export.h"
@@ -78,11 +82,16 @@ class Tool {
   int dump(const std::string& path);
   int dump_directory(const std::string& directory);
   absl::Status dump_log_file(const std::string& path);
+  // Null: `path` is no archive, which is an error with --history.
+  absl::StatusOr<std::unique_ptr<ArchiveInput>> open_archive(const std::string& path);
   int verify(const std::string& path);
+  int print_verdict(const std::string& path, const std::vector<std::string>& lines,
+                    const absl::Status& status);
   absl::Status verify_file(const std::string& path,
                            const std::function<void(std::string_view)>& line);
   absl::StatusOr<SegmentSummary> walk(const std::string& path, LogVisitor& visitor);
   int stats();
+  absl::Status print_archive_stats(ArchiveInput& archive);
   int diff();
   int restore_or_export();
   int import();
@@ -164,15 +173,36 @@ absl::StatusOr<SegmentSummary> Tool::walk(const std::string& path, LogVisitor& v
                                             : walk_segment(*files_, path, visitor, progress_);
 }
 
+absl::StatusOr<std::unique_ptr<ArchiveInput>> Tool::open_archive(const std::string& path) {
+  auto archive = ArchiveInput::open(*files_, path);
+  if (!archive.ok() || *archive != nullptr || arguments_.history.empty()) return archive;
+  return absl::FailedPreconditionError(
+      base::concat(path, ": not an archive, so --history does not apply"));
+}
+
 int Tool::verify(const std::string& path) {
   std::vector<std::string> lines;
   const auto line = [&lines](std::string_view text) { lines.emplace_back(text); };
+  const auto archive = open_archive(path);
+  if (!archive.ok()) return finish(archive.status());
+  if (*archive != nullptr) {
+    const auto access = (*archive)->access();
+    const absl::Status status = access.ok()
+                                    ? verify_archive(*access, arguments_.history, line, progress_)
+                                    : access.status();
+    return print_verdict((*archive)->store().shown(), lines, status);
+  }
   const absl::Status status = read_until_stable(*files_, {path}, [&](std::string& warnings) {
     lines.clear();
     return is_directory(path) ? verify_directory(*files_, path, line, warnings, progress_)
                               : verify_file(path, line);
   });
   if (absl::IsAborted(status)) lines.clear();
+  return print_verdict(path, lines, status);
+}
+
+int Tool::print_verdict(const std::string& path, const std::vector<std::string>& lines,
+                        const absl::Status& status) {
   progress_.clear();
   JsonList found;
   for (const std::string& text : lines) {
@@ -209,7 +239,27 @@ absl::Status Tool::verify_file(const std::string& path,
   return absl::OkStatus();
 }
 
+absl::Status Tool::print_archive_stats(ArchiveInput& archive) {
+  if (arguments_.paths.size() > 1) {
+    return absl::InvalidArgumentError("stats takes an archive only by itself");
+  }
+  const auto access = archive.access();
+  if (!access.ok()) return access.status();
+  const auto catalog = storage::read_archive_catalog(*access);
+  if (!catalog.ok()) return catalog.status();
+  const auto histories = storage::histories_named(*access, *catalog, arguments_.history);
+  if (!histories.ok()) return histories.status();
+  print_line(arguments_.json ? archive_stats_json(*histories).str()
+                             : archive_stats_text(*histories));
+  return absl::OkStatus();
+}
+
 int Tool::stats() {
+  for (const std::string& path : arguments_.paths) {
+    const auto archive = open_archive(path);
+    if (!archive.ok()) return finish(archive.status());
+    if (*archive != nullptr) return finish(print_archive_stats(**archive));
+  }
   Stats stats;
   std::string errors;
   int result = kGood;
@@ -241,6 +291,7 @@ int Tool::restore_or_export() {
   options.from = exports ? arguments_.paths[0] : arguments_.from;
   options.to = exports ? arguments_.paths[1] : arguments_.to;
   options.snapshots = arguments_.snapshots;
+  options.history = arguments_.history;
   options.until = arguments_.until;
   options.rejoin = arguments_.rejoin;
   options.incarnation = random_incarnation();
@@ -256,7 +307,7 @@ int Tool::restore_or_export() {
     std::fprintf(stderr,
                  "kvorum-wal: warning: the input reaches only %s, not %s: any writes between "
                  "these times are missing\n",
-                 time_text(done->unix_ms).c_str(), options.until.text().c_str());
+                 storage::time_text(done->unix_ms).c_str(), options.until.text().c_str());
   }
   JsonList passed_over;
   for (const std::string& damage : done->passed_over) {
@@ -271,16 +322,18 @@ int Tool::restore_or_export() {
     object.number("snapshot_lsn", done->base.value()).number("records", done->records);
     object.number("keys", done->keys).number("bytes", done->bytes);
     object.number("commit", done->commit.value()).json("passed_over", passed_over);
+    if (!done->history.empty()) object.text("history", done->history);
     print_line(object.str());
     return kGood;
   }
   print_line(base::concat(options.to, exports ? ": exported" : ": restored", " up to lsn ", lsn,
                           " of term ", done->position.term.value(), ", of ",
-                          time_text(done->unix_ms), ": ", done->keys, " keys, from ",
+                          storage::time_text(done->unix_ms), ": ", done->keys, " keys, from ",
                           done->base.value() == 0
                               ? std::string("the log's beginning")
                               : base::concat("the snapshot of lsn ", done->base.value()),
                           " and ", done->records, " records"));
+  if (!done->history.empty()) print_line("the history was " + done->history);
   if (done->commit < done->position.lsn) {
     print_line(base::concat("the log calls only lsn ", done->commit.value(),
                             " and what is before committed; what is after may never have been "

@@ -7,49 +7,34 @@
 
 #include "base/text.h"
 #include "storage/disk/whole_file.h"
-#include "storage/keyspace/inverse.h"
-#include "storage/keyspace/keyspace.h"
-#include "storage/keyspace/users_key.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"
 #include "storage/log/segment.h"
 #include "storage/log/trust.h"
-#include "storage/log/users_mark.h"
+#include "storage/restore/archive_restore.h"
+#include "storage/restore/moment_search.h"
 #include "storage/snapshot/snapshot_file.h"
-#include "storage/snapshot/snapshot_loader.h"
-#include "storage/snapshot/snapshot_output.h"
 #include "storage/snapshot/snapshot_reader.h"
+#include "tools/archive_input.h"
 #include "tools/live_directory.h"
 #include "tools/log_cursor.h"
-#include "tools/moment_search.h"
 
 namespace kvorum::tools {
 namespace {
 
+using storage::MomentSearch;
+
 constexpr std::string_view kBirthName = "birth";
 constexpr size_t kCopyBytes = size_t{1} << 20;
-constexpr size_t kReclaimEntries = 4096;
 
 const storage::Position& cut_of(const storage::SnapshotReader& snapshot) {
   return snapshot.info().position;
 }
 
-// A line of the error that lists the places to choose from.
-std::string choice(const MomentSearch::Place& place) {
-  std::string text = "\n  before all that is there";
-  if (place.last_ms > 0) {
-    text = base::concat("\n  --until ", place.last.value(), ": of ", time_text(place.last_ms));
-  }
-  if (place.next > storage::Lsn{0}) {
-    text += base::concat(", the next record is of ", time_text(place.next_ms));
-  }
-  return text;
-}
-
 class Restore {
  public:
   Restore(storage::FileSystem& files, const RestoreOptions& options, base::Progress& progress)
-      : files_(files), options_(options), progress_(progress) {}
+      : files_(files), options_(options), progress_(progress), replay_(report_, progress) {}
 
   // Loads the data as of the point into memory.
   static absl::StatusOr<std::unique_ptr<Restore>> read(storage::FileSystem& files,
@@ -69,7 +54,7 @@ class Restore {
   absl::Status pass_log(MomentSearch& search);
   // Passes the snapshots before this lsn whose records are not in the log.
   void pass_snapshots(storage::Lsn before, MomentSearch& search);
-  absl::Status choose_place(const std::vector<MomentSearch::Place>& places);
+  absl::Status choose_place(const MomentSearch& search);
   // Loads the newest sound snapshot at or before the point.
   absl::Status begin_with_snapshot();
   absl::Status load_snapshot();
@@ -78,9 +63,7 @@ class Restore {
   absl::StatusOr<std::unique_ptr<LogCursor>> open_log() const;
   absl::Status apply_log();
   bool wanted(const storage::RecordView& record) const;
-  void apply(const storage::RecordView& record);
   absl::Status check_end(const storage::RecoveredLog& log) const;
-  absl::Status write_snapshot();
   absl::Status copy_birth();
   absl::Status keep_membership_options();
 
@@ -92,13 +75,11 @@ class Restore {
   std::vector<std::unique_ptr<storage::SnapshotReader>> snapshots_;  // oldest first
   size_t passed_snapshots_ = 0;                                      // by the search for a moment
   storage::SnapshotReader* base_ = nullptr;  // null: from the log's first record on
-  std::unique_ptr<storage::Keyspace> keyspace_;
   storage::Lsn committed_ = storage::Lsn::max();
   storage::Lsn until_ = storage::Lsn::max();  // the newest record that is wanted
   storage::Lsn after_moment_{0};              // the first record after the time wanted; 0: none
-  storage::Hlc hlc_{0};
-  std::string membership_;  // in force at the point
   RestoreReport report_;
+  storage::Replay replay_;
 };
 
 absl::Status Restore::identify() {
@@ -140,7 +121,7 @@ absl::StatusOr<RestoredData> Restore::take_data() {
     return absl::DataLossError(base::concat(report_.lost_end, "; for what is left, give --until ",
                                             report_.position.lsn.value()));
   }
-  return RestoredData{std::move(keyspace_), report_};
+  return replay_.take_data();
 }
 
 absl::Status Restore::load() {
@@ -167,18 +148,11 @@ absl::Status Restore::load() {
 }
 
 absl::StatusOr<RestoreReport> Restore::write_directory() {
-  if (absl::Status status = write_snapshot(); !status.ok()) return status;
-  if (storage::find_users(*keyspace_) != nullptr) {
-    if (absl::Status status = storage::put_users_mark(files_, options_.to); !status.ok())
-      return status;
-  }
-  if (options_.rejoin) {
-    if (absl::Status status = copy_birth(); !status.ok()) return status;
-  } else {
-    if (absl::Status status = keep_membership_options(); !status.ok()) return status;
-    identity_.incarnation = options_.incarnation;
-  }
-  const absl::Status status = finish_restored_directory(files_, options_.to, identity_);
+  if (!options_.rejoin) identity_.incarnation = options_.incarnation;
+  absl::Status status =
+      replay_.write(files_, options_.to, identity_.incarnation, identity_.node, options_.rejoin);
+  if (status.ok()) status = options_.rejoin ? copy_birth() : keep_membership_options();
+  if (status.ok()) status = finish_restored_directory(files_, options_.to, identity_);
   if (!status.ok()) return status;
   return report_;
 }
@@ -233,7 +207,7 @@ absl::Status Restore::find_moment() {
     if (absl::Status status = pass_log(search); !status.ok()) return status;
   }
   pass_snapshots(storage::Lsn::max(), search);
-  return choose_place(search.places());
+  return choose_place(search);
 }
 
 absl::Status Restore::pass_log(MomentSearch& search) {
@@ -268,30 +242,18 @@ void Restore::pass_snapshots(storage::Lsn before, MomentSearch& search) {
   }
 }
 
-absl::Status Restore::choose_place(const std::vector<MomentSearch::Place>& places) {
-  const std::string moment = options_.until.text();
-  if (places.size() > 1) {
-    std::string text =
-        base::concat(options_.from, ": a clock was wrong, and the log comes to ", moment,
-                     " more than once. Choose (kvorum-wal dump shows what was written):");
-    for (const MomentSearch::Place& place : places) text += choice(place);
-    if (places.size() == MomentSearch::kMostPlaces) text += "\n  and perhaps others";
-    return absl::OutOfRangeError(text);
-  }
-  const MomentSearch::Place& place = places.front();
+absl::Status Restore::choose_place(const MomentSearch& search) {
+  const auto found = search.only_place(options_.from);
+  if (!found.ok()) return found.status();
+  const MomentSearch::Place& place = *found;
   after_moment_ = place.next;
   if (place.next == storage::Lsn{0}) return absl::OkStatus();  // everything
   until_ = place.last;
-  if (place.last_ms == 0) {  // nothing, or the first record of a cluster, which says no time
-    return absl::NotFoundError(base::concat(options_.from, ": goes back to lsn ",
-                                            place.next.value(), ", of ", time_text(place.next_ms),
-                                            ", and not to ", moment));
-  }
   if (identity_.restored || place.next == place.last.next()) return absl::OkStatus();
   return absl::DataLossError(base::concat(
       options_.from, ": what was written between lsn ", place.last.value(), " and ",
-      place.next.value(), " is damaged or missing, and ", moment, " is there; give --until ",
-      place.last.value(), " or --until ", place.next.value()));
+      place.next.value(), " is damaged or missing, and ", options_.until.text(),
+      " is there; give --until ", place.last.value(), " or --until ", place.next.value()));
 }
 
 // A damaged snapshot is no loss as long as there is one before it and the log since then.
@@ -309,31 +271,11 @@ absl::Status Restore::begin_with_snapshot() {
 }
 
 absl::Status Restore::load_snapshot() {
-  keyspace_ = std::make_unique<storage::Keyspace>(identity_.hash_seed);
-  if (base_ == nullptr) {
-    if (!identity_.restored) return absl::OkStatus();
-    return absl::NotFoundError(
-        base::concat(options_.from, ": a backup that was taken after ", options_.until.text()));
-  }
-  const storage::SnapshotInfo& info = base_->info();
-  storage::SnapshotLoader loader(*keyspace_, *base_);
-  progress_.begin("restore: the snapshot", base_->file_bytes());
-  storage::SnapshotBlock block;
-  while (true) {
-    const auto more = base_->read_block(block);
-    if (!more.ok()) return more.status();
-    if (!*more) break;
-    if (absl::Status status = loader.add(block); !status.ok()) return status;
-    progress_.reach(block.end_offset);
-  }
-  if (absl::Status status = loader.finish(); !status.ok()) return status;
-  report_.position = info.position;
-  report_.unix_ms = info.wall_ms;
-  report_.base = info.position.lsn;
-  report_.commit = info.position.lsn;
-  hlc_ = info.hlc;
-  membership_ = info.membership;
-  return absl::OkStatus();
+  if (base_ != nullptr) return replay_.begin_with(*base_);
+  replay_.begin_empty(identity_.hash_seed);
+  if (!identity_.restored) return absl::OkStatus();
+  return absl::NotFoundError(
+      base::concat(options_.from, ": a backup that was taken after ", options_.until.text()));
 }
 
 absl::StatusOr<std::unique_ptr<LogCursor>> Restore::open_log() const {
@@ -383,25 +325,10 @@ absl::Status Restore::apply_log() {
       return check_end((*log)->log());
     }
     if (!wanted(**record)) return absl::OkStatus();
-    apply(**record);
+    replay_.apply(**record);
     progress_.reach((*log)->progress().bytes_read);
   }
   return absl::OkStatus();
-}
-
-void Restore::apply(const storage::RecordView& record) {
-  const storage::RecordHeader& header = record.header;
-  if (header.kind == storage::RecordKind::kEffects) {
-    storage::Inverse inverse;
-    keyspace_->apply_record(record.payload, header.stamp, inverse);
-  } else if (header.kind == storage::RecordKind::kMembership) {
-    membership_ = record.payload;
-  }
-  keyspace_->reclaim(kReclaimEntries);
-  report_.position = {header.term, header.lsn};
-  report_.unix_ms = header.unix_ms();
-  ++report_.records;
-  hlc_ = header.stamp.hlc;
 }
 
 // The log has ended before the point.
@@ -425,27 +352,10 @@ absl::Status Restore::check_end(const storage::RecoveredLog& log) const {
   return absl::OkStatus();
 }
 
-absl::Status Restore::write_snapshot() {
-  storage::SnapshotInfo info;
-  info.incarnation = options_.rejoin ? identity_.incarnation : options_.incarnation;
-  info.node = identity_.node;
-  info.position = report_.position;
-  info.hlc = hlc_;
-  info.wall_ms = report_.unix_ms;
-  // A new cluster gets its members when it is founded.
-  if (options_.rejoin) info.membership = membership_;
-  const auto output = storage::write_whole_snapshot(files_, options_.to, *keyspace_,
-                                                    std::move(info), "restore: writing", progress_);
-  if (!output.ok()) return output.status();
-  report_.keys = output->keys;
-  report_.bytes = output->bytes;
-  return absl::OkStatus();
-}
-
 // In older versions no command changes these options, so a restore takes them from the files.
 absl::Status Restore::keep_membership_options() {
   if (identity_.version < storage::kMembershipOptionsVersion) return absl::OkStatus();
-  absl::StatusOr<std::string> membership = alone_ ? std::string() : membership_;
+  absl::StatusOr<std::string> membership = alone_ ? std::string() : replay_.membership();
   // The input may itself be restored, and have no membership of its own yet.
   if (membership->empty()) membership = storage::load_restored_membership(files_, options_.from);
   if (!membership.ok() || membership->empty()) return membership.status();
@@ -462,10 +372,32 @@ absl::Status Restore::copy_birth() {
   return storage::write_and_sync(**to, *birth);
 }
 
+// Null: the input is no archive.
+absl::StatusOr<std::unique_ptr<ArchiveInput>> archive_to_restore(storage::FileSystem& files,
+                                                                 const RestoreOptions& options) {
+  auto archive = ArchiveInput::open(files, options.from);
+  if (!archive.ok()) return archive;
+  if (*archive == nullptr && !options.history.empty()) {
+    return absl::FailedPreconditionError(
+        base::concat(options.from, ": not an archive, so --history does not apply"));
+  }
+  if (*archive != nullptr && (options.rejoin || !options.snapshots.empty())) {
+    return absl::FailedPreconditionError(base::concat(
+        (*archive)->store().shown(), ": an archive, so --rejoin and --snapshot do not apply"));
+  }
+  return archive;
+}
+
 }  // namespace
 
 absl::StatusOr<RestoreReport> restore(storage::FileSystem& files, const RestoreOptions& options,
                                       base::Progress& progress) {
+  const auto archive = archive_to_restore(files, options);
+  if (!archive.ok()) return archive.status();
+  if (*archive != nullptr) {
+    return storage::restore_archive((*archive)->store(), files, {options.history, options.until},
+                                    options.to, options.incarnation, progress);
+  }
   // Refuse a wrong input before `to` is made.
   absl::Status status = Restore(files, options, progress).identify();
   if (status.ok()) status = storage::begin_restored_directory(files, options.to);
@@ -479,6 +411,13 @@ absl::StatusOr<RestoreReport> restore(storage::FileSystem& files, const RestoreO
 
 absl::StatusOr<RestoredData> restore_data(storage::FileSystem& files, const RestoreOptions& options,
                                           base::Progress& progress) {
+  const auto archive = archive_to_restore(files, options);
+  if (!archive.ok()) return archive.status();
+  if (*archive != nullptr) {
+    const auto access = (*archive)->access();
+    if (!access.ok()) return access.status();
+    return storage::restore_archive_data(*access, {options.history, options.until}, progress);
+  }
   const auto loaded = Restore::read(files, options, progress);
   return loaded.ok() ? (*loaded)->take_data() : loaded.status();
 }

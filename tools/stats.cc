@@ -7,9 +7,9 @@
 #include "storage/disk/whole_file.h"
 #include "storage/log/orphan_file.h"
 #include "storage/log/segment.h"
+#include "storage/restore/point.h"
 #include "storage/snapshot/snapshot_reader.h"
 #include "tools/live_directory.h"
-#include "tools/point.h"
 #include "tools/print.h"
 
 namespace kvorum::tools {
@@ -135,17 +135,18 @@ std::string Stats::text() const {
   for (const Snapshot& snapshot : snapshots_) {
     text += base::concat("snapshot:  ", snapshot.path, ": lsn ", snapshot.info.position.lsn.value(),
                          ", ", snapshot.info.client_keys(), " keys, ", snapshot.bytes,
-                         " bytes, of ", time_text(snapshot.info.wall_ms), "\n");
+                         " bytes, of ", storage::time_text(snapshot.info.wall_ms), "\n");
   }
   if (record_count_ == 0) return text + "span:      no records";
   const auto batches = frames_.find(name_of(storage::FrameKind::kRecords));
-  return base::concat(text, "span:      lsn ", first_.value(), " to ", last_.value(), ", term ",
-                      first_term_.value(), " to ", last_term_.value(), ", ", time_text(first_ms_),
-                      " to ", time_text(last_ms_), "\n", "bytes:     ", record_bytes_,
-                      " in records, ", record_bytes_ / record_count_, " each, the largest ",
-                      largest_bytes_, " (lsn ", largest_.value(), ")\n", "batches:   ",
-                      record_count_ / (batches == frames_.end() ? 1 : batches->second),
-                      " records each");
+  return base::concat(
+      text, "span:      lsn ", first_.value(), " to ", last_.value(), ", term ",
+      first_term_.value(), " to ", last_term_.value(), ", ", storage::time_text(first_ms_), " to ",
+      storage::time_text(last_ms_), "\n", "bytes:     ", record_bytes_, " in records, ",
+      record_bytes_ / record_count_, " each, the largest ", largest_bytes_, " (lsn ",
+      largest_.value(), ")\n",
+      "batches:   ", record_count_ / (batches == frames_.end() ? 1 : batches->second),
+      " records each");
 }
 
 JsonObject Stats::json() const {

@@ -61,6 +61,14 @@ ARROWS = {
     ],
     "storage/snapshot/": ["base/", "storage/"],
     "storage/changes/": ["base/", "storage/"],
+    "storage/archive/": [
+        "base/",
+        "storage/archive/",
+        "storage/disk/",
+        "storage/log/",
+        "storage/snapshot/",
+    ],
+    "storage/restore/": ["base/", "storage/"],
     "replication/": [
         "base/",
         "replication/",
@@ -101,6 +109,7 @@ ARROWS = {
     "tests/unit/lua/": ["base/", "lua/", "tests/unit/lua/"],
     "tests/unit/resp/": ["base/", "resp/", "tests/unit/resp/"],
     "tests/unit/storage/": ["base/", "storage/", "tests/support/", "tests/unit/storage/"],
+    "tests/unit/archive/": ["base/", "storage/", "tests/support/", "tests/unit/archive/"],
     "tests/unit/regions/": ["base/", "storage/", "tests/support/", "tests/unit/regions/"],
     "tests/unit/replication/": [
         "base/",
@@ -183,7 +192,7 @@ BANNED_HEADERS = [
     (
         "storage/",
         CLOCKS,
-        [r"storage/disk/posix_\w+\.(h|cc)"],
+        [r"storage/(disk|archive)/posix_\w+\.(h|cc)"],
         "storage is told the time; only the posix files know a clock",
     ),
     ("storage/", RANDOM, [], "storage is given its seeds"),

@@ -1,5 +1,5 @@
 // Where a time of day is in a log, also if its clock was wrong for a while.
-#include "tools/moment_search.h"
+#include "storage/restore/moment_search.h"
 
 #include <gtest/gtest.h>
 
@@ -8,10 +8,8 @@
 
 #include "base/text.h"
 
-namespace kvorum::tools {
+namespace kvorum::storage {
 namespace {
-
-using storage::Lsn;
 
 constexpr uint64_t kNoon = 1'700'000'000'000;
 
@@ -61,4 +59,4 @@ TEST(MomentSearchTest, AnUnsteadyClockTakesBoundedMemory) {
 }
 
 }  // namespace
-}  // namespace kvorum::tools
+}  // namespace kvorum::storage

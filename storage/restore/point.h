@@ -9,11 +9,11 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/types.h"
 
-namespace kvorum::tools {
+namespace kvorum::storage {
 
 // Everything up to an lsn, or up to a time of day, inclusive. With neither: everything.
 struct Point {
-  std::optional<storage::Lsn> lsn;
+  std::optional<Lsn> lsn;
   std::optional<uint64_t> unix_ms;
 
   [[nodiscard]] std::string text() const;
@@ -27,4 +27,4 @@ struct Point {
 // "2026-11-21T10:00:00.123Z".
 [[nodiscard]] std::string time_text(uint64_t unix_ms);
 
-}  // namespace kvorum::tools
+}  // namespace kvorum::storage

@@ -1,11 +1,11 @@
-#include "tools/point.h"
+#include "storage/restore/point.h"
 
 #include <array>
 #include <cstdio>
 
 #include "base/text.h"
 
-namespace kvorum::tools {
+namespace kvorum::storage {
 namespace {
 
 // Unix milliseconds of 1973; no log has so many records.
@@ -115,7 +115,7 @@ absl::StatusOr<Point> parse_point(std::string_view text) {
     if (*number >= kFirstTime && *number < kMaxUnixMs) {
       point.unix_ms = *number;
     } else if (*number > 0 && *number < kFirstTime) {
-      point.lsn = storage::Lsn{*number};
+      point.lsn = Lsn{*number};
     }
   } else {
     point.unix_ms = parse_time(text);
@@ -139,4 +139,4 @@ std::string time_text(uint64_t unix_ms) {
   return text.data();
 }
 
-}  // namespace kvorum::tools
+}  // namespace kvorum::storage

@@ -1,11 +1,9 @@
-#include "tools/point.h"
+#include "storage/restore/point.h"
 
 #include <gtest/gtest.h>
 
-namespace kvorum::tools {
+namespace kvorum::storage {
 namespace {
-
-using storage::Lsn;
 
 std::optional<uint64_t> time_of(std::string_view text) {
   const auto point = parse_point(text);
@@ -48,4 +46,4 @@ TEST(PointTest, TimesArePrintedAsTheyAreRead) {
 }
 
 }  // namespace
-}  // namespace kvorum::tools
+}  // namespace kvorum::storage

@@ -1,0 +1,124 @@
+#include "storage/archive/catalog.h"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace kvorum::storage {
+namespace {
+
+// The records at which an object ends and none goes on, the highest lsn first.
+std::vector<RecordMark> find_tips(const std::vector<ArchiveObject>& objects) {
+  std::set<RecordMark> tips;
+  for (const ArchiveObject& object : objects) {
+    const auto next = std::ranges::equal_range(objects, object.end(), {}, &ArchiveObject::from);
+    const auto goes_on = [](const ArchiveObject& each) { return each.end() != each.from; };
+    if (std::ranges::none_of(next, goes_on)) tips.insert(object.end());
+  }
+  return {tips.rbegin(), tips.rend()};
+}
+
+// All objects from which a path leads to `tip`. `by_end` is sorted by ArchiveObject::end.
+ObjectList objects_before(const RecordMark& tip, const ObjectList& by_end) {
+  ObjectList found;
+  // The highest mark comes first, so none is added again after its turn.
+  for (std::set<RecordMark> open = {tip}; !open.empty();) {
+    const RecordMark mark = open.extract(std::prev(open.end())).value();
+    for (const auto* object : std::ranges::equal_range(by_end, mark, {}, &ArchiveObject::end)) {
+      found.push_back(object);
+      if (object->from != mark) open.insert(object->from);
+    }
+  }
+  std::ranges::sort(found);
+  return found;
+}
+
+absl::StatusOr<bool> has_record_inside(const ArchiveChain& chain, const RecordMark& mark,
+                                       ArchiveFolder::ReadMark read_mark) {
+  for (const ArchiveObject* object : chain.objects) {
+    if (object->from.lsn >= mark.lsn) break;
+    if (object->is_snapshot() || !object->from.may_precede(mark) || !mark.may_precede(object->to)) {
+      continue;
+    }
+    const auto found = read_mark(*object, mark.lsn);
+    if (!found.ok()) return found.status();
+    if (*found != RecordMark{}) return *found == mark;
+  }
+  return false;
+}
+
+std::vector<ArchiveSpan> find_spans(const ObjectList& objects) {
+  std::vector<ArchiveSpan> spans;
+  auto next = objects.begin();  // the objects before it cannot extend any later span
+  for (const ArchiveObject* snapshot : objects) {
+    if (!snapshot->is_snapshot()) continue;
+    if (spans.empty() || snapshot->from.lsn > spans.back().last().lsn) spans.emplace_back();
+    ArchiveSpan& span = spans.back();
+    span.snapshots.push_back(snapshot);
+    while (true) {
+      const Lsn reached = span.last().lsn;
+      const ArchiveObject* furthest = nullptr;
+      for (; next != objects.end() && (*next)->from.lsn <= reached; ++next) {
+        const Lsn best = furthest == nullptr ? reached : furthest->to.lsn;
+        if (!(*next)->is_snapshot() && (*next)->to.lsn > best) furthest = *next;
+      }
+      if (furthest == nullptr) break;
+      span.logs.push_back(furthest);
+    }
+  }
+  return spans;
+}
+
+}  // namespace
+
+uint64_t ArchiveSpan::last_ms() const {
+  return std::max(snapshots.back()->max_ms, logs.empty() ? 0 : logs.back()->max_ms);
+}
+
+void ArchiveFolder::add(std::string_view name, uint64_t bytes) {
+  if (const auto origin = parse_origin_name(name)) {
+    if (!origin_.has_value() || origin->unix_ms < origin_->unix_ms) origin_ = origin;
+    return;
+  }
+  const std::string_view final_name = without_upload_suffix(name);
+  const auto object = parse_object_name(incarnation_, final_name);
+  if (!object.has_value()) return;
+  if (final_name == name && bytes == object->bytes) {
+    objects_.push_back(*object);
+  } else {
+    unfinished_.push_back({std::string(name), *object});
+  }
+}
+
+absl::Status ArchiveFolder::link(ReadMark read_mark) {
+  std::ranges::sort(objects_, {}, [](const ArchiveObject& each) {
+    return std::tie(each.from, each.kind, each.to, each.min_ms, each.writer.uptime_ms, each.crc);
+  });
+  // Some stores can have two files of one name.
+  objects_.erase(std::unique(objects_.begin(), objects_.end()), objects_.end());
+  std::ranges::sort(unfinished_, {}, &UnfinishedObject::name);
+  ObjectList by_end;
+  for (const ArchiveObject& object : objects_) by_end.push_back(&object);
+  std::ranges::sort(by_end, {}, &ArchiveObject::end);
+  for (const RecordMark& tip : find_tips(objects_)) {
+    ObjectList objects = objects_before(tip, by_end);
+    bool merged = false;
+    for (ArchiveChain& longer : chains_) {
+      const auto inside = has_record_inside(longer, tip, read_mark);
+      if (!inside.ok()) return inside.status();
+      if (!*inside) continue;
+      ObjectList both;
+      std::ranges::set_union(longer.objects, objects, std::back_inserter(both));
+      longer.objects = std::move(both);
+      merged = true;
+    }
+    if (!merged) chains_.push_back({tip, std::move(objects), {}});
+  }
+  for (ArchiveChain& chain : chains_) chain.spans = find_spans(chain.objects);
+  std::ranges::stable_sort(chains_, std::greater(), [](const auto& each) { return each.tip.hlc; });
+  return absl::OkStatus();
+}
+
+}  // namespace kvorum::storage

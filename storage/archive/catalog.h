@@ -1,0 +1,80 @@
+// What the objects of one incarnation add up to: chains, and the spans that can be restored.
+// docs/internals/archive-format.md explains the terms. Pure, any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "storage/archive/object_name.h"
+
+namespace kvorum::storage {
+
+// These point into an ArchiveFolder, in its order.
+using ObjectList = std::vector<const ArchiveObject*>;
+
+// Every record from the first snapshot's cut to last() can be restored.
+struct ArchiveSpan {
+  ObjectList snapshots;  // not empty
+  ObjectList logs;       // each reaches further than the one before, and leaves no gap
+
+  [[nodiscard]] const RecordMark& first() const { return snapshots.front()->from; }
+  [[nodiscard]] const RecordMark& last() const { return logs.empty() ? first() : logs.back()->to; }
+  [[nodiscard]] uint64_t first_ms() const { return snapshots.front()->min_ms; }
+  [[nodiscard]] uint64_t last_ms() const;
+};
+
+// Objects that are proven to be of one log. Chains that have diverged share their older objects.
+struct ArchiveChain {
+  RecordMark tip;                  // the newest record that an object names
+  ObjectList objects;              // not empty
+  std::vector<ArchiveSpan> spans;  // oldest first; none without a snapshot
+
+  [[nodiscard]] const RecordMark& start() const { return objects.front()->from; }
+  [[nodiscard]] bool can_restore_tip() const {
+    return !spans.empty() && spans.back().last() == tip;
+  }
+};
+
+// An interrupted upload, or an object that has lost its end. Never used.
+struct UnfinishedObject {
+  std::string name;
+  ArchiveObject object;  // that it should have become
+};
+
+class ArchiveFolder {
+ public:
+  // Reads the record with this lsn from a log object. Zeros: the object is damaged there.
+  using ReadMark = absl::FunctionRef<absl::StatusOr<RecordMark>(const ArchiveObject&, Lsn)>;
+
+  explicit ArchiveFolder(const Incarnation& incarnation) : incarnation_(incarnation) {}
+  ArchiveFolder(ArchiveFolder&&) = default;  // a copy would point into the original
+  ArchiveFolder& operator=(ArchiveFolder&&) = default;
+
+  // One line of the listing. Foreign names are ignored. REQUIRES: before link().
+  void add(std::string_view name, uint64_t bytes);
+  // Finds the chains. `read_mark` is called only where one chain ends inside an object of another,
+  // as that of a deposed leader may. Returns its first error.
+  [[nodiscard]] absl::Status link(ReadMark read_mark);
+
+  [[nodiscard]] const Incarnation& incarnation() const { return incarnation_; }
+  [[nodiscard]] const std::optional<ArchiveOrigin>& origin() const { return origin_; }
+  // By `from`; a snapshot comes before the log that follows it.
+  [[nodiscard]] const std::vector<ArchiveObject>& objects() const { return objects_; }
+  [[nodiscard]] const std::vector<UnfinishedObject>& unfinished() const { return unfinished_; }
+  // The one with the newest stamp first.
+  [[nodiscard]] const std::vector<ArchiveChain>& chains() const { return chains_; }
+
+ private:
+  Incarnation incarnation_;
+  std::optional<ArchiveOrigin> origin_;
+  std::vector<ArchiveObject> objects_;
+  std::vector<UnfinishedObject> unfinished_;
+  std::vector<ArchiveChain> chains_;
+};
+
+}  // namespace kvorum::storage

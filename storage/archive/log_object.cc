@@ -1,0 +1,120 @@
+#include "storage/archive/log_object.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "storage/disk/byte_order.h"
+#include "storage/disk/crc32c.h"
+
+namespace kvorum::storage {
+namespace {
+
+constexpr uint64_t kLogObjectReadBytes = 1 << 20;
+
+std::string log_object_header(const ArchiveObject& object) {
+  std::string header = "kvarch\r\n";
+  header.append(object.writer.incarnation.begin(), object.writer.incarnation.end());
+  append_little_endian(object.writer.version, header);
+  append_little_endian(object.from.lsn.value(), header);
+  append_little_endian(object.from.term.value(), header);
+  append_little_endian(object.from.hlc.value(), header);
+  return header;
+}
+
+void extend_by_record(const RecordHeader& header, ArchiveObject& object) {
+  const bool first = object.to == object.from;
+  object.min_ms = first ? header.unix_ms() : std::min(object.min_ms, header.unix_ms());
+  object.max_ms = std::max(object.max_ms, header.unix_ms());
+  object.to = RecordMark::of(header);
+}
+
+}  // namespace
+
+LogObjectBuilder::LogObjectBuilder(const RecordMark& after) {
+  object_.from = object_.to = after;
+  bytes_ = log_object_header(object_);
+}
+
+void LogObjectBuilder::add(const RecordView& record) {
+  CHECK_EQ(record.header.lsn, object_.to.lsn.next());
+  extend_by_record(record.header, object_);
+  bytes_ += record.bytes;
+}
+
+LogObject LogObjectBuilder::finish(const ArchiveWriter& writer) && {
+  CHECK(!empty());
+  object_.writer = writer;
+  std::ranges::copy(log_object_header(object_), bytes_.begin());
+  object_.bytes = bytes_.size();
+  object_.crc = crc32c(bytes_);
+  return {object_, std::move(bytes_)};
+}
+
+LogObjectReader::LogObjectReader(std::unique_ptr<File> file, const ArchiveObject& object,
+                                 std::string shown)
+    : file_(std::move(file)), named_(object), shown_(std::move(shown)) {
+  seen_.writer = object.writer;
+  seen_.from = seen_.to = object.from;
+}
+
+absl::StatusOr<std::unique_ptr<LogObjectReader>> LogObjectReader::open(FileSystem& files,
+                                                                       const std::string& path,
+                                                                       const ArchiveObject& object,
+                                                                       std::string shown) {
+  auto file = files.open(path, OpenMode::kRead);
+  if (!file.ok()) return file.status();
+  std::unique_ptr<LogObjectReader> reader(
+      new LogObjectReader(*std::move(file), object, std::move(shown)));
+  if (absl::Status status = reader->read_more(); !status.ok()) return status;
+  const std::string header = log_object_header(object);
+  if (!reader->unread_.starts_with(header)) {
+    return reader->damaged("the header is damaged, or belongs to another object or cluster");
+  }
+  reader->unread_.remove_prefix(header.size());
+  return reader;
+}
+
+absl::Status LogObjectReader::read_more() {
+  buffer_.erase(0, buffer_.size() - unread_.size());
+  const size_t kept = buffer_.size();
+  const size_t wanted = std::min(named_.bytes - seen_.bytes, kLogObjectReadBytes);
+  buffer_.resize(kept + wanted);
+  const auto read = file_->read_at(seen_.bytes, buffer_.data() + kept, wanted);
+  buffer_.resize(kept + read.value_or(0));
+  unread_ = buffer_;
+  if (!read.ok()) return read.status();
+  seen_.bytes += *read;
+  seen_.crc = crc32c(unread_.substr(kept), seen_.crc);
+  return *read == wanted ? absl::OkStatus() : damaged("the file is cut short");
+}
+
+absl::StatusOr<const RecordView*> LogObjectReader::next() {
+  while (true) {
+    const bool all_read = seen_.bytes == named_.bytes;
+    if (all_read && unread_.empty()) {
+      if (seen_ != named_) return damaged("the contents are not those that the name describes");
+      return nullptr;
+    }
+    std::string_view rest = unread_;
+    const RecordError error = decode_record(named_.writer.incarnation, rest, record_);
+    if (error == RecordError::kNone) {
+      if (record_.header.lsn != seen_.to.lsn.next() || record_.header.lsn > named_.to.lsn) {
+        return damaged("a record is out of sequence");
+      }
+      unread_ = rest;
+      extend_by_record(record_.header, seen_);
+      return &record_;
+    }
+    if (error != RecordError::kTruncated || all_read) return damaged("a record is damaged");
+    if (absl::Status status = read_more(); !status.ok()) return status;
+  }
+}
+
+absl::Status LogObjectReader::damaged(std::string_view reason) const {
+  return absl::DataLossError(
+      base::concat(shown_, ": at offset ", seen_.bytes - unread_.size(), ": ", reason));
+}
+
+}  // namespace kvorum::storage

@@ -1,0 +1,68 @@
+// A log object of an archive: a run of committed records, with the bytes that they have in the log.
+// docs/internals/archive-format.md has the format. One thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "storage/archive/object_name.h"
+#include "storage/disk/file_system.h"
+#include "storage/log/record.h"
+
+namespace kvorum::storage {
+
+struct LogObject {
+  ArchiveObject object;
+  std::string bytes;
+};
+
+// Pure. add() only copies, so a loop may call it and leave finish() to another thread.
+class LogObjectBuilder {
+ public:
+  // `after`: the record before the first one that will be added.
+  explicit LogObjectBuilder(const RecordMark& after);
+
+  // REQUIRES: it is the record after last().
+  void add(const RecordView& record);
+
+  [[nodiscard]] bool empty() const { return object_.to == object_.from; }
+  [[nodiscard]] const RecordMark& last() const { return object_.to; }
+  [[nodiscard]] size_t bytes() const { return bytes_.size(); }
+
+  // REQUIRES: !empty().
+  [[nodiscard]] LogObject finish(const ArchiveWriter& writer) &&;
+
+ private:
+  ArchiveObject object_;
+  std::string bytes_;
+};
+
+// Gives out only records that it has verified, and holds about 1 MiB or one record. Blocks on the
+// disk. kDataLoss: the file is damaged, or is not what `object` says.
+class LogObjectReader {
+ public:
+  // `shown`: what errors call the file.
+  [[nodiscard]] static absl::StatusOr<std::unique_ptr<LogObjectReader>> open(
+      FileSystem& files, const std::string& path, const ArchiveObject& object, std::string shown);
+
+  // The next record, in memory until the next call; nullptr at the end.
+  [[nodiscard]] absl::StatusOr<const RecordView*> next();
+
+ private:
+  LogObjectReader(std::unique_ptr<File> file, const ArchiveObject& object, std::string shown);
+  absl::Status read_more();
+  absl::Status damaged(std::string_view reason) const;
+
+  const std::unique_ptr<File> file_;
+  const ArchiveObject named_;
+  const std::string shown_;
+  ArchiveObject seen_;  // what was read so far; at the end it must equal `named_`
+  std::string buffer_;
+  std::string_view unread_;  // the end of `buffer_`
+  RecordView record_;
+};
+
+}  // namespace kvorum::storage

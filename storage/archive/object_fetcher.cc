@@ -1,0 +1,88 @@
+#include "storage/archive/object_fetcher.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "storage/archive/object_name.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/disk/whole_file.h"
+#include "storage/log/segment.h"
+
+namespace kvorum::storage {
+
+std::string ArchiveAccess::shown(const ArchiveObject& object) const {
+  const std::string& root = store.shown();
+  const std::string folder =
+      root.ends_with(':') ? root + object.folder() : join_path(root, object.folder());
+  return join_path(folder, object.name());
+}
+
+absl::Status ArchiveAccess::naming(const ArchiveObject& object, const std::string& path,
+                                   const absl::Status& status) const {
+  std::string text(status.message());
+  const size_t at = text.find(path);
+  if (at == std::string::npos) return status;
+  return absl::Status(status.code(), text.replace(at, path.size(), shown(object)));
+}
+
+absl::StatusOr<std::string> ObjectFetcher::next() {
+  CHECK_LT(next_, objects_.size());
+  if (absl::Status status = access_.store.check_cancelled(); !status.ok()) return status;
+  progress_.reach(passed_bytes_);
+  if (next_ == batch_end_) {
+    if (absl::Status status = fetch_batch(); !status.ok()) return status;
+  }
+  const ArchiveObject& object = *objects_[next_++];
+  passed_bytes_ += object.bytes;
+  if (object.writer.version > newest_version()) {
+    return absl::FailedPreconditionError(
+        base::concat(access_.shown(object), ": has format version ", object.writer.version,
+                     ", and this build knows only ", newest_version(), "; use a newer one"));
+  }
+  std::string path = join_path(directory_, object.name());
+  const auto size = size_of_file(access_.files, path);
+  if (!size.ok() && !absl::IsNotFound(size.status())) return size.status();
+  if (size.value_or(0) == object.bytes) return path;
+  return absl::DataLossError(
+      base::concat(access_.shown(object), ": was removed or changed since it was listed"));
+}
+
+absl::Status ObjectFetcher::fetch_batch() {
+  remove_downloads();
+  uint64_t bytes = 0;
+  for (size_t i = next_; i < objects_.size() && batch_.size() < kFetchBatchObjects; ++i) {
+    bytes += objects_[i]->bytes;
+    if (!batch_.empty() && bytes > kFetchBatchBytes) break;
+    batch_.push_back(objects_[i]->name());
+  }
+  const auto directory =
+      access_.store.fetch(objects_[next_]->folder(), batch_, access_.scratch,
+                          [this](uint64_t arrived) { progress_.reach(passed_bytes_ + arrived); });
+  if (!directory.ok()) return directory.status();
+  directory_ = *directory;
+  batch_end_ = next_ + batch_.size();
+  return absl::OkStatus();
+}
+
+void ObjectFetcher::remove_downloads() {
+  if (access_.store.downloads() && !batch_.empty()) {
+    std::ranges::sort(batch_);
+    // By a listing, as a download that was interrupted may have a temporary name.
+    const auto names = access_.files.list(access_.scratch);
+    for (const std::string& name : names.value_or(batch_)) {
+      if (std::binary_search(batch_.begin(), batch_.end(), without_upload_suffix(name))) {
+        access_.files.remove(join_path(access_.scratch, name)).IgnoreError();
+      }
+    }
+  }
+  batch_.clear();
+}
+
+uint64_t total_bytes(const ObjectList& objects) {
+  uint64_t bytes = 0;
+  for (const ArchiveObject* object : objects) bytes += object->bytes;
+  return bytes;
+}
+
+}  // namespace kvorum::storage

@@ -1,0 +1,69 @@
+// Brings the objects of a list within reach, in order and in batches: a remote needs few processes
+// for them, and little temporary space. Blocks; one thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "base/progress.h"
+#include "storage/archive/catalog.h"
+#include "storage/archive/store.h"
+#include "storage/disk/file_system.h"
+
+namespace kvorum::storage {
+
+// What it takes to read an archive.
+struct ArchiveAccess {
+  ArchiveStore& store;
+  FileSystem& files;
+  // An existing directory for downloads. It gets one snapshot, or kFetchBatchBytes of log.
+  std::string scratch;
+
+  // An object's path for messages.
+  [[nodiscard]] std::string shown(const ArchiveObject& object) const;
+  // `status`, with that path in place of the one of the object's download.
+  [[nodiscard]] absl::Status naming(const ArchiveObject& object, const std::string& path,
+                                    const absl::Status& status) const;
+};
+
+inline constexpr uint64_t kFetchBatchBytes = 256 << 20;
+inline constexpr size_t kFetchBatchObjects = 2000;
+
+class ObjectFetcher {
+ public:
+  // `progress` is told the bytes of the objects passed, and of those that are arriving.
+  // REQUIRES: the objects are of one folder.
+  ObjectFetcher(const ArchiveAccess& access, ObjectList objects, base::Progress& progress)
+      : access_(access), objects_(std::move(objects)), progress_(progress) {}
+  ~ObjectFetcher() { remove_downloads(); }
+  ObjectFetcher(const ObjectFetcher&) = delete;
+  ObjectFetcher& operator=(const ObjectFetcher&) = delete;
+
+  // The path of the list's next object, valid until the next call. kDataLoss: it has vanished.
+  // kFailedPrecondition: this build is too old for it. REQUIRES: there is one.
+  [[nodiscard]] absl::StatusOr<std::string> next();
+  // For the bar: so much of that object is read.
+  void reach(uint64_t bytes) {
+    progress_.reach(passed_bytes_ - objects_[next_ - 1]->bytes + bytes);
+  }
+
+ private:
+  absl::Status fetch_batch();
+  void remove_downloads();
+
+  const ArchiveAccess& access_;
+  const ObjectList objects_;
+  base::Progress& progress_;
+  size_t next_ = 0;
+  size_t batch_end_ = 0;
+  uint64_t passed_bytes_ = 0;
+  std::vector<std::string> batch_;
+  std::string directory_;  // of the batch
+};
+
+[[nodiscard]] uint64_t total_bytes(const ObjectList& objects);
+
+}  // namespace kvorum::storage

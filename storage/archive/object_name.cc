@@ -1,0 +1,119 @@
+#include "storage/archive/object_name.h"
+
+#include <array>
+#include <charconv>
+#include <vector>
+
+#include "base/text.h"
+#include "storage/disk/plausible.h"
+#include "storage/log/identity.h"
+
+namespace kvorum::storage {
+namespace {
+
+constexpr std::string_view kFolderPrefix = "history-";
+// The first lsn of a name is padded, so that a listing is in the order of the log.
+constexpr size_t kSortedLsnDigits = 10;
+
+std::string hex_field(uint64_t number, size_t least_digits = 1) {
+  std::array<char, 16> digits;
+  char* end = std::to_chars(digits.data(), digits.data() + digits.size(), number, 16).ptr;
+  std::string text(digits.data(), end);
+  if (text.size() < least_digits) text.insert(0, least_digits - text.size(), '0');
+  return "-" + text;
+}
+
+std::string mark_fields(const RecordMark& mark, size_t lsn_digits = 1) {
+  return hex_field(mark.lsn.value(), lsn_digits) + hex_field(mark.term.value()) +
+         hex_field(mark.hlc.value());
+}
+
+// Lenient, as every caller compares the name that it would write with the one that it was given.
+uint64_t hex_value(std::string_view digits) {
+  uint64_t number = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
+  return number;
+}
+
+RecordMark mark_at(const std::vector<std::string_view>& fields, size_t at) {
+  return {Lsn{hex_value(fields[at])}, Term{hex_value(fields[at + 1])},
+          Hlc{hex_value(fields[at + 2])}};
+}
+
+Incarnation incarnation_of(std::string_view digits) {
+  Incarnation incarnation{};
+  for (size_t i = 0; i < incarnation.size() && 2 * i < digits.size(); ++i) {
+    incarnation[i] = static_cast<uint8_t>(hex_value(digits.substr(2 * i, 2)));
+  }
+  return incarnation;
+}
+
+bool is_possible(const ArchiveObject& object) {
+  const RecordMark& end = object.end();
+  if (!is_plausible(Position{end.term, end.lsn}) || object.min_ms > object.max_ms) return false;
+  if (!object.is_snapshot()) return object.from.lsn < object.to.lsn;
+  return object.from.lsn > Lsn{0};
+}
+
+}  // namespace
+
+std::string ArchiveObject::folder() const { return archive_folder_name(writer.incarnation); }
+
+std::string ArchiveObject::name() const {
+  return base::concat(is_snapshot() ? "snap" : "log", mark_fields(from, kSortedLsnDigits),
+                      mark_fields(to), hex_field(min_ms), hex_field(max_ms - min_ms),
+                      hex_field(writer.uptime_ms), hex_field(bytes), hex_field(crc),
+                      writer.standalone ? "-s" : "-m", writer.version,
+                      is_snapshot() ? ".kvs" : ".kva");
+}
+
+std::string ArchiveOrigin::name() const {
+  return base::concat("origin-", hex(parent), mark_fields(last), hex_field(unix_ms), ".kvo");
+}
+
+std::string archive_folder_name(const Incarnation& incarnation) {
+  return base::concat(kFolderPrefix, hex(incarnation));
+}
+
+std::optional<Incarnation> parse_archive_folder_name(std::string_view name) {
+  if (!name.starts_with(kFolderPrefix)) return std::nullopt;
+  const Incarnation incarnation = incarnation_of(name.substr(kFolderPrefix.size()));
+  if (incarnation == Incarnation{} || archive_folder_name(incarnation) != name) return std::nullopt;
+  return incarnation;
+}
+
+std::optional<ArchiveObject> parse_object_name(const Incarnation& incarnation,
+                                               std::string_view name) {
+  const std::vector<std::string_view> fields = base::split(name, "-.");
+  if (fields.size() != 14) return std::nullopt;
+  ArchiveObject object;
+  object.kind = fields[0] == "snap" ? ArchiveObject::Kind::kSnapshot : ArchiveObject::Kind::kLog;
+  object.from = mark_at(fields, 1);
+  object.to = mark_at(fields, 4);
+  object.min_ms = hex_value(fields[7]);
+  object.max_ms = object.min_ms + hex_value(fields[8]);
+  object.bytes = hex_value(fields[10]);
+  object.crc = static_cast<uint32_t>(hex_value(fields[11]));
+  object.writer = {.incarnation = incarnation,
+                   .version = base::parse_integer<uint32_t>(fields[12].substr(1)).value_or(0),
+                   .standalone = fields[12].starts_with('s'),
+                   .uptime_ms = hex_value(fields[9])};
+  if (!is_possible(object) || object.name() != name) return std::nullopt;
+  return object;
+}
+
+std::optional<ArchiveOrigin> parse_origin_name(std::string_view name) {
+  const std::vector<std::string_view> fields = base::split(name, "-.");
+  if (fields.size() != 7) return std::nullopt;
+  const ArchiveOrigin origin{incarnation_of(fields[1]), mark_at(fields, 2), hex_value(fields[5])};
+  if (origin.name() != name) return std::nullopt;
+  return origin;
+}
+
+// Ours end in ".<writer>.tmp", those of rclone 1.63 and later in ".<random>.partial".
+std::string_view without_upload_suffix(std::string_view name) {
+  if (!name.ends_with(".tmp") && !name.ends_with(".partial")) return name;
+  return name.substr(0, name.find('.', name.find('.') + 1));
+}
+
+}  // namespace kvorum::storage

@@ -1,0 +1,90 @@
+// The objects of an archive, as their names describe them: docs/internals/archive-format.md has the
+// text. Pure functions, any thread.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/disk/types.h"
+#include "storage/log/record.h"
+
+namespace kvorum::storage {
+
+// Names one record. A position alone would not: two copies of one directory reach the same term and
+// lsn with different records.
+struct RecordMark {
+  Lsn lsn{0};
+  Term term{0};
+  Hlc hlc{0};
+
+  static RecordMark of(const RecordHeader& header) {
+    return {header.lsn, header.term, header.stamp.hlc};
+  }
+  // True if one log can have this record first and `later` after it.
+  [[nodiscard]] bool may_precede(const RecordMark& later) const {
+    return lsn < later.lsn && term <= later.term && hlc <= later.hlc;
+  }
+  auto operator<=>(const RecordMark&) const = default;
+};
+
+// What the uploading node says about itself in each object.
+struct ArchiveWriter {
+  Incarnation incarnation{};
+  uint32_t version = 0;     // of its data directory (Identity::version)
+  bool standalone = false;  // it has no file `birth`
+  // Continuation::uptime_ms plus the monotonic time since then; it begins with 0 in a new chain.
+  // Pruning measures ages with it, as the time of day may jump.
+  uint64_t uptime_ms = 0;
+
+  bool operator==(const ArchiveWriter&) const = default;
+};
+
+struct ArchiveObject {
+  enum class Kind : uint8_t { kSnapshot, kLog };
+
+  Kind kind = Kind::kLog;
+  ArchiveWriter writer;
+  // Of a log object: the record before its first. Of a snapshot: the cut.
+  RecordMark from;
+  // Of a log object: its last record. Of a snapshot: where the writer's own chain ended then, which
+  // may be before the cut; zeros if it had none.
+  RecordMark to;
+  // The lowest and highest time of day in it, in Unix ms.
+  uint64_t min_ms = 0;
+  uint64_t max_ms = 0;
+  uint64_t bytes = 0;
+  uint32_t crc = 0;  // of all bytes of a log object, or of a snapshot's info payload
+
+  [[nodiscard]] bool is_snapshot() const { return kind == Kind::kSnapshot; }
+  // The later of `from` and `to`.
+  [[nodiscard]] const RecordMark& end() const { return to.lsn > from.lsn ? to : from; }
+  [[nodiscard]] std::string folder() const;
+  [[nodiscard]] std::string name() const;
+  bool operator==(const ArchiveObject&) const = default;
+};
+
+// Says from where an incarnation was restored.
+struct ArchiveOrigin {
+  Incarnation parent{};
+  RecordMark last;       // the newest record that was restored
+  uint64_t unix_ms = 0;  // when the new incarnation began to archive
+
+  [[nodiscard]] std::string name() const;
+  bool operator==(const ArchiveOrigin&) const = default;
+};
+
+[[nodiscard]] std::string archive_folder_name(const Incarnation& incarnation);
+
+// These return nothing for any name that the functions above would not have written.
+[[nodiscard]] std::optional<Incarnation> parse_archive_folder_name(std::string_view name);
+[[nodiscard]] std::optional<ArchiveObject> parse_object_name(const Incarnation& incarnation,
+                                                             std::string_view name);
+[[nodiscard]] std::optional<ArchiveOrigin> parse_origin_name(std::string_view name);
+
+// The name that a temporary file of an upload will get, or any other name unchanged.
+[[nodiscard]] std::string_view without_upload_suffix(std::string_view name);
+
+}  // namespace kvorum::storage

@@ -1,0 +1,28 @@
+// A snapshot in an archive: the node's file, unchanged, under a longer name. Blocks on the disk;
+// any thread.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "storage/archive/object_name.h"
+#include "storage/archive/store.h"
+#include "storage/disk/file_system.h"
+#include "storage/snapshot/snapshot_reader.h"
+
+namespace kvorum::storage {
+
+// Checks every block of the file, as pruning will rely on it, and uploads it. `chain_end`: the
+// newest record that the caller knows to be both in its own log and in the archive; zeros for none.
+// REQUIRES: the file is not reused meanwhile. kDataLoss: it is damaged. Else as ArchiveStore.
+[[nodiscard]] absl::StatusOr<ArchiveObject> put_snapshot(ArchiveStore& store, FileSystem& files,
+                                                         const std::string& path,
+                                                         const ArchiveWriter& writer,
+                                                         const RecordMark& chain_end);
+
+// Opens a fetched snapshot. kDataLoss: it is damaged, or is not what `object` says.
+[[nodiscard]] absl::StatusOr<std::unique_ptr<SnapshotReader>> open_snapshot_object(
+    FileSystem& files, const std::string& path, const ArchiveObject& object);
+
+}  // namespace kvorum::storage

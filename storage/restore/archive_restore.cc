@@ -1,0 +1,168 @@
+#include "storage/restore/archive_restore.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "storage/archive/archive.h"
+#include "storage/archive/origin.h"
+#include "storage/archive/snapshot_object.h"
+#include "storage/log/identity.h"
+#include "storage/log/restored_membership.h"
+#include "storage/restore/archive_point.h"
+
+namespace kvorum::storage {
+namespace {
+
+class ArchiveRestore {
+ public:
+  ArchiveRestore(const ArchiveAccess& access, base::Progress& progress)
+      : access_(access), progress_(progress), replay_(report_, progress) {}
+
+  absl::Status load(const ArchiveRestoreOptions& options);
+  // REQUIRES for both: load() was OK.
+  absl::StatusOr<RestoreReport> write_directory(const std::string& to,
+                                                const Incarnation& incarnation);
+  RestoredData take_data() { return replay_.take_data(); }
+
+ private:
+  absl::Status begin_with_snapshot(const ArchivePoint& point);
+  absl::Status load_snapshot(const ArchiveObject& object);
+  absl::Status apply_log(const ArchivePoint& point);
+  void note_unfinished_end(const ArchiveHistory& history);
+
+  const ArchiveAccess& access_;
+  base::Progress& progress_;
+  RestoreReport report_;
+  Replay replay_;
+  Identity identity_;        // of the archived cluster
+  bool standalone_ = false;  // at the point
+};
+
+absl::Status ArchiveRestore::load(const ArchiveRestoreOptions& options) {
+  const auto catalog = read_archive_catalog(access_);
+  if (!catalog.ok()) return catalog.status();
+  const auto point =
+      find_archive_point(access_, *catalog, options.history, options.until, progress_);
+  if (!point.ok()) return point.status();
+  if (absl::Status status = begin_with_snapshot(*point); !status.ok()) return status;
+  if (absl::Status status = apply_log(*point); !status.ok()) return status;
+  report_.history = point->history->id;
+  report_.commit = report_.position.lsn;  // only committed records are archived
+  report_.input_ends_early =
+      report_.unix_ms < options.until.unix_ms.value_or(0) && !point->before_next;
+  if (!options.until.lsn.has_value() && !point->before_next) note_unfinished_end(*point->history);
+  return absl::OkStatus();
+}
+
+// A damaged snapshot is no loss as long as its span has an earlier one.
+absl::Status ArchiveRestore::begin_with_snapshot(const ArchivePoint& point) {
+  const ObjectList& snapshots = point.span->snapshots;
+  for (auto each = snapshots.rbegin(); each != snapshots.rend(); ++each) {
+    if ((*each)->from.lsn > point.lsn) continue;
+    absl::Status status = load_snapshot(**each);
+    if (!absl::IsDataLoss(status)) return status;
+    report_.passed_over.emplace_back(base::view(status.message()));
+  }
+  const auto& spans = point.history->spans;
+  const auto span = std::ranges::find(spans, point.span);
+  return absl::DataLossError(base::concat(
+      report_.passed_over.front(),
+      span == spans.begin() ? "; there is no sound snapshot before it"
+                            : last_whole_text(span[-1]->last().lsn, span[-1]->last_ms())));
+}
+
+absl::Status ArchiveRestore::load_snapshot(const ArchiveObject& object) {
+  progress_.begin("restore: fetching the snapshot", object.bytes);
+  ObjectFetcher fetcher(access_, {&object}, progress_);
+  const auto path = fetcher.next();
+  if (!path.ok()) return path.status();
+  const auto reader = open_snapshot_object(access_.files, *path, object);
+  if (!reader.ok()) return access_.naming(object, *path, reader.status());
+  const SnapshotInfo& info = (*reader)->info();
+  identity_.version = object.writer.version;
+  identity_.node = info.node;
+  identity_.incarnation = info.incarnation;
+  identity_.hash_seed = info.hash_seed;
+  identity_.partition_count = kPartitionCount;
+  standalone_ = object.writer.standalone;
+  return access_.naming(object, *path, replay_.begin_with(**reader));
+}
+
+absl::Status ArchiveRestore::apply_log(const ArchivePoint& point) {
+  ObjectList logs;
+  Lsn reached = report_.base;
+  for (const ArchiveObject* object : point.span->logs) {
+    if (reached >= point.lsn || object->to.lsn <= reached) continue;
+    logs.push_back(object);
+    reached = object->to.lsn;
+  }
+  progress_.begin("restore: the log", total_bytes(logs));
+  ObjectFetcher fetcher(access_, logs, progress_);
+  for (const ArchiveObject* object : logs) {
+    const absl::Status status = read_next_log(access_, fetcher, *object, [&](const auto& record) {
+      if (record.header.lsn > report_.position.lsn) replay_.apply(record);
+      return record.header.lsn < point.lsn;  // damage after the point does no harm
+    });
+    if (absl::IsDataLoss(status)) {
+      return absl::DataLossError(
+          base::concat(status.message(), last_whole_text(report_.position.lsn, report_.unix_ms)));
+    }
+    if (!status.ok()) return status;
+    identity_.version = std::max(identity_.version, object->writer.version);
+    standalone_ = object->writer.standalone;
+  }
+  return absl::OkStatus();
+}
+
+// Only a warning: this is what a machine leaves that is destroyed during an upload.
+void ArchiveRestore::note_unfinished_end(const ArchiveHistory& history) {
+  for (const UnfinishedObject& each : history.folder->unfinished()) {
+    if (each.object.end().lsn <= history.tip().lsn) continue;
+    report_.passed_over.push_back(base::concat(access_.shown(each.object),
+                                               ": incomplete; it would have reached ",
+                                               time_text(each.object.max_ms)));
+  }
+}
+
+absl::StatusOr<RestoreReport> ArchiveRestore::write_directory(const std::string& to,
+                                                              const Incarnation& incarnation) {
+  FileSystem& files = access_.files;
+  absl::Status status = replay_.write(files, to, incarnation, identity_.node, /*as_member=*/false);
+  const bool has_options = identity_.version >= kMembershipOptionsVersion && !standalone_ &&
+                           !replay_.membership().empty();
+  if (status.ok() && has_options)
+    status = save_restored_membership(files, to, replay_.membership());
+  const RecordMark last{report_.position.lsn, report_.position.term, replay_.hlc()};
+  if (status.ok())
+    status = save_restored_from(files, to, incarnation, {identity_.incarnation, last});
+  identity_.incarnation = incarnation;
+  if (status.ok()) status = finish_restored_directory(files, to, identity_);
+  if (!status.ok()) return status;
+  return report_;
+}
+
+}  // namespace
+
+absl::StatusOr<RestoreReport> restore_archive(ArchiveStore& store, FileSystem& files,
+                                              const ArchiveRestoreOptions& options,
+                                              const std::string& to, const Incarnation& incarnation,
+                                              base::Progress& progress) {
+  if (absl::Status status = begin_restored_directory(files, to); !status.ok()) return status;
+  const ArchiveAccess access{store, files, to};
+  ArchiveRestore restore(access, progress);
+  const absl::Status loaded = restore.load(options);
+  auto report = loaded.ok() ? restore.write_directory(to, incarnation) : loaded;
+  progress.clear();
+  if (!report.ok()) remove_restored_directory(files, to).IgnoreError();
+  return report;
+}
+
+absl::StatusOr<RestoredData> restore_archive_data(const ArchiveAccess& access,
+                                                  const ArchiveRestoreOptions& options,
+                                                  base::Progress& progress) {
+  ArchiveRestore restore(access, progress);
+  if (absl::Status status = restore.load(options); !status.ok()) return status;
+  return restore.take_data();
+}
+
+}  // namespace kvorum::storage

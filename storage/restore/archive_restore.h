@@ -1,0 +1,33 @@
+// Makes of an archive a data directory that founds a new cluster. Blocks, and holds the whole
+// keyspace in memory; one thread. ArchiveStore::cancel() ends it at the next object.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "base/progress.h"
+#include "storage/archive/object_fetcher.h"
+#include "storage/restore/point.h"
+#include "storage/restore/replay.h"
+
+namespace kvorum::storage {
+
+struct ArchiveRestoreOptions {
+  std::string history;  // an id or its beginning; empty: along the line of restores
+  Point until;
+};
+
+// `incarnation`: of the new cluster; random. Downloads pass through `to`, which is empty after an
+// error. kAlreadyExists: `to` is not empty. kNotFound: also if the archive is empty. kDataLoss
+// names the last moment that is whole. Else as find_archive_point() and ArchiveStore.
+[[nodiscard]] absl::StatusOr<RestoreReport> restore_archive(ArchiveStore& store, FileSystem& files,
+                                                            const ArchiveRestoreOptions& options,
+                                                            const std::string& to,
+                                                            const Incarnation& incarnation,
+                                                            base::Progress& progress);
+
+// The same, but in memory.
+[[nodiscard]] absl::StatusOr<RestoredData> restore_archive_data(
+    const ArchiveAccess& access, const ArchiveRestoreOptions& options, base::Progress& progress);
+
+}  // namespace kvorum::storage

@@ -1,0 +1,1 @@
+kvorum_test(archive_test unit kvorum_restore kvorum_test_support)

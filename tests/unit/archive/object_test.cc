@@ -1,0 +1,144 @@
+// The names and bytes of docs/internals/archive-format.md.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "storage/archive/directory_store.h"
+#include "storage/archive/log_object.h"
+#include "storage/archive/object_name.h"
+#include "storage/archive/snapshot_object.h"
+#include "tests/support/archived_log.h"
+#include "tests/support/simulated_disk.h"
+
+namespace kvorum::storage {
+namespace {
+
+constexpr std::string_view kGoldenLogName =
+    "log-0000000064-3-18bd2d9ea000000-6e-4-18bd2d9fd880002-18bd2d9ea01-1387-ea60-400-c0ffee-m14."
+    "kva";
+
+ArchiveObject golden_log_object() {
+  return {.writer = {.version = 14, .uptime_ms = 60'000},
+          .from = {Lsn{100}, Term{3}, Hlc{0x18bd2d9ea000000}},
+          .to = {Lsn{110}, Term{4}, Hlc{0x18bd2d9fd880002}},
+          .min_ms = 0x18bd2d9ea01,
+          .max_ms = 0x18bd2d9fd88,
+          .bytes = 1024,
+          .crc = 0xc0ffee};
+}
+
+TEST(ObjectName, HasTheDocumentedText) {
+  ArchiveObject object = golden_log_object();
+  EXPECT_EQ(object.name(), kGoldenLogName);
+  EXPECT_EQ(parse_object_name({}, kGoldenLogName), object);
+  object.kind = ArchiveObject::Kind::kSnapshot;
+  object.writer.standalone = true;
+  object.to = {};
+  object.max_ms = object.min_ms;
+  EXPECT_EQ(object.name(),
+            "snap-0000000064-3-18bd2d9ea000000-0-0-0-18bd2d9ea01-0-ea60-400-c0ffee-s14.kvs");
+  EXPECT_EQ(parse_object_name({}, object.name()), object);
+  ArchiveOrigin origin{{1, 2}, {Lsn{10}, Term{2}, Hlc{255}}, 16};
+  EXPECT_EQ(origin.name(), "origin-01020000000000000000000000000000-a-2-ff-10.kvo");
+  EXPECT_EQ(parse_origin_name(origin.name()), origin);
+  EXPECT_EQ(archive_folder_name(origin.parent), "history-01020000000000000000000000000000");
+  EXPECT_EQ(parse_archive_folder_name(archive_folder_name(origin.parent)), origin.parent);
+}
+
+TEST(ObjectName, OtherNamesAreForeign) {
+  const std::string good(kGoldenLogName);
+  for (const std::string& name : {std::string(), good + ".bak", "x" + good, good.substr(1),
+                                  good.substr(0, good.size() - 1) + "s", std::string(40, '-')}) {
+    EXPECT_FALSE(parse_object_name({}, name).has_value()) << name;
+    EXPECT_FALSE(parse_origin_name(name).has_value()) << name;
+  }
+  ArchiveObject backwards = golden_log_object();
+  std::swap(backwards.from, backwards.to);
+  EXPECT_FALSE(parse_object_name({}, backwards.name()).has_value());
+  EXPECT_FALSE(parse_archive_folder_name("history-01").has_value());
+  EXPECT_EQ(without_upload_suffix(good + ".17.tmp"), good);
+  EXPECT_EQ(without_upload_suffix(good + ".a1b2c3.partial"), good);
+}
+
+// rclone's crypt takes no longer names on most stores.
+TEST(ObjectName, HasAtMost143CharactersAfterYearsOfWrites) {
+  const RecordMark mark{Lsn{0xfff'ffff'ffff}, Term{0xfffff}, Hlc{0xfff'ffff'ffff'ffff}};
+  const ArchiveObject object{.writer = {.version = 100, .uptime_ms = 0xff'ffff'ffff},
+                             .from = mark,
+                             .to = mark,
+                             .min_ms = 0x1ff'ffff'ffff,
+                             .max_ms = 0x2ff'ffff'ffff,
+                             .bytes = 0xffff'ffff,
+                             .crc = 0xffff'ffff};
+  EXPECT_LE(object.name().size(), 143u);
+}
+
+class LogObjectTest : public testing::Test {
+ protected:
+  // Returns the number of records.
+  absl::StatusOr<int> read(const ArchiveObject& object, const std::string& bytes) {
+    disk_.set_contents("d/object", bytes);
+    const auto reader = LogObjectReader::open(disk_, "d/object", object, "shown");
+    if (!reader.ok()) return reader.status();
+    for (int count = 0;; ++count) {
+      const auto record = (*reader)->next();
+      if (!record.ok()) return record.status();
+      if (*record == nullptr) return count;
+    }
+  }
+
+  SimulatedDisk disk_;
+  ArchivedLog log_{disk_, "d", 'i'};
+};
+
+TEST_F(LogObjectTest, IsAHeaderAndTheRecordsWithoutPadding) {
+  log_.writer.version = 14;
+  log_.write(1);
+  log_.write_membership("m");
+  const LogObject log = log_.log_object(1, 2);
+  using namespace std::string_literals;
+  EXPECT_EQ(log.bytes.substr(0, 52),
+            "kvarch\r\niiiiiiiiiiiiiiii\x0e\0\0\0\1\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0"
+            "\0\0\xe8\x41\xda\xd2\x8b\x01"s);
+  EXPECT_EQ(log.bytes.size(), 52 + kRecordHeaderBytes + 1);
+  EXPECT_EQ(log.object.min_ms, ArchivedLog::kStartMs + 2000);
+}
+
+TEST_F(LogObjectTest, RecordsLargerThanOneReadComeBack) {
+  log_.write(3, std::string(1'500'000, 'x'));
+  log_.write(100);
+  const LogObject log = log_.log_object(0, 103);
+  EXPECT_EQ(read(log.object, log.bytes).value_or(0), 103);
+}
+
+TEST_F(LogObjectTest, EveryChangedOrMissingByteIsDamage) {
+  log_.write(4);
+  const LogObject log = log_.log_object(1, 4);
+  for (size_t i = 0; i < log.bytes.size(); ++i) {
+    std::string changed = log.bytes;
+    changed[i] ^= 0x10;
+    EXPECT_TRUE(absl::IsDataLoss(read(log.object, changed).status())) << i;
+    EXPECT_TRUE(absl::IsDataLoss(read(log.object, log.bytes.substr(0, i)).status())) << i;
+  }
+}
+
+TEST_F(LogObjectTest, TheObjectOfADivergedCopyDoesNotPassUnderThisName) {
+  log_.write(1);
+  ArchivedLog copy = log_;
+  log_.write(2, "a");
+  copy.write(2, "b");
+  EXPECT_TRUE(
+      absl::IsDataLoss(read(log_.log_object(1, 3).object, copy.log_object(1, 3).bytes).status()));
+}
+
+TEST_F(LogObjectTest, ADamagedSnapshotIsNotUploaded) {
+  log_.write(20);
+  const std::string path = log_.save(20);
+  disk_.flip_bit(path, disk_.contents(path).size() - 100, 1);
+  const auto store = make_directory_store(disk_, "archive", 1);
+  EXPECT_TRUE(absl::IsDataLoss(put_snapshot(*store, disk_, path, log_.writer, {}).status()));
+  EXPECT_FALSE(store->list_folders().ok());
+}
+
+}  // namespace
+}  // namespace kvorum::storage

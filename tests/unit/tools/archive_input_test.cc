@@ -1,0 +1,104 @@
+// verify, stats and restore on an archive.
+#include "tools/archive_input.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "base/text.h"
+#include "storage/archive/archive.h"
+#include "storage/archive/directory_store.h"
+#include "tests/support/archived_log.h"
+#include "tests/support/simulated_disk.h"
+#include "tools/archive_check.h"
+#include "tools/archive_stats.h"
+#include "tools/arguments.h"
+#include "tools/restore.h"
+
+namespace kvorum::tools {
+namespace {
+
+using testing::HasSubstr;
+
+class ArchiveInputTest : public testing::Test {
+ protected:
+  ArchiveInputTest() {
+    log_.write(40);
+    log_.put_snapshot(*store_, 5, 0);
+    log_.put_log(*store_, 5, 10);
+    const storage::ArchiveObject middle = log_.put_log(*store_, 10, 20);
+    middle_ = base::concat("archive/", middle.folder(), "/", middle.name());
+    log_.put_log(*store_, 20, 30);
+    log_.put_snapshot(*store_, 35, 30);  // after an outage
+  }
+
+  absl::Status verify() {
+    const auto line = [this](std::string_view text) { lines_ += base::concat(text, "\n"); };
+    return verify_archive(access_, "", line, hidden_);
+  }
+
+  storage::SimulatedDisk disk_;
+  const std::unique_ptr<storage::ArchiveStore> store_ = make_directory_store(disk_, "archive", 1);
+  const storage::ArchiveAccess access_{*store_, disk_, ""};
+  storage::ArchivedLog log_{disk_, "data", 1};
+  base::Progress hidden_{false};
+  std::string middle_, lines_;
+};
+
+TEST_F(ArchiveInputTest, WhatExistsHereIsNoRemote) {
+  disk_.set_contents("backup-10:00/identity", "");
+  for (const char* path : {"backup-10:00", "data", "missing", "./missing:too"}) {
+    EXPECT_EQ(*ArchiveInput::open(disk_, path), nullptr) << path;
+  }
+  EXPECT_FALSE((*ArchiveInput::open(disk_, "archive"))->store().downloads());
+  EXPECT_EQ((*ArchiveInput::open(disk_, "name,key=x:path"))->store().shown(), "name,...");
+}
+
+TEST_F(ArchiveInputTest, RestoreAndExportReadIt) {
+  RestoreOptions options;
+  options.from = "archive";
+  options.to = "new";
+  options.incarnation.fill(7);
+  options.until.lsn = storage::Lsn{12};
+  EXPECT_EQ(restore(disk_, options, hidden_)->keys, 12u);
+  EXPECT_EQ(restore_data(disk_, options, hidden_)->keyspace->keys_of_clients(), 12u);
+  options.rejoin = true;
+  EXPECT_TRUE(absl::IsFailedPrecondition(restore(disk_, options, hidden_).status()));
+}
+
+TEST_F(ArchiveInputTest, TheGapOfAnOutageIsNoDamage) {
+  EXPECT_TRUE(verify().ok());
+  EXPECT_THAT(lines_, HasSubstr(": ok from 2023-11-15T12:00:05.000Z (lsn 5) to"));
+  EXPECT_THAT(lines_, HasSubstr(": ok from 2023-11-15T12:00:35.000Z (lsn 35) to"));
+}
+
+TEST_F(ArchiveInputTest, VerifyNamesDamage) {
+  disk_.flip_bit(middle_, disk_.contents(middle_).size() - 1, 0);
+  EXPECT_TRUE(absl::IsDataLoss(verify()));
+  EXPECT_THAT(lines_, HasSubstr(middle_));
+  EXPECT_THAT(lines_, HasSubstr("--until 19,"));
+}
+
+TEST_F(ArchiveInputTest, VerifyNamesAMissingObject) {
+  ASSERT_TRUE(disk_.remove(middle_).ok());
+  EXPECT_THAT(verify().ToString(),
+              HasSubstr("DATA_LOSS: archive: the log after lsn 10 is missing"));
+}
+
+TEST_F(ArchiveInputTest, StatsListTheMoments) {
+  const auto catalog = storage::read_archive_catalog(access_);
+  const std::vector histories = {&catalog->histories.at(0)};
+  EXPECT_THAT(archive_stats_text(histories),
+              HasSubstr("\n  can be restored: 2023-11-15T12:00:05.000Z (lsn 5) to "
+                        "2023-11-15T12:00:30.000Z (lsn 30)\n  can be restored: "));
+  EXPECT_THAT(archive_stats_json(histories).str(), HasSubstr(R"("last_lsn":30,)"));
+}
+
+TEST(ArchiveArguments, OnlyCommandsThatReadArchivesTakeAHistory) {
+  EXPECT_EQ(parse_arguments({"verify", "a", "--history", "01"})->history, "01");
+  EXPECT_FALSE(parse_arguments({"dump", "a", "--history", "01"}).ok());
+}
+
+}  // namespace
+}  // namespace kvorum::tools

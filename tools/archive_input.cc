@@ -1,0 +1,59 @@
+#include "tools/archive_input.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+#include "base/text.h"
+#include "storage/archive/directory_store.h"
+#include "storage/archive/location.h"
+#include "storage/archive/rclone_store.h"
+#include "storage/log/directory_files.h"
+
+namespace kvorum::tools {
+
+absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSystem& files,
+                                                                 const std::string& path) {
+  std::unique_ptr<storage::ArchiveStore> store;
+  if (const auto names = files.list(path); names.ok()) {
+    const auto is_folder = [](const std::string& name) {
+      return storage::parse_archive_folder_name(name).has_value();
+    };
+    if (std::ranges::count(*names, storage::kIdentityName) > 0 ||
+        std::ranges::none_of(*names, is_folder)) {
+      return nullptr;
+    }
+    store = storage::make_directory_store(files, path, /*writer_id=*/0);
+  } else {
+    if (files.id_of(path).ok() || path.find_first_of(":=") == std::string::npos) return nullptr;
+    const auto location = storage::parse_archive_location(path);
+    if (!location.ok()) return location.status();
+    if (!location->remote) return nullptr;
+    store = storage::make_rclone_store(files, *location);
+  }
+  return std::unique_ptr<ArchiveInput>(new ArchiveInput(files, std::move(store)));
+}
+
+ArchiveInput::~ArchiveInput() {
+  std::error_code ignored;
+  if (!scratch_.empty()) std::filesystem::remove_all(scratch_, ignored);
+}
+
+absl::StatusOr<storage::ArchiveAccess> ArchiveInput::access() {
+  if (store_->downloads() && scratch_.empty()) {
+    const char* given = std::getenv("TMPDIR");
+    const std::string parent = given != nullptr && *given != '\0' ? given : "/tmp";
+    std::string path = parent + "/kvorum-wal-XXXXXX";
+    if (::mkdtemp(path.data()) == nullptr) {
+      const std::string reason = std::system_category().message(errno);
+      return absl::FailedPreconditionError(base::concat("cannot make a directory for downloads in ",
+                                                        parent, ": ", reason, "; set TMPDIR"));
+    }
+    scratch_ = path;
+  }
+  return storage::ArchiveAccess{*store_, files_, scratch_};
+}
+
+}  // namespace kvorum::tools
