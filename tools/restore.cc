@@ -263,7 +263,7 @@ absl::Status Restore::begin_with_snapshot() {
         std::find_if(snapshots_.begin(), snapshots_.end(),
                      [this](const auto& each) { return cut_of(*each).lsn > until_; });
     base_ = behind == snapshots_.begin() ? nullptr : std::prev(behind)->get();
-    const absl::Status status = load_snapshot();
+    absl::Status status = load_snapshot();
     if (base_ == nullptr || !absl::IsDataLoss(status)) return status;
     report_.passed_over.emplace_back(base::view(status.message()));
     snapshots_.erase(std::prev(behind));

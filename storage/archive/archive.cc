@@ -19,7 +19,7 @@ absl::StatusOr<RecordMark> read_mark_in(const ArchiveAccess& access, const Archi
   base::Progress hidden(false);
   ObjectFetcher fetcher(access, {&object}, hidden);
   RecordMark mark;
-  const absl::Status status = read_next_log(access, fetcher, object, [&](const RecordView& record) {
+  absl::Status status = read_next_log(access, fetcher, object, [&](const RecordView& record) {
     if (record.header.lsn == lsn) mark = RecordMark::of(record.header);
     return record.header.lsn < lsn;
   });

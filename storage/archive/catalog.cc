@@ -13,9 +13,11 @@ namespace {
 std::vector<RecordMark> find_tips(const std::vector<ArchiveObject>& objects) {
   std::set<RecordMark> tips;
   for (const ArchiveObject& object : objects) {
-    const auto next = std::ranges::equal_range(objects, object.end(), {}, &ArchiveObject::from);
+    const RecordMark& end = object.end();
+    const auto first = std::ranges::lower_bound(objects, end, {}, &ArchiveObject::from);
+    const auto last = std::ranges::upper_bound(objects, end, {}, &ArchiveObject::from);
     const auto goes_on = [](const ArchiveObject& each) { return each.end() != each.from; };
-    if (std::ranges::none_of(next, goes_on)) tips.insert(object.end());
+    if (std::none_of(first, last, goes_on)) tips.insert(end);
   }
   return {tips.rbegin(), tips.rend()};
 }
@@ -26,9 +28,10 @@ ObjectList objects_before(const RecordMark& tip, const ObjectList& by_end) {
   // The highest mark comes first, so none is added again after its turn.
   for (std::set<RecordMark> open = {tip}; !open.empty();) {
     const RecordMark mark = open.extract(std::prev(open.end())).value();
-    for (const auto* object : std::ranges::equal_range(by_end, mark, {}, &ArchiveObject::end)) {
-      found.push_back(object);
-      if (object->from != mark) open.insert(object->from);
+    auto each = std::ranges::lower_bound(by_end, mark, {}, &ArchiveObject::end);
+    for (; each != by_end.end() && (*each)->end() == mark; ++each) {
+      found.push_back(*each);
+      if ((*each)->from != mark) open.insert((*each)->from);
     }
   }
   std::ranges::sort(found);

@@ -150,7 +150,6 @@ class RcloneStore final : public ArchiveStore {
       reach(offset);
       return status;
     };
-    // Given the object's own path, rclone would list the whole folder to find it.
     const std::string line = name + "\n";
     call.input = line;
     return run({"cat", "--files-from-raw=-", "--no-traverse", base::concat(kAlias, folder)},

@@ -73,7 +73,7 @@ absl::Status pass_span(const ArchiveAccess& access, const ArchiveSpan& span, uin
       search.pass(object->to.lsn, last_ms = object->max_ms);
       continue;
     }
-    const absl::Status status = read_next_log(access, fetcher, *object, [&](const auto& record) {
+    absl::Status status = read_next_log(access, fetcher, *object, [&](const auto& record) {
       if (record.header.lsn > search.last()) {
         search.pass(record.header.lsn, last_ms = record.header.unix_ms());
       }

@@ -99,7 +99,7 @@ absl::Status ArchiveRestore::apply_log(const ArchivePoint& point) {
   progress_.begin("restore: the log", total_bytes(logs));
   ObjectFetcher fetcher(access_, logs, progress_);
   for (const ArchiveObject* object : logs) {
-    const absl::Status status = read_next_log(access_, fetcher, *object, [&](const auto& record) {
+    absl::Status status = read_next_log(access_, fetcher, *object, [&](const auto& record) {
       if (record.header.lsn > report_.position.lsn) replay_.apply(record);
       return record.header.lsn < point.lsn;  // damage after the point does no harm
     });
