@@ -212,7 +212,7 @@ class Users(Files):
         for node in self.nodes:
             self.restart(node, acl=EDITED)
         self.restart(first, acl=EDITED.replace("default", "defualt"))
-        wait_for(lambda: "majority of the nodes: default" in first.log(), "the edit is held")
+        wait_for(lambda: "are not in force: default" in first.log(), "the edit is held")
         self.assertEqual([accepts(node) for node in self.nodes], [False] * 3)
         self.assertEqual(differences(first), ["default"])
         admin(first, "ACL", "SETUSER", "default", "on", ">d")
@@ -232,7 +232,7 @@ class Users(Files):
                                       "user default on ~* +@all\n"]):
             self.edit(first, acl=text)
             self.restart(first)
-            wait_for(lambda count=count: first.log().count("majority of the nodes") > count, text)
+            wait_for(lambda count=count: first.log().count("are not in force") > count, text)
             self.assertEqual(admin(second, "ACL", "LIST"), users)
 
     def test_a_node_that_has_lost_its_requirepass_raises_the_alarm(self):

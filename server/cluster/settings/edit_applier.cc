@@ -33,7 +33,7 @@ bool may_write_settings(Node& node) {
 
 bool is_member(Node& node) { return node.cluster_interface().storage().has_peers(); }
 
-// Builds before format version 13 keep the key like any other, so it needs no version of its own.
+// Older builds keep this key like any other, so it can be written from kSharedOptionsVersion on.
 void store_history(Node& node, const EditHistory& history) {
   const std::string bytes = history.bytes();
   const std::string_view stored = system_string(node.keyspace(), kEditsKey);
@@ -131,10 +131,13 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
     (history.is_new(kind, name, digest, from, edits.serial) ? fresh : repeated).push_back(name);
   }
   absl::Status status;
-  if (edits.of_users && !edits.only_note && !change_users(node, fresh, *values))
-    return std::nullopt;
-  if (!edits.of_users && !edits.only_note)
-    status = change_options(node, cluster, propose, fresh, *values);
+  if (!edits.only_note) {
+    if (!edits.of_users) {
+      status = change_options(node, cluster, propose, fresh, *values);
+    } else if (!change_users(node, fresh, *values)) {
+      return std::nullopt;
+    }
+  }
   if (absl::IsUnavailable(status)) return std::nullopt;
   if (!status.ok()) std::erase_if(fresh, is_membership_option);
   for (const Names* names : {&fresh, &repeated}) {

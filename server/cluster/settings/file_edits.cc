@@ -44,7 +44,8 @@ void FileEdits::start() {
   tell_own_files();
   for (const SettingKind kind : kSettingKinds) {
     // Lines that only read differently are noted anew. The serial stays: it may be in the log.
-    read_[kind].settings = without(kind, edited_names(kind, read_[kind].settings, settings_[kind]));
+    read_[kind].settings =
+        settings_without(kind, edited_names(kind, read_[kind].settings, settings_[kind]));
     review(kind);
   }
   unsaved_ = bytes.value_or("") != encode_settings_read(read_, cluster_.identity().instance);
@@ -125,7 +126,7 @@ void FileEdits::review(SettingKind kind) {
 }
 
 // The node's settings as if these edits had not been made.
-FileSettings FileEdits::without(SettingKind kind, const Names& edits) const {
+FileSettings FileEdits::settings_without(SettingKind kind, const Names& edits) const {
   FileSettings settings = settings_[kind];
   for (const std::string& name : edits) copy_setting(read_[kind].settings, name, settings);
   return settings;
@@ -159,10 +160,10 @@ void FileEdits::tick() {
     if (begins || (ready && reviews && (kind == kOptionSettings || !held_[kind].empty())))
       review(kind);
     if (begins && has_pending(kind))
-      begin_report(kind, without(kind, held_[kind]), /*only_note=*/false);
-    if (reports_[kind].has_value()) pursue(kind, *reports_[kind]);
+      begin_report(kind, settings_without(kind, held_[kind]), /*only_note=*/false);
+    if (reports_[kind].has_value()) advance_report(kind, *reports_[kind]);
   }
-  serve_others();
+  serve_as_leader();
   if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
   if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk().full()) save();
   if (caught_up && warn_us_.has_value()) warn_of_differences();
@@ -186,7 +187,7 @@ void FileEdits::begin_report(SettingKind kind, FileSettings settings, bool only_
                           std::move(settings)};
 }
 
-void FileEdits::pursue(SettingKind kind, Report& report) {
+void FileEdits::advance_report(SettingKind kind, Report& report) {
   if (report.answer.has_value()) {
     const storage::Position record = report.answer->record;
     if (node_.log().commit() < record || node_.log().applied() < record) return;
@@ -245,7 +246,7 @@ bool FileEdits::knows_other_files() const {
          node_.clock().monotonic_us() >= started_us_ + kPatienceUs;
 }
 
-void FileEdits::serve_others() {
+void FileEdits::serve_as_leader() {
   for (const auto& [sender, edits] : std::exchange(received_, {})) {
     const auto answer = apply_edits(node_, cluster_, propose_, sender.first, edits);
     if (answer.has_value()) cluster_.send_to(sender.first, *answer);
@@ -320,8 +321,7 @@ void FileEdits::warn_of_differences() {
   warn_us_.reset();
   if (!held.empty()) {
     node_.host().log(LogLevel::kWarning,
-                     base::concat("edits in this node's files wait for a command, or for the same "
-                                  "edit at a majority of the nodes: ",
+                     base::concat("edits in this node's files wait, and are not in force: ",
                                   list_of_names(held)));
   }
   Names names;

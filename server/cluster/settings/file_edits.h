@@ -60,12 +60,12 @@ class FileEdits {
   void take_edits_of(const FilesOfNodes& started);
   void use_own_value(SettingKind kind, const std::string& name, bool held);
   void review(SettingKind kind);
-  FileSettings without(SettingKind kind, const Names& edits) const;
+  FileSettings settings_without(SettingKind kind, const Names& edits) const;
   void begin_report(SettingKind kind, FileSettings settings, bool only_note);
-  void pursue(SettingKind kind, Report& report);
+  void advance_report(SettingKind kind, Report& report);
   void note_as_read(SettingKind kind, FileSettings settings);
   void tell_own_files();
-  void serve_others();
+  void serve_as_leader();
   bool knows_other_files() const;
   void warn_of_differences();
   void admit_logins();

@@ -17,9 +17,9 @@ namespace {
 
 enum class Risk : uint8_t {
   kNone,
-  kOfValue,
-  kOfOmission,  // a forgotten flag or an emptied file: a node alone cannot confirm that
-  kTooEarly,    // no majority helps: the cluster's version or other nodes have to change first
+  kNeedsMajority,
+  kNeedsSeveral,  // a forgotten flag or an emptied file: a node alone cannot confirm that
+  kMustWait,      // no majority helps: the cluster's version or other nodes have to change first
 };
 
 // 1: anybody can log in at the nodes that have no requirepass. 2: at all nodes.
@@ -62,11 +62,11 @@ Risk risk_of_user(Node& node, const FileSettings& users, const std::string& name
   // requirepass has taken the place of the last line.
   if (name == kDefaultUser && options.aclfile.empty() && !options.requirepass.empty() &&
       User::from_stored(before).enabled()) {
-    of_file = std::min(of_file, Risk::kOfValue);
+    of_file = std::min(of_file, Risk::kNeedsMajority);
   }
   if (!lets_more_in(before, line->second.value)) return of_file;
   const bool omitted = line->second.written.empty() && options.requirepass.empty();
-  return std::max(of_file, omitted ? Risk::kOfOmission : Risk::kOfValue);
+  return std::max(of_file, omitted ? Risk::kNeedsSeveral : Risk::kNeedsMajority);
 }
 
 // While a line is removed from one node after another, the remaining ones must not bring back a
@@ -107,17 +107,18 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
   if (is_membership_option(name)) {
     const bool fixed = node.cluster_interface().storage().has_peers() &&
                        cluster.version() < storage::kMembershipOptionsVersion;
-    return fixed ? Risk::kTooEarly : Risk::kNone;  // the leader refuses what cannot work
+    return fixed ? Risk::kMustWait : Risk::kNone;  // the leader refuses what cannot work
   }
   const auto line = options.find(name);
   if (line == options.end()) {
-    return brings_back_own_value(node, cluster, files, name) ? Risk::kTooEarly : Risk::kNone;
+    return brings_back_own_value(node, cluster, files, name) ? Risk::kMustWait : Risk::kNone;
   }
   const Option& option = *OptionTable::find(name);
   const bool confirmed = node.shared_options().has_clusters_value(name) &&
                          node.options().get(option) == line->second.value;
-  return !confirmed && stops_service(node, cluster, option, line->second.value) ? Risk::kOfValue
-                                                                                : Risk::kNone;
+  return !confirmed && stops_service(node, cluster, option, line->second.value)
+             ? Risk::kNeedsMajority
+             : Risk::kNone;
 }
 
 size_t voters_that_agree(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
@@ -158,8 +159,8 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
     const auto logs_in = [&](const auto& each) {
       return can_log_in(node.options().values(), each.second.value);
     };
-    if (std::ranges::none_of(settings, logs_in)) of_file = Risk::kOfValue;
-    if (has_lost_its_users(node, settings, edited)) of_file = Risk::kOfOmission;
+    if (std::ranges::none_of(settings, logs_in)) of_file = Risk::kNeedsMajority;
+    if (has_lost_its_users(node, settings, edited)) of_file = Risk::kNeedsSeveral;
   }
   std::vector<std::string> held;
   for (const std::string& name : edited) {
@@ -168,8 +169,8 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
     if (risk == Risk::kNone) continue;
     const size_t agreeing = voters_that_agree(node, cluster, files, kind, settings, name);
     const size_t needed =
-        std::max<size_t>(cluster.voters() / 2 + 1, risk == Risk::kOfOmission ? 2 : 1);
-    if (risk == Risk::kTooEarly || agreeing < needed) held.push_back(name);
+        std::max<size_t>(cluster.voters() / 2 + 1, risk == Risk::kNeedsSeveral ? 2 : 1);
+    if (risk == Risk::kMustWait || agreeing < needed) held.push_back(name);
   }
   if (kind == kOptionSettings) {
     for (const auto& [name, line] : settings) {

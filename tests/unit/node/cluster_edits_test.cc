@@ -274,7 +274,7 @@ TEST_F(EditedFiles, ARiskyEditWaitsForAMajorityOrACommand) {
   restart(0);
   EXPECT_EQ(value_at(0, "app") + value_at(0, "min-replicas-to-write"), ">a");
   run_ms(2000);
-  EXPECT_TRUE(has_logged(*members[0], "majority of the nodes: app, min-replicas-to-write"));
+  EXPECT_TRUE(has_logged(*members[0], "are not in force: app, min-replicas-to-write"));
   edit(1, "app", "nopass");
   restart(1);
   EXPECT_EQ(value_at(2, "app"), "nopass");
